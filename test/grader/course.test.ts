@@ -94,7 +94,7 @@ test('the stress finds a race, prints its seed, and keeps the files on request',
 
 test('grading continues after a failure, and reports each scenario', async () => {
   const scenarios = {
-    fails: async () => plain.expect('The sum', 1, 2),
+    fails: async () => new Rule('Add.').expect('The sum', 1, 2),
     passes: async () => undefined,
   }
   const stages = ['first', 'second'].map((name) => ({ ...STAGES[0]!, name, scenarios }))
@@ -108,7 +108,8 @@ test('grading continues after a failure, and reports each scenario', async () =>
     say: () => undefined,
     print: () => undefined,
   })
-  expect(report).toMatchObject({ passed: false, scenario: 'fails', hint: null, randomSeed: 7 })
+  expect(report).toMatchObject({ passed: false, scenario: 'fails', hint: 'Add.', randomSeed: 7 })
+  expect(report!.scenarios![2]).toMatchObject({ reason: 'wrong-response', hint: null })
   expect(report!.scenarios!.map((one) => `${one.exercise} ${one.number} ${one.passed}`)).toEqual([
     'first 1 false',
     'first 2 true',

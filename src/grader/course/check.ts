@@ -64,6 +64,8 @@ export function checkStages(
           number: i + 1,
           scenario,
           ...outcome,
+          // A hint is certain only if the broker follows the rules of the earlier scenarios.
+          hint: scenarios.every(({ passed }) => passed) ? outcome.hint : null,
           durationMs: since(playedAt),
         })
         if (!outcome.passed && !isGrading) break
@@ -103,7 +105,7 @@ async function play(
   }
   const cluster = new Cluster(run, {
     ...stage.shape,
-    ...(isStress && STRESS_FILES),
+    ...(isStress && stage.showsLogs && STRESS_FILES),
     command,
     print,
     keepsFiles,

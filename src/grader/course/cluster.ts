@@ -206,11 +206,16 @@ export class Cluster {
     await this.announce()
   }
 
+  /** Sends the state to all nodes, without waiting for them. */
+  repeatState(): void {
+    for (const id of this.nodeIds) this.#sendState(id)
+  }
+
   /** Sends one line for each new partition, without waiting in between. */
   async addPartitions(added: readonly { topic: string; partition: number }[]): Promise<void> {
     for (const { topic, partition } of added) {
       this.partitions = [...this.partitions, { ...this.state, topic, partition }]
-      for (const id of this.nodeIds) this.#sendState(id)
+      this.repeatState()
     }
     for (const id of this.nodeIds) await this.#untilApplied(id)
   }

@@ -34,6 +34,8 @@ export class Link {
   readonly receipts = new Map<string, number>()
   /** The number of connections and messages so far. */
   traffic = 0
+  connectionCount = 0
+  fetchCount = 0
   readonly #run: Run
   readonly #server = createServer({ noDelay: true })
   readonly #sockets = new Set<Socket>()
@@ -53,6 +55,7 @@ export class Link {
     this.#server.on('connection', (near) => {
       const far = connect({ host: HOST, port: targetPort, noDelay: true })
       this.traffic++
+      this.connectionCount++
       void this.#forward(near, far, (frame) => this.#readRequest(frame))
       void this.#forward(far, near, (frame) => ({ kind: 'response', frame }))
     })
@@ -167,6 +170,7 @@ export class Link {
         hint: "A follower sets currentLeaderEpoch to the controller's leaderEpoch.",
       })
     }
+    this.fetchCount++
     return { kind: 'fetch', frame, topics, fetchOffset: first?.fetchOffset }
   }
 }

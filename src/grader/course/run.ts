@@ -64,7 +64,9 @@ export class Run {
     }
   }
 
-  /** Waits for all tasks. The first failure stops the others, so that none outlives the scenario. */
+  /**
+   * Waits for all tasks. The first failure stops the others, so that none outlives the scenario.
+   */
   async together(tasks: readonly Promise<unknown>[]): Promise<void> {
     await Promise.all(
       tasks.map((task) => task.catch((error: unknown) => (this.#ended ??= { error }))),
@@ -104,7 +106,9 @@ export class Run {
     }
   }
 
-  /** Like `until`, but fails after the timeout. `what` completes the sentence "Samsa waited for". */
+  /**
+   * Like `until`, but fails after the timeout. `what` completes the sentence "Samsa waited for".
+   */
   async waitFor(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
     if (await this.until(isDone)) return
     throw plain.failure('hung', `Samsa waited ${this.timeoutMs / 1000} seconds for ${what}.`)

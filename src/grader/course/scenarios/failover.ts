@@ -1,7 +1,7 @@
 // Stage 6: elections, truncation by leader epoch, and fencing. Every new leader comes from the ISR.
 import { TOPIC } from '../cluster.ts'
 import { epochEnd, expectEpochEnd } from '../epoch-end.ts'
-import { batchOf, LONG_MS } from '../orders.ts'
+import { batchOf, LONG_MS, Orders } from '../orders.ts'
 import { plain, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { checkSegments } from '../segment-checks.ts'
@@ -251,7 +251,7 @@ async function reelection(setup: Setup): Promise<void> {
 }
 
 async function sameLeader(setup: Setup): Promise<void> {
-  const { cluster, orders } = setup
+  const { run, cluster, orders } = setup
   await commitFirstRecord(setup)
   cluster.cut(2)
   const pending = orders.send(1, 'b')
@@ -265,6 +265,24 @@ async function sameLeader(setup: Setup): Promise<void> {
   cluster.heal()
   await orders.write(1, 'c')
   await orders.expectStored(ALL, 'abc')
+
+  await cluster.addPartitions([{ topic: TOPIC, partition: 1 }])
+  cluster.cut(2)
+  const unaffected = orders.send(1, 'd')
+  await orders.expectStored([1], 'abcd')
+  run.note('Node 2 became the leader of a new partition 1 in epoch 5. Partition 0 stayed as it was')
+  cluster.partitions = [
+    cluster.state,
+    { ...cluster.state, partition: 1, leader: 2, leaderEpoch: 5 },
+  ]
+  await cluster.announce()
+  cluster.heal()
+  plain.expectError('The write of "d"', await unaffected.response(), 'NONE')
+  const second = new Orders(cluster, 1)
+  await second.write(2, 'y')
+  expectEpochs({ ...setup, orders: second }, 2, [5])
+  await orders.write(1, 'e')
+  expectEpochs(setup, 1, [0, 0, 1, 1, 1])
 }
 
 async function inheritedWatermark(setup: Setup): Promise<void> {

@@ -165,7 +165,10 @@ async function rebalance(members: readonly GroupMember[], protocol: string): Pro
   for (const one of others) await one.sendSync().response()
 }
 
-/** If the machine stalls, the broker is right to end a session, so this retries with a longer one. */
+/**
+ * If the machine stalls, the broker is right to end a session, so this retries with a longer
+ * one.
+ */
 async function sessionTimeout(setup: Setup): Promise<void> {
   const { run, cluster } = setup
   for (let sessionMs = SESSION_MS; ; sessionMs *= 2) {

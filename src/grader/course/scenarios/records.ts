@@ -1,7 +1,13 @@
 // Stage 2: Produce, Fetch, ListOffsets and long polling.
-import { ApiVersions, Fetch, InitProducerId, Produce } from '../../../../protocol/api/index.ts'
+import {
+  ApiVersions,
+  Fetch,
+  InitProducerId,
+  ListOffsets,
+  Produce,
+} from '../../../../protocol/api/index.ts'
 import { LENGTH_AT } from '../../../../protocol/records/batch.ts'
-import { TOPIC } from '../cluster.ts'
+import { type Cluster, TOPIC } from '../cluster.ts'
 import { batchOf, EARLIEST, LATEST, listed, LONG_MS, NO_OFFSETS, Orders } from '../orders.ts'
 import { plain, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
@@ -103,7 +109,21 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
     .flatMap((topic) => topic.partitions)
     .map(({ partitionIndex, records }) => `partition ${partitionIndex} [${listed(records)}]`)
   plain.expect('The records', read.sort(), ['partition 0 []', 'partition 1 [0:x]'])
+  const latest = [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: LATEST }))
+  const found = await cluster.call(1, ListOffsets, {
+    replicaId: -1,
+    topics: [{ name: TOPIC, partitions: latest }],
+  })
+  const ends = found.topics
+    .flatMap((topic) => topic.partitions)
+    .map(({ partitionIndex, offset }) => `partition ${partitionIndex} at ${offset}`)
+  plain.expect('The latest offsets', ends.sort(), ['partition 0 at 2', 'partition 1 at 1'])
 
+  await partialFailure(cluster)
+}
+
+async function partialFailure(cluster: Cluster): Promise<void> {
+  const { run } = cluster
   const ownResult = new Rule(
     'Each partition of a request gets its own result, even if another fails.',
   )
@@ -121,7 +141,7 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
     .find(({ index }) => index === 1)
   ownResult.expect('The error code for partition 1', valid?.errorCode, 0)
   run.note('A consumer fetched partition 0 from its end, and the unknown partition 7')
-  const wanted = [0, 7].map((partition) => ({ ...partitions[0]!, partition }))
+  const wanted = [0, 7].map((partition) => ({ partition, fetchOffset: 2, partitionMaxBytes: 1000 }))
   const partial = await cluster.call(1, Fetch, {
     maxWaitMs: LONG_MS,
     minBytes: 1,

@@ -9,9 +9,9 @@ import { expectAdvertised } from './wire-protocol.ts'
 
 export const ALL = [1, 2, 3]
 const WRITE_TIMEOUT_MS = 700
-/** A retry takes up to three messages, so these limits allow five times the rate of the chapter. */
-const MAX_RETRY_TRAFFIC_PER_MS = 0.15
-const MAX_RETRY_BURST = 20
+/** The chapter asks for about 100 ms. */
+const MIN_BACKOFF_MS = 35
+const MAX_RETRY_BURST = 4
 
 export const REPLICATION: Scenarios = {
   'Followers copy the log': copying,
@@ -214,6 +214,13 @@ async function waitingFollower(setup: Setup): Promise<void> {
   plain.expect('The records for node 3', listed(copied.records), '1:b 2:c')
   plain.expect('The highWatermark for node 3', copied.highWatermark, 1)
   await expectUncommitted(setup, 1)
+  const { records } = await orders.fetch(1, 1, { replicaId: -1 })
+  plain.expect(
+    'The records of a Fetch v9 with replicaId -1',
+    listed(records),
+    '',
+    'uncommitted-read',
+  )
 
   const receipt = new Rule(
     "Before a follower's Fetch waits, record its offset, advance the high watermark, and wake " +
@@ -241,13 +248,12 @@ async function waitingFollower(setup: Setup): Promise<void> {
 /** Watches a follower whose attempts all fail. A slow machine can only lower their rate. */
 async function expectBackoff({ run, cluster }: Setup, from: number, to: number): Promise<void> {
   const link = cluster.link(from, to)
-  const [before, startedAt] = [link.traffic, run.nowMs]
-  await run.pause(500)
-  const [count, ms] = [link.traffic - before, Math.round(run.nowMs - startedAt)]
-  if (count <= MAX_RETRY_BURST + MAX_RETRY_TRAFFIC_PER_MS * ms) return
+  const [{ connectionCount, fetchCount }, startedAt] = [link, run.nowMs]
+  const attempts = () =>
+    Math.max(link.connectionCount - connectionCount, link.fetchCount - fetchCount)
+  const elapsedMs = () => Math.round(run.nowMs - startedAt)
+  const isTooFast = () => attempts() > MAX_RETRY_BURST + elapsedMs() / MIN_BACKOFF_MS
+  if (!(await run.until(isTooFast, 800))) return
   const backoff = new Rule('After an error code or a failed connection, wait about 100 ms.')
-  throw backoff.failure(
-    'flooded',
-    `The retries of node ${from} caused ${count} connections and messages in ${ms} ms.`,
-  )
+  throw backoff.failure('flooded', `Node ${from} retried ${attempts()} times in ${elapsedMs()} ms.`)
 }

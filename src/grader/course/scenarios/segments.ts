@@ -126,6 +126,13 @@ async function tornSegment(setup: Setup): Promise<void> {
   emptySegment.expect('The next base offset', await orders.write(1, 'i'), [8])
   await orders.expectConsumed(1, 'abcdefghi')
   checkSegments(cluster, 1, LOG)
+
+  await cluster.kill(1)
+  appendFileSync(path.join(logDirOf(cluster, 1), fileName(8)), Buffer.alloc(80, 0x7f))
+  run.note('The crash left bytes that announce a batch of 2 GB')
+  await cluster.restart(1)
+  await orders.expectConsumed(1, 'abcdefghi')
+  checkSegments(cluster, 1, LOG)
 }
 
 function unacknowledgedBatch(baseOffset: number): Uint8Array {

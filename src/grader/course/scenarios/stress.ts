@@ -26,17 +26,17 @@ interface Workload {
 }
 
 const WORKLOADS: Readonly<Record<number, Workload>> = {
-  2: { rounds: 10, wakeUps: 600, groups: 0, coordinatorKills: 0, faults: [] },
+  2: { rounds: 24, wakeUps: 600, groups: 0, coordinatorKills: 0, faults: [] },
   3: {
-    rounds: 8,
+    rounds: 12,
     wakeUps: 50,
     groups: 0,
     coordinatorKills: 0,
     faults: [killLeader, killLeader, killLeader],
   },
-  4: { rounds: 1, wakeUps: 20, groups: 40, coordinatorKills: 6, faults: [] },
+  4: { rounds: 1, wakeUps: 20, groups: 60, coordinatorKills: 6, faults: [] },
   5: {
-    rounds: 2,
+    rounds: 3,
     wakeUps: 150,
     groups: 1,
     coordinatorKills: 0,
@@ -52,12 +52,13 @@ const WORKLOADS: Readonly<Record<number, Workload>> = {
       isolateLeader,
       isolateLeader,
       replaceDeadLeader,
-      ...Array.from({ length: 8 }, () => moveLeader),
+      ...Array.from({ length: 14 }, () => moveLeader),
     ],
   },
 }
 const CALM_REQUESTS = 64
 const FAULT_REQUESTS = 24
+const PIPELINE_DEPTHS = [4, 16, 64]
 
 export async function stress(setup: Setup): Promise<void> {
   const { cluster, random, stage } = setup
@@ -100,7 +101,7 @@ async function addTopic({ run, cluster }: Setup, topic: string, count: number): 
   return histories
 }
 
-/** In each round, the controller adds the topic for the next one. */
+/** In each round, the controller keeps sending lines, and adds the topic for the next round. */
 async function growCluster(
   setup: Setup,
   histories: readonly History[],
@@ -110,10 +111,20 @@ async function growCluster(
   for (let round = 1; round <= rounds; round++) {
     const current = next
     const disturb = async () => {
-      const added = await addTopic(setup, `clicks-${round}`, setup.cluster.links.length > 0 ? 1 : 4)
+      const added = await addTopic(setup, `clicks-${round}`, setup.cluster.links.length > 0 ? 1 : 2)
       next = [added.at(-1)!, histories[1 + (round % 2)]!]
     }
-    await playRound(setup, current, { requestsPerProducer: CALM_REQUESTS, disturb })
+    const pipelineDepth = PIPELINE_DEPTHS[round % PIPELINE_DEPTHS.length]!
+    const onSend = () => {
+      const lines = setup.cluster.links.length > 0 ? 1 : pipelineDepth / 4
+      for (let i = 0; i < lines; i++) setup.cluster.repeatState()
+    }
+    await playRound(setup, current, {
+      requestsPerProducer: CALM_REQUESTS,
+      pipelineDepth,
+      onSend,
+      disturb,
+    })
     await audit(setup, current)
   }
 }

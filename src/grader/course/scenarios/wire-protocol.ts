@@ -98,20 +98,6 @@ async function metadata({ run, cluster }: Setup): Promise<void> {
   plain.expectError('The partition payments-0', sorted[0]!.partitions[0]!, 'NONE')
   lookup.expectError('The topic refunds', sorted[1]!, 'UNKNOWN_TOPIC_OR_PARTITION')
 
-  run.note('Eight clients sent Metadata concurrently, for topics with names that are not ASCII')
-  const requests = (await cluster.connectMany(1, 8)).flatMap((connection, client) =>
-    Array.from({ length: 100 }, async (_, i) => {
-      const name = `${'é'.repeat(i + 1)}-${client}`
-      const named = await connection.send(Metadata, { topics: [{ name }] }).response()
-      plain.expect(
-        'The topics',
-        named.topics.map((topic) => topic.name),
-        [name],
-      )
-    }),
-  )
-  await run.together(requests)
-
   const nullable = new Rule(
     'The client ID in the header can be null, which is written as the length -1.',
   )
@@ -157,6 +143,20 @@ async function framing({ run, cluster }: Setup): Promise<void> {
   connection.write(Buffer.concat(joined.map(({ bytes }) => bytes)))
   for (const { pending } of joined)
     await several.explains(pending.response(), 'disconnected', 'hung')
+
+  run.note('Eight clients sent Metadata concurrently, for topics with names that are not ASCII')
+  const requests = (await cluster.connectMany(1, 8)).flatMap((connection, client) =>
+    Array.from({ length: 100 }, async (_, i) => {
+      const name = `${'é'.repeat(i + 1)}-${client}`
+      const named = await connection.send(Metadata, { topics: [{ name }] }).response()
+      plain.expect(
+        'The topics',
+        named.topics.map((topic) => topic.name),
+        [name],
+      )
+    }),
+  )
+  await run.together(requests)
 }
 
 async function badClients({ run, cluster }: Setup): Promise<void> {

@@ -1,5 +1,5 @@
 // A connection to the leader that passes each result to the invariants of its partition.
-import { Fetch, ListOffsets, Produce } from '../../../../protocol/api/index.ts'
+import { Fetch, ListOffsets, Metadata, Produce } from '../../../../protocol/api/index.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../../protocol/schema/message.ts'
 import type { Cluster } from '../cluster.ts'
@@ -106,6 +106,16 @@ export class Client {
       plain.expectError(what, result, 'NONE')
       history.reported(`${what} returned the latest offset`, result.offset, committed)
     }
+  }
+
+  /** A partition never disappears, not even while the node applies a line of the controller. */
+  async findInMetadata({ topic, partition, name }: History): Promise<void> {
+    const response = await this.#call(Metadata, { topics: [{ name: topic }] })
+    if (response === undefined) return
+    const found = response.topics
+      .flatMap((one) => (one.name === topic ? one.partitions : []))
+      .filter(({ partitionIndex }) => partitionIndex === partition)
+    plain.expect(`The number of entries for ${name} in Metadata`, found.length, 1)
   }
 
   get #isDeposed(): boolean {

@@ -19,6 +19,9 @@ const WAKE_UP = new Rule(
 
 export interface Round {
   readonly requestsPerProducer: number
+  readonly pipelineDepth?: number
+  /** Called whenever a producer sends its next requests. */
+  readonly onSend?: () => void
   /** How `disturb` removes the leader, if it does. */
   readonly ending?: 'kill' | 'election'
   /** Runs during the traffic. `untilAppended` waits for the producers that use acks=1. */
@@ -59,8 +62,11 @@ export async function playRound(
     client.expectsElection = round.ending === 'election'
     const plan = plans[i]!
     while (plan.length > 0 && !client.isStale) {
-      const requests = plan.splice(0, PIPELINE_DEPTH).map((one) => client.produce(one))
+      const requests = plan
+        .splice(0, round.pipelineDepth ?? PIPELINE_DEPTH)
+        .map((one) => client.produce(one))
       firstRequests[i] ??= requests[0]!
+      round.onSend?.()
       await Promise.all(requests)
     }
   })
@@ -97,10 +103,13 @@ async function browse(
     const requests = Array.from({ length: PIPELINE_DEPTH }, (_, i) => {
       const back = below(random, i % 2 === 0 ? 4 : history.committed)
       return client.fetch([
-        history.query(Math.max(0, history.committed - back), 1 + below(random, 3000)),
+        history.query(
+          Math.max(0, history.committed - back),
+          i % 4 === 0 ? MAX_FETCH_BYTES : 1 + below(random, 1000),
+        ),
       ])
     })
-    await Promise.all([...requests, client.listLatest(history)])
+    await Promise.all([...requests, client.listLatest(history), client.findInMetadata(history)])
   }
 }
 
