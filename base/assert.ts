@@ -10,3 +10,8 @@ export class BrokenInvariant extends Error {
 export function assert(condition: boolean, what: string): asserts condition {
   if (!condition) throw new BrokenInvariant(what)
 }
+
+/** Whether a line of a broker's log reports a failed assertion or another unexpected exception. */
+export function reportsBug(line: string): boolean {
+  return /unexpected exception: |BrokenInvariant/.test(line)
+}

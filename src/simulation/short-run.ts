@@ -3,6 +3,7 @@
 // phase in which everything must recover automatically. Without that phase, the next action could
 // unblock a stuck component and hide the bug. This module does not compare replicas or inject disk
 // faults. The full simulation in simulation.ts does both, at a much higher cost.
+import { reportsBug } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { below, type Random, randomOf } from '../../base/random.ts'
 import { SimulatedClient } from './clients/client.ts'
@@ -56,7 +57,7 @@ class ShortRun {
     const own = scene.settings(seed, size)
     const said = (line: string): void => {
       this.#note(line)
-      if (line.includes('unexpected exception: ')) this.#broken ??= new Error(line)
+      if (reportsBug(line)) this.#broken ??= new Error(line)
     }
     const set = [...shortSettingsOf(seed, size), ...own]
     const delayMs = below(random, 2) === 0 ? 0 : 1 + below(random, 10)

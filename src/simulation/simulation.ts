@@ -1,6 +1,7 @@
 // One run of the deterministic simulation: a cluster of real brokers on virtual time, clients that
 // write and commit, and injected faults. The same seed always produces the same run, regardless of
 // how often the checkers inspect it. Each actor has its own random number generator.
+import { reportsBug } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { below, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
@@ -105,7 +106,7 @@ class Simulation {
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
     const said = (line: string): void => {
       this.#note(line)
-      if (line.includes('unexpected exception: ')) this.#broken ??= new Error(line)
+      if (reportsBug(line)) this.#broken ??= new Error(line)
     }
     // Disks have different speeds, so that some nodes finish syncing before others.
     const disks = randomOf(seed, 'disks')

@@ -1,6 +1,7 @@
 // Errors and reports of a log. A LogFailure (KAFKA_STORAGE_ERROR) normally takes the partition
 // offline until its log resumes or is reopened. A read that fails without finding corruption leaves
 // the log open. A LogReport is information for the operator.
+import { BrokenInvariant } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 
 export type LogOperation =
@@ -41,7 +42,9 @@ export class LogFailure extends Error {
   readonly damage: LogDamage | undefined
 
   constructor(directory: string, operation: LogOperation, cause: unknown) {
-    const reason = isError(cause) ? cause.message : String(cause)
+    // A failed assertion keeps its name, so that it is not mistaken for a disk error.
+    const reason =
+      isError(cause) && !(cause instanceof BrokenInvariant) ? cause.message : String(cause)
     super(`${operation} failed in ${directory}: ${reason}`, { cause })
     this.directory = directory
     this.operation = operation

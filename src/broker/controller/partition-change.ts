@@ -6,6 +6,7 @@
 // Without eligible leader replicas (ELR), the last ISR member is never removed, because it holds
 // the data. It cannot lead while its log directory is offline. With ELR, the ISR can become empty.
 // An ELR member is then elected, or the last leader if the ELR is empty too.
+import { assert } from '../../../base/assert.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { eligibleAfter, lastLeaderAfter, minInsyncOf } from './eligible-leaders.ts'
 import {
@@ -65,6 +66,14 @@ export function partitionChange(
   const { replicas, adding, removing } = assignment
   const next = nextLeader(state, partition, { ...change, replicas, adding, isr: targetIsr })
   const { elected, eligible, lastLeader } = next
+  assert(
+    elected.leader === NO_LEADER || next.isr.includes(elected.leader),
+    'a leader is in its ISR',
+  )
+  assert(
+    !eligible.some((id) => next.isr.includes(id)),
+    'the ELR and the ISR have no replica in common',
+  )
   let leader = elected.leader === partition.leader ? LEADER_UNCHANGED : elected.leader
   const isUnclean = leader !== LEADER_UNCHANGED && elected.unclean
   const isr = isUnclean || !isSame(next.isr, partition.isr) ? next.isr : null

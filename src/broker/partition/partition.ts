@@ -24,6 +24,7 @@ import {
   type PrevalidatedBatch,
   prevalidate,
 } from './append.ts'
+import { assertConsistent } from './invariants.ts'
 import {
   type Assignment,
   type FollowerFetch,
@@ -260,6 +261,7 @@ export class Partition implements AppendTarget {
   takeRole(role: ReplicaRole): void {
     const { assignment, leads, ownId, now } = role
     const { leaderEpoch, replicas } = assignment
+    assert(leaderEpoch >= this.#leaderEpoch, 'a leader epoch never decreases')
     this.#role = role
     if (this.#state !== 'leader' && this.#state !== 'follower') return
     if (!leads) {
@@ -289,7 +291,8 @@ export class Partition implements AppendTarget {
 
   /**
    * Appends whole batches from the leader, keeping their offsets and epochs. They are written at
-   * the end of the tick, and the high watermark advances then. Throws LogFailure.
+   * the end of the tick, and the high watermark advances then. The log start offset follows the
+   * leader's, as far as the records are written. Throws LogFailure.
    */
   replicate(
     batches: Uint8Array,
@@ -298,6 +301,10 @@ export class Partition implements AppendTarget {
     assert(this.#state === 'follower', 'only a follower appends replicated batches')
     if (batches.length > 0) this.log.append(batches, 0, batches.length, this.#leaderEpoch)
     this.#leaderHighWatermark = leader.highWatermark
+    const start = Math.min(leader.logStartOffset, this.log.writtenEndOffset)
+    // A leader deletes only committed records.
+    this.#commitUpTo(start)
+    this.log.moveStartTo(start)
   }
 
   /**
@@ -330,6 +337,11 @@ export class Partition implements AppendTarget {
 
   /** Records a follower's fetch. Its progress moves the high watermark at the end of the tick. */
   fetchedBy(fetch: FollowerFetch, now: number): void {
+    assert(this.#state === 'leader', 'only a leader records the progress of followers')
+    assert(
+      fetch.offset <= this.log.logEndOffset,
+      "a follower's progress is within the leader's log",
+    )
     this.#replicas?.fetched(fetch, this.log.promisedEndOffset, now)
   }
 
@@ -491,12 +503,8 @@ export class Partition implements AppendTarget {
       return
     }
     const promised = this.log.promisedEndOffset
-    const replicated = this.#replicatedEnd(promised)
-    const moved = replicated > this.#highWatermark
-    if (moved) {
-      this.#highWatermark = replicated
-      this.log.producers.onHighWatermark(replicated)
-    }
+    const moved = this.#commitUpTo(this.#replicatedEnd(promised))
+    this.#checkInvariants()
     if (this.#state === 'follower') {
       if (moved) this.#waiters.wakeReaders()
       return
@@ -505,6 +513,24 @@ export class Partition implements AppendTarget {
     const isNewsToFollowers = this.#replicas !== undefined && promised > this.#notifiedEndOffset
     this.#notifiedEndOffset = promised
     if (moved || isNewsToFollowers) this.#waiters.wakeReaders()
+  }
+
+  /** Returns true if the high watermark has advanced. */
+  #commitUpTo(offset: number): boolean {
+    if (offset <= this.#highWatermark) return false
+    this.#highWatermark = offset
+    this.log.producers.onHighWatermark(offset)
+    return true
+  }
+
+  /** Fences the partition, before it acknowledges anything more, if an invariant is violated. */
+  #checkInvariants(): void {
+    try {
+      assertConsistent(this)
+    } catch (error) {
+      this.fence()
+      throw error
+    }
   }
 
   #replicatedEnd(promised: number): number {
@@ -526,6 +552,7 @@ export class Partition implements AppendTarget {
    * later (retention.ts).
    */
   deleteRecordsBefore(offset: number): void {
+    assert(offset <= this.#highWatermark, 'only committed records are deleted')
     this.log.moveStartTo(offset)
     this.#waiters.wakeReaders()
   }

@@ -4,6 +4,7 @@
 // flight at a time. The fetch offset tells the leader what this replica has, so records are synced
 // first if flush.messages requires it.
 import { minOf } from '../../../base/arrays.ts'
+import { assert } from '../../../base/assert.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
@@ -218,6 +219,7 @@ export class ReplicaFetcher {
 
   #fetch(partitions: readonly Partition[], now: number): void {
     const { nodeId, minBytes, maxBytes } = this.#options
+    assert(this.#state === 'idle', 'a fetcher has one request in flight')
     const maxWaitMs = this.#maxWaitMs(now)
     this.#state = 'asking'
     this.#hasNew = false
@@ -326,13 +328,12 @@ export class ReplicaFetcher {
       // This empty log starts at the leader's log start offset, which is inside the first batch.
       const failure = log.truncateFullyAndStartAt(batch.baseOffset)
       if (failure !== undefined) throw failure
+      partition.onLogTruncated()
     }
     partition.replicate(bytes.subarray(0, end), response)
     this.#options.settleSoon(partition)
     const { throttle } = this.#options
     if (throttle.isSet() && throttle.names(partition)) throttle.record(end)
-    const start = Math.min(response.logStartOffset, log.writtenEndOffset)
-    if (start > log.logStartOffset) log.moveStartTo(start)
     const followed = this.#followed.get(partition)
     if (followed === undefined) return
     followed.log.succeeded()
@@ -348,6 +349,9 @@ export class ReplicaFetcher {
     diverging: { readonly epoch: number; readonly endOffset: number },
   ) {
     const { log } = partition
+    if (diverging.endOffset < 0) {
+      return this.#delay(partition, "the leader's diverging epoch has no end offset", false)
+    }
     const own = log.endOffsetForEpoch(diverging.epoch)
     const offset = Math.min(own?.endOffset ?? log.logEndOffset, diverging.endOffset)
     this.#options.truncate(partition, offset)
@@ -369,7 +373,8 @@ export class ReplicaFetcher {
       this.#link.call({ api: ListOffsets, draft }, (result) => {
         const response = 'reply' in result ? result.reply.topics[0]?.partitions[0] : undefined
         const isStill = partition.state === 'follower' && partition.leaderEpoch === leaderEpoch
-        if (response?.errorCode === errors.NONE && isStill) found(response.offset)
+        if (response?.errorCode === errors.NONE && response.offset >= 0 && isStill)
+          found(response.offset)
       })
     }
     offsetAt(LATEST, (end) => {
@@ -451,7 +456,7 @@ function wholeBatches(bytes: Uint8Array, leaderEpoch: number): number {
     if (size === 0) return at
     // The CRC covers neither the magic byte nor the base offset.
     if (batch.at(bytes, at).magic !== MAGIC_V2 || batch.baseOffset < nextOffset) return -1
-    if (!batch.verifyCrc()) return -1
+    if (!batch.verifyCrc() || batch.nextOffset <= batch.baseOffset) return -1
     if (batch.partitionLeaderEpoch > leaderEpoch) return at
     nextOffset = batch.nextOffset
     at += size

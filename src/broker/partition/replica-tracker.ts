@@ -1,5 +1,6 @@
 // The leader's view of a partition's replicas: how far each follower has fetched, which replicas
 // are in sync (ISR), and therefore how far the log is committed. It is pure state and does no I/O.
+import { assert } from '../../../base/assert.ts'
 import type { BrokerImage, PartitionImage } from '../controller/image.ts'
 
 /** The partition's replicas, ISR and epochs according to the metadata. */
@@ -99,6 +100,10 @@ export class ReplicaTracker {
   assign(assignment: Assignment, now: number): void {
     const before = this.#assignment
     if (assignment.partitionEpoch <= before.partitionEpoch) return
+    assert(
+      assignment.leaderEpoch >= before.leaderEpoch,
+      'a later partition epoch never has an earlier leader epoch',
+    )
     this.#assignment = assignment
     this.clearProposal()
     for (const id of assignment.isr) this.#applicants.delete(id)
@@ -143,6 +148,7 @@ export class ReplicaTracker {
 
   fetched(fetch: FollowerFetch, leaderEnd: number, now: number): void {
     const { replicaId, brokerEpoch, offset, logStartOffset } = fetch
+    assert(this.isFollower(replicaId), 'only assigned followers are tracked')
     const before = this.#followers.get(replicaId)
     const isCaughtUp = offset >= leaderEnd
     const reachedPreviousEnd = before !== undefined && offset >= before.leaderEnd
@@ -205,6 +211,7 @@ export class ReplicaTracker {
     // watermark until the controller confirms that the ISR is unchanged.
     const isCertain = [...this.#proposed].every((id) => isr.includes(id))
     if (isSame && isCertain) return undefined
+    assert(proposedIsr.includes(this.#ownId), 'a leader stays in its ISR')
     this.#isProposalInFlight = true
     for (const id of proposedIsr) this.#proposed.add(id)
     return proposedIsr.map((brokerId) => ({

@@ -1,6 +1,7 @@
 // Keeps replication in step with the metadata. It runs a fetcher for each leader that this broker
 // follows, and proposes ISR changes to the controller for the partitions that it leads. In Apache
 // Kafka these are ReplicaFetcherManager and AlterPartitionManager.
+import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestTo, ReplyTo } from '../controller/calls.ts'
@@ -186,6 +187,7 @@ export class ReplicationManager {
   #alter(
     asked: ReadonlyMap<Uuid, readonly { partition: Partition; isr: readonly IsrMember[] }[]>,
   ): void {
+    assert(!this.#isAlterInFlight, 'a broker has one AlterPartition request in flight')
     this.#isAlterInFlight = true
     const topics = [...asked].map(([topicId, partitions]) => ({
       topicId,

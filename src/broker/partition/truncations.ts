@@ -2,6 +2,7 @@
 // when their leader is killed. It first truncates the files of all logs, then writes the offset
 // checkpoints once, and then rebuilds each log's producer state. Until then a partition accepts no
 // batches, is not fetched, and defers any new role. replica-fetcher.ts decides where to truncate.
+import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Log, Truncated } from '../../../storage/log/log.ts'
@@ -54,6 +55,7 @@ export class Truncations {
   add(partition: Partition, offset: number, removed: Truncated = 'end'): void {
     const { log } = partition
     if (this.#isStopped) return
+    assert(offset >= 0, "the leader's offset must be validated before a truncation")
     partition.beginTruncation()
     const job = { partition, log }
     if (log.beginTruncation(offset, removed) !== undefined) return partition.fence()

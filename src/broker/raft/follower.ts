@@ -10,16 +10,15 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { type DataRecord, UnreadableMetadata, visitBatches } from './batches.ts'
+import { checkFetchResponse, type FetchPartitionResponse } from './fetch-checks.ts'
 import type { KafkaRaftClient, RaftOptions } from './raft-client.ts'
 import type { QuorumNetwork } from './quorum-network.ts'
 import * as rules from './quorum.ts'
 import { mustSyncBeforeAck } from './quorum-rules.ts'
 import { METADATA_TOPIC } from './requests.ts'
-import { readSnapshot } from './snapshot.ts'
 import { SnapshotDownload } from './snapshot-download.ts'
 import type { ControlRecordAtOffset } from './voter-history.ts'
 
-type FetchPartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 type SnapshotPartitionResponse = ResponseOf<
   typeof FetchSnapshot
 >['topics'][number]['partitions'][number]
@@ -131,7 +130,9 @@ export class RaftFollower {
       // Back off if the local log has failed. Otherwise the leader would immediately return the
       // same records again.
       if (answer.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#later()
-      this.#take(source, answer)
+      const problem = checkFetchResponse(answer, this.#raft.quorum, this.#raft.log.end)
+      if (problem === undefined) this.#take(source, answer)
+      else this.#ignore(source, problem)
     })
   }
 
@@ -174,14 +175,15 @@ export class RaftFollower {
     readonly endOffset: number
   }): LogFailure | undefined {
     const { highWatermark } = this.#raft.quorum
-    if (diverging.endOffset < highWatermark) {
+    const offset = this.#raft.log.truncationOffset(diverging)
+    if (offset < highWatermark) {
       const cause = new UnreadableMetadata(
-        `the leader's log diverges at offset ${diverging.endOffset}, which is below the ` +
+        `the leader's log diverges at offset ${offset}, which is below the ` +
           `local high watermark ${highWatermark}`,
       )
       return new LogFailure(this.#options.directory, 'truncate', cause)
     }
-    const end = this.#raft.log.truncateTo(diverging)
+    const end = this.#raft.log.truncateTo(offset)
     if (end instanceof LogFailure) return end
     this.#options.cutOff(end.offset)
     this.#raft.logTruncated()
@@ -194,18 +196,12 @@ export class RaftFollower {
     const records: DataRecord[] = []
     const controls: ControlRecordAtOffset[] = []
     const { log: copy, quorum } = this.#raft
-    let next = copy.end.offset
+    assert(quorum.role.name === 'follower', 'only a follower appends fetched metadata')
     try {
       const end = visitBatches(bytes, METADATA_TOPIC, {
         data: (record) => records.push(record),
         control: (record, offset) => controls.push({ record, offset }),
-        batch(batch) {
-          assert(
-            batch.baseOffset === next,
-            'fetched batches must start at the requested offset and have no gaps',
-          )
-          next = batch.nextOffset
-        },
+        batch: () => undefined,
       })
       copy.append(bytes.subarray(0, end), quorum.epoch)
     } catch (error) {
@@ -287,11 +283,11 @@ export class RaftFollower {
         if (answer === undefined) return this.#refused(source, result.reply.errorCode)
         this.#raft.observeLeader(answer.currentLeader)
         if (!this.#isStill(source, epoch)) return this.#later()
-        this.#takePart(download, answer)
+        this.#takePart(source, download, answer)
       })
   }
 
-  #takePart(download: SnapshotDownload, answer: SnapshotPartitionResponse): void {
+  #takePart(source: number, download: SnapshotDownload, answer: SnapshotPartitionResponse): void {
     // Abandon the download after an error or an unexpected position, for example if the leader no
     // longer has this snapshot. The next fetch response will name the snapshot to download.
     if (answer.errorCode !== errors.NONE || answer.position !== download.position) {
@@ -301,12 +297,14 @@ export class RaftFollower {
     this.#raft.step((quorum, context) =>
       rules.handleFetchResponse(this.#raft.rules, quorum, -1, context),
     )
+    let content
     try {
       download.add(answer.unalignedRecords)
       if (download.position < answer.size) return this.#next()
-      download.finish()
+      content = download.finish()
     } catch (error) {
       this.#dropDownload()
+      if (error instanceof UnreadableMetadata) return this.#ignore(source, error.message)
       return this.#fail(new LogFailure(this.#options.directory, 'write', error))
     }
     this.#download = undefined
@@ -314,8 +312,6 @@ export class RaftFollower {
     const { id } = download
     const failure = copy.takeSnapshot(id)
     if (failure !== undefined) return this.#fail(failure)
-    const content = readSnapshot(this.#options.fs, copy.snapshotPath(id), id)
-    assert(content !== undefined, 'a downloaded snapshot must exist on disk')
     this.#options.replaced(content.records)
     this.#raft.votersReplaced(content.voters)
     this.#raft.step((quorum) => rules.snapshotTaken(quorum, copy.end))
@@ -329,6 +325,11 @@ export class RaftFollower {
     } else if (errorCode !== errors.NONE) {
       network.note(`controller ${source} rejected a metadata fetch: ${errorName(errorCode)}`)
     }
+    this.#later()
+  }
+
+  #ignore(source: number, problem: string): void {
+    this.#options.network.note(`ignoring invalid metadata from controller ${source}: ${problem}`)
     this.#later()
   }
 

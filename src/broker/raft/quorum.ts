@@ -124,14 +124,6 @@ export function durable(quorum: Quorum): DurableQuorum {
 }
 
 /**
- * Thrown if two nodes lead the same epoch. This means that a node has lost its quorum-state file,
- * and committed records are no longer safe.
- */
-export class TwoLeaders extends Error {
-  override readonly name = 'TwoLeaders'
-}
-
-/**
  * The base of the random backoff after a lost election, whose upper bound doubles with each loss up
  * to controller.quorum.election.backoff.max.ms. It also scales the short wait before an election
  * after startup or after losing the connection to the leader.
@@ -312,9 +304,19 @@ export function handleVoteResponse(
 }
 
 /**
- * Handles an epoch and leader (-1 if unknown) reported in any message. Throws TwoLeaders if this
- * node knows a different leader for that epoch.
+ * Whether a message names another leader for the current epoch than this node knows. If the message
+ * is true, a node has lost its quorum-state file, and committed records are no longer safe.
  */
+export function namesSecondLeader(
+  quorum: Quorum,
+  { epoch, leaderId }: { readonly epoch: number; readonly leaderId: number },
+): boolean {
+  return (
+    epoch === quorum.epoch && leaderId >= 0 && quorum.leaderId >= 0 && leaderId !== quorum.leaderId
+  )
+}
+
+/** Handles an epoch and leader (-1 if unknown) reported in any message. */
 export function leaderLearned(
   rules: QuorumRules,
   quorum: Quorum,
@@ -325,10 +327,7 @@ export function leaderLearned(
   const next = epochSeen(rules, quorum, heard.epoch, context)
   const { leaderId } = heard
   if (leaderId < 0 || leaderId === next.leaderId) return next
-  if (next.leaderId >= 0) {
-    const message = `nodes ${next.leaderId} and ${leaderId} are both leaders in epoch ${next.epoch}`
-    throw new TwoLeaders(`${message} of the metadata quorum`)
-  }
+  assert(next.leaderId < 0, 'a second leader for an epoch must be rejected by the caller')
   // If the reported leader is this node, that leadership ended when its previous process exited, so
   // there is no leader to follow.
   if (leaderId === rules.nodeId) return next
@@ -389,6 +388,7 @@ export function handleFetchRequest(
 ): Quorum {
   const { role, logEnd } = quorum
   if (role.name !== 'leader') return quorum
+  assert(by.offset <= logEnd.offset, 'a replica acknowledges only records that the leader has')
   const peers = withFetch(role.peers, by, { logEnd: logEnd.offset, now: context.now })
   const until = isSoleVoter(rules)
     ? Infinity
@@ -619,6 +619,10 @@ function startElection(rules: QuorumRules, quorum: Quorum, context: StepContext)
 
 function becomeLeader(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { nodeId, voters } = rules
+  assert(
+    quorum.role.name === 'candidate' && isMajority(rules, quorum.role.votes.granted),
+    'a leader has the votes of a majority',
+  )
   const peers = new Map<number, Progress>()
   for (const voter of voters) if (voter !== nodeId) peers.set(voter, NO_PROGRESS)
   const until = isSoleVoter(rules) ? Infinity : context.now + majorityTimeoutMs(rules)

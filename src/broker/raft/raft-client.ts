@@ -3,13 +3,14 @@
 // anything that depends on a new epoch or vote, appends LeaderChange when elected, counts its own
 // records only after an fsync, and sends the requests that the current state requires. It does not
 // interpret data records.
-import { assert } from '../../../base/assert.ts'
+import { assert, BrokenInvariant } from '../../../base/assert.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { ControlRecord } from '../../../protocol/records/index.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Link } from '../../net/link.ts'
 import type { DataRecord } from './batches.ts'
 import { controlBatch, leaderChangeRecord, type VoterEndpoint } from './control-records.ts'
+import { assertTransition } from './invariants.ts'
 import { type RaftLogOptions, KafkaRaftLog } from './raft-log.ts'
 import { QuorumStateStore } from './quorum-state-store.ts'
 import type { Peers } from './progress.ts'
@@ -26,6 +27,8 @@ import type { ControlRecordAtOffset, VotersAt } from './voter-history.ts'
 import { endpointOn, orUnknown } from './voter-set.ts'
 
 export interface RaftOptions extends Omit<RaftLogOptions, 'isShared'> {
+  /** Called when the log cannot be written, or when it is not safe to continue. */
+  readonly failed: (error: Error) => void
   readonly deadlines: Deadlines
   /**
    * The quorum settings with the configured voters, which apply until the log contains a voter set.
@@ -294,14 +297,24 @@ export class KafkaRaftClient {
   step(next: (quorum: Quorum, context: rules.StepContext) => Quorum): boolean {
     if (!this.log.isOpen) return false
     const before = this.quorum
-    const after = next(before, this.#stepContext())
-    return after === before || this.#enter(after)
+    try {
+      const after = next(before, this.#stepContext())
+      return after === before || this.#enter(after)
+    } catch (error) {
+      if (error instanceof BrokenInvariant) this.#options.failed(error)
+      throw error
+    }
   }
 
-  /** Processes the epoch and leader that another node reported. */
+  /** Processes the epoch and leader that another node reported. A second leader stops this node. */
   observeLeader(answer: { readonly leaderEpoch: number; readonly leaderId: number }): void {
     const epoch = answer.leaderEpoch
     const leaderId = this.#reachable(answer.leaderId)
+    if (rules.namesSecondLeader(this.quorum, { epoch, leaderId })) {
+      const both = `nodes ${this.quorum.leaderId} and ${leaderId} are both leaders in epoch ${epoch}`
+      const cause = 'a controller has probably lost its quorum-state file'
+      return this.#options.failed(new Error(`${both} of the metadata quorum; ${cause}`))
+    }
     this.step((quorum, context) =>
       rules.leaderLearned(this.rules, quorum, { epoch, leaderId }, context),
     )
@@ -408,6 +421,7 @@ export class KafkaRaftClient {
   }
 
   #enter(next: Quorum): boolean {
+    assertTransition(this.rules.nodeId, this.#quorum, next)
     // Persist the state first, because other nodes must not learn of a state that a crash could
     // undo.
     if (!this.#tryPersist(rules.durable(next))) return false

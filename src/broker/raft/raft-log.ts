@@ -234,14 +234,14 @@ export class KafkaRaftLog {
     return { kind: 'diverging', epoch, endOffset }
   }
 
-  /** Truncates the log to the diverging epoch that the leader reported. Returns the new end. */
-  truncateTo(diverging: {
-    readonly epoch: number
-    readonly endOffset: number
-  }): LogEnd | LogFailure {
+  /** Returns the offset from which this log differs, given the leader's diverging epoch. */
+  truncationOffset(diverging: { readonly epoch: number; readonly endOffset: number }): number {
     const own = this.#endOfEpoch(diverging.epoch)
-    const offset =
-      own.epoch === diverging.epoch ? Math.min(own.offset, diverging.endOffset) : own.offset
+    return own.epoch === diverging.epoch ? Math.min(own.offset, diverging.endOffset) : own.offset
+  }
+
+  /** Removes the records from `offset` on. Returns the new end. */
+  truncateTo(offset: number): LogEnd | LogFailure {
     return this.#log.truncateTo(offset) ?? this.end
   }
 

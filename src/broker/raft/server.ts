@@ -84,6 +84,7 @@ export class RaftServer {
     const isTooNew = preVote ? lastOffsetEpoch > epoch : lastOffsetEpoch >= epoch
     if (offset < 0 || lastOffsetEpoch < 0 || isTooNew) errorCode = errors.INVALID_REQUEST
     else if (epoch < raft.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
+    else if (asked.replicaId < 0) errorCode = errors.INVALID_REQUEST
     else if (!this.#isAddressedToThisNode(request.voterId, asked.voterDirectoryId)) {
       raft.observeLeader({ leaderEpoch: epoch, leaderId: -1 })
       errorCode = errors.INVALID_VOTER_KEY
@@ -271,9 +272,16 @@ export class RaftServer {
     const refused = this.#refusal(request.clusterId, asked !== undefined)
     if (asked === undefined || refused !== errors.NONE) return { errorCode: refused, topics: [] }
     const { raft } = this.#options
-    const isPast = asked.leaderEpoch < raft.quorum.epoch
-    if (!isPast) raft.learn(asked.leaderId, request.leaderEndpoints)
-    const errorCode = isPast ? errors.FENCED_LEADER_EPOCH : take(asked)
+    const { leaderId, leaderEpoch: epoch } = asked
+    let errorCode: number
+    if (epoch < raft.quorum.epoch) errorCode = errors.FENCED_LEADER_EPOCH
+    else if (leaderId < 0 || rules.namesSecondLeader(raft.quorum, { epoch, leaderId })) {
+      // A real second leader stops when it sees the first one in the response.
+      errorCode = errors.INVALID_REQUEST
+    } else {
+      raft.learn(leaderId, request.leaderEndpoints)
+      errorCode = take(asked)
+    }
     const partitions = [{ partitionIndex: 0, errorCode, ...this.#leader() }]
     const topics = [{ topicName: METADATA_TOPIC, partitions }]
     return { errorCode: errors.NONE, topics, nodeEndpoints: this.#endpoints() }

@@ -1,9 +1,10 @@
 // Downloads a snapshot from the leader. It is written under a temporary name, synced and then
 // renamed, so a file with the final name is always complete.
+import { assert } from '../../../base/assert.ts'
 import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
-import { snapshotFile, type SnapshotId } from './snapshot.ts'
+import { readSnapshot, type SnapshotContent, snapshotFile, type SnapshotId } from './snapshot.ts'
 
 export class SnapshotDownload {
   readonly id: SnapshotId
@@ -43,11 +44,15 @@ export class SnapshotDownload {
     this.position += bytes.length
   }
 
-  finish(): void {
+  /** Returns the snapshot. If it is corrupt, throws UnreadableMetadata before the rename. */
+  finish(): SnapshotContent {
+    const content = readSnapshot(this.#fs, `${this.#path}.part`, this.id)
+    assert(content !== undefined, 'a downloaded snapshot must exist on disk')
     this.#file.sync()
     this.#close()
     this.#fs.rename(`${this.#path}.part`, this.#path)
     this.#fs.syncDirectory(this.#directory)
+    return content
   }
 
   abandon(): void {

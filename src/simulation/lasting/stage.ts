@@ -1,5 +1,6 @@
 // The cluster of a run with lasting faults, and what the run's scenes, probes and rules share: the
 // passing of time, the health of nodes and links, and the violations found so far.
+import { reportsBug } from '../../../base/assert.ts'
 import { below, randomOf } from '../../../base/random.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import { SimulatedClient } from '../clients/client.ts'
@@ -67,7 +68,7 @@ export class Stage {
     ]
     const said = (line: string): void => {
       this.note(line)
-      if (/unexpected exception: |^node \d+ fails: /.test(line)) this.fail('safety', line)
+      if (reportsBug(line) || /^node \d+ fails: /.test(line)) this.fail('safety', line)
     }
     const setOf = (id: number): string[] => [this.#listenersOf(id)]
     this.cluster = new Cluster({ nodes: size, seed, set, setOf, said })

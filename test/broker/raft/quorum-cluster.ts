@@ -4,6 +4,7 @@
 // (KIP-853), leaders add and remove voters, and disks are replaced. Raft's safety properties are
 // checked after each event.
 import { type Random, below } from '../../../base/random.ts'
+import { assertTransition } from '../../../src/broker/raft/invariants.ts'
 import * as rules from '../../../src/broker/raft/quorum.ts'
 import type { DurableQuorum, LogEnd, Quorum } from '../../../src/broker/raft/quorum.ts'
 import {
@@ -218,13 +219,14 @@ export class QuorumCluster {
     node.rules = this.#rulesOf(node, node.log)
     const quorum = rules.openQuorum(node.rules, node.disk, endOf(node.log), this.moment())
     node.quorum = { ...quorum, role: { name: 'unattached', until: 0 } }
-    this.#move(node, quorum)
+    this.#move(node, quorum, true)
     this.#note(`${node.rules.nodeId} starts as ${quorum.role.name}`)
   }
 
   /** Applies a state transition as the real Raft driver would, and checks the invariants. */
-  #move(node: Node, next: Quorum): void {
+  #move(node: Node, next: Quorum, isStart = false): void {
     const before = node.quorum
+    assertTransition(node.rules.nodeId, isStart ? undefined : before, next)
     node.quorum = next
     const { epoch } = next
     this.#checkVote(node, next)

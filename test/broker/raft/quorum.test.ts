@@ -163,7 +163,8 @@ describe('three voters', () => {
 
   test('throws if it learns of two leaders in one epoch', () => {
     const heard = { epoch: 1, leaderId: 2 }
-    expect(() => quorum.leaderLearned(rules, leading(), heard, at(2000))).toThrow(quorum.TwoLeaders)
+    expect(() => quorum.leaderLearned(rules, leading(), heard, at(2000))).toThrow('a second leader')
+    expect(quorum.namesSecondLeader(leading(), heard)).toBe(true)
   })
 
   test("a resigning leader's first successor starts an election at once, and the next later", () => {

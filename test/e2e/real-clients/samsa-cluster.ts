@@ -1,6 +1,6 @@
 // Runs `samsa cluster start` and sends commands to it. That command launches the nodes itself, so
 // checks that use this class also test the product's launcher.
-import { mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync } from 'node:fs'
 import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -39,6 +39,7 @@ export class SamsaCluster {
   static async start(trial: Trial, set: readonly string[] = []): Promise<SamsaCluster> {
     const directory = path.join(trial.directory(), 'cluster')
     mkdirSync(directory)
+    trial.watchLogs(() => nodeLogs(directory))
     const login = trial.isSecure ? await securedLogin(trial.directory()) : undefined
     const settings = [...set, ...(login?.set ?? [])]
     for (let attempt = 0; ; attempt++) {
@@ -110,4 +111,10 @@ export class SamsaCluster {
     })
     return view
   }
+}
+
+/** Returns the log files of the nodes in a cluster's directory. */
+export function nodeLogs(directory: string): string[] {
+  const names = existsSync(directory) ? readdirSync(directory) : []
+  return names.filter((name) => name.endsWith('.log')).map((name) => path.join(directory, name))
 }

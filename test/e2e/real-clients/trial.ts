@@ -1,8 +1,9 @@
 // A `Trial` is one run of an interoperability check. It records assertions and measurements, and
 // provides temporary directories and brokers that are cleaned up when the check ends.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { reportsBug } from '../../../base/assert.ts'
 import type { Cluster } from '../apache-kafka/cluster.ts'
 import { stablePort } from '../../support/port.ts'
 import { logTail } from '../../support/program.ts'
@@ -66,6 +67,7 @@ export class Trial {
   #isKept = false
   readonly #cleanUps: (() => Promise<void> | void)[] = []
   readonly #brokers: Cluster[] = []
+  readonly #logs: (() => readonly string[])[] = []
 
   constructor(options: TrialOptions) {
     this.#options = options
@@ -130,6 +132,11 @@ export class Trial {
     this.failures.push(...own.failures)
   }
 
+  /** Makes `end` fail the check if one of these logs has a failed assertion or an exception. */
+  watchLogs(files: () => readonly string[]): void {
+    this.#logs.push(files)
+  }
+
   directory(): string {
     const dir = mkdtempSync(path.join(tmpdir(), 'samsa-interop-'))
     this.after(() => {
@@ -147,6 +154,7 @@ export class Trial {
       config: { 'samsa.profile': this.#profile, ...config },
     })
     this.#brokers.push(cluster)
+    this.watchLogs(() => [cluster.logFile])
     this.after(() => cluster.stop({ keep: this.#isKept }))
     return cluster
   }
@@ -156,6 +164,9 @@ export class Trial {
    * listed in `failures`.
    */
   async end(hasCrashed: boolean): Promise<void> {
+    const logs = this.#logs.flatMap((files) => files()).filter((file) => existsSync(file))
+    const bugs = logs.flatMap((file) => readFileSync(file, 'utf8').split('\n').filter(reportsBug))
+    if (logs.length > 0) this.equal(`${logs.length} broker logs report no bug`, bugs, [])
     const isFailed = hasCrashed || this.failures.length > 0
     this.#isKept = this.#keepsFailed && isFailed
     if (isFailed) {

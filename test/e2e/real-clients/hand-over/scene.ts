@@ -24,6 +24,7 @@ import { clientSecurity } from '../../../../src/security/client-security.ts'
 import { securedNetwork } from '../../../../src/security/secured-network.ts'
 import { stablePort } from '../../../support/port.ts'
 import { securedLogin } from '../secured.ts'
+import { nodeLogs } from '../samsa-cluster.ts'
 import type { Trial } from '../trial.ts'
 import { sleep, until } from '../../../support/until.ts'
 import { killOnExit, localEnvironment } from '../../../support/subprocess.ts'
@@ -75,6 +76,7 @@ export class Scene {
     this.#options = options
     this.home = trial.directory()
     this.directory = options.place?.directory ?? path.join(this.home, 'cluster')
+    trial.watchLogs(() => nodeLogs(this.directory))
     this.kafka = path.join(this.home, 'kafka')
     this.release = options.release ?? '4.4.0'
     unpack(this.kafka, this.release)
