@@ -32,7 +32,14 @@ export function validateTopicConfig(name: string, value: string): string | undef
   if (key === undefined) return unknownKey('topic', name, Object.keys(topicKeys))
   // A list in a topic configuration may contain duplicates, unlike a list in a dynamic broker or
   // group configuration.
-  return validateValue(key, name, value, parseLenient)
+  return validateValue(key, name, value, parseLenient) ?? validateWildcard(name, value)
+}
+
+/** The parser does not check this, because a value that is already stored must remain readable. */
+function validateWildcard(name: string, value: string): string | undefined {
+  if (!name.endsWith('.throttled.replicas') || !value.includes('*')) return undefined
+  if (value.replaceAll(/[\s,]/g, '') === '*') return undefined
+  return `Invalid value '${value}' for ${name}: expected * to be the only entry.`
 }
 
 /**

@@ -60,6 +60,11 @@ test.each([
   ['cleanup.policy', 'shrink', /cleanup\.policy.*compact or delete/],
   ['segment.bytes', '1', /segment\.bytes.*1048576/],
   ['leader.replication.throttled.replicas', '0:1,1:2', undefined],
+  ['leader.replication.throttled.replicas', '0:1,1:1,', undefined],
+  ['follower.replication.throttled.replicas', ',0:1', undefined],
+  ['follower.replication.throttled.replicas', '*,', undefined],
+  ['leader.replication.throttled.replicas', '*,0:1', /only entry/],
+  ['follower.replication.throttled.replicas', '*, *', /only entry/],
   ['leader.replication.throttled.replicas', 'all', /partition:broker/],
   [
     'retention.mss',

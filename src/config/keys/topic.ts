@@ -62,7 +62,7 @@ export const topicKeys = {
     doc: 'Time after which the log is flushed to disk (fsync).',
   }),
   'follower.replication.throttled.replicas': list('', {
-    pattern: /^(\*|\d+:\d+)$/,
+    pattern: /^(\*|\d+:\d+)?$/,
     shape: '* or partition:broker entries',
     doc:
       'Replicas that are throttled on the follower side, as `partition:broker` entries or `*` ' +
@@ -78,7 +78,7 @@ export const topicKeys = {
     doc: 'Segment size below the usual minimum, for tests.',
   }),
   'leader.replication.throttled.replicas': list('', {
-    pattern: /^(\*|\d+:\d+)$/,
+    pattern: /^(\*|\d+:\d+)?$/,
     shape: '* or partition:broker entries',
     doc:
       'Replicas that are throttled on the leader side, as `partition:broker` entries or `*` ' +
