@@ -70,6 +70,7 @@ function fetchGroup(
   const question = { caller, request: { ...group, topics, requireStable } }
   scope.groups.submit('offset-fetch', group.groupId, question, ({ errorCode, reply }) => {
     if (reply === null) return found(groupError(group, errorCode, caller.apiVersion))
+    if (reply.errorCode !== errors.NONE) return found(reply)
     const fetched = topics === null ? allOf(scope, reply.topics) : reply.topics
     const hidden = asked.refused.map((one) => noOffsets(one, errors.TOPIC_AUTHORIZATION_FAILED))
     const missing = unknown.map((topic) => noOffsets(topic, errors.UNKNOWN_TOPIC_ID))

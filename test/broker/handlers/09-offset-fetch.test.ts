@@ -1,9 +1,12 @@
 import { expect, test } from 'vitest'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
+import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { offsetCommit } from '../../../src/broker/handlers/08-offset-commit.ts'
 import { offsetFetch } from '../../../src/broker/handlers/09-offset-fetch.ts'
+import { BrokerHarness } from '../../support/broker-harness.ts'
 import { GroupHarness, ORDERS_ID, versionsOf } from './group-harness.ts'
 
 function benchWithOffsets(): GroupHarness {
@@ -56,6 +59,24 @@ test('an unknown topic ID fails only that topic', () => {
   expect(reply.groups[0]?.topics).toMatchObject([
     { topicId: ORDERS_ID, partitions: [{ errorCode: errors.NONE }] },
     { topicId: unknown, partitions: [{ errorCode: errors.UNKNOWN_TOPIC_ID }] },
+  ])
+})
+
+test('the error for an unknown member lists no topics, not even unknown ones', async () => {
+  const link = (await BrokerHarness.start()).link()
+  link.ask(FindCoordinator, 4, { keyType: 0, coordinatorKeys: ['a'] })
+  link.ask(ConsumerGroupHeartbeat, 1, {
+    groupId: 'a',
+    memberId: 'member',
+    memberEpoch: 0,
+    rebalanceTimeoutMs: 1000,
+    subscribedTopicNames: ['orders'],
+    topicPartitions: [],
+  })
+  const topics = [{ topicId: ORDERS_ID, partitionIndexes: [0] }]
+  const groups = [{ groupId: 'a', memberId: 'other', memberEpoch: 1, topics }]
+  expect(link.ask(OffsetFetch, 10, { groups }).groups).toEqual([
+    { groupId: 'a', errorCode: errors.UNKNOWN_MEMBER_ID, topics: [] },
   ])
 })
 
