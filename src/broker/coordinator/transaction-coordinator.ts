@@ -43,6 +43,11 @@ export interface TransactionCoordinatorOptions extends ShardDependencies {
    * CONCURRENT_TRANSACTIONS.
    */
   readonly maxWaitMs: number
+  /**
+   * Whether an InitProducerId request that aborts an open transaction waits for the abort. If not,
+   * it fails with CONCURRENT_TRANSACTIONS as in Apache Kafka, and the client must retry.
+   */
+  readonly initWaitsForAbort: boolean
 }
 
 export class TransactionCoordinator {
@@ -110,7 +115,9 @@ export class TransactionCoordinator {
   initProducerId(request: InitRequest, onReply: (reply: ProducerReply) => void): void {
     const submit = (done: (reply: ProducerReply) => void): void =>
       this.#withProducerId('init', request, done)
-    this.#retryWhileEnding(request.transactionalId, submit, onReply)
+    const aborts = this.#transaction(request.transactionalId)?.state === 'Ongoing'
+    if (aborts && !this.#options.initWaitsForAbort) submit(onReply)
+    else this.#retryWhileEnding(request.transactionalId, submit, onReply)
   }
 
   end(request: EndRequest, onReply: (reply: ProducerReply) => void): void {
@@ -211,9 +218,13 @@ export class TransactionCoordinator {
     attempt()
   }
 
-  #isEnding(transactionalId: string): boolean {
+  #transaction(transactionalId: string): Transaction | undefined {
     const state = this.#shards.stateOf(this.partitionOf(transactionalId))
-    const transaction = state?.hard.transactions.get(transactionalId)
+    return state?.hard.transactions.get(transactionalId)
+  }
+
+  #isEnding(transactionalId: string): boolean {
+    const transaction = this.#transaction(transactionalId)
     return transaction !== undefined && isEnding(transaction)
   }
 

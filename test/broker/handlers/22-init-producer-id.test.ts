@@ -5,6 +5,8 @@ import { errors } from '../../../protocol/errors.ts'
 import { initProducerId } from '../../../src/broker/handlers/22-init-producer-id.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
+import { createTopic } from '../../support/requests.ts'
+import { TxnProducer } from '../../support/txn-producer.ts'
 import { versionsOf } from './group-harness.ts'
 
 let bench: BrokerHarness
@@ -76,6 +78,27 @@ test('a transactional ID keeps its producer ID and gets a new epoch each time', 
   expect(first).toMatchObject({ errorCode: errors.NONE, producerEpoch: 0 })
   const second = ask(4, { transactionalId: 't' })
   expect(second).toMatchObject({ producerId: first.producerId, producerEpoch: 1 })
+})
+
+test.each([
+  ['kafka', 'CONCURRENT_TRANSACTIONS'],
+  ['development', 'NONE'],
+])('in the %s profile, aborting an open transaction returns %s', async (profile, error) => {
+  await bench.stop()
+  await bench.start([
+    `samsa.profile=${profile}`,
+    'transaction.state.log.replication.factor=1',
+    'transaction.state.log.min.isr=1',
+    'transaction.state.log.num.partitions=1',
+  ])
+  link = bench.link()
+  createTopic(link, 'orders')
+  const [zombie, successor] = [new TxnProducer(link, 't'), new TxnProducer(link, 't')]
+  zombie.findCoordinator()
+  bench.settle()
+  expect([zombie.init(), zombie.add('orders')]).toEqual(['NONE', 'NONE'])
+  expect([successor.init(), successor.init()]).toEqual([error, 'NONE'])
+  expect(zombie.end(true)).toBe('PRODUCER_FENCED')
 })
 
 test('rejects a transaction timeout below 1 or above transaction.max.timeout.ms', () => {
