@@ -106,11 +106,18 @@ export const STAGES: readonly Stage[] = [
     name: 'oracle',
     covers: "compares the responses of handlers, coordinators and controller with Apache Kafka's",
     command:
-      'npm run oracle -- --seed $SEED && npm run oracle -- --release 3.9 --seed $SEED --sequences 5',
+      'npm run oracle -- --seed $SEED --steps 60000 && ' +
+      'npm run oracle -- --release 3.9 --seed $SEED --sequences 5 --steps 10000',
     short:
-      'npm run oracle -- --seed $SEED --sequences 3 ' +
-      '--only versions,03-,08-,10-,19-create,24-,32-,68-,76-,78-,88-',
-    sources: [...REQUESTS, 'src/broker/quotas/', 'src/config/'],
+      'npm run oracle -- --seed $SEED --sequences 3 --steps 5000 ' +
+      '--only versions,03-,08-,10-,19-create,24-,32-,68-,76-,78-,88-,stateful',
+    sources: [
+      ...REQUESTS,
+      'src/broker/quotas/',
+      'src/config/',
+      'storage/cleaner/',
+      'storage/producers/',
+    ],
     needs: JAVA,
   },
   {

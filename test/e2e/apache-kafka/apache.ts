@@ -4,7 +4,7 @@
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import type { Cluster, Endpoint } from './cluster.ts'
+import { type Endpoint, RESTART_GRACE_MS, type RestartableCluster } from './cluster.ts'
 import { requireTool, TOOLS_VERSION, type ApacheVersion } from './libs.ts'
 import { formatStorage, jvmOptions, loggingOptions } from './node.ts'
 import { serverProperties, startServer } from './node.ts'
@@ -28,7 +28,7 @@ export interface ApacheOptions {
 }
 
 /** Formats and starts a broker, and waits until it is ready. This takes about 4 s. */
-export async function startApache(options: ApacheOptions = {}): Promise<Cluster> {
+export async function startApache(options: ApacheOptions = {}): Promise<RestartableCluster> {
   requireTool('java', ['-version'])
   const version = options.version ?? '4.4.0'
   const home = mkdtempSync(path.join(tmpdir(), `apache-${version}-`))
@@ -44,12 +44,14 @@ export async function startApache(options: ApacheOptions = {}): Promise<Cluster>
   const { releaseVersion } = options
   const level = releaseVersion === undefined ? [] : ['--release-version', releaseVersion]
   await formatStorage(node, clusterId, [...level, ...(standalone ? ['--standalone'] : [])])
-  const program = await startServer(node)
+  let program = await startServer(node)
   return {
     name: `apache ${version}`,
     bootstrap: { host: '127.0.0.1', port },
     clusterId,
-    pid: program.pid,
+    get pid() {
+      return program.pid
+    },
     dataDir,
     logFile: program.logFile,
     async stop({ keep = false } = {}) {
@@ -57,6 +59,10 @@ export async function startApache(options: ApacheOptions = {}): Promise<Cluster>
       if (!keep) rmSync(home, { recursive: true, force: true })
     },
     kill: () => program.kill(),
+    async restart() {
+      await program.stop(RESTART_GRACE_MS)
+      program = await startServer(node)
+    },
   }
 }
 

@@ -24,3 +24,11 @@ export interface Cluster {
   /** Sends SIGKILL and keeps the directory, for crash tests. */
   kill(): Promise<void>
 }
+
+export interface RestartableCluster extends Cluster {
+  /** Shuts the broker down cleanly, and starts it again with the same directory and port. */
+  restart(): Promise<void>
+}
+
+/** Long enough for a clean shutdown on an overloaded machine. */
+export const RESTART_GRACE_MS = 300_000

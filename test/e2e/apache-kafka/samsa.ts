@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { stablePort } from '../../support/port.ts'
-import type { Cluster } from './cluster.ts'
+import { RESTART_GRACE_MS, type RestartableCluster } from './cluster.ts'
 import { startProgram } from '../../support/program.ts'
 
 export interface SamsaOptions {
@@ -21,7 +21,7 @@ export interface SamsaOptions {
   readonly env?: Readonly<Record<string, string>>
 }
 
-export async function startSamsa(options: SamsaOptions = {}): Promise<Cluster> {
+export async function startSamsa(options: SamsaOptions = {}): Promise<RestartableCluster> {
   const home = mkdtempSync(path.join(tmpdir(), 'samsa-'))
   const dataDir = options.dataDir ?? path.join(home, 'logs')
   const port = options.port ?? (await stablePort())
@@ -37,16 +37,22 @@ export async function startSamsa(options: SamsaOptions = {}): Promise<Cluster> {
     isLimited ? 'sh' : process.execPath,
     isLimited ? ['-c', ...limited] : args,
   ]
-  const program = startProgram(command, words, {
-    logFile: path.join(home, 'server.log'),
-    env: { ...process.env, ...options.env },
-  })
-  await program.ready(/\[KafkaServer id=\d+\] started/, 120_000)
+  const start = async () => {
+    const started = startProgram(command, words, {
+      logFile: path.join(home, 'server.log'),
+      env: { ...process.env, ...options.env },
+    })
+    await started.ready(/\[KafkaServer id=\d+\] started/, 120_000)
+    return started
+  }
+  let program = await start()
   return {
     name: 'samsa',
     bootstrap: { host: '127.0.0.1', port },
     clusterId: '',
-    pid: program.pid,
+    get pid() {
+      return program.pid
+    },
     dataDir,
     logFile: program.logFile,
     async stop({ keep = false, graceMs } = {}) {
@@ -54,5 +60,9 @@ export async function startSamsa(options: SamsaOptions = {}): Promise<Cluster> {
       if (!keep) rmSync(home, { recursive: true, force: true })
     },
     kill: () => program.kill(),
+    async restart() {
+      await program.stop(RESTART_GRACE_MS)
+      program = await start()
+    },
   }
 }

@@ -4,10 +4,12 @@
 //
 //   npm run oracle [-- --release 4.4|3.9] [--only NAME,...] [--seed N] [--sequences N]
 //                  [--against samsa|apache] [--answers FILE]
+//                  [--steps N] [--shrink-seconds N] [--no-restart]
 //
 // Both clusters are formatted with the feature levels of --release. --answers writes Apache Kafka's
 // responses to FILE. Scenarios with `security`, `voters`, `at-controller` or `two-nodes` in their
-// names run on separate pairs of clusters.
+// names run on separate pairs of clusters. The last three options are for the sequences in
+// stateful/, which `--only stateful` selects.
 import { writeFileSync } from 'node:fs'
 import { logTail } from '../../support/program.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
@@ -20,6 +22,7 @@ import { print, printFindings, printTable } from './report.ts'
 import { settingsAtController } from './scenarios/44-broker-settings.ts'
 import { scenarios } from './scenarios/index.ts'
 import { securityScenarios, unlistedScenarios } from './security/index.ts'
+import { compareStateful, families } from './stateful/index.ts'
 import type { Entry, Scenario } from './trial.ts'
 import { twoNodeScenarios } from './two-nodes/scenarios.ts'
 
@@ -43,7 +46,7 @@ const differences = against === 'apache' ? [] : readDifferences()
 const allowed = new Map<Finding, Difference>()
 const played: Played[] = []
 print(`apache against ${against}, both at ${release}, seed ${seed}`)
-const chosen = (all: readonly Scenario[]) =>
+const chosen = <Named extends { readonly name: string }>(all: readonly Named[]) =>
   all.filter(
     ({ name }) => only === undefined || only.split(',').some((part) => name.includes(part)),
   )
@@ -59,7 +62,19 @@ if (answersFile !== undefined) {
   const entries = played.flatMap((one) => one.entries)
   writeFileSync(answersFile, entries.map((entry) => `${showAll(entry)}\n`).join(''))
 }
-process.exitCode = report(ranges.find((one) => one !== undefined))
+const advertised = ranges.find((one) => one !== undefined)
+const stateful = chosen(families)
+if (advertised !== undefined || stateful.length === 0) process.exitCode = report(advertised)
+if (stateful.length > 0) {
+  const isEqual = await compareStateful(await startPair(against, 'stateful', release), {
+    families: stateful,
+    seed,
+    steps: Number(option('steps') ?? 20_000),
+    shrinkMs: Number(option('shrink-seconds') ?? 120) * 1000,
+    restarts: !args.includes('--no-restart'),
+  })
+  if (!isEqual) process.exitCode = 1
+}
 print(`${((performance.now() - started) / 1000).toFixed(1)} s`)
 
 function showAll({ api, version, label, by, request, result }: Entry): string {

@@ -16,10 +16,12 @@ export type Json =
 export interface Names {
   readonly prefix: string
   readonly known: Map<string, string>
+  /** Later times come from a broker's clock, and are masked. */
+  readonly recent: number
 }
 
-export function newNames(prefix: string): Names {
-  return { prefix, known: new Map() }
+export function newNames(prefix: string, recent = RECENT): Names {
+  return { prefix, known: new Map(), recent }
 }
 
 /** Human-readable fields. Only whether they are null, empty or non-empty is compared. */
@@ -109,6 +111,9 @@ const UNORDERED: Readonly<Record<string, string>> = {
   'ConsumerGroupDescribe.members': 'memberId',
   'ConsumerGroupDescribe.partitions': ITSELF,
   'ConsumerGroupHeartbeat.partitions': ITSELF,
+  'ConsumerGroupDescribe.subscribedTopicNames': ITSELF,
+  'ConsumerGroupDescribe.topicPartitions': 'topicName',
+  'ConsumerGroupHeartbeat.topicPartitions': 'topicName',
   'StreamsGroupDescribe.members': 'memberId',
   'DescribeClientQuotas.entries': 'entity',
 }
@@ -225,7 +230,7 @@ function compareIds(a: unknown, b: unknown, { known }: Names): number {
 
 function number(key: string, value: number, names: Names): Json {
   if (key === 'port') return '<port>'
-  if (TIMES.has(key) && value > RECENT && Number.isFinite(value)) return '<time>'
+  if (TIMES.has(key) && value > names.recent && Number.isFinite(value)) return '<time>'
   // Round up to seconds, because the throttle time shrinks by however long each cluster took to
   // reach this request.
   if (key === 'throttleTimeMs') return Math.ceil(value / 1000) * 1000

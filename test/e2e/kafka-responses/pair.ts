@@ -13,6 +13,7 @@ import { launchQuorum } from './quorum/launch.ts'
 import { type Door, RawClient } from './raw-client.ts'
 import { type Listeners, securedKeys, securedQuorum, UNLISTED } from './security/listeners.ts'
 import { ANONYMOUS, passwordOf, SUPER_USER } from './security/users.ts'
+import { STATEFUL_CONFIG, TIMEOUT_MS } from './stateful/config.ts'
 import type { VersionRange } from './trial.ts'
 import { launchTwoNodes } from './two-nodes/launch.ts'
 
@@ -43,12 +44,15 @@ export interface Pair {
   readonly levels: ReadonlyMap<string, number>
   /** The log file of the broker under test. */
   readonly logFile: string
+  /** Restarts both brokers of a `stateful` pair, and waits for their group coordinators. */
+  restart(): Promise<void>
   stop(options: { readonly keep: boolean }): Promise<void>
 }
 
 interface Launched {
   readonly cluster: Cluster
   readonly door: Side['door']
+  readonly restart?: () => Promise<void>
 }
 
 /**
@@ -57,8 +61,16 @@ interface Launched {
  * - `unlisted` has an authorizer that allows access to resources without ACLs.
  * - `fixed` and `changing` connect to the controller of a static or a dynamic quorum.
  * - `two-nodes` connects to the broker-only node of a two-node cluster.
+ * - `stateful` has no timeouts that a slow machine could reach, and can restart.
  */
-export type PairKind = 'open' | 'secured' | 'unlisted' | 'fixed' | 'changing' | 'two-nodes'
+export type PairKind =
+  | 'open'
+  | 'secured'
+  | 'unlisted'
+  | 'fixed'
+  | 'changing'
+  | 'two-nodes'
+  | 'stateful'
 
 /** Starts Apache Kafka and `other`, both with the feature levels of `release`. */
 export async function startPair(other: Program, kind: PairKind, release: string): Promise<Pair> {
@@ -72,6 +84,7 @@ export async function startPair(other: Program, kind: PairKind, release: string)
       const cluster = await launchTwoNodes(program, release)
       return { cluster, door: () => cluster.bootstrap }
     },
+    stateful: (program: Program) => launchStateful(program, release),
   }[kind]
   const launched = await bothOrNeither(launch('apache'), launch(other))
   const stop: Pair['stop'] = async ({ keep }) => {
@@ -93,7 +106,17 @@ export async function startPair(other: Program, kind: PairKind, release: string)
     const sideOf = ({ cluster: { name }, door }: Launched): Side => ({ name, door })
     const sides = [sideOf(launched[0]), sideOf(launched[1])] as const
     const levels = await levelsOf(launched)
-    return { sides, shared, ranges, levels, logFile: launched[1].cluster.logFile, stop }
+    const restart = async () => {
+      const restarts = launched.map(async (one, i) => {
+        if (one.restart === undefined) throw new Error(`A pair of kind ${kind} cannot restart`)
+        await one.restart()
+        await warmUp(one.door(), ranges[i]!)
+      })
+      // If one broker fails to start, the other must be running before it can be stopped.
+      await Promise.allSettled(restarts)
+      await Promise.all(restarts)
+    }
+    return { sides, shared, ranges, levels, logFile: launched[1].cluster.logFile, restart, stop }
   } catch (error) {
     await stop({ keep: true })
     throw error
@@ -117,6 +140,15 @@ async function launchOpen(program: Program, releaseVersion: string): Promise<Lau
     ? startApache({ releaseVersion, config: BROKER_CONFIG })
     : startSamsa({ config: { ...ourKeys(releaseVersion), ...BROKER_CONFIG } }))
   return { cluster, door: () => cluster.bootstrap }
+}
+
+async function launchStateful(program: Program, releaseVersion: string): Promise<Launched> {
+  const config = { ...BROKER_CONFIG, ...STATEFUL_CONFIG }
+  const cluster = await (program === 'apache'
+    ? startApache({ releaseVersion, config, heapMegabytes: 1024 })
+    : startSamsa({ config: { ...ourKeys(releaseVersion), ...config } }))
+  const door = () => ({ ...cluster.bootstrap, timeoutMs: TIMEOUT_MS })
+  return { cluster, door, restart: () => cluster.restart() }
 }
 
 function ourKeys(releaseVersion: string): Record<string, string> {
@@ -206,7 +238,7 @@ async function warmUp(door: Door, ranges: Ranges): Promise<void> {
       if (outcome.kind !== 'reply') throw new Error(`${api} is not ready: ${outcome.kind}`)
       return numberAt(outcome.body, at) === 0
     }
-    await until(`${api} to succeed`, 30_000, isReady, 50)
+    await until(`${api} to succeed`, door.timeoutMs ?? 30_000, isReady, 50)
   }
   await retry('FindCoordinator', 0, { key: 'warm-up' }, 'errorCode')
   for (let i = 0; i < 150; i++) {

@@ -16,6 +16,8 @@ export type Outcome =
 export interface Door extends Endpoint {
   /** SASL/PLAIN credentials. Without them, the client does not authenticate. */
   readonly login?: { readonly user: string; readonly password: string }
+  /** How long a call waits for its response, unless it sets its own timeout (default: 8 s). */
+  readonly timeoutMs?: number
 }
 
 export interface CallOptions {
@@ -38,13 +40,15 @@ interface Waiting {
 
 export class RawClient {
   readonly #socket: Socket
+  readonly #timeoutMs: number
   readonly #waiting: Waiting[] = []
   #received: Buffer = Buffer.alloc(0)
   #correlation = 0
   #isClosed = false
   #onClosed: (() => void)[] = []
 
-  private constructor(socket: Socket) {
+  private constructor(socket: Socket, timeoutMs: number) {
+    this.#timeoutMs = timeoutMs
     this.#socket = socket
     socket.setNoDelay(true)
     socket.on('data', (chunk) => this.#receive(chunk))
@@ -52,13 +56,13 @@ export class RawClient {
     socket.on('close', () => this.#closed())
   }
 
-  static async open({ host, port, login }: Door): Promise<RawClient> {
+  static async open({ host, port, login, timeoutMs = 8000 }: Door): Promise<RawClient> {
     const client = await new Promise<RawClient>((resolve, reject) => {
       const socket = connect(port, host)
       socket.once('error', reject)
       socket.once('connect', () => {
         socket.removeListener('error', reject)
-        resolve(new RawClient(socket))
+        resolve(new RawClient(socket, timeoutMs))
       })
     })
     if (login !== undefined) await client.#logIn(login)
@@ -122,7 +126,7 @@ export class RawClient {
       const timer = setTimeout(() => {
         resolve({ kind: 'silent' })
         this.close()
-      }, options.timeoutMs ?? 8000)
+      }, options.timeoutMs ?? this.#timeoutMs)
       this.#waiting.push(waiting)
       this.#socket.write(bytes)
     })

@@ -1,0 +1,199 @@
+// The differences that the stateful comparison accepts. Each mask checks the field, both values and
+// the requests that cause the difference. docs/reference/differences.md lists every mask by name.
+import { isDeepStrictEqual } from 'node:util'
+import { errors } from '../../../../protocol/errors.ts'
+import type { Message } from '../codec.ts'
+import type { Mismatch } from '../normalise.ts'
+import { listAt, numberAt, pick } from '../pick.ts'
+import { producedBatch } from './batches.ts'
+import { MAX_TIMESTAMP } from './reader.ts'
+import { RESTART } from './sequence.ts'
+import type { Exchange } from './session.ts'
+
+/** A mismatch and its context. `left` is Apache Kafka's value, and `right` is Samsa's. */
+export interface Case extends Mismatch {
+  /** The API and the path without array indexes, such as `Fetch.responses.partitions.errorCode`. */
+  readonly field: string
+  readonly reference: Exchange
+  readonly tested: Exchange
+  /** Apache Kafka's earlier responses in this sequence. */
+  readonly history: readonly Exchange[]
+}
+
+export interface Mask {
+  readonly name: string
+  /** True if the brokers' states differ afterwards, so that later steps cannot be compared. */
+  readonly endsSequence?: true
+  readonly covers: (seen: Case) => boolean
+}
+
+export const masks: readonly Mask[] = [
+  { name: 'batched-verification', covers: isBatchedVerification },
+  { name: 'extra-aborted-transactions', covers: isExtraAbortedTransaction },
+  { name: 'stable-offset-below-start', covers: isStableOffsetBelowStart },
+  { name: 'time-search-below-start', covers: isTimeSearchBelowStart },
+  { name: 'newest-marker', covers: isNewestMarker },
+  { name: 'retry-after-restart', covers: isRetryAfterRestart },
+  { name: 'late-duplicate', covers: followsLateDuplicate, endsSequence: true },
+  { name: 'other-transaction-version', covers: followsOtherVersion, endsSequence: true },
+  { name: 'uniform-quality', covers: isUniformQuality },
+]
+
+/**
+ * Apache Kafka verifies the writes of unrelated producers in one request, and the first producer's
+ * version selects the error code for all. Samsa must return the code for the request's own version.
+ */
+function isBatchedVerification(seen: Case): boolean {
+  const { field, tested } = seen
+  if (!/^(Produce|TxnOffsetCommit)\..*\.(errorCode|errorMessage)$/.test(field)) return false
+  const [left, right] = partitionsOf(seen).map(({ errorCode }) => errorCode)
+  const knowsAbortable = tested.version >= (tested.api === 'Produce' ? 11 : 4)
+  const codes = [errors.INVALID_TXN_STATE, errors.TRANSACTION_ABORTABLE]
+  return isDeepStrictEqual(knowsAbortable ? [left, right] : [right, left], codes)
+}
+
+/** A broker may list aborted transactions that start after the last batch that it returns. */
+function isExtraAbortedTransaction(seen: Case): boolean {
+  if (!seen.field.startsWith('Fetch.responses.partitions.abortedTransactions')) return false
+  const [left, right] = partitionsOf(seen).map((partition) => {
+    const last = listAt(partition, 'batches').at(-1)
+    if (last === undefined) return []
+    const aborted = partition['abortedTransactions'] as readonly Message[] | null
+    return aborted?.filter((one) => numberAt(one, 'firstOffset') <= numberAt(last, 'lastOffset'))
+  })
+  return isDeepStrictEqual(left, right)
+}
+
+/** After DeleteRecords in an open transaction, Samsa raises the last stable offset to the log start. */
+function isStableOffsetBelowStart(seen: Case): boolean {
+  const { field, left, right, reference } = seen
+  const isStableOffset =
+    field === 'Fetch.responses.partitions.lastStableOffset' ||
+    (field === 'ListOffsets.topics.partitions.offset' &&
+      searchedTime(seen) === -1 &&
+      reference.request['isolationLevel'] === 1)
+  return isStableOffset && right === logStartOffset(seen) && Number(left) < right
+}
+
+/**
+ * Apache Kafka searches only the first segment with a large enough timestamp, and finds nothing if
+ * DeleteRecords has removed the matching records from it.
+ */
+function isTimeSearchBelowStart(seen: Case): boolean {
+  if (!seen.field.startsWith('ListOffsets.topics.partitions.') || searchedTime(seen) < 0)
+    return false
+  const [left, right] = partitionsOf(seen)
+  const start = logStartOffset(seen)
+  return (
+    start > 0 &&
+    left['errorCode'] === errors.NONE &&
+    left['offset'] === -1 &&
+    numberAt(right, 'offset') >= start
+  )
+}
+
+/** Markers carry the broker's time, so two of them can tie for the largest timestamp on one broker. */
+function isNewestMarker(seen: Case): boolean {
+  return (
+    seen.field === 'ListOffsets.topics.partitions.offset' &&
+    searchedTime(seen) === MAX_TIMESTAMP &&
+    partitionsOf(seen).every(({ timestamp }) => timestamp === '<time>')
+  )
+}
+
+/** After a restart, Apache Kafka remembers only a producer's last batch, and Samsa the last five. */
+function isRetryAfterRestart(seen: Case): boolean {
+  if (!isOutOfOrderOnlyIn(seen.reference, seen.tested)) return false
+  const restart = seen.history.findIndex(({ api }) => api === RESTART)
+  return seen.history.some(
+    (earlier, at) =>
+      at < restart &&
+      earlier.request === seen.reference.request &&
+      outcomeOf(earlier)['baseOffset'] === outcomeOf(seen.tested)['baseOffset'],
+  )
+}
+
+/**
+ * If the first batch that Apache Kafka verifies for a transaction is a duplicate from the previous
+ * transaction, it keeps expecting that sequence and rejects the correct next batch.
+ */
+function followsLateDuplicate(seen: Case): boolean {
+  if (!isOutOfOrderOnlyIn(seen.reference, seen.tested)) return false
+  const { producerEpoch, baseSequence } = producedBatch(seen.reference.request)
+  return attemptsSinceAppend(seen)
+    .filter((attempt) => outcomeOf(attempt)['errorCode'] === errors.NONE)
+    .map(({ request }) => producedBatch(request))
+    .some((batch) => batch.producerEpoch === producerEpoch && batch.baseSequence < baseSequence)
+}
+
+/**
+ * Only transaction version 2 requires a first sequence of 0. Apache Kafka takes the version from
+ * the producer ID's first unwritten batch, even if another instance sent it.
+ */
+function followsOtherVersion(seen: Case): boolean {
+  const { reference, tested } = seen
+  const isV2 = ({ version }: Exchange) => version >= 12
+  const [strict, lenient] = isV2(tested) ? [tested, reference] : [reference, tested]
+  return (
+    isOutOfOrderOnlyIn(strict, lenient) &&
+    producedBatch(reference.request).baseSequence > 0 &&
+    attemptsSinceAppend(seen).some((attempt) => isV2(attempt) !== isV2(tested))
+  )
+}
+
+/** Apache Kafka's uniform assignor does not always find the best assignment. Samsa's must. */
+function isUniformQuality({ field, right }: Case): boolean {
+  return /^invariants\.(isSticky|isBalanced)$/.test(field) && right === true
+}
+
+/** Returns the part of each broker's response for the partition that has the mismatch. */
+function partitionsOf({ path, reference, tested }: Case): [Message, Message] {
+  const at = path.split(/[.[\]]+/, 4).join('.')
+  const partitionOf = ({ result }: Exchange) => (pick(result as Message, at) ?? {}) as Message
+  return [partitionOf(reference), partitionOf(tested)]
+}
+
+function outcomeOf(produce: Exchange): Message {
+  return pick(produce.result as Message, 'responses.0.partitionResponses.0') as Message
+}
+
+function isOutOfOrderOnlyIn(rejected: Exchange, accepted: Exchange): boolean {
+  return (
+    rejected.api === 'Produce' &&
+    accepted.api === 'Produce' &&
+    outcomeOf(rejected)['errorCode'] === errors.OUT_OF_ORDER_SEQUENCE_NUMBER &&
+    outcomeOf(accepted)['errorCode'] === errors.NONE
+  )
+}
+
+/** Returns the transactional ID's rejected and duplicate batches since it last wrote to the partition. */
+function attemptsSinceAppend({ reference, history }: Case): Exchange[] {
+  const { transactionalId, partition } = producedBatch(reference.request)
+  if (transactionalId === null) return []
+  const attempts = history.filter(
+    ({ api, request }) =>
+      api === 'Produce' &&
+      request['transactionalId'] === transactionalId &&
+      producedBatch(request).partition === partition,
+  )
+  // The response to a duplicate has the original's timestamp as its append time.
+  const appended = attempts
+    .map(outcomeOf)
+    .findLastIndex(
+      ({ errorCode, logAppendTimeMs }) => errorCode === errors.NONE && logAppendTimeMs === -1,
+    )
+  return attempts.slice(appended + 1)
+}
+
+function searchedTime({ reference }: Case): number {
+  return numberAt(reference.request, 'topics.0.partitions.0.timestamp')
+}
+
+function logStartOffset(seen: Case): number {
+  const [{ partitionIndex }] = partitionsOf(seen)
+  return seen.history
+    .filter(({ api }) => api === 'DeleteRecords')
+    .flatMap(({ result }) => listAt(result as Message, 'topics.0.partitions'))
+    .filter((partition) => partition['partitionIndex'] === partitionIndex)
+    .reduce((start, partition) => Math.max(start, numberAt(partition, 'lowWatermark')), 0)
+}

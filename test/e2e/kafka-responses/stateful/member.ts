@@ -1,0 +1,116 @@
+// A model of a member of a KIP-848 consumer group. It mostly follows the protocol, but it also
+// loses responses, repeats requests, releases partitions late and uses wrong epochs.
+import { errors } from '../../../../protocol/errors.ts'
+import { DAY_MS } from './config.ts'
+import type { Dice } from './dice.ts'
+import type { Call, Session } from './session.ts'
+
+export type Assignment = readonly {
+  readonly topicId: string
+  readonly partitions: readonly number[]
+}[]
+
+export const LEAVE_EPOCH = -1
+const STATIC_LEAVE_EPOCH = -2
+
+export class Member {
+  readonly instanceId: string | null
+  epoch = 0
+  readonly #session: Session
+  readonly #name: string
+  readonly #version: number
+  readonly #assignor: string | null
+  #incarnation = 0
+  #previousEpoch = 0
+  #topicNames: readonly string[]
+  #assigned: Assignment = []
+  #owned: Assignment = []
+  #mustSendAllFields = false
+  #last: Call | undefined
+
+  constructor(session: Session, name: string, dice: Dice) {
+    this.#session = session
+    this.#name = name
+    this.instanceId = dice.oneOf([null, null, null, 'i', 'i', 'j'])
+    this.#version = dice.oneOf([0, 1, 1])
+    this.#assignor = dice.oneOf([null, 'range'])
+    this.#topicNames = this.#drawSubscription(dice)
+  }
+
+  get id(): string {
+    return `${this.#name}${this.#incarnation}`
+  }
+
+  async heartbeat(dice: Dice, hasNewSubscription = false): Promise<void> {
+    const isJoining = this.epoch === 0
+    if (isJoining && this.#topicNames.length === 0 && dice.chance(0.9)) {
+      this.#topicNames = this.#drawSubscription(dice)
+    }
+    const isFull = dice.chance(0.15) || isJoining || this.#mustSendAllFields
+    const wrongEpoch = Math.max(
+      1,
+      dice.oneOf([this.#previousEpoch, this.epoch + 1, this.epoch - 2]),
+    )
+    const owned = dice.chance(0.75) ? this.#assigned : this.#owned
+    const request = {
+      ...this.#identity(),
+      memberEpoch: !isJoining && dice.chance(0.06) ? wrongEpoch : this.epoch,
+      rebalanceTimeoutMs: isFull ? DAY_MS : -1,
+      subscribedTopicNames: isFull || hasNewSubscription ? this.#topicNames : null,
+      serverAssignor: isFull ? this.#assignor : null,
+      topicPartitions: isFull || owned !== this.#owned ? owned : null,
+    }
+    this.#last = ['ConsumerGroupHeartbeat', this.#version, request]
+    const response = await this.#session.ask('ConsumerGroupHeartbeat', this.#version, request)
+    this.#owned = owned
+    const isLost = dice.chance(0.1)
+    this.#mustSendAllFields = isLost
+    if (isLost) return
+    if (response.errorCode !== errors.NONE) return this.reset()
+    if (response.memberEpoch !== this.epoch) this.#previousEpoch = this.epoch
+    this.epoch = response.memberEpoch
+    this.#assigned = response.assignment?.topicPartitions ?? this.#assigned
+  }
+
+  async resend(): Promise<void> {
+    if (this.#last !== undefined) await this.#session.ask(...this.#last)
+  }
+
+  subscribe(dice: Dice): Promise<void> {
+    this.#topicNames = dice.chance(0.1) ? [] : this.#drawSubscription(dice)
+    return this.heartbeat(dice, true)
+  }
+
+  async leave(dice: Dice): Promise<void> {
+    const willReturn = this.instanceId !== null && dice.chance(0.75)
+    const memberEpoch = willReturn ? STATIC_LEAVE_EPOCH : LEAVE_EPOCH
+    await this.#session.ask('ConsumerGroupHeartbeat', this.#version, {
+      ...this.#identity(),
+      memberEpoch,
+    })
+    if (dice.chance(0.6)) this.crash()
+    else this.reset()
+  }
+
+  /** Makes the next heartbeat join with a new member ID. */
+  crash(): void {
+    this.#incarnation++
+    this.reset()
+  }
+
+  /** Makes the next heartbeat join with the same member ID. */
+  reset(): void {
+    this.epoch = 0
+    this.#assigned = []
+    this.#owned = []
+  }
+
+  #identity() {
+    return { groupId: this.#session.named('g'), memberId: this.id, instanceId: this.instanceId }
+  }
+
+  #drawSubscription(dice: Dice): string[] {
+    const names = dice.oneOf(['t0', 't0', 't1', 't0 t1', 't0 t1', 't0 missing'])
+    return names.split(' ').map((name) => this.#session.named(name))
+  }
+}
