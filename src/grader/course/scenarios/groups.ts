@@ -49,7 +49,8 @@ async function membership(setup: Setup): Promise<void> {
   await b.expectHeartbeat('NONE')
 
   const holding = new Rule(
-    "Hold a member's SyncGroup until the group leader has sent the assignments, and then return its own.",
+    "Hold a member's SyncGroup until the group leader has sent the assignments, and then " +
+      'return its own.',
   )
   const waiting = b.sendSync()
   await run.pause()

@@ -21,8 +21,8 @@ export async function audit(setup: Setup, histories: readonly History[]): Promis
   for (const { history, place, count } of markers) {
     const end = place!.offset + count
     history.endsAt(end, `node ${cluster.state.leader}`)
-    for (let offset = 0; offset < end;) {
-      offset = (await client.fetch([history.query(offset, MAX_FETCH_BYTES)]))!
+    while (history.audited < end) {
+      history.audited = (await client.fetch([history.query(history.audited, MAX_FETCH_BYTES)]))!
     }
     await untilCaughtUp(setup, history)
     if (stage < FIRST_STAGE_WITH_FILES) continue

@@ -34,6 +34,8 @@ export class History {
   readonly name: string
   /** The highest high watermark that a response has reported or implied. */
   committed = 0
+  /** The offset up to which an audit has read the log without a gap. */
+  audited = 0
   readonly #cluster: Cluster
   readonly #writes: Write[] = []
   readonly #byOffset = new Map<number, Write>()

@@ -80,15 +80,14 @@ export async function playRound(
   for (const client of [...producers, ...consumers, ...readers]) client.close()
 }
 
-/** Waits at the end of the log until it has read as many records as `writes` add to it. */
+/** Waits at the end of the log until all of `writes` are committed. */
 async function follow(client: Client, history: History, writes: readonly Write[]): Promise<void> {
   const end = writes.reduce(
     (sum, one) => sum + (one.history === history ? one.count : 0),
     history.committed,
   )
-  let offset: number | undefined = history.committed
-  while (offset !== undefined && offset < end) {
-    offset = await client.fetch([history.query(offset, MAX_FETCH_BYTES)], LONG_MS)
+  while (history.committed < end && !client.isStale) {
+    await client.fetch([history.query(history.committed, MAX_FETCH_BYTES)], LONG_MS)
   }
 }
 
