@@ -1,7 +1,14 @@
-// A default topic and default partition settings, for tests that do not depend on their values.
+// A default topic, partition and settings, for tests that do not depend on their values.
+import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { TopicImage } from '../../../src/broker/controller/image.ts'
+import {
+  Partition,
+  type PartitionOptions,
+  type ReplicaRole,
+} from '../../../src/broker/partition/partition.ts'
 import type { PartitionSettings } from '../../../src/broker/partition/settings.ts'
-import { COMPACTION, LIMITS } from '../../storage/log/log-kit.ts'
+import type { Log } from '../../../storage/log/log.ts'
+import { COMPACTION, LIMITS, NOW, TOPIC_ID } from '../../storage/log/log-kit.ts'
 
 export const SETTINGS: PartitionSettings = {
   maxMessageBytes: 1_048_588,
@@ -38,4 +45,24 @@ export function topicOf(id: string, count = 1): TopicImage {
     lastKnownElr: [],
   }))
   return { name: 't', id, partitions }
+}
+
+/** Returns the role of node 1 in a partition with two in-sync replicas. */
+export function roleOf(name: 'leader' | 'follower', leaderEpoch: number): ReplicaRole {
+  const assignment = { replicas: [1, 2], isr: [1, 2], leaderEpoch, partitionEpoch: leaderEpoch }
+  return { ownId: 1, leads: name === 'leader', assignment, now: 0 }
+}
+
+export function partitionOn(log: Log, options: Partial<PartitionOptions> = {}): Partition {
+  return new Partition({ topic: 't', topicId: TOPIC_ID, index: 0 }, log, {
+    leaderEpoch: options.role?.assignment.leaderEpoch ?? 0,
+    settings: SETTINGS,
+    codecs: new Codecs(),
+    now: () => NOW,
+    onError: (error) => {
+      throw error
+    },
+    fenced: () => undefined,
+    ...options,
+  })
 }

@@ -110,3 +110,11 @@ test.each([
   const isr = replicas.proposeIsr(log, { lagMaxMs: 1000, liveEpoch: () => 1 }, now)
   expect(isr?.map(({ brokerId }) => brokerId)).toEqual([1, 2, 3])
 })
+
+test("a follower at the high watermark joins the ISR only from the epoch's start offset", () => {
+  const limits = { lagMaxMs: 1000, liveEpoch: () => 1 }
+  const log = { start: 0, end: END, highWatermark: 8, epochStart: 9 }
+  expect(replicas.proposeIsr(log, limits, 200)).toBeUndefined()
+  fetched(3, 9)
+  expect(replicas.proposeIsr(log, limits, 200)).toHaveLength(3)
+})

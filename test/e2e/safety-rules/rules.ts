@@ -20,15 +20,69 @@ const ELIGIBLE = 'src/broker/controller/eligible-leaders.ts'
 const PARTITION = 'src/broker/controller/partition-change.ts'
 const CLASSIC_MEMBERS = 'src/broker/coordinator/group/consumer/classic-members.ts'
 const SHARE_LEADER = 'src/broker/share/share-leader.ts'
+const FETCHER = 'src/broker/partition/replica-fetcher.ts'
 const UPGRADE = 'src/broker/coordinator/group/consumer/upgrade.ts'
 
 const reconfiguration = ['test/broker/raft/reconfiguration.test.ts']
 const schedules = ['test/broker/raft/quorum.test.ts']
 const eligible = ['test/broker/controller/eligible-leaders.test.ts']
 const events = ['test/broker/controller/eligible-random.test.ts']
+const fetcherResponses = ['test/broker/partition/fetcher-responses.test.ts']
 const migration = ['test/broker/coordinator/group/consumer/migration.test.ts']
 /** The same runs as `npm run sim -- --groups --seeds 1-200`. */
 const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
+
+const durability: readonly Rule[] = [
+  {
+    name: "durability: Raft commits only with a record of the leader's own epoch",
+    file: QUORUM,
+    text: 'byMajority <= role.startOffset',
+    broken: 'byMajority < role.startOffset',
+    found: ['test/broker/raft/transitions.test.ts'],
+  },
+  {
+    name: 'durability: AlterPartition rejects a stale partition epoch',
+    file: 'src/broker/controller/alter-partition.ts',
+    text: 'asked.partitionEpoch < partitionEpoch',
+    broken: 'false',
+    found: ['test/broker/controller/alter-partition.test.ts'],
+  },
+  {
+    name: "durability: a replica joins the ISR only from the epoch's start offset",
+    file: 'src/broker/partition/replica-tracker.ts',
+    text: 'Math.max(log.highWatermark, log.epochStart)',
+    broken: 'log.highWatermark',
+    found: ['test/broker/partition/replica-tracker.test.ts'],
+  },
+  {
+    name: 'durability: a follower truncates to its own end of the diverging epoch',
+    file: FETCHER,
+    text: 'own?.endOffset ?? log.logEndOffset',
+    broken: 'log.logEndOffset',
+    found: fetcherResponses,
+  },
+  {
+    name: 'durability: a follower drops a response from an earlier leader epoch',
+    file: FETCHER,
+    text: 'partition.leaderEpoch === epochs.get(partition)',
+    broken: 'true',
+    found: fetcherResponses,
+  },
+  {
+    name: 'durability: a follower writes records before it reports their offset',
+    file: FETCHER,
+    text: 'for (const [{ log }] of due) log.flushWrites()',
+    broken: '',
+    found: fetcherResponses,
+  },
+  {
+    name: 'durability: the cleaner syncs the log before it compacts',
+    file: 'storage/cleaner/cleaner.ts',
+    text: 'return this.#sync()',
+    broken: 'return this.#beginKeys()',
+    found: ['test/storage/cleaner/cleaning-crash.test.ts'],
+  },
+]
 
 /** KIP-853: dynamic controller quorums. */
 const voters: readonly Rule[] = [
@@ -343,7 +397,7 @@ function byLastingRuns(first: number) {
 const lastingFaults: readonly Rule[] = [
   {
     name: 'lasting faults: partitions take turns in a fetch',
-    file: 'src/broker/partition/replica-fetcher.ts',
+    file: FETCHER,
     text: 'if (end === 0) return',
     broken: 'return',
     ...byLastingRuns(27),
@@ -422,6 +476,7 @@ const lastingFaults: readonly Rule[] = [
 ]
 
 export const rules: readonly Rule[] = [
+  ...durability,
   ...voters,
   ...eligibleLeaders,
   ...mixedGroups,

@@ -237,3 +237,17 @@ function cleanFails(kit: CleanerKit): boolean {
     return true
   }
 }
+
+test('an abort marker is synced before the records of its transaction are removed', () => {
+  const kit = new CleanerKit()
+  kit.put([['k', 'aborted']], { ...txn, baseSequence: 0 })
+  kit.sealAll()
+  kit.log.sync()
+  kit.clock.settle()
+  kit.finish(5, 'abort')
+  kit.clean()
+  kit.memory.crash(() => 'synced')
+  const found = lines(kit.open({ cleanShutdown: false }))
+  expect(found.join()).not.toContain('k=aborted')
+  expect(found.at(-1)).toBe('2-2 txn producer 5 marker')
+})
