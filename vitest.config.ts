@@ -93,6 +93,8 @@ if (/^\d+$/.test(process.env['SEEDS'] ?? '')) {
 }
 
 const BROKEN_RULE = process.env['BROKEN_RULE']
+/** Set by test/e2e/safety-rules/mutate.ts, which limits CPU time instead of elapsed time. */
+const isMutated = process.env['MUTATION_SOURCES'] !== undefined
 const isQuick = process.argv.includes('--mode=quick')
 /** Node loads the source directly, unless Vite must modify it, measure coverage or watch it. */
 const isSeenByVite =
@@ -117,7 +119,9 @@ const shared = {
     server: { deps: { external: [SOURCE] } },
     execArgv: [
       `--import=${pathToFileURL('test/support/load-source.mjs').href}`,
-      '--enable-source-maps',
+      isMutated
+        ? `--import=${pathToFileURL('test/e2e/safety-rules/load-instrumented.mjs').href}`
+        : '--enable-source-maps',
       ...OPTIMIZE_LATER,
     ],
   }),
@@ -152,6 +156,12 @@ export default defineConfig({
     // These timeouts only catch hanging tests. They are far above what a slow machine needs.
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    ...(isMutated && {
+      runner: 'test/e2e/safety-rules/trial-runner.ts',
+      testTimeout: 0,
+      hookTimeout: 0,
+      update: 'none',
+    }),
     restoreMocks: true,
     // Many tests wait for timers and files, so it takes three workers to keep two cores busy.
     maxWorkers: Math.max(3, availableParallelism() - 1),
