@@ -504,3 +504,50 @@ describe('the only replica of a partition that has been leaderless', () => {
     expect(partition.check(2)).toBe(errors.NONE)
   })
 })
+
+test.each([
+  ['the broker has stopped', (partitions) => partitions.close()],
+  ['its topic was deleted', (partitions) => publish(partitions, [topicOf(OLD_ID)], [])],
+])('a fenced partition is not reopened after %s', (_, end) => {
+  const partitions = open(files().fs)
+  publish(partitions, [], [topicOf(OLD_ID)])
+  const partition = partitions.get('t', 0)!
+  partition.fence()
+  end(partitions)
+  partitions.reopen(partition)
+  expect(partition.state).not.toBe('leader')
+})
+
+test('a smaller ISR advances the high watermark without a write', () => {
+  const partitions = open(files().fs)
+  const topic = topicOf(OLD_ID)
+  const assign = (isr: number[], partitionEpoch: number): void =>
+    publish(
+      partitions,
+      [],
+      [
+        {
+          ...topic,
+          partitions: [{ ...topic.partitions[0]!, replicas: [1, 2], isr, partitionEpoch }],
+        },
+      ],
+    )
+  assign([1, 2], 0)
+  const partition = partitions.get('t', 0)!
+  append(partition, 2)
+  expect(partition.highWatermark).toBe(0)
+  assign([1], 1)
+  expect(partition.highWatermark).toBe(2)
+})
+
+test.each(['/data', '/metadata'])('closing stops waiting for disk space in %s', (directory) => {
+  const { fs } = files()
+  const partitions = open(fs, [], false, { directory })
+  const writer = { name: 'log', isWaiting: () => true, resume: () => undefined }
+  partitions.resourceWaiter.add(writer, undefined)
+  partitions.directories.all[0]!.resourceWaiter.add(writer, undefined)
+  partitions.close()
+  const operations = fs.operations.length
+  clock.advance(1000)
+  expect(fs.operations).toHaveLength(operations)
+})
