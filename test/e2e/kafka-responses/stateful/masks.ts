@@ -6,6 +6,7 @@ import type { Message } from '../codec.ts'
 import type { Mismatch } from '../normalise.ts'
 import { listAt, numberAt, pick } from '../pick.ts'
 import { producedBatch } from './batches.ts'
+import { joinsWithoutTopics } from './member.ts'
 import { MAX_TIMESTAMP } from './reader.ts'
 import { RESTART } from './sequence.ts'
 import type { Exchange } from './session.ts'
@@ -34,8 +35,11 @@ export const masks: readonly Mask[] = [
   { name: 'time-search-below-start', covers: isTimeSearchBelowStart },
   { name: 'newest-marker', covers: isNewestMarker },
   { name: 'retry-after-restart', covers: isRetryAfterRestart },
+  { name: 'deleted-transaction-start', covers: isDeletedTransactionStart, endsSequence: true },
+  { name: 'producers-of-emptied-log', covers: isProducerOfEmptiedLog, endsSequence: true },
   { name: 'late-duplicate', covers: followsLateDuplicate, endsSequence: true },
   { name: 'other-transaction-version', covers: followsOtherVersion, endsSequence: true },
+  { name: 'empty-subscription', covers: isEmptySubscription, endsSequence: true },
   { name: 'uniform-quality', covers: isUniformQuality },
 ]
 
@@ -113,6 +117,23 @@ function isRetryAfterRestart(seen: Case): boolean {
   )
 }
 
+/** In a restart, Samsa moves the start of an open transaction to its first remaining batch, if any. */
+function isDeletedTransactionStart(seen: Case): boolean {
+  if (!seen.field.endsWith('.currentTxnStartOffset') || !followsRestart(seen)) return false
+  const [left, right] = [Number(seen.left), Number(seen.right)]
+  return left >= 0 && left < logStartOffset(seen) && (right === -1 || right > left)
+}
+
+/** In a restart, Apache Kafka discards the producer snapshot of a log that DeleteRecords has emptied. */
+function isProducerOfEmptiedLog(seen: Case): boolean {
+  return (
+    seen.field.endsWith('.activeProducers.length') &&
+    seen.left === 0 &&
+    followsRestart(seen) &&
+    logStartOffset(seen) > 0
+  )
+}
+
 /**
  * If the first batch that Apache Kafka verifies for a transaction is a duplicate from the previous
  * transaction, it keeps expecting that sequence and rejects the correct next batch.
@@ -141,6 +162,24 @@ function followsOtherVersion(seen: Case): boolean {
   )
 }
 
+/**
+ * If a member joins without topics while an assignment is due, Apache Kafka still assumes equal
+ * subscriptions. It gives all members the first member's topics, which may be none.
+ */
+function isEmptySubscription({ field, right, reference, history }: Case): boolean {
+  if (field === 'ConsumerGroupHeartbeat.assignment.topicPartitions.length') {
+    return joinsWithoutTopics(reference.request) && right === 0
+  }
+  if (!/^ConsumerGroupDescribe.*(groupState|ssignment\.)/.test(field)) return false
+  const join = history.at(-1)!.request
+  const assignees = listAt(reference.result as Message, 'groups.0.members')
+    .filter((member) => listAt(member, 'targetAssignment.topicPartitions').length > 0)
+    .map(({ memberId }) => memberId)
+  return (
+    joinsWithoutTopics(join) && (assignees.length === 0 || assignees.includes(join['memberId']))
+  )
+}
+
 /** Apache Kafka's uniform assignor does not always find the best assignment. Samsa's must. */
 function isUniformQuality({ field, right }: Case): boolean {
   return /^invariants\.(isSticky|isBalanced)$/.test(field) && right === true
@@ -151,6 +190,11 @@ function partitionsOf({ path, reference, tested }: Case): [Message, Message] {
   const at = path.split(/[.[\]]+/, 4).join('.')
   const partitionOf = ({ result }: Exchange) => (pick(result as Message, at) ?? {}) as Message
   return [partitionOf(reference), partitionOf(tested)]
+}
+
+/** Returns whether this is the first response of its API since the restart. */
+function followsRestart({ history, reference }: Case): boolean {
+  return history.findLast(({ api }) => api === RESTART || api === reference.api)?.api === RESTART
 }
 
 function outcomeOf(produce: Exchange): Message {

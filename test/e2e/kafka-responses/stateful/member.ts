@@ -1,9 +1,10 @@
 // A model of a member of a KIP-848 consumer group. It mostly follows the protocol, but it also
 // loses responses, repeats requests, releases partitions late and uses wrong epochs.
 import { errors } from '../../../../protocol/errors.ts'
+import type { Message } from '../codec.ts'
 import { DAY_MS } from './config.ts'
 import type { Dice } from './dice.ts'
-import type { Call, Session } from './session.ts'
+import type { Response, Session } from './session.ts'
 
 export type Assignment = readonly {
   readonly topicId: string
@@ -26,7 +27,7 @@ export class Member {
   #assigned: Assignment = []
   #owned: Assignment = []
   #mustSendAllFields = false
-  #last: Call | undefined
+  #last: Message | undefined
 
   constructor(session: Session, name: string, dice: Dice) {
     this.#session = session
@@ -60,8 +61,7 @@ export class Member {
       serverAssignor: isFull ? this.#assignor : null,
       topicPartitions: isFull || owned !== this.#owned ? owned : null,
     }
-    this.#last = ['ConsumerGroupHeartbeat', this.#version, request]
-    const response = await this.#session.ask('ConsumerGroupHeartbeat', this.#version, request)
+    const response = await this.#send(request)
     this.#owned = owned
     const isLost = dice.chance(0.1)
     this.#mustSendAllFields = isLost
@@ -73,7 +73,7 @@ export class Member {
   }
 
   async resend(): Promise<void> {
-    if (this.#last !== undefined) await this.#session.ask(...this.#last)
+    if (this.#last !== undefined) await this.#send(this.#last)
   }
 
   subscribe(dice: Dice): Promise<void> {
@@ -105,6 +105,16 @@ export class Member {
     this.#owned = []
   }
 
+  async #send(request: Message): Promise<Response<'ConsumerGroupHeartbeat'>> {
+    this.#last = request
+    const response = await this.#session.ask('ConsumerGroupHeartbeat', this.#version, request)
+    // Such a join can corrupt Apache Kafka's target assignment, which a mask must see at once.
+    if (joinsWithoutTopics(request)) {
+      await this.#session.ask('ConsumerGroupDescribe', 1, { groupIds: [request['groupId']] })
+    }
+    return response
+  }
+
   #identity() {
     return { groupId: this.#session.named('g'), memberId: this.id, instanceId: this.instanceId }
   }
@@ -113,4 +123,8 @@ export class Member {
     const names = dice.oneOf(['t0', 't0', 't1', 't0 t1', 't0 t1', 't0 missing'])
     return names.split(' ').map((name) => this.#session.named(name))
   }
+}
+
+export function joinsWithoutTopics({ memberEpoch, subscribedTopicNames: names }: Message): boolean {
+  return memberEpoch === 0 && Array.isArray(names) && names.length === 0
 }

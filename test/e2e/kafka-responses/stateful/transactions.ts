@@ -120,5 +120,5 @@ async function describe({ session, topic }: LogModel): Promise<void> {
     ...partition,
     activeProducers: partition.activeProducers.toSorted((a, b) => a.producerId - b.producerId),
   }))
-  session.record(['DescribeProducers', 0, request], { partitions })
+  session.record(['DescribeProducers', 0, request], { topics: [{ ...topics[0], partitions }] })
 }
