@@ -45,7 +45,7 @@ export function verdictOf(
     passed: failure === undefined,
     reason: failure?.reason ?? null,
     message: failure?.message ?? null,
-    hint: failure?.hint || null,
+    hint: failure?.hint ?? null,
     id: failure?.id ?? null,
     record: failure?.record ?? null,
   }
@@ -67,7 +67,7 @@ export function reportText(report: CheckReport): string {
       : `What happened last:\n${events.map((event) => indented(event, '    ')).join('')}`,
     logs.some(({ records }) => records.length > 0) ? logsSideBySide(logs) : '',
     `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${indented(report.message ?? '')}`,
-    report.hint === null ? '' : `Hint:\n${indented(report.hint)}`,
+    report.hint ? `Hint:\n${indented(report.hint)}` : '',
     failed
       ? `To repeat it, add: --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
       : '',

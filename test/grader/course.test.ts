@@ -19,7 +19,7 @@ import { isAlive } from '../../src/platform/signals.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { fakeContext } from '../cli/fake-context.ts'
-import { applying, BUGS } from '../e2e/course/bugs.ts'
+import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
 
@@ -49,7 +49,9 @@ test('our solution has fewer than 1,200 lines, and uses only Node.js and samsa/p
 })
 
 test('every planted bug still applies to our solution', () => {
-  for (const [, , ...edits] of Object.values(BUGS)) {
+  const bugs = Object.values(BUGS).map(([, , ...edits]) => edits)
+  const stalls = Object.values(STALLS).map(([, ...edits]) => edits)
+  for (const edits of [...bugs, ...stalls]) {
     for (const [name] of edits)
       expect(() => applying(edits)(read(SOLUTION, `${name}.ts`), name)).not.toThrow()
   }
@@ -92,6 +94,19 @@ test('the stress finds a race, prints its seed, and keeps the files on request',
   expect(out).not.toContain('Hint')
 })
 
+test.each([
+  ['pads-segment', /^$/],
+  ['absolute-index-offsets', /index file/],
+])('only a wrong index gets the hint about the index: %s', async (bug, hint) => {
+  const [, , ...edits] = BUGS[bug]!
+  const command = await minimalBroker(temporaryFolder(), applying(edits))
+  const { out } = await samsa(['check', 'broker-3', '--json', ...SEEDED, '--', ...command])
+  expect(JSON.parse(out)).toMatchObject({
+    reason: 'wrong-files',
+    hint: expect.stringMatching(hint),
+  })
+})
+
 test('grading continues after a failure, and reports each scenario', async () => {
   const scenarios = {
     fails: async () => new Rule('Add.').expect('The sum', 1, 2),
@@ -109,7 +124,8 @@ test('grading continues after a failure, and reports each scenario', async () =>
     print: () => undefined,
   })
   expect(report).toMatchObject({ passed: false, scenario: 'fails', hint: 'Add.', randomSeed: 7 })
-  expect(report!.scenarios![2]).toMatchObject({ reason: 'wrong-response', hint: null })
+  expect(report!.scenarios![2]).toMatchObject({ reason: 'wrong-response', hint: '' })
+  expect(report!.scenarios![3]).toMatchObject({ passed: true, hint: null })
   expect(report!.scenarios!.map((one) => `${one.exercise} ${one.number} ${one.passed}`)).toEqual([
     'first 1 false',
     'first 2 true',

@@ -65,7 +65,7 @@ export function checkStages(
           scenario,
           ...outcome,
           // A hint is certain only if the broker follows the rules of the earlier scenarios.
-          hint: scenarios.every(({ passed }) => passed) ? outcome.hint : null,
+          hint: outcome.passed || scenarios.every(({ passed }) => passed) ? outcome.hint : '',
           durationMs: since(playedAt),
         })
         if (!outcome.passed && !isGrading) break

@@ -17,6 +17,8 @@ import type { Run } from './run.ts'
 export const TOPIC = 'orders'
 /** A start may take this many times the timeout, because the command may compile first. */
 const START_FACTOR = 3
+/** Each line that a node may still have to apply extends the timeout by this share of it. */
+const QUEUED_LINE_FACTOR = 0.1
 const LAST_OUTPUT_MS = 100
 /** Some servers have a listen backlog of only five connections. */
 const MAX_CONNECTING = 4
@@ -58,18 +60,24 @@ export class Cluster {
   /** The controller's state. `announce` sends it to the nodes. */
   partitions: readonly PartitionState[]
   killCount = 0
+  /** The number of records that a stress scenario has created for each partition, by name. */
+  readonly recordCounts = new Map<string, number>()
   readonly directory = mkdtempSync(path.join(tmpdir(), 'samsa-broker-'))
   readonly #running = new Map<number, Instance>()
   readonly #readLayouts = new Set<string>()
   #connections: Connection[] = []
   #ports: readonly number[] = []
+  /** The number of lines that `repeatState` has sent since the last wait for the nodes started. */
+  #queuedLines = 0
 
   constructor(run: Run, options: ClusterOptions) {
     const ids = Array.from({ length: options.nodes }, (_, i) => i + 1)
     this.run = run
     this.options = options
     this.nodeIds = ids
-    this.links = ids.flatMap((a) => ids.filter((b) => b !== a).map((b) => new Link(run, a, b)))
+    this.links = ids.flatMap((a) =>
+      ids.filter((b) => b !== a).map((b) => new Link(run, a, b, this.recordCounts)),
+    )
     this.partitions = Array.from({ length: options.partitions }, (_, partition) => {
       return { topic: TOPIC, partition, leader: 1, leaderEpoch: 0, replicas: ids, isr: ids }
     })
@@ -208,6 +216,7 @@ export class Cluster {
 
   /** Sends the state to all nodes, without waiting for them. */
   repeatState(): void {
+    this.#queuedLines++
     for (const id of this.nodeIds) this.#sendState(id)
   }
 
@@ -217,14 +226,14 @@ export class Cluster {
       this.partitions = [...this.partitions, { ...this.state, topic, partition }]
       this.repeatState()
     }
-    for (const id of this.nodeIds) await this.#untilApplied(id)
+    await this.#untilAllApplied(this.nodeIds)
   }
 
   /** Sends the state to the running nodes in `ids`, and waits until they have applied it. */
   async announce(ids = this.nodeIds): Promise<void> {
     const running = ids.filter((id) => this.isRunning(id))
     for (const id of running) this.#sendState(id)
-    for (const id of running) await this.#untilApplied(id)
+    await this.#untilAllApplied(running)
   }
 
   get #leadership(): string {
@@ -276,14 +285,20 @@ export class Cluster {
     throw plain.failure('never-connected', message, this.killCount === 0 ? { hint } : {})
   }
 
-  async #untilApplied(id: number): Promise<void> {
+  async #untilAllApplied(ids: readonly number[]): Promise<void> {
+    const limitMs = this.run.timeoutMs * (1 + QUEUED_LINE_FACTOR * this.#queuedLines)
+    this.#queuedLines = 0
+    for (const id of ids) await this.#untilApplied(id, limitMs)
+  }
+
+  async #untilApplied(id: number, limitMs?: number): Promise<void> {
     const { run } = this
     const expected = this.partitions.map(summaryOf).sort()
     let shown: string[] = []
     await run.until(async () => {
       shown = partitionsIn(await this.call(id, Metadata, { topics: null }))
       return isDeepStrictEqual(shown, expected)
-    })
+    }, limitMs)
     APPLY_LINES.expect(`The partitions in the Metadata of node ${id}`, shown, expected)
   }
 

@@ -34,17 +34,19 @@ export class Link {
   readonly receipts = new Map<string, number>()
   /** The number of connections and messages so far. */
   traffic = 0
-  connectionCount = 0
-  fetchCount = 0
+  /** Called for each new connection and Fetch request, before the other node can reject it. */
+  onAttempt: ((kind: 'connection' | 'fetch') => void) | undefined
   readonly #run: Run
+  readonly #recordCounts: ReadonlyMap<string, number>
   readonly #server = createServer({ noDelay: true })
   readonly #sockets = new Set<Socket>()
   readonly #held: (() => void)[] = []
   #leaderEpoch = 0
   #holds: ((message: PeerMessage) => boolean) | undefined
 
-  constructor(run: Run, from: number, to: number) {
+  constructor(run: Run, from: number, to: number, recordCounts: ReadonlyMap<string, number>) {
     this.#run = run
+    this.#recordCounts = recordCounts
     this.from = from
     this.to = to
   }
@@ -55,7 +57,7 @@ export class Link {
     this.#server.on('connection', (near) => {
       const far = connect({ host: HOST, port: targetPort, noDelay: true })
       this.traffic++
-      this.connectionCount++
+      this.onAttempt?.('connection')
       void this.#forward(near, far, (frame) => this.#readRequest(frame))
       void this.#forward(far, near, (frame) => ({ kind: 'response', frame }))
     })
@@ -131,7 +133,8 @@ export class Link {
         if (currentLeaderEpoch < this.#leaderEpoch || fetchOffset <= (this.receipts.get(name) ?? 0))
           continue
         this.receipts.set(name, fetchOffset)
-        this.#run.noteProgress()
+        // A follower whose offset grows without records would otherwise prevent every timeout.
+        if (fetchOffset <= (this.#recordCounts.get(name) ?? 0)) this.#run.noteProgress()
       }
     }
   }
@@ -170,7 +173,7 @@ export class Link {
         hint: "A follower sets currentLeaderEpoch to the controller's leaderEpoch.",
       })
     }
-    this.fetchCount++
+    this.onAttempt?.('fetch')
     return { kind: 'fetch', frame, topics, fetchOffset: first?.fetchOffset }
   }
 }

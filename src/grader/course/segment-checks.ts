@@ -21,11 +21,14 @@ export function checkSegments(
   cluster: Cluster,
   nodeId: number,
   log: string,
-  rule = plain,
+  { rule = plain, indexRule = rule }: { rule?: Rule; indexRule?: Rule } = {},
 ): BatchView[][] {
   const directory = path.join(cluster.dataDirOf(nodeId), log)
   const wrong = (name: string, problem: string) =>
-    rule.failure('wrong-files', `${log}/${name} on node ${nodeId} ${problem}.`)
+    (name.endsWith('.index') ? indexRule : rule).failure(
+      'wrong-files',
+      `${log}/${name} on node ${nodeId} ${problem}.`,
+    )
   const names = segmentNames(directory)
   const orphan = namesIn(directory).find(
     (name) =>
@@ -63,7 +66,7 @@ export function checkSegments(
     const index = fileName(baseOffset, 'index')
     if (position > 0 && !existsSync(path.join(directory, index))) throw wrong(index, 'is missing')
     const what = `The entries [relative offset, position] of ${log}/${index} on node ${nodeId}`
-    rule.expect(what, entriesOf(readIn(directory, index)), expected, 'wrong-files')
+    indexRule.expect(what, entriesOf(readIn(directory, index)), expected, 'wrong-files')
     return batches
   })
 }

@@ -64,6 +64,8 @@ export const BUGS: Record<string, Bug> = {
   'keeps-torn-bytes': [3, 'wrong-files: intact batches end at byte 207', ['segment', /fs.ftruncateSync.*/, '']],
   'keeps-old-index': [3, 'wrong-files: .index',
     ['segment', "writeFileSync(this.#indexFile, '')", "appendFileSync(this.#indexFile, '')"]],
+  'pads-segment': [3, 'wrong-files: intact batches end',
+    ['segment', /fs.writeSync\((this.#\w+).*/, '$&; fs.ftruncateSync($1, 4096)']],
   'decimal-mode': [3, 'wrong-files: permission', ['log', 'recursive: true', '$&, mode: 755']],
 
   'no-join-barrier': [4, 'wrong-response: before A had joined again', ['group', /if \(this.#all.some.*/, '']],
@@ -110,6 +112,8 @@ export const BUGS: Record<string, Bug> = {
   'watermark-decreases': [5, 'wrong-response: never decreases',
     ['partition', 'Math.max(this.highWatermark, committed)', 'committed']],
   'retries-without-pause': [5, 'flooded: about 100 ms', ['follower', 'await sleep(RETRY_BACKOFF_MS)', '']],
+  'fetch-offset-runs-away': [5, 'hung: did not respond to Produce',
+    ['follower', 'fetchOffset: log.endOffset', 'fetchOffset: log.endOffset < 20 ? log.endOffset : (this.next = (this.next ?? 99) + 1)']],
   'append-wakes-no-follower': [5, 'hung: even if the high watermark stays',
     ['partition', 'this.highWatermark = Math.max', 'if (committed <= this.highWatermark) return; $&']],
   'early-ack-in-long-log': [5, 'acknowledged-early: has fetched only from',
@@ -158,6 +162,15 @@ export const SLOW: Edit[] = [
   ],
   ['log', 'size > maxBytes && ', ''],
 ]
+
+/** Correct brokers in which one thread falls behind the others, with the stage that notices it. */
+// prettier-ignore
+export const STALLS: Record<string, [stage: number, ...edits: Edit[]]> = {
+  'slow-controller-thread': [5,
+    ['main', ".on('line',", ".on('line', function (line) { this.queue = Promise.resolve(this.queue).then(() => new Promise((r) => setTimeout(r, 200))).then(() => this.emit('late', line)) }).on('late',"]],
+  'slow-sync-thread': [4,
+    ['group', 'const empty =', 'if (assignments.length === 0 && request.groupId.startsWith("billing")) await new Promise((r) => setTimeout(r, 1600)); $&']],
+}
 
 /** Returns a function that applies the edits to a source file. */
 export function applying(edits: readonly Edit[]) {

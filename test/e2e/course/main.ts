@@ -10,7 +10,7 @@ import { writeNewFiles } from '../../../src/cli/shared/project/files.ts'
 import { reportText } from '../../../src/grader/report.ts'
 import { minimalBroker } from '../../support/minimal-broker.ts'
 import { checkVerdict, runCases } from '../exercises/harness.ts'
-import { applying, BUGS, SLOW } from './bugs.ts'
+import { applying, BUGS, SLOW, STALLS } from './bugs.ts'
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -42,6 +42,9 @@ const cases = [
       minimalBroker(folder, applying(SLOW)),
     ),
   ]),
+  ...Object.entries(STALLS).map(([name, [stage, ...edits]]) =>
+    caseOf(stage, ['solution', name], 'passed', (folder) => minimalBroker(folder, applying(edits))),
+  ),
   ...Object.entries(BUGS).map(([name, [stage, verdict, ...edits]]) =>
     caseOf(stage, ['bug', name], verdict, (folder) => minimalBroker(folder, applying(edits))),
   ),

@@ -337,7 +337,7 @@ async function truncatedFiles(setup: Setup): Promise<void> {
   await untilFetch(setup, 2, 1)
   run.note('Node 2 fetched from offset 1')
   await truncation.explains(orders.expectStored([2], 'a'), 'diverged')
-  await run.eventually(() => checkSegments(cluster, 2, LOG, truncation))
+  await run.eventually(() => checkSegments(cluster, 2, LOG, { rule: truncation }))
   await orders.write(1, 'bc d efg')
   await expectLookups(setup, 'abcdefg')
   for (const id of ALL) await run.eventually(() => checkSegments(cluster, id, LOG))

@@ -11,6 +11,8 @@ import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
 const SESSION_MS = 1200
+/** A shorter session may end before a stalled thread of the broker has read a SyncGroup. */
+const SAFE_SESSION_MS = 4 * SESSION_MS
 const REBALANCE_MS = 1000
 const BRIEF_MS = 250
 const EXPIRY = new Rule(
@@ -181,9 +183,12 @@ async function sessionTimeout(setup: Setup): Promise<void> {
       const isExcused =
         error instanceof CheckFailure &&
         error.failure.reason === 'wrong-response' &&
-        renewals.longestGapMs > sessionMs / 2
+        (renewals.longestGapMs > sessionMs / 2 ||
+          (renewals.isUnconfirmed && sessionMs < SAFE_SESSION_MS))
       if (!isExcused) throw error
-      run.note('B was too slow to keep its session, so Samsa started again with a new group')
+      run.note(
+        'B may have been too slow to keep its session, so Samsa started again with a new group',
+      )
     }
   }
 
@@ -225,11 +230,13 @@ async function keepSession(
   await joining.response()
   await run.pause(BRIEF_MS)
   const syncing = b.sendSync()
+  renewals.isUnconfirmed = true
   // This round trip shows whether the broker was running when the SyncGroup of B arrived.
   await renewals.renew(() => a.expectHeartbeat('NONE'))
   await outwait()
   await a.sendSync([a, b]).response()
   await syncing.response()
+  renewals.isUnconfirmed = false
   await run.pause(BRIEF_MS)
   await heartbeats('NONE')
   const rejoining = a.sendJoin()
@@ -379,6 +386,8 @@ function expectLeader(
 /** Measures how long a member can have seemed silent to the broker. */
 class Renewals {
   longestGapMs = 0
+  /** Whether the session depends on a request that the broker may not have read yet. */
+  isUnconfirmed = false
   readonly #run: Run
   #renewedAt = 0
 

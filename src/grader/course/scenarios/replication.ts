@@ -1,6 +1,7 @@
 // Stage 5: followers, the ISR and the high watermark. The leader of a partition never changes.
 import { FindCoordinator, Metadata } from '../../../../protocol/api/index.ts'
 import { errors } from '../../../../protocol/errors.ts'
+import { expectBackoff } from '../backoff.ts'
 import { TOPIC } from '../cluster.ts'
 import { LATEST, listed, LONG_MS, Orders } from '../orders.ts'
 import { plain, Rule } from '../rule.ts'
@@ -9,9 +10,6 @@ import { expectAdvertised } from './wire-protocol.ts'
 
 export const ALL = [1, 2, 3]
 const WRITE_TIMEOUT_MS = 700
-/** The chapter asks for about 100 ms. */
-const MIN_BACKOFF_MS = 35
-const MAX_RETRY_BURST = 4
 
 export const REPLICATION: Scenarios = {
   'Followers copy the log': copying,
@@ -243,17 +241,4 @@ async function waitingFollower(setup: Setup): Promise<void> {
   await orders.fetch(1, 1, asFollower)
   const monotonic = new Rule('The high watermark never decreases on a leader.')
   monotonic.expect('highWatermark', (await orders.fetch(1, 0)).highWatermark, 3)
-}
-
-/** Watches a follower whose attempts all fail. A slow machine can only lower their rate. */
-async function expectBackoff({ run, cluster }: Setup, from: number, to: number): Promise<void> {
-  const link = cluster.link(from, to)
-  const [{ connectionCount, fetchCount }, startedAt] = [link, run.nowMs]
-  const attempts = () =>
-    Math.max(link.connectionCount - connectionCount, link.fetchCount - fetchCount)
-  const elapsedMs = () => Math.round(run.nowMs - startedAt)
-  const isTooFast = () => attempts() > MAX_RETRY_BURST + elapsedMs() / MIN_BACKOFF_MS
-  if (!(await run.until(isTooFast, 800))) return
-  const backoff = new Rule('After an error code or a failed connection, wait about 100 ms.')
-  throw backoff.failure('flooded', `Node ${from} retried ${attempts()} times in ${elapsedMs()} ms.`)
 }

@@ -37,7 +37,7 @@ async function rolling(setup: Setup): Promise<void> {
       "entry. It has the batch's last offset minus the segment's base offset, and its position, " +
       'as big-endian int32 values.',
   )
-  checkSegments(cluster, 1, LOG, indexing)
+  checkSegments(cluster, 1, LOG, { indexRule: indexing })
   await expectLookups(setup, `${LETTERS}qr`)
 
   run.note('The first batch of partition 1 is larger than SEGMENT_BYTES')
@@ -104,7 +104,7 @@ async function tornWrites(setup: Setup): Promise<void> {
     run.note(`The crash left ${what} at the end of the log, and an index entry for it`)
     await cluster.restart(1)
     await orders.listOffset(1, LATEST)
-    checkSegments(cluster, 1, LOG, recovery)
+    checkSegments(cluster, 1, LOG, { rule: recovery })
     await orders.write(1, LETTERS[endOffset]!)
     await orders.expectConsumed(1, LETTERS.slice(0, endOffset + 1))
     orders.expectNoLoss()

@@ -39,7 +39,6 @@ export class History {
   readonly #cluster: Cluster
   readonly #writes: Write[] = []
   readonly #byOffset = new Map<number, Write>()
-  #recordCount = 0
 
   constructor(cluster: Cluster, topic: string, partition: number) {
     this.#cluster = cluster
@@ -67,7 +66,7 @@ export class History {
       leaderEpoch: this.#cluster.state.leaderEpoch,
     }
     this.#writes.push(write)
-    this.#recordCount += count
+    this.#cluster.recordCounts.set(this.name, this.#recordCount + count)
     return write
   }
 
@@ -154,6 +153,10 @@ export class History {
     if (write?.place === undefined) return
     const message = `${write.place.event}, but it is missing from ${where}. The log ends at offset ${endOffset}.`
     throw this.#failure('lost', message, write, write.place.offset)
+  }
+
+  get #recordCount(): number {
+    return this.#cluster.recordCounts.get(this.name) ?? 0
   }
 
   #identify(batch: BatchView, subject: string): Write {
