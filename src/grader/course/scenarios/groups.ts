@@ -279,6 +279,25 @@ async function rebalanceTimeout({ run, cluster }: Setup): Promise<void> {
     await a.expectHeartbeat('UNKNOWN_MEMBER_ID')
     expectLeader(joined, [b], 'range')
   }
+  await joinDuringRebalance(cluster)
+}
+
+/** New members keep arriving, each before the timeout has passed since the previous one. */
+async function joinDuringRebalance(cluster: Setup['cluster']): Promise<void> {
+  const { run } = cluster
+  const options = { groupId: 'billing-3', rebalanceTimeoutMs: REBALANCE_MS }
+  const absent = new GroupMember(cluster, 'A', options)
+  await absent.sendJoin().response()
+  await absent.sendSync([absent]).response()
+  const first = new GroupMember(cluster, 'B', options).sendJoin()
+  const what = `a rebalance with a timeout of ${REBALANCE_MS} ms to end while more members joined`
+  let count = 0
+  await run.waitFor(what, async () => {
+    if (await run.until(first.hasResponse, REBALANCE_MS / 2)) return true
+    new GroupMember(cluster, `C${++count}`, options).sendJoin()
+    return false
+  })
+  await first.response()
 }
 
 async function commits({ cluster }: Setup): Promise<void> {

@@ -77,6 +77,16 @@ async function offsets(setup: Setup): Promise<void> {
     'wrong-response',
   )
   await orders.expectConsumed(1, 'abcdef')
+
+  const silentError = new Rule('Send no response for acks=0, not even an error.')
+  run.note('A producer sent a batch with acks=0 to a partition that does not exist')
+  const misdirected = new Orders(cluster, cluster.partitions.length)
+  connection.write(connection.encode(Produce, misdirected.produceRequest('x', { acks: 0 })))
+  // The broker may close the connection, as Kafka does.
+  await silentError.explains(
+    connection.callUnless(ApiVersions, {}, () => true),
+    'wrong-response',
+  )
 }
 
 async function severalPartitions({ run, cluster, orders }: Setup): Promise<void> {

@@ -3,12 +3,12 @@
 import { below, shuffled } from '../../../../base/random.ts'
 import { TOPIC } from '../cluster.ts'
 import type { Setup } from '../scenario.ts'
-import { audit } from '../stress/audit.ts'
+import { audit, auditEpochsAfterRestart } from '../stress/audit.ts'
 import { Client } from '../stress/client.ts'
 import { Commits } from '../stress/commits.ts'
 import { History } from '../stress/history.ts'
 import { raceRebalances } from '../stress/rebalances.ts'
-import { playRound, raceFirstWrites, raceWakeUps } from '../stress/traffic.ts'
+import { playRound, raceFirstWrites, racePartitions, raceWakeUps } from '../stress/traffic.ts'
 
 export const STRESS = 'Stress: many clients at once'
 /** Segments roll every few dozen batches, and have many index entries. */
@@ -19,6 +19,8 @@ type Fault = (setup: Setup, histories: readonly History[]) => Promise<void>
 interface Workload {
   /** The rounds without a fault. Each writes to a new topic. */
   readonly rounds: number
+  /** The rounds in which each request writes to many partitions (default: none). */
+  readonly wideRounds?: number
   readonly wakeUps: number
   readonly groups: number
   readonly coordinatorKills: number
@@ -26,9 +28,10 @@ interface Workload {
 }
 
 const WORKLOADS: Readonly<Record<number, Workload>> = {
-  2: { rounds: 24, wakeUps: 600, groups: 0, coordinatorKills: 0, faults: [] },
+  2: { rounds: 18, wideRounds: 6, wakeUps: 600, groups: 0, coordinatorKills: 0, faults: [] },
   3: {
-    rounds: 12,
+    rounds: 9,
+    wideRounds: 4,
     wakeUps: 50,
     groups: 0,
     coordinatorKills: 0,
@@ -68,6 +71,7 @@ export async function stress(setup: Setup): Promise<void> {
   const histories = [new History(cluster, TOPIC, 0), ...payments.slice(0, 2)]
   await raceFirstWrites(setup, payments)
   await raceWakeUps(setup, payments, workload.wakeUps)
+  for (let i = 0; i < (workload.wideRounds ?? 0); i++) await racePartitions(setup, payments)
   await audit(setup, payments)
   await growCluster(setup, histories, workload.rounds)
 
@@ -87,6 +91,7 @@ export async function stress(setup: Setup): Promise<void> {
     await audit(setup, histories)
     if (cluster.state.isr.length < cluster.nodeIds.length) await cluster.setIsr(cluster.nodeIds)
   }
+  if (cluster.state.leaderEpoch > 0) await auditEpochsAfterRestart(setup, histories[0]!)
   await commits.verify()
 }
 

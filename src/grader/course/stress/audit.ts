@@ -32,7 +32,8 @@ export async function audit(setup: Setup, histories: readonly History[]): Promis
       if (id === cluster.state.leader) check()
       else await run.eventually(check)
     }
-    if (stage >= FIRST_STAGE_WITH_EPOCHS) await checkEpochEnds(setup, history)
+    if (stage < FIRST_STAGE_WITH_EPOCHS) continue
+    await checkEpochEnd(setup, history, random.uint32() % (cluster.state.leaderEpoch + 1))
   }
   client.close()
 }
@@ -77,9 +78,17 @@ function checkReplica({ cluster, stage }: Setup, history: History, nodeId: numbe
   }
 }
 
-async function checkEpochEnds({ cluster, random }: Setup, history: History): Promise<void> {
-  const current = cluster.state.leaderEpoch
-  const epoch = random.uint32() % (current + 1)
+/** A restarted leader must know where each epoch ends, also in its earlier segments. */
+export async function auditEpochsAfterRestart(setup: Setup, history: History): Promise<void> {
+  const { cluster } = setup
+  const { leader, leaderEpoch, isr } = cluster.state
+  await cluster.kill(leader)
+  await cluster.elect(leader, isr)
+  await cluster.restart(leader)
+  for (let epoch = 0; epoch <= leaderEpoch; epoch++) await checkEpochEnd(setup, history, epoch)
+}
+
+async function checkEpochEnd({ cluster }: Setup, history: History, epoch: number): Promise<void> {
   let endOffset = history.committed
   while (endOffset > 0 && history.writeAt(endOffset - 1)!.leaderEpoch > epoch) endOffset--
   const leaderEpoch = history.writeAt(endOffset - 1)?.leaderEpoch ?? epoch

@@ -48,11 +48,12 @@ export class History {
   }
 
   /** Creates a unique batch. Most are small, and a few exceed a segment or one read of a socket. */
-  newWrite(random: Random, acks: number): Write {
+  newWrite(random: Random, acks: number, minBytes = 0): Write {
     const number = this.#writes.length
     const id = `${this.name}#${number}`
     const count = below(random, 4) === 0 ? 2 + below(random, 4) : 1
-    const key = Buffer.alloc(below(random, below(random, 150) === 0 ? 90_000 : 60), number % 256)
+    const isHuge = minBytes === 0 && below(random, 150) === 0
+    const key = Buffer.alloc(minBytes + below(random, isHuge ? 90_000 : 60), number % 256)
     const records = Array.from({ length: count }, (_, i) => {
       return { timestamp: TIMESTAMP + number, key: i === 0 ? key : null, value: Buffer.from(id) }
     })

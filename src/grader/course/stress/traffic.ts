@@ -128,6 +128,30 @@ export async function raceFirstWrites(
 }
 
 /**
+ * Gives all of a broker's threads a backlog for different partitions. No partition's lock separates
+ * them, which exposes the buffers that they share. Each batch needs an index entry.
+ */
+export async function racePartitions(
+  { run, cluster, random }: Setup,
+  histories: readonly History[],
+): Promise<void> {
+  const clients = await Client.open(cluster, PRODUCERS)
+  const { indexIntervalBytes } = cluster.options
+  run.note(`${PRODUCERS} producers wrote to ${histories.length} partitions concurrently`)
+  const requests = clients.flatMap((client) =>
+    Array.from({ length: PIPELINE_DEPTH / 2 }, () =>
+      client.produce(
+        shuffled(random, histories).map((one) =>
+          one.newWrite(random, ACKS_ALL, indexIntervalBytes),
+        ),
+      ),
+    ),
+  )
+  await run.together(requests)
+  for (const client of clients) client.close()
+}
+
+/**
  * Sends one Produce in the middle of several Fetch requests. No other traffic runs, because any
  * later append would hide a lost wake-up. A Fetch of many partitions takes longer between testing
  * the first one and waiting, which widens the race.
