@@ -282,6 +282,15 @@ test('reports topics that would go offline before stopping any node', async () =
   ])
 })
 
+test('the survey waits for a running node that is still fenced, and names one that stays so', async () => {
+  const { on, status } = await scene()
+  const allRunning = await status()
+  await bench.stop(3)
+  await expect(done(surveyOf(on, allRunning))).rejects.toThrow(/node id 3\)\. Check the log/)
+  bench.clock.at(bench.clock.monotonic() + 5000, () => bench.boot(3))
+  expect((await done(surveyOf(on, allRunning))).partitions).toHaveLength(2)
+})
+
 test('a move plan uses the target replicas of a reassignment in progress', async () => {
   const { on, status } = await scene()
   await bench.createTopic('moving', [1, 2])

@@ -3,6 +3,7 @@
 // and Apache Kafka.
 import { CLIENT_SOFTWARE } from '../../../../base/version.ts'
 import type { Clock } from '../../../../base/clock.ts'
+import { retry } from '../../../../base/retry.ts'
 import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
@@ -31,6 +32,8 @@ export interface NetworkAccess {
 export type ClusterHealth = { readonly controller: number } | { readonly lack: string }
 
 const TIMEOUT_MS = 10_000
+/** A node that kept running while the quorum was down needs some heartbeats to be unfenced. */
+const UNFENCING_MS = 20_000
 
 /**
  * Checks that the cluster is healthy: every node is running and reports all replicas in sync, and
@@ -167,7 +170,10 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
     return await asking(reach, status, async (client) => {
       const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
       const { quorum } = await quorumOf(client)
-      const sizes = await sizesOf(client, status)
+      const sizes = await retry(reach.clock, () => sizesOf(client, status), {
+        timeoutMs: UNFENCING_MS,
+        isRetriable: isMissingBroker,
+      })
       // List the reassignments before and after fetching the metadata, to catch one that starts or
       // finishes in between.
       const earlier = await reassignmentsOf(client)
@@ -193,12 +199,11 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
     })
   } catch (error) {
     if (!isOfCluster(error)) throw error
-    throw new StartFailure(
-      `Cannot query the cluster (${error.message}). If it requires authentication, use ` +
-        '--command-config with a user who may describe the cluster and all topics.',
-      1,
-      error,
-    )
+    const advice = isMissingBroker(error)
+      ? 'Check the log of that node, and run the command again.'
+      : 'If it requires authentication, use --command-config with a user who may describe ' +
+        'the cluster and all topics.'
+    throw new StartFailure(`Cannot query the cluster (${error.message}). ${advice}`, 1, error)
   }
 }
 
@@ -264,4 +269,8 @@ async function asking<Value>(
 
 function isOfCluster(error: unknown): error is Error {
   return error instanceof KafkaError || error instanceof ClientError || error instanceof PeerError
+}
+
+function isMissingBroker(error: unknown): boolean {
+  return error instanceof ClientError && error.code === 'NO_BROKER'
 }
