@@ -69,7 +69,7 @@ export function reportText(report: CheckReport): string {
     `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${indented(report.message ?? '')}`,
     report.hint ? `Hint:\n${indented(report.hint)}` : '',
     failed
-      ? `To repeat it, add: --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
+      ? `To repeat it, add before "--": --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
       : '',
     timeline === null ? '' : `Timeline: ${timeline}\n`,
   ]
@@ -83,7 +83,11 @@ export function scoreText({ scenarios = [], randomSeed }: CheckReport): string {
       `${passed ? 'PASSED' : 'FAILED'} ${exercise}, scenario ${number}: ${scenario}\n${message === null ? '' : indented(message)}`,
   )
   const score = scenarios.filter(({ passed }) => passed).length
-  return `\n${lines.join('')}\nScenarios passed: ${score} of ${scenarios.length}, with --random-seed ${randomSeed}\n`
+  const first = scenarios.find(({ passed }) => !passed)
+  const next = first
+    ? `For details of the first failure, check ${first.exercise} with --scenario ${first.number}.\n`
+    : ''
+  return `\n${lines.join('')}\nScenarios passed: ${score} of ${scenarios.length}, with --random-seed ${randomSeed}\n${next}`
 }
 
 function nextStep(passed: string): string {

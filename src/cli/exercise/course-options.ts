@@ -48,7 +48,6 @@ function titleOf(stages: readonly Stage[], wanted: string): string {
   )
   if (found.length === 1) return found[0]!
   const list = titles.map((title, i) => `\n  ${i + 1}  ${title}`).join('')
-  throw usageFailure(
-    `Invalid value '${wanted}' for --scenario: expected a number, or a part of one title:${list}`,
-  )
+  const matches = found.length === 0 ? 'no scenario' : `${found.length} scenarios`
+  throw usageFailure(`--scenario '${wanted}' matches ${matches}. Choose a number:${list}`)
 }

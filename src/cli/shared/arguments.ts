@@ -84,7 +84,10 @@ function takeOption(
   token: OptionToken,
 ): void {
   if (!Object.hasOwn(options, token.name)) {
-    const near = nearest(token.name, Object.keys(options))
+    const names = Object.keys(options)
+    const near =
+      names.find((name) => name.endsWith(`-${token.name}`) && !name.startsWith('no-')) ??
+      nearest(token.name, names)
     const hint =
       near === undefined ? `Run 'samsa ${command} --help' for usage.` : `Did you mean --${near}?`
     throw usageFailure(`Unknown option ${token.rawName} for samsa ${command}. ${hint}`)

@@ -21,6 +21,7 @@ const STRESS_LIMIT_FACTOR = 20
 /** Followers keep polling and retrying while a node is paused in a debugger. */
 const IDLE_LINK_TRAFFIC_PER_MS = 0.1
 const SHOWN_STRESS_EVENTS = 6
+const PROGRESS_MS = 10_000
 
 export interface CourseOptions extends TrialOptions {
   readonly randomSeed: number
@@ -114,6 +115,7 @@ async function play(
   const startedAt = run.nowMs
   if (directory !== null) options.say(`Keeping the data directories in ${directory}`)
   run.monitors.push(() => checkFloods(cluster, lineCount, factor, run.nowMs - startedAt))
+  if (isStress) run.monitors.push(progressReporter(run, options))
   try {
     await cluster.open()
     // The first stage checks ApiVersions before it needs Metadata.
@@ -135,6 +137,15 @@ async function play(
     return { ...verdictOf(error.failure), events, output: [...output], logs, directory }
   } finally {
     await cluster.close()
+  }
+}
+
+function progressReporter(run: Run, options: CourseOptions): () => void {
+  let reportedAt = run.nowMs
+  return () => {
+    if (run.nowMs - reportedAt < PROGRESS_MS) return
+    reportedAt = run.nowMs
+    options.say(`Still running, at step ${run.events.length}`)
   }
 }
 

@@ -281,7 +281,9 @@ export class Cluster {
     const [port, limitMs] = [this.portOf(id), START_FACTOR * this.run.timeoutMs]
     if (await this.run.until(() => isListening(port), limitMs)) return
     const message = `Node ${id} did not listen on ${HOST}:${port} within ${limitMs / 1000} seconds.`
-    const hint = 'Take the port from the variable PORT. Do not wait for the end of standard input.'
+    const hint =
+      'Check that the command starts your broker. Take the port from the variable PORT. ' +
+      'Do not wait for the end of standard input.'
     throw plain.failure('never-connected', message, this.killCount === 0 ? { hint } : {})
   }
 
