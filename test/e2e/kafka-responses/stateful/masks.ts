@@ -180,7 +180,7 @@ function isEmptySubscription({ field, right, reference, history }: Case): boolea
   )
 }
 
-/** Apache Kafka's uniform assignor does not always find the best assignment. Samsa's must. */
+/** Only Samsa's uniform assignor is required to find the stickiest and most balanced result. */
 function isUniformQuality({ field, right }: Case): boolean {
   return /^invariants\.(isSticky|isBalanced)$/.test(field) && right === true
 }
