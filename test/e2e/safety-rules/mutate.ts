@@ -127,11 +127,14 @@ async function search(folder: string): Promise<Verdict[]> {
     const keys = survivors().filter((key) => !tried.includes(key))
     if (keys.length === 0) continue
     console.log(`[${i + 1}/${files.length}] ${survivors().length} left: ${file}`)
+    let isComplete = true
     for await (const found of searchFile(trials, file, keys)) {
-      if ('warning' in found) console.warn(found.warning)
-      else record(found)
+      if ('warning' in found) {
+        console.warn(found.warning)
+        isComplete = false
+      } else record(found)
     }
-    record({ file, hash, survivors: survivors() })
+    if (isComplete) record({ file, hash, survivors: survivors() })
   }
   trials.stop()
   return verdicts()

@@ -10,6 +10,8 @@ import { createSwitches } from './switches.ts'
 import type { Trial, TrialEvent } from './trial-process.ts'
 
 const MAX_IMPORT_CPU_MS = 30_000
+/** An import waits for the loader's thread, which can take minutes on a loaded machine. */
+const MAX_IMPORT_IDLE_MS = 600_000
 /** A test has stalled if its event loop has been idle for this long in total. */
 const MAX_IDLE_MS = 15_000
 const MAX_MEMORY_BYTES = 2 * 1024 ** 3
@@ -43,7 +45,7 @@ export default class TrialRunner extends TestRunner {
 
   async #run(trial: Trial): Promise<void> {
     this.#switchOn(new Set(trial.keys))
-    this.#startStep(MAX_IMPORT_CPU_MS)
+    this.#startStep(MAX_IMPORT_CPU_MS, MAX_IMPORT_IDLE_MS)
     const startCpuMs = cpuMs()
     const runner = new TestRunner(this.config)
     const beforeTest = runner.onBeforeRunTask.bind(runner)
@@ -57,7 +59,7 @@ export default class TrialRunner extends TestRunner {
       const isWanted = index >= trial.first && index <= (trial.last ?? Infinity)
       if (isWanted && current?.result?.state !== 'fail') {
         current = test
-        this.#startStep(trial.maxCpuMs)
+        this.#startStep(trial.maxCpuMs, MAX_IDLE_MS)
         this.#send({ index, title: test.name })
       } else test.mode = 'skip'
       return beforeTest(test)
@@ -85,10 +87,10 @@ export default class TrialRunner extends TestRunner {
     Reflect.set(globalThis, 'mutationSwitches', switches)
   }
 
-  #startStep(maxCpuMs: number): void {
+  #startStep(maxCpuMs: number, maxIdleMs: number): void {
     this.#applied.clear()
     this.#cpuDeadline[0] = cpuMs() + maxCpuMs
-    this.#idleDeadline = idleMs() + MAX_IDLE_MS
+    this.#idleDeadline = idleMs() + maxIdleMs
   }
 
   #send(event: TrialEvent): void {
