@@ -3,6 +3,7 @@
 import { describe, expect, test } from 'vitest'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { partitionChange } from '../../../src/broker/controller/partition-change.ts'
 import { ControllerUnderTest, createRequest, heartbeat, newTopic, registration } from './harness.ts'
 
 const NEW_DISK = 'a0new0disk00000000000A'
@@ -156,4 +157,17 @@ test('a directory failure moves leadership only for the replicas in that directo
   expect(partition('on-new')).toMatchObject({ leader: 2, isr: [2] })
   expect(partition('on-other')).toMatchObject({ leader: 1, isr: [1, 2] })
   expect(controller.image().brokers.get(1)!.directories).toEqual([OTHER_DISK])
+})
+
+test('an ISR change replaces the missing directory only of a replica that joins', () => {
+  const { controller, partition } = cluster()
+  controller.startBroker(3)
+  controller.createAssigned('three', [1, 2, 3])
+  const [first, , third] = partition('three').directories
+  const before = { ...partition('three'), isr: [1, 2], directories: [first!, OTHER_DISK, NEW_DISK] }
+  const record = partitionChange(controller.image() as never, before, {
+    isr: [1, 2, 3],
+    election: 'online',
+  })
+  expect(record!.value.directories).toEqual([first, OTHER_DISK, third])
 })

@@ -391,3 +391,13 @@ describe('idempotent producers', () => {
     expect(partition.log.logEndOffset).toBe(1)
   })
 })
+
+test('compression.type applies even if record validation is off', () => {
+  const partition = openPartition({ validateRecords: false, targetCodec: 1 })
+  const bytes = buildBatch([{ timestamp: NOW, key: null, value: Buffer.from('value') }])
+  partition.append({ bytes, version: 9, origin: 'client' })
+  partition.log.flushWrites()
+  const stored: number[] = []
+  partition.log.forEachBatch(0, ({ codec }) => void stored.push(codec))
+  expect(stored).toEqual([1])
+})

@@ -326,3 +326,12 @@ describe('entries of partitions that are not open', () => {
     expect(checkpoints.dropEntries('t', 0)).toBe(true)
   })
 })
+
+test('the entries of a partition that has moved to another directory are removed at once', () => {
+  checkpoints.allOpened()
+  checkpoints.write()
+  open.pop()
+  checkpoints.partitionLeft('t')
+  clock.settle()
+  expect(['t-0', 't-1'].map((name) => reopen().of(name).logStartOffset)).toEqual([5, 0])
+})

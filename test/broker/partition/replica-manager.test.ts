@@ -551,3 +551,39 @@ test.each(['/data', '/metadata'])('closing stops waiting for disk space in %s', 
   clock.advance(1000)
   expect(fs.operations).toHaveLength(operations)
 })
+
+describe('with two log directories', () => {
+  const [FIRST, SECOND] = ['first-directory-00000A', 'second-directory-0000A']
+
+  function openBoth(fs: FaultyFileSystem): ReplicaManager {
+    fs.mkdir('/second')
+    const logDirectories = [
+      { path: '/data', id: FIRST, cleanShutdown: false },
+      { path: '/second', id: SECOND, cleanShutdown: false },
+    ]
+    return open(fs, [], false, { logDirectories })
+  }
+
+  test('an idle directory goes offline when its meta.properties disappears', () => {
+    const { fs } = files()
+    const { directories } = openBoth(fs)
+    replaceFile(fs, '/second/meta.properties', '')
+    directories.writeIfChanged()
+    clock.settle()
+    expect(directories.hasOffline()).toBe(false)
+    fs.unlink('/second/meta.properties')
+    directories.writeIfChanged()
+    expect(directories.online().map(({ id }) => id)).toEqual([FIRST])
+  })
+
+  test.each([
+    ['is served if its source directory is online', FIRST, 'leader'],
+    ['stays offline if its source directory is missing', 'missing-directory-000A', undefined],
+  ])('a copy from an interrupted move %s', (_, source, state) => {
+    const { fs } = files()
+    openBoth(fs).directories.all[1]!.names.makeFuture('t', 0, OLD_ID, source)
+    const partitions = openBoth(fs)
+    publish(partitions, [], [topicOf(OLD_ID)])
+    expect(partitions.get('t', 0)?.state).toBe(state)
+  })
+})

@@ -145,3 +145,10 @@ test('backs off to one probe per 30 seconds if the disk keeps filling up', () =>
     expect(waited).toBeGreaterThanOrEqual(Math.min(400 * 2 ** round, 29_900))
   }
 })
+
+test('does not report a recovery if no waiter has resumed', () => {
+  const { clock, add, lines } = room()
+  add('a', () => FULL)
+  clock.advance(600)
+  expect(lines).toEqual([expect.stringContaining('is full')])
+})

@@ -98,7 +98,7 @@ test('abandons a fetch when it learns of another leader that it can reach', () =
 })
 
 test('truncates diverging records and their voter set, but never committed records', () => {
-  const { fetched, raft, events } = following()
+  const { fetched, raft, events, voterSets } = following()
   const voters = controlBatch([votersRecord([1, 2].map(voter))], {
     baseOffset: 1,
     epoch: 3,
@@ -106,6 +106,7 @@ test('truncates diverging records and their voter set, but never committed recor
   })
   fetched({ records: Buffer.concat([recordAt(0, 1), voters]), highWatermark: 1 })
   expect(raft.rules.voters).toEqual([1, 2])
+  expect(voterSets.at(-1)).toEqual([1, 2])
   fetched({ divergingEpoch: { epoch: 3, endOffset: 1 } })
   expect([events.at(-1), raft.rules.voters, raft.quorum.logEnd.offset]).toEqual([
     'truncated to 1',

@@ -165,3 +165,11 @@ test.each([
 ])('a scan fails with "%s"', (message, files) => {
   expect(() => scanMetadataLog(diskWith(files).fs, DIRECTORY)).toThrow(message)
 })
+
+test('an empty replica fetches records until there is a snapshot', () => {
+  const { log, snapshot } = filled()
+  const kind = () => log.compare({ epoch: 0, offset: 0 }).kind
+  expect(kind()).toBe('same')
+  snapshot(2)
+  expect(kind()).toBe('snapshot')
+})

@@ -38,6 +38,8 @@ export function scriptedNode({
   const calls = []
   /** The node's callbacks, as text. */
   const events: string[] = []
+  /** The voter sets whose addresses the network has received. */
+  const voterSets: number[][] = []
   const shared = { clusterId: 'c', listener: 'CONTROLLER', requestTimeoutMs: 1000 }
   const times = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
   const linkTo = (to: number) => ({
@@ -72,7 +74,7 @@ export function scriptedNode({
       seeds: [],
       isKnown: (id) => id < 9,
       learn: (id, { host }) => events.push(`learned ${id} at ${host}`),
-      follow: () => undefined,
+      follow: (voters) => voterSets.push(voters.map(({ voterId }) => voterId)),
       retryBackoffMs: BACKOFF_MS,
       joins,
       fetchMaxBytes: 1000,
@@ -102,7 +104,7 @@ export function scriptedNode({
     )
     clock.settle()
   }
-  return { kit, clock, fs, raft, server, events, pending, respond }
+  return { kit, clock, fs, raft, server, events, voterSets, pending, respond }
 }
 
 /** Returns the body of a request or response about the metadata partition. */

@@ -19,8 +19,10 @@ test('a snapshot restores a batch and a transaction at offset 0', () => {
 describe.each(['with', 'without'])('a transaction index %s a snapshot before it', (snapshot) => {
   const BASE = '/logs/t-0/00000000000000000001'
   const ABORTED = { producerId: 1, firstOffset: 3, lastOffset: 7, lastStableOffset: 8 }
+  /** Only a replay from the snapshot can detect this damage. */
+  const PLAUSIBLE: [string, object] = ['includes a committed transaction', { firstOffset: 1 }]
 
-  test.each([
+  test.each<[string, object]>([
     ['is correct', {}],
     ['names another producer', { producerId: 2 }],
     ['starts outside a transaction', { firstOffset: 0 }],
@@ -30,6 +32,7 @@ describe.each(['with', 'without'])('a transaction index %s a snapshot before it'
     ['ends at a commit marker', { firstOffset: 1, lastOffset: 2, lastStableOffset: 3 }],
     ['ends after the segment', { lastOffset: 50 }],
     ['has a last stable offset after its marker', { lastStableOffset: 9 }],
+    ...(snapshot === 'with' ? [PLAUSIBLE] : []),
   ])('returns the real transaction if its entry %s', (_, damage) => {
     const kit = new CleanerKit()
     kit.put([['k', 'plain']], { ...PRODUCER, transactional: false })

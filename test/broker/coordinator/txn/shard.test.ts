@@ -1,8 +1,10 @@
-// Tests the filters and timers of a transaction shard at their exact boundaries.
+// Tests the records of a transaction shard, and its filters and timers at their exact boundaries.
 import { expect, test } from 'vitest'
+import { txnCodec } from '../../../../src/broker/coordinator/txn/record-codec.ts'
 import { createTxnState, sizeBound } from '../../../../src/broker/coordinator/txn/shard-state.ts'
 import { txnMachine } from '../../../../src/broker/coordinator/txn/shard.ts'
 import type { Transaction } from '../../../../src/broker/coordinator/txn/transaction.ts'
+import { recordsIn } from '../../../support/batches.ts'
 
 const STORED = {
   producerEpoch: 0,
@@ -69,3 +71,14 @@ test.each([
     expect(result).toMatchObject({ changed, timers })
   },
 )
+
+test('a transaction and its tombstone are read back as they were written', () => {
+  const value: Transaction = { ...STORED, producerId: 1, state: 'Ongoing' }
+  const written = [value, null].map((value) => ({
+    transactionalId: 'a',
+    value,
+    version: 1 as const,
+  }))
+  const stored = recordsIn(Buffer.from(txnCodec.encode(written, 0)))
+  expect(stored.map((one) => txnCodec.decode(one.key, one.value).value)).toEqual([value, null])
+})
