@@ -293,7 +293,8 @@ async function joinDuringRebalance(cluster: Setup['cluster']): Promise<void> {
   const what = `a rebalance with a timeout of ${REBALANCE_MS} ms to end while more members joined`
   let count = 0
   await run.waitFor(what, async () => {
-    if (await run.until(first.hasResponse, REBALANCE_MS / 2)) return true
+    await run.context.pause(BRIEF_MS)
+    if (first.hasResponse()) return true
     new GroupMember(cluster, `C${++count}`, options).sendJoin()
     return false
   })
