@@ -440,6 +440,7 @@ export const STAGES: readonly Stage[] = [
     command: tsx('test/e2e/safety-rules/main.ts'),
     short: tsx('test/e2e/safety-rules/main.ts --sample 3 --seed $SEED'),
     sources: [
+      'src/broker/partition/',
       'src/broker/raft/',
       'src/broker/controller/',
       'src/broker/coordinator/',

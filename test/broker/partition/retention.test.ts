@@ -1,5 +1,8 @@
 // Tests retention on a complete broker: scheduling, ordering, time slicing and crash safety.
 import { describe, expect, test } from 'vitest'
+import { Deadlines } from '../../../base/deadlines.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
+import { Retention } from '../../../src/broker/partition/retention.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -258,4 +261,15 @@ test('warns once per check about records with future timestamps', async () => {
     expect.stringContaining(`odd-0 and 1 other partitions: ${why}`),
   ])
   expect(offsetAt(link, 'odd', -2).offset).toBe(0)
+})
+
+test('retention can be stopped before and after it has started', () => {
+  const clock = new VirtualClock()
+  const deadlines = new Deadlines(clock)
+  for (const isStarted of [false, true]) {
+    const retention = new Retention({ clock, deadlines, initialDelayMs: 100 } as never)
+    if (isStarted) retention.start()
+    retention.stop()
+    expect(deadlines.size()).toBe(0)
+  }
 })
