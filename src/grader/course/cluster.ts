@@ -10,7 +10,7 @@ import { partitionName } from '../failure.ts'
 import { Instance } from '../instance.ts'
 import { Connection } from './connection.ts'
 import { Link } from './link.ts'
-import { freePorts, HOST, isListening } from './ports.ts'
+import { freePorts, HOST, isListening, type Reservation, reservePorts } from './ports.ts'
 import { plain, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 
@@ -66,7 +66,7 @@ export class Cluster {
   readonly #running = new Map<number, Instance>()
   readonly #readLayouts = new Set<string>()
   #connections: Connection[] = []
-  #ports: readonly number[] = []
+  #reservation: Reservation = { ports: [] }
   /** The number of lines that `repeatState` has sent since the last wait for the nodes started. */
   #queuedLines = 0
 
@@ -86,7 +86,11 @@ export class Cluster {
 
   /** Starts all nodes, and resolves when they accept connections. */
   async open(): Promise<void> {
-    this.#ports = await freePorts(this.nodeIds.length, this.options.firstPort)
+    const { nodes, firstPort } = this.options
+    this.#reservation =
+      firstPort === undefined
+        ? await reservePorts(nodes)
+        : { ports: await freePorts(nodes, firstPort) }
     for (const link of this.links) await link.open(this.portOf(link.to))
     for (const id of this.nodeIds) await this.#spawn(id)
     for (const id of this.nodeIds) await this.#untilListening(id)
@@ -97,6 +101,7 @@ export class Cluster {
   async close(): Promise<void> {
     await Promise.all([...this.#running.values()].map((instance) => instance.kill()))
     for (const one of [...this.#connections, ...this.links]) one.close()
+    this.#reservation.release?.()
     makeRemovable(this.directory)
     if (this.options.keepsFiles) return
     // Windows releases the files of a killed process with a delay.
@@ -109,7 +114,7 @@ export class Cluster {
   }
 
   portOf(id: number): number {
-    return this.#ports[id - 1]!
+    return this.#reservation.ports[id - 1]!
   }
 
   dataDirOf(id: number): string {

@@ -1,22 +1,44 @@
 // Finds ports for brokers that open them themselves.
-import { connect, createServer } from 'node:net'
+import { connect, createServer, type Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 
 export const HOST = '127.0.0.1'
 const MAX_ATTEMPTS = 1000
+/** The blocks are below the ports of outgoing connections, which could take a node's port. */
+const FIRST_PORT = 10_000
+const BLOCKS = 2500
+const BLOCK_PORTS = 4
+
+export interface Reservation {
+  readonly ports: readonly number[]
+  readonly release?: () => void
+}
 
 /**
- * Returns free ports from `first` on. The default is below the range of outgoing connections, one of
- * which could otherwise take the port of a node while that node restarts.
+ * Reserves up to three ports against other checks on this machine. A node's port is free until the
+ * node has started, so the check listens on the first port of a block, and the nodes get the rest.
  */
-export async function freePorts(
+export async function reservePorts(
   count: number,
-  first = 10_000 + Math.floor(Math.random() * 10_000),
-): Promise<number[]> {
+  firstBlock = Math.floor(Math.random() * BLOCKS),
+): Promise<Reservation> {
+  for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+    const start = FIRST_PORT + ((firstBlock + attempt) % BLOCKS) * BLOCK_PORTS
+    const lock = await listen(start)
+    if (lock === undefined) continue
+    const ports = Array.from({ length: count }, (_, i) => start + 1 + i)
+    if ((await Promise.all(ports.map(isFree))).every(Boolean))
+      return { ports, release: () => lock.close() }
+    lock.close()
+  }
+  throw new StartFailure(`Cannot find ${count} free ports on ${HOST}.`, EXIT_FAILURE)
+}
+
+/** Returns free ports from `first` on. */
+export async function freePorts(count: number, first: number): Promise<number[]> {
   const ports: number[] = []
   for (let port = first; port < first + MAX_ATTEMPTS; port++) {
-    // Some systems allow binding a port on which another program listens at all addresses.
-    if ((await canListen(port)) && !(await isListening(port))) ports.push(port)
+    if (await isFree(port)) ports.push(port)
     if (ports.length === count) return ports
   }
   throw new StartFailure(`Cannot find a free port on ${HOST} from ${first} on.`, EXIT_FAILURE)
@@ -30,9 +52,17 @@ export function isListening(port: number): Promise<boolean> {
   }).finally(() => socket.destroy())
 }
 
-function canListen(port: number): Promise<boolean> {
+async function isFree(port: number): Promise<boolean> {
+  const server = await listen(port)
+  if (server === undefined) return false
+  await new Promise((closed) => server.close(closed))
+  // Some systems allow binding a port on which another program listens at all addresses.
+  return !(await isListening(port))
+}
+
+function listen(port: number): Promise<Server | undefined> {
   return new Promise((resolve) => {
-    const server = createServer().on('error', () => resolve(false))
-    server.listen(port, HOST, () => server.close(() => resolve(true)))
+    const server = createServer((socket) => socket.destroy()).on('error', () => resolve(undefined))
+    server.listen(port, HOST, () => resolve(server))
   })
 }
