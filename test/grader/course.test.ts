@@ -10,7 +10,7 @@ import { withoutStagesFrom } from '../../src/cli/exercise/broker-starter.ts'
 import { checkStages } from '../../src/grader/course/check.ts'
 import { Cluster } from '../../src/grader/course/cluster.ts'
 import { malformation } from '../../src/grader/course/malformed.ts'
-import { freePorts, HOST } from '../../src/grader/course/ports.ts'
+import { HOST, reservePorts } from '../../src/grader/course/ports.ts'
 import { plain, Rule } from '../../src/grader/course/rule.ts'
 import { Run } from '../../src/grader/course/run.ts'
 import { STAGES } from '../../src/grader/course/stages.ts'
@@ -218,7 +218,7 @@ test('the launcher carries out commands, and explains mistakes', async () => {
   const input = async function* () {
     yield Buffer.from(typed)
   }
-  const options = [...PATIENT, `--port=${(await freePorts(1))[0]}`]
+  const options = [...PATIENT, `--port=${(await reservePorts(3)).ports[0]}`]
   const { exitCode, out } = await samsa(['run', 'broker-6', ...options, '--', ...command], {
     input,
   })

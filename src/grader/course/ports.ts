@@ -26,6 +26,7 @@ export async function reservePorts(
     const start = FIRST_PORT + ((firstBlock + attempt) % BLOCKS) * BLOCK_PORTS
     const lock = await listen(start)
     if (lock === undefined) continue
+    lock.unref()
     const ports = Array.from({ length: count }, (_, i) => start + 1 + i)
     if ((await Promise.all(ports.map(isFree))).every(Boolean))
       return { ports, release: () => lock.close() }

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process'
 import { cpSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { freePorts } from '../../../src/grader/course/ports.ts'
+import { reservePorts } from '../../../src/grader/course/ports.ts'
 import { Subprocess } from '../../support/subprocess.ts'
 import { until } from '../../support/until.ts'
 import { classPath } from '../apache-kafka/libs.ts'
@@ -71,7 +71,7 @@ async function serveClients(cwd: string, command: string[]): Promise<void> {
     'exercise',
     'run',
     'broker-6',
-    `--port=${(await freePorts(1))[0]}`,
+    `--port=${(await reservePorts(3)).ports[0]}`,
     '--',
     ...command,
   ]
