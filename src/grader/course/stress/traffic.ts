@@ -14,7 +14,7 @@ const READERS = 3
 const PIPELINE_DEPTH = 16
 const WAKE_UP = new Rule(
   'Wake up every waiting Fetch when one of its partitions gets records, even if they arrive just ' +
-    'as it starts to wait.',
+    'as it starts to wait. A Fetch also hangs if a concurrent request makes its read miss them.',
 )
 
 export interface Round {
@@ -174,7 +174,7 @@ export async function raceWakeUps(
     const early = consumers.slice(0, position).map(fetch)
     const writing = producer!.produce([target.newWrite(random, ACKS_ALL)])
     const reading = Promise.all([...early, ...consumers.slice(position).map(fetch)])
-    // A silent Fetch is a lost wake-up only if the write has succeeded.
+    // A silent Fetch has missed records only if the write has succeeded.
     reading.catch(() => undefined)
     await writing
     await WAKE_UP.explains(reading, 'hung')
