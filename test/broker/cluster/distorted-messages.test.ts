@@ -55,7 +55,7 @@ function distortMessages(random, share) {
   const call = Object.getOwnPropertyDescriptor(Link.prototype, 'call').value
   const maybe = (message) => (random.float() < share ? distorted(random, message) : message)
   return vi.spyOn(Link.prototype, 'call').mockImplementation(function (request, done) {
-    const draft = (...versions) => maybe(request.draft(...versions))
+    const draft = (version, ranges) => maybe(request.draft(version, ranges))
     call.call(this, { ...request, draft }, (result) =>
       done('reply' in result ? { reply: maybe(result.reply) } : result),
     )

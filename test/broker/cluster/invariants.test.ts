@@ -55,7 +55,7 @@ test('followers ignore metadata batches from a later epoch, say why, and recover
   const cluster = await ClusterHarness.start()
   const until = cluster.clock.monotonic() + 1500
   const call = Object.getOwnPropertyDescriptor(Link.prototype, 'call').value
-  onTestFinished(() => vi.restoreAllMocks())
+  onTestFinished(() => void vi.restoreAllMocks())
   vi.spyOn(Link.prototype, 'call').mockImplementation(function (request, done) {
     call.call(this, request, (result) => {
       const records = result.reply?.responses?.[0]?.partitions[0].records

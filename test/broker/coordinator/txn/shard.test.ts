@@ -80,5 +80,5 @@ test('a transaction and its tombstone are read back as they were written', () =>
     version: 1 as const,
   }))
   const stored = recordsIn(Buffer.from(txnCodec.encode(written, 0)))
-  expect(stored.map((one) => txnCodec.decode(one.key, one.value).value)).toEqual([value, null])
+  expect(stored.map((one) => txnCodec.decode(one.key, one.value, -1).value)).toEqual([value, null])
 })
