@@ -1,11 +1,6 @@
 // `samsa produce TOPIC` sends each line of standard input as a record. Each chunk of input is sent
 // immediately, so typed lines arrive at once. The next chunk is read only after the brokers have
 // acknowledged it, so a large file needs little memory.
-import type { Clock } from '../../../base/clock.ts'
-import { printableLines } from '../../../base/printable.ts'
-import { describeBinary } from '../../addons/record-files/file-format.ts'
-import { separatorIn } from '../../addons/record-files/form.ts'
-import { isAvroFile } from '../../addons/seed/avro-file.ts'
 import { type Partitioner, PARTITIONERS } from '../../client/partitioner.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
@@ -15,19 +10,12 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../shar
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
-import { Lines } from '../shared/lines.ts'
 import { pairOption } from '../shared/option-values.ts'
-import {
-  encodedLine,
-  type SchemaWriters,
-  schemaWriters,
-  WRITING_OPTIONS,
-} from '../shared/record-schemas.ts'
-import { utf8Input } from '../shared/text-input.ts'
+import { schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
-import { jsonRecord } from './json-input.ts'
-import { type InputRecord, Sender } from './sender.ts'
+import { lineRecords } from './line-input.ts'
+import { Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
 
 export const produceDeclaration = {
@@ -149,60 +137,6 @@ export async function produce(context: CommandContext, words: readonly string[])
   )
 }
 
-/** Yields the records of each chunk of input, for input with one record per line. */
-async function* lineRecords(
-  context: CommandContext,
-  { json, 'key-separator': written }: Options,
-  writers: SchemaWriters | undefined,
-): AsyncGenerator<InputRecord[]> {
-  const separator = written && separatorIn(written)
-  const textRecord = textRecordParser(separator, context.clock)
-  let line = 0
-  let hasKey = false
-  const parse = (bytes: Uint8Array): InputRecord['record'] => {
-    if (json) return jsonRecord(bytes, writers, context.clock)
-    const record = textRecord(bytes)
-    hasKey ||= record.key !== null
-    return writers ? encodedLine(record, writers, separator) : record
-  }
-  const numbered = (bytes: Uint8Array) => ({ line: ++line, record: parse(bytes) })
-  const lines = new Lines()
-  let isFirst = true
-  for await (const chunk of utf8Input(context.input())) {
-    if (isFirst) checkIsLines(context, chunk)
-    isFirst = false
-    yield lines.take(chunk).map(numbered)
-  }
-  yield lines.end().map(numbered)
-  if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(written))
-}
-
-function checkIsLines(context: CommandContext, start: Uint8Array): void {
-  if (isAvroFile(start)) {
-    throw usageFailure('The input is an Avro container file, not lines. Pass --format avro.')
-  }
-  // This is only a warning, because a record's value can be any bytes.
-  const binary = describeBinary(start)
-  if (binary === undefined) return
-  context.error(`samsa: The input is being split into lines, but it seems to be ${binary}\n`)
-}
-
-function textRecordParser(
-  keySeparator: string | undefined,
-  clock: Clock,
-): (line: Uint8Array) => ProducerRecord {
-  const separator = Buffer.from(keySeparator ?? '')
-  return (line) => {
-    const timestamp = clock.now()
-    const at =
-      separator.length === 0
-        ? -1
-        : Buffer.from(line.buffer, line.byteOffset, line.length).indexOf(separator)
-    if (at < 0) return { timestamp, key: null, value: line }
-    return { timestamp, key: line.subarray(0, at), value: line.subarray(at + separator.length) }
-  }
-}
-
 /** Returns a function that applies --partition and --header to a record. */
 function recordOptions(options: Options): (record: ProducerRecord) => ProducerRecord {
   const place = options.partition === undefined ? {} : { partition: partitionOf(options.partition) }
@@ -227,16 +161,6 @@ function partitionerOf(text = 'murmur2'): Partitioner {
   if (found !== undefined) return found
   throw usageFailure(
     `Invalid value '${text}' for --partitioner: expected one of ${PARTITIONERS.join(', ')}.`,
-  )
-}
-
-/** A shell turns an unquoted \t into t. */
-function missingSeparatorWarning(separator: string): string {
-  const isLikeTab = /^[\\`^]?t$|^tab$/i.test(separatorIn(separator))
-  const advice = isLikeTab ? ' For a tab, write -k tab.' : ''
-  return (
-    `samsa: No line contains the key separator '${printableLines(separator)}', so the records ` +
-    `have no keys.${advice}\n`
   )
 }
 
