@@ -2,6 +2,8 @@
 // of precision, so a 64-bit ID would otherwise be rounded when it is shown, searched or imported.
 
 const DIGITS = /-?\d{16,}/g
+/** Without a quantifier, V8 can skip ahead in the text instead of trying every position. */
+const SIXTEEN_DIGITS = /\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d\d/
 /**
  * A long integer passes through JSON.parse and JSON.stringify as a string that starts with a mark:
  * this lone surrogate, a number and a colon. The number is chosen so that no other string has it.
@@ -15,6 +17,7 @@ const MAX_UNJOINED_PARTS = 10_000
 
 /** Like JSON.parse, but returns unsafe integers as bigint. Throws SyntaxError. */
 export function parseExact(text: string): unknown {
+  if (!SIXTEEN_DIGITS.test(text)) return JSON.parse(text) as unknown
   let mark = FIRST_MARK
   let marked = markLongIntegers(text, mark)
   // Always parse the original, because quoting digits can make invalid JSON valid.

@@ -97,6 +97,7 @@ const SEPARATE_BUNDLES = {
   'mqtt-packet': 'src/addons/mqtt/bundled-mqtt-packet.ts',
   registry: 'src/addons/registry/index.ts',
   'rest-proxy': 'src/addons/rest-proxy/index.ts',
+  search: 'src/addons/record-search/bundled-search.ts',
   yaml: 'src/addons/seed/bundled-yaml.ts',
 }
 const published = Object.keys({

@@ -717,6 +717,7 @@ export const STAGES: readonly Stage[] = [
     ),
     sources: [
       'src/addons/console/',
+      'src/addons/record-search/',
       'src/addons/ui/',
       'src/broker/flow/',
       'src/cli/console/',

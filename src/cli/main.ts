@@ -55,6 +55,7 @@ function contextOfProcess(): CommandContext {
     // Avoid process.stdin here, because it would open a stream that most commands never read.
     isInteractive: tty.isatty(0) && tty.isatty(1),
     isOutputTerminal: tty.isatty(1),
+    isErrorTerminal: tty.isatty(2),
     input: () => process.stdin,
     ready: notifyLauncher,
     screen: () => ({

@@ -1,11 +1,11 @@
 // Decodes keys and values for one API request. Decoding is synchronous, because record bytes are
 // only valid until the next read. Schemas that are not cached are collected during one pass and
 // fetched before the next.
+import { bufferOf } from '../../../base/buffer-view.ts'
 import { decodeHeaders, RecordCursor } from '../../../protocol/records/index.ts'
 import { RegistryError } from '../registry/serde/index.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { Decoded, Decoders } from './contract.ts'
-import { bufferOf } from './plain-codecs.ts'
 import type { Codec, Schemas } from './schemas.ts'
 import { isSchemaError } from './errors.ts'
 

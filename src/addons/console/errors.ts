@@ -4,6 +4,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { errorName } from '../../../protocol/errors.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
+import { InvalidSearch } from '../record-search/invalid-search.ts'
 import { InvalidRecord, InvalidSchema, RegistryError } from '../registry/serde/index.ts'
 
 /** An API error with an HTTP status and a message that is shown to the user. */
@@ -55,14 +56,15 @@ export function statusOf(error: unknown): number {
   if (error instanceof KafkaError) return error.code === 'UNKNOWN_TOPIC_OR_PARTITION' ? 404 : 409
   if (error instanceof ClientError || error instanceof PeerError) return 502
   if (error instanceof RegistryError) return error.status === 404 ? 404 : 502
-  if (isSchemaError(error)) return 400
+  if (error instanceof InvalidSearch || isSchemaError(error)) return 400
   // A TypeError or RangeError usually means that the request does not match the types in
   // contract.ts.
   return isError(error, TypeError) || isError(error, RangeError) ? 400 : 500
 }
 
 export function errorMessageOf(error: unknown): string {
-  if (error instanceof ConsoleError || isSchemaError(error)) return error.message
+  if (error instanceof ConsoleError || error instanceof InvalidSearch) return error.message
+  if (isSchemaError(error)) return error.message
   if (error instanceof KafkaError) {
     const hint = HINTS[error.code]
     return `${capitalize(error.message)}.${hint === undefined ? '' : ` ${hint}`}`

@@ -1,5 +1,6 @@
 // Codecs that convert keys and values without a schema to and from text. Numbers are big-endian, as
 // in Kafka's Java serializers. Invalid input throws InvalidRecord.
+import { bufferOf } from '../../../base/buffer-view.ts'
 import { InvalidRecord } from '../registry/serde/index.ts'
 
 export const PLAIN_CODECS = {
@@ -35,10 +36,6 @@ export const PLAIN_CODECS = {
   },
   double: { format: 'double', isJson: true, decode: textOfDouble, encode: bytesOfDouble },
 } as const
-
-export function bufferOf(bytes: Uint8Array, start = 0, length = bytes.length): Buffer {
-  return Buffer.from(bytes.buffer, bytes.byteOffset + start, length)
-}
 
 /** Invalid UTF-8 sequences become U+FFFD. */
 function textOf(bytes: Uint8Array): string {

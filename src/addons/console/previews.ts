@@ -1,11 +1,11 @@
 // Builds record previews for lists: the start of each key and value as text, or as hex if it is
 // binary. Previews are copies, so they do not keep a 10 MB record in memory.
 import { isUtf8 } from 'node:buffer'
+import { bufferOf } from '../../../base/buffer-view.ts'
 import type { PlacedRecord } from '../../client/index.ts'
 import { looksBinary } from './binary-content.ts'
 import type { Content, Decoded, RecordRow, ContentPreview } from './contract.ts'
 import type { RecordDecoder } from './decoding.ts'
-import { bufferOf } from './plain-codecs.ts'
 
 /**
  * The preview length, which is enough for a wide row. Shorter values are sent in full and can be

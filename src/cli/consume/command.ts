@@ -11,6 +11,7 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import { integerOption } from '../shared/option-values.ts'
 import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
+import { FILTER_OPTIONS, parseFilter } from './filter.ts'
 import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
 import {
@@ -92,12 +93,14 @@ export const consumeDeclaration = {
       value: 'N',
       doc: 'Stop after N records (default: no limit)',
     },
+    ...FILTER_OPTIONS,
     ...READING_OPTIONS,
   },
   examples: [
     'samsa consume greetings --from-beginning',
     'samsa consume orders --follow --json',
     'samsa consume orders payments --since 10m',
+    'samsa consume orders --from-beginning --filter "value.amount > 100"',
     'samsa consume orders --group billing --from-beginning',
     'samsa consume orders --schema-registry http://localhost:8081',
   ],
@@ -123,12 +126,14 @@ export async function consume(context: CommandContext, words: readonly string[])
   if (template !== undefined && showsKeys) {
     throw usageFailure(`Cannot use --format with --${json ? 'json' : 'key-separator'}.`)
   }
-  const reader = await recordReader(context, options, template?.showsKeys ?? showsKeys)
-  const printer = new Printer(context, { reader, json, keySeparator, template, max })
-  const stopping = new AbortController()
-  void context.stopSignal().then(() => stopping.abort())
-  const { signal } = stopping
   const follow = options.follow || start === 'latest'
+  const filter = await parseFilter(context, options, follow)
+  const reader = await recordReader(context, options, template?.showsKeys ?? showsKeys, filter)
+  const printer = new Printer(context, { reader, filter, json, keySeparator, template, max })
+  const stopping = new AbortController()
+  // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
+  if (filter?.mayBacktrack !== true) void context.stopSignal().then(() => stopping.abort())
+  const { signal } = stopping
   if (follow) void context.outputClosed?.().then(() => stopping.abort())
   const connected = withCommandConfig(context, options['command-config'])
   return withClient(connected, options['bootstrap-server'], async (client) => {
@@ -138,6 +143,7 @@ export async function consume(context: CommandContext, words: readonly string[])
     } finally {
       printer.cancelExplanation()
     }
+    filter?.finish()
     return reader.finish()
   })
 }
@@ -173,6 +179,11 @@ function checkTopicName(name: string): void {
 function checkGroupOptions(options: Options): void {
   if (options.group === undefined) return
   if (options.group === '') throw usageFailure('The value of --group must not be empty.')
+  if (options.filter !== undefined) {
+    throw usageFailure(
+      'Cannot use --filter with --group, because the group would commit records that were not printed.',
+    )
+  }
   if (options.partition !== undefined) {
     throw usageFailure('Cannot use --partition with --group, because the group assigns partitions.')
   }

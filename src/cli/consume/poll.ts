@@ -198,7 +198,11 @@ async function commit(consumer: Consumer, groupId: string): Promise<void> {
 /** Polls once and prints the records. Returns whether any position has moved. */
 async function printNext(reading: Reading, consumer: Consumer): Promise<boolean> {
   const { context, printer, signal } = reading
-  const polled = await consumer.poll({ timeoutMs: POLL_MS, maxRecords: printer.left, signal })
+  const polled = await consumer.poll({
+    timeoutMs: POLL_MS,
+    maxRecords: printer.maxPollRecords,
+    signal,
+  })
   let printed = 0
   try {
     for (const { topic, records } of polled) {

@@ -5,10 +5,12 @@ import { formatRecordJson } from '../../client/record-json.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { RecordReader, ShownRecord } from '../shared/record-schemas.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
+import type { Filter } from './filter.ts'
 import type { Template } from './template.ts'
 
 export interface PrinterOptions {
   readonly reader: RecordReader
+  readonly filter: Filter | undefined
   readonly json: boolean
   readonly keySeparator: string | undefined
   readonly template: Template | undefined
@@ -36,14 +38,19 @@ export class Printer {
       keySeparator === undefined ? undefined : Buffer.from(separatorIn(keySeparator))
   }
 
+  /** The number of records that are worth polling for. */
+  get maxPollRecords(): number {
+    return this.#options.filter === undefined ? this.left : Infinity
+  }
+
   /** Decodes and prints the records, up to --max. If it rejects, none of them has been printed. */
   async print(topic: string, records: readonly ConsumedRecord[]): Promise<void> {
     if (records.length === 0) return
     this.#isSilent = false
-    const shown = await this.#options.reader.read(topic, records.slice(0, this.left))
-    const bytes = Buffer.concat(shown.map((record) => this.#format(topic, record)))
-    printUntrusted(this.#context, bytes)
+    const shown = await this.#options.reader.read(topic, records, this.left)
+    if (shown.length > 0) printUntrusted(this.#context, this.#format(topic, shown))
     this.left -= shown.length
+    this.#options.filter?.showProgress()
   }
 
   /** Prints `message` to standard error if no record arrives within a second, at most once. */
@@ -59,16 +66,24 @@ export class Printer {
     this.#isSilent = false
   }
 
-  #format(topic: string, record: ShownRecord): Uint8Array {
-    if (this.#options.json) return Buffer.from(`${formatRecordJson({ topic, ...record })}\n`)
-    const bytesOf = (field: 'key' | 'value') => {
-      const decoded = record.decoded?.[field]
-      return decoded === undefined ? record[field] : Buffer.from(decoded.json)
+  #format(topic: string, records: readonly ShownRecord[]): Buffer {
+    const { json, template } = this.#options
+    const parts: Uint8Array[] = []
+    for (const record of records) {
+      if (json) parts.push(Buffer.from(`${formatRecordJson({ topic, ...record })}\n`))
+      else if (template) {
+        const [key, value] = [bytesOf(record, 'key'), bytesOf(record, 'value')]
+        parts.push(template.render({ ...record, topic, key, value }))
+      } else {
+        if (this.#separator) parts.push(bytesOf(record, 'key') ?? EMPTY, this.#separator)
+        parts.push(bytesOf(record, 'value') ?? EMPTY, NEWLINE)
+      }
     }
-    const { template } = this.#options
-    if (template)
-      return template.render({ ...record, topic, key: bytesOf('key'), value: bytesOf('value') })
-    const key = this.#separator === undefined ? [] : [bytesOf('key') ?? EMPTY, this.#separator]
-    return Buffer.concat([...key, bytesOf('value') ?? EMPTY, NEWLINE])
+    return Buffer.concat(parts)
   }
+}
+
+function bytesOf(record: ShownRecord, part: 'key' | 'value'): Uint8Array | null {
+  const decoded = record.decoded?.[part]
+  return decoded === undefined ? record[part] : Buffer.from(decoded.json)
 }

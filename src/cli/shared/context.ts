@@ -47,6 +47,8 @@ export interface CommandContext {
   readonly isInteractive?: boolean
   /** Whether standard output is a terminal. */
   readonly isOutputTerminal?: boolean
+  /** Whether standard error is a terminal. */
+  readonly isErrorTerminal?: boolean
   /** Chunks of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>
   /** Notifies the parent process that this one is ready. `answers` handles the parent's queries. */

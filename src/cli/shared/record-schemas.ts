@@ -83,9 +83,16 @@ export interface ShownRecord extends ConsumedRecord {
   readonly decoded?: Readonly<Record<Part, DecodedField | undefined>>
 }
 
+interface RecordFilter {
+  matches(record: ShownRecord): boolean
+}
+
 export interface RecordReader {
-  /** Decodes the records. Rejects with StartFailure if a registry request fails. */
-  read(topic: string, records: readonly ConsumedRecord[]): Promise<readonly ShownRecord[]>
+  /**
+   * Decodes the records, and returns the first `max` that pass the filter. Rejects with
+   * StartFailure if a registry request fails.
+   */
+  read(topic: string, records: readonly ConsumedRecord[], max: number): Promise<ShownRecord[]>
   /** Returns the exit code. */
   finish(): number
 }
@@ -102,9 +109,10 @@ export async function recordReader(
   context: CommandContext,
   options: Options,
   showsKeys: boolean,
+  filter?: RecordFilter,
 ): Promise<RecordReader> {
   const opened = await open(context, options)
-  if (opened === undefined) return plainReader(context)
+  if (opened === undefined) return plainReader(context, filter)
   const { formats, registry } = opened
   const records =
     registry &&
@@ -140,20 +148,23 @@ export async function recordReader(
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
       const hint =
         records === undefined && schemaKeyOf(bytes) !== undefined ? ' Try --schema-registry.' : ''
-      const problem = `Cannot decode ${what}, so it is printed unchanged. ${error.message}${hint}`
+      const use = filter ? 'filtered' : 'printed'
+      const problem = `Cannot decode ${what}, so it is ${use} unchanged. ${error.message}${hint}`
       if (++failures <= MAX_REPORTED_RECORDS) context.error(`samsa: ${printableLines(problem)}\n`)
       return undefined
     }
   }
   return {
-    async read(topic, batch) {
+    async read(topic, batch, max) {
       const shown: ShownRecord[] = []
       for (const record of batch) {
+        if (shown.length >= max) break
         const decoded = {
-          key: showsKeys ? await decode(topic, record, 'key') : undefined,
+          key: showsKeys || filter ? await decode(topic, record, 'key') : undefined,
           value: await decode(topic, record, 'value'),
         }
-        shown.push({ ...record, decoded })
+        const whole = { ...record, decoded }
+        if (filter?.matches(whole) ?? true) shown.push(whole)
       }
       return shown
     },
@@ -168,13 +179,13 @@ export async function recordReader(
 }
 
 /**
- * Returns a reader that does not decode. On a terminal it prints one hint if the values seem to
- * have a schema.
+ * Returns a reader that does not decode. On a terminal or with a filter, it prints one hint if the
+ * values seem to have a schema.
  */
-function plainReader(context: CommandContext): RecordReader {
-  let mayHint = context.isInteractive === true
+function plainReader(context: CommandContext, filter: RecordFilter | undefined): RecordReader {
+  let mayHint = context.isInteractive === true || filter !== undefined
   return {
-    read(_, records) {
+    read(_, records, max) {
       if (
         mayHint &&
         records.some(({ value }) => value !== null && schemaKeyOf(value) !== undefined)
@@ -185,7 +196,12 @@ function plainReader(context: CommandContext): RecordReader {
         )
         mayHint = false
       }
-      return Promise.resolve(records)
+      const shown: ShownRecord[] = []
+      for (const record of records) {
+        if (shown.length >= max) break
+        if (filter?.matches(record) ?? true) shown.push(record)
+      }
+      return Promise.resolve(shown)
     },
     finish: () => 0,
   }

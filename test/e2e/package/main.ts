@@ -194,7 +194,7 @@ async function checkExamples(): Promise<void> {
 
 /** A plain start that loaded one of these files would fail from here on. */
 function removeLazyLibraries(): void {
-  for (const name of ['jose.cjs', 'yaml.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
+  for (const name of ['jose.cjs', 'yaml.cjs', 'search.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
     rmSync(path.join(home, 'node_modules', 'samsa', 'dist', name))
   }
 }

@@ -6,7 +6,7 @@ import { localTime, ZONE_NAME } from './format.ts'
 import { useKeys, useTyped } from './hooks.ts'
 import { NamedFilters } from './named-filters.tsx'
 import { PlaceInput } from './place-input.tsx'
-import { kindOf } from './search-kind.ts'
+import { kindOf } from '../../record-search/search-kind.ts'
 import type { RecordsParams } from './records-params.ts'
 
 interface BarProps {

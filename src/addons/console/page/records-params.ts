@@ -3,7 +3,7 @@
 import type { StartPosition } from '../contract.ts'
 import { ZONE } from './format.ts'
 import type { RecordsQuery } from './records-state.ts'
-import { kindOf, type SearchKind } from './search-kind.ts'
+import { kindOf, type SearchKind } from '../../record-search/search-kind.ts'
 
 export interface RecordsParams {
   readonly question: RecordsQuery

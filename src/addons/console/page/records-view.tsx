@@ -13,7 +13,7 @@ import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
 import { type Records, type RecordsQuery, useRecords } from './records-state.ts'
 import { Rows, ROW_HEIGHT } from './rows.tsx'
-import { mayBeExpression } from './search-kind.ts'
+import { mayBeExpression } from '../../record-search/search-kind.ts'
 import { type RecordsParams, parseRecordsParams } from './records-params.ts'
 import './records.css'
 

@@ -1,7 +1,7 @@
 // Client-side routing. The URL holds the state of the view, so that links can be shared and the
 // back button works.
 import { useEffect, useState } from 'preact/hooks'
-import { kindOf } from './search-kind.ts'
+import { kindOf } from '../../record-search/search-kind.ts'
 
 export interface Route {
   /** The decoded path segments. For example, /topics/orders is ['topics', 'orders']. */

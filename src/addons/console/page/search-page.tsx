@@ -12,7 +12,7 @@ import { RecordPanel } from './record-panel.tsx'
 import { KeyAndValueCells, scrollTo } from './records-view.tsx'
 import { navigate, pathToSearch, updateQuery, withQuery } from './routing.ts'
 import { Rows } from './rows.tsx'
-import { kindOf, mayBeExpression } from './search-kind.ts'
+import { kindOf, mayBeExpression } from '../../record-search/search-kind.ts'
 import { traceIdOf } from './trace-id.ts'
 
 const KINDS = { text: 'Text or trace ID', key: 'Exact key', expression: 'Expression' } as const

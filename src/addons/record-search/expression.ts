@@ -4,7 +4,7 @@
 import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from '../../../base/exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
-import { ConsoleError } from './errors.ts'
+import { InvalidSearch } from './invalid-search.ts'
 import { comparable } from './zoned-time.ts'
 
 /** The record fields that an expression can refer to. */
@@ -25,6 +25,8 @@ export interface RecordFields {
 }
 
 export interface Expression {
+  /** Whether the expression contains a regular expression. */
+  readonly hasPattern: boolean
   matches(subject: RecordFields): boolean
   /** Returns the fields that the expression has accessed but that no record has had so far. */
   unknown(): string[]
@@ -39,16 +41,13 @@ interface Scope {
 }
 type Evaluate = (scope: Scope) => unknown
 
-/**
- * Compiles an expression. Throws a ConsoleError that gives the position and cause if the expression
- * is invalid.
- */
+/** Compiles an expression. Throws InvalidSearch with the position and the cause. */
 export function compileExpression(text: string): Expression {
   // The parentheses make the parser read the text as a single expression.
   const whole = `(${text}\n)`
-  let tree
+  let statements
   try {
-    tree = parse(whole, { ecmaVersion: 2023 }).body[0] as SyntaxNode
+    statements = parse(whole, { ecmaVersion: 2023 }).body as SyntaxNode[]
   } catch (error) {
     const { pos = 0 } = error as { readonly pos?: number }
     throw expressionError(
@@ -57,18 +56,21 @@ export function compileExpression(text: string): Expression {
       text.trim() === '' ? 'the expression is empty' : 'syntax error',
     )
   }
+  const tree = statements[0]!
+  if (statements.length > 1) throw expressionError(whole, tree.end - 1, 'syntax error')
   const compiler = new Compiler(whole)
   const evaluate = compiler.compile(tree.expression as SyntaxNode, [])
   return {
+    hasPattern: compiler.hasPattern,
     matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
   }
 }
 
-function expressionError(text: string, at: number, why: string): ConsoleError {
+function expressionError(text: string, at: number, why: string): InvalidSearch {
   const rest = text.slice(at, -1).slice(0, 20).trim()
   const place = rest === '' ? 'at the end' : `at '${rest}'`
-  return new ConsoleError(`Invalid expression ${place}: ${why}.`, 400)
+  return new InvalidSearch(`Invalid expression ${place}: ${why}.`)
 }
 
 /** The union of the syntax node fields that the compiler uses. */
@@ -99,6 +101,7 @@ interface SyntaxNode extends Node {
 class Compiler {
   /** The field paths accessed so far, such as value.amount, and whether any record had them. */
   readonly fields = new Map<string, boolean>()
+  hasPattern = false
   readonly #text: string
 
   constructor(text: string) {
@@ -110,6 +113,7 @@ class Compiler {
     const part = (each: SyntaxNode): Evaluate => this.compile(each, locals)
     switch (node.type) {
       case 'Literal':
+        this.hasPattern ||= 'regex' in node
         return literal(node)
       case 'TemplateLiteral':
         return this.#template(node, locals)
@@ -189,6 +193,7 @@ class Compiler {
         `unknown method ${name}() (available methods: ${[...CALLABLE].toSorted().join(', ')})`,
       )
     }
+    this.hasPattern ||= name === 'match'
     const object = this.compile(callee.object, locals)
     const values = given.map((each) => this.compile(each, locals))
     return (scope) =>

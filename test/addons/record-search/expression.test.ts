@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { compileExpression } from '../../../src/addons/console/expression.ts'
+import { compileExpression } from '../../../src/addons/record-search/expression.ts'
 
 const SUBJECT = {
   key: 'customer-7',

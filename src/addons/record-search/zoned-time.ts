@@ -1,6 +1,6 @@
 // Formats timestamps in a time zone, and compares them with the times in a search expression.
 import { isoTime, timeOfIso } from '../../../base/clock.ts'
-import { ConsoleError } from './errors.ts'
+import { InvalidSearch } from './invalid-search.ts'
 
 /**
  * The UTC offset is cached per quarter of an hour, because today's time zones change it only at
@@ -11,7 +11,7 @@ const MAX_TIME = 8.64e15 - 86_400_000
 
 /**
  * Returns a function that formats a timestamp as ISO 8601 with the zone's offset, or as '' if it is
- * out of range. Throws ConsoleError for an unknown zone.
+ * out of range. Throws InvalidSearch for an unknown zone.
  */
 export function timesIn(zone: string): (timestamp: number) => string {
   const format = formatOf(zone)
@@ -35,7 +35,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   try {
     return new Intl.DateTimeFormat('en', { timeZone, timeZoneName: 'longOffset' })
   } catch (error) {
-    throw new ConsoleError(`Unknown time zone '${timeZone}'.`, 400, error)
+    throw new InvalidSearch(`Unknown time zone '${timeZone}'.`, { cause: error })
   }
 }
 

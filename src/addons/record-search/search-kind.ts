@@ -1,5 +1,5 @@
-// Guesses whether a search is plain text or an expression. The parser runs on the server, so this
-// only uses heuristics. The page offers to switch if the guess gives no results.
+// Guesses whether a search is plain text or an expression. The console's page has no parser, so
+// this only uses heuristics. The user can override the guess.
 
 export type SearchKind = 'text' | 'expression'
 

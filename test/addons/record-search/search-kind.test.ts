@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { kindOf, mayBeExpression } from '../../../src/addons/console/page/search-kind.ts'
+import { kindOf, mayBeExpression } from '../../../src/addons/record-search/search-kind.ts'
 
 test.each([
   'value.amount > 100',
