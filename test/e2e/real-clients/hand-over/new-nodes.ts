@@ -20,6 +20,7 @@ import { signalTo } from '../../../../src/platform/signals.ts'
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { readMetaProperties } from '../../../../storage/directory/identity.ts'
 import { nodeFileSystem } from '../../../../storage/fs/node-fs.ts'
+import { nodeLogs } from '../samsa-cluster.ts'
 import type { Trial } from '../trial.ts'
 import { sleep, until } from '../../../support/until.ts'
 import { Clients, judgeReplicas } from './clients.ts'
@@ -55,6 +56,7 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   const back = path.join(scene.home, 'back')
   await writeWayBack(scene, { folder, nodes }, { folder: back, nodes: ofSamsa })
   trial.after(() => killNodesIn(back))
+  trial.watchLogs(() => ofSamsa.flatMap(({ id }) => nodeLogs(path.join(back, `node${id}-logs`))))
   await runScripts(trial, scene, back, { KAFKA: path.resolve('.') })
   await expectOnly(trial, scene, ofSamsa)
   await clients.mark('back to new nodes of Samsa')
