@@ -150,7 +150,13 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
     'src/addons/trace',
   ],
-  'src/addons/record-files': ['base'],
+  'src/addons/record-files': [
+    'base',
+    'protocol',
+    'src/client/record-json.ts',
+    'src/config/nearest.ts',
+    'src/addons/registry',
+  ],
   'src/addons/seed': [
     'base',
     'protocol',

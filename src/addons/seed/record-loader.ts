@@ -12,10 +12,10 @@ import { innerArrayAdvice } from '../record-files/inner-array.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { type Field, suggestion } from './field.ts'
 import type { Formats } from './compatibility.ts'
-import { encodeJson, type FileRecord, recordOfJson } from './file-record.ts'
+import { encodeJson, type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
 import { maxSizeOf } from './partitioning.ts'
-import { fileReader } from './record-file.ts'
+import { fileReader } from '../record-files/record-file.ts'
 import {
   failureOf,
   isInlineRecord,

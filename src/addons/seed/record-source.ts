@@ -3,7 +3,7 @@
 import { type StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { ImportFormatError } from '../record-files/fields.ts'
 import { FORM_OPTIONS, LIST_OPTIONS, parseForm, type RecordForm } from '../record-files/form.ts'
-import { isAvroFile } from './avro-file.ts'
+import { isAvroFile } from '../record-files/avro-file.ts'
 import type { Field } from './field.ts'
 import type { SeedFile, SeedFolder } from './folder.ts'
 

@@ -3,7 +3,7 @@ import type { ResolvedReference, SchemaType } from '../registry/formats/format.t
 import { isLikeVersion7 } from '../registry/release.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { ColumnType } from '../record-files/table-cells.ts'
-import { avroSchemaOf, isAvroFile } from './avro-file.ts'
+import { avroSchemaOf, isAvroFile } from '../record-files/avro-file.ts'
 import { columnTypesOf } from './column-types.ts'
 import { DEFAULT_LEVEL, type Formats, incompatibilityOf, LEVELS } from './compatibility.ts'
 import { type Field, suggestion } from './field.ts'

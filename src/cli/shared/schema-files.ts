@@ -2,7 +2,7 @@
 // and references.
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ImportFormatError } from '../../addons/record-files/fields.ts'
-import { avroSchemaOf, isAvroFile } from '../../addons/seed/avro-file.ts'
+import { avroSchemaOf, isAvroFile } from '../../addons/record-files/avro-file.ts'
 import { wrappedSchema } from '../../addons/seed/wrapped-schema.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { usageFailure } from '../../config/start-failure.ts'

@@ -1,7 +1,7 @@
 // Record files in other formats than Samsa's own, inline records, and other spellings of seed.yaml.
 import { expect, test } from 'vitest'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
-import { fileReader } from '../../../src/addons/seed/record-file.ts'
+import { fileReader } from '../../../src/addons/record-files/record-file.ts'
 import { AVRO_FILES } from './avro-files.ts'
 import { avro, type Files, load, startTarget, text } from './harness.ts'
 

@@ -1,12 +1,12 @@
 // Parses Samsa's own record format, in JSON or CSV. If a file is in another format, the error names
 // the options that would read it.
-import { type CsvHead, csvRecords } from '../record-files/csv.ts'
-import { dumpToolOf, rpkEntry } from '../record-files/dumps.ts'
-import { isTotalLabel, type Parser, type Warn } from '../record-files/entry.ts'
-import { FIELDS, ImportFormatError } from '../record-files/fields.ts'
-import type { RecordForm } from '../record-files/form.ts'
-import { exportFormatOf, exportReader } from '../record-files/tool-exports.ts'
-import { suggestion } from './field.ts'
+import { nearest } from '../../config/nearest.ts'
+import { type CsvHead, csvRecords } from './csv.ts'
+import { dumpToolOf, rpkEntry } from './dumps.ts'
+import { isTotalLabel, type Parser, type Warn } from './entry.ts'
+import { FIELDS, ImportFormatError } from './fields.ts'
+import type { RecordForm } from './form.ts'
+import { exportFormatOf, exportReader } from './tool-exports.ts'
 import { type FileRecord, recordOfEntry, recordOfJson } from './file-record.ts'
 import { relativeMsIn, utcDateIn } from './record-time.ts'
 
@@ -96,8 +96,10 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
 }
 
 function unknownColumn(name: string, line: number): ImportFormatError {
+  const near = nearest(name.toLowerCase(), [...FIELDS])
+  const advice = near ? `Did you mean ${near}?` : `Expected one of ${[...FIELDS].join(', ')}.`
   return new ImportFormatError(
-    `Unknown column "${name}". ${suggestion(name.toLowerCase(), [...FIELDS])} In the table ` +
+    `Unknown column "${name}". ${advice} In the table ` +
       'format, each row becomes a JSON object with all its columns.',
     line,
     { format: 'table' },

@@ -1,18 +1,18 @@
 // Reads a record file in any format, chunk by chunk. Seed folders and `samsa produce --format` both
 // use it.
-import { dumpToolOf, kcatEntry, rpkEntry } from '../record-files/dumps.ts'
-import type { Entry, Parser, Warn } from '../record-files/entry.ts'
-import { ImportFormatError } from '../record-files/fields.ts'
-import { BEGINNING_BYTES, checkIsText, layoutOf } from '../record-files/file-format.ts'
-import { EXPORT_FORMATS, type RecordForm } from '../record-files/form.ts'
-import { JsonValues } from '../record-files/json.ts'
-import { tableHeadIn } from '../record-files/table-head.ts'
-import { type TableOptions, tableRows } from '../record-files/table.ts'
-import { textLines } from '../record-files/text-lines.ts'
-import { exportReader } from '../record-files/tool-exports.ts'
-import { jsonItems, type JsonLayout, startsAsOneArray, valueEntry } from '../record-files/values.ts'
+import type * as Formats from '../registry/bundled-formats.ts'
+import { dumpToolOf, kcatEntry, rpkEntry } from './dumps.ts'
+import type { Entry, Parser, Warn } from './entry.ts'
+import { ImportFormatError } from './fields.ts'
+import { BEGINNING_BYTES, checkIsText, layoutOf } from './file-format.ts'
+import { EXPORT_FORMATS, type RecordForm } from './form.ts'
+import { JsonValues } from './json.ts'
+import { tableHeadIn } from './table-head.ts'
+import { type TableOptions, tableRows } from './table.ts'
+import { textLines } from './text-lines.ts'
+import { exportReader } from './tool-exports.ts'
+import { jsonItems, type JsonLayout, startsAsOneArray, valueEntry } from './values.ts'
 import { AvroBlocks, isAvroFile } from './avro-file.ts'
-import type { Formats } from './compatibility.ts'
 import { type FileRecord, recordOfEntry } from './file-record.ts'
 import { likelyForm, ownCsvParser, ownJsonReader } from './own-format.ts'
 import { chunkDecoder, fileEncoding, hasUtf8Mark } from './text-decoding.ts'
@@ -21,7 +21,7 @@ export interface ReadOptions extends TableOptions, Pick<JsonLayout, 'maxRecordBy
   /** The file's name, or an empty string for standard input. */
   readonly name: string
   /** Required for the format avro. */
-  readonly formats: Formats | undefined
+  readonly formats: typeof Formats | undefined
 }
 
 /**

@@ -1,8 +1,8 @@
 // Decodes the chunks of a record file. A legacy code page is used only if it is declared, because a
 // wrong guess would corrupt the text.
 import { isAscii, isUtf8 } from 'node:buffer'
-import { ImportFormatError } from '../record-files/fields.ts'
-import { encodingOf } from '../record-files/file-format.ts'
+import { ImportFormatError } from './fields.ts'
+import { encodingOf } from './file-format.ts'
 
 /** Returns the encoding of a file. A byte order mark takes precedence over the declaration. */
 export function fileEncoding(beginning: Buffer, declared: string | undefined): string {

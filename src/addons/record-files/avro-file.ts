@@ -3,7 +3,7 @@
 import { inflateRawSync } from 'node:zlib'
 import { crc32 } from '../../../protocol/records/crc32.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { ImportFormatError } from '../record-files/fields.ts'
+import { ImportFormatError } from './fields.ts'
 
 export interface AvroBlock {
   readonly schema: string

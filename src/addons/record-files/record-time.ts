@@ -1,6 +1,6 @@
 // Parses the timestamps in record files: epoch numbers, dates, and times relative to the loading.
-import { ImportFormatError, isoDateIn, timeIn } from '../record-files/fields.ts'
-import type { RecordForm } from '../record-files/form.ts'
+import { ImportFormatError, isoDateIn, timeIn } from './fields.ts'
+import type { RecordForm } from './form.ts'
 import { parseInstant } from '../registry/formats/calendar.ts'
 
 export interface RecordTime {

@@ -1,9 +1,9 @@
 // A record as a file describes it, before a schema has encoded its key and value.
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../client/record-json.ts'
-import { type Entry, orError, type Part } from '../record-files/entry.ts'
-import { ImportFormatError } from '../record-files/fields.ts'
-import type { RecordForm } from '../record-files/form.ts'
+import { type Entry, orError, type Part } from './entry.ts'
+import { ImportFormatError } from './fields.ts'
+import type { RecordForm } from './form.ts'
 import { fieldTimeIn, type RecordTime, recordTimeIn } from './record-time.ts'
 
 export interface FileRecord extends RecordTime {
