@@ -1,5 +1,6 @@
 // Measures how loading a CSV table scales from 100,000 to 1,000,000 rows, in a seed and in `samsa
-// produce`, and how quickly input past the limits is rejected. Requires Linux and a build. Usage:
+// produce`, how the memory of `samsa export` scales, and how quickly input past the limits is
+// rejected. Requires Linux and a build. Usage:
 // `npx tsx bench/seed/main.ts`. With `--cpu`, the bounds apply to CPU time, for a busy machine.
 // `--publish` also compares `samsa produce` with kcat, for docs/performance.md.
 import assert from 'node:assert/strict'
@@ -54,6 +55,7 @@ const broker = spawn(process.execPath, start, { stdio: 'ignore' })
 try {
   await samsa(['ready', '--wait', '60'])
   await measureLoads()
+  await measureExports()
   await measureRejections()
   if (options.publish) await compareWithKcat(path.join(home, `table-${LARGE}`, 'data'))
 } finally {
@@ -88,6 +90,22 @@ async function measureLoads(): Promise<void> {
   const [small, large] = runs.produce.map(({ megabytes }) => Math.round(megabytes))
   report(
     `produce, peak memory of ${large} MB compared with ${small} MB`,
+    large! / small!,
+    MAX_MEMORY_RATIO,
+  )
+}
+
+async function measureExports(): Promise<void> {
+  const peaks: number[] = []
+  for (const rows of [SMALL, LARGE]) {
+    const selection = ['--topic', `produced-${rows}`, '--max', `${rows}`]
+    const run = await samsa(['export', path.join(home, `export-${rows}`), ...selection])
+    assert.match(run.output, new RegExp(`: ${rows} records$`, 'm'))
+    peaks.push(Math.round(run.megabytes))
+  }
+  const [small, large] = peaks
+  report(
+    `export, peak memory of ${large} MB compared with ${small} MB`,
     large! / small!,
     MAX_MEMORY_RATIO,
   )

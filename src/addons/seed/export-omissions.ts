@@ -7,31 +7,18 @@ type Warn = (message: string) => void
 /** The default of socket.request.max.bytes, less room for the request and batch headers. */
 const MAX_RECORD_BYTES = 100 * 1024 * 1024 - 1024
 
-/**
- * Removes the records that seeding could not write: those that fit in a request only when they are
- * compressed, and those without a key that were written before compaction was enabled.
- */
-export function seedableRecords(
-  topic: string,
-  config: ReadonlyMap<string, string | number>,
-  all: readonly (readonly ConsumedRecord[])[],
-  warn: Warn,
-): ConsumedRecord[][] {
-  const parts = all.map((records) => records.filter((one) => fitsRequest(topic, one, warn)))
-  if (!String(config.get('cleanup.policy') ?? '').includes('compact')) return parts
-  const keyed = parts.map((records) => records.filter(({ key }) => key !== null))
-  const skipped = parts.flat().length - keyed.flat().length
-  if (skipped > 0) {
-    warn(
-      `Skipping ${skipped} ${skipped === 1 ? 'record' : 'records'} without a key in topic ` +
-        `${topic}: a compacted topic accepts only records with a key. To export all records, ` +
-        "set the topic's cleanup.policy to delete.",
-    )
-  }
-  return keyed
+/** A compacted topic can have such records from before compaction was enabled. */
+export function warnOfKeyless(topic: string, skipped: number, warn: Warn): void {
+  if (skipped === 0) return
+  warn(
+    `Skipping ${skipped} ${skipped === 1 ? 'record' : 'records'} without a key in topic ` +
+      `${topic}: a compacted topic accepts only records with a key. To export all records, ` +
+      "set the topic's cleanup.policy to delete.",
+  )
 }
 
-function fitsRequest(topic: string, record: ConsumedRecord, warn: Warn): boolean {
+/** Warns and returns false if the record fits in a request only when it is compressed. */
+export function fitsRequest(topic: string, record: ConsumedRecord, warn: Warn): boolean {
   if (maxSizeOf(record) <= MAX_RECORD_BYTES) return true
   warn(
     `Skipping the record at offset ${record.offset} of ${topic}-${record.partition}: it is too ` +

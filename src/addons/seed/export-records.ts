@@ -6,17 +6,16 @@ import type { SchemaExport } from './export-schemas.ts'
 
 const PARTS = ['key', 'value'] as const
 
-/** Returns one line per record. Keys and values that cannot be decoded are kept as bytes. */
+/**
+ * Returns one line per record. Keys and values that cannot be decoded are kept as bytes, and
+ * `undecoded` counts such values.
+ */
 export async function recordLines(
   topic: string,
   records: readonly ConsumedRecord[],
   schemas: SchemaExport | undefined,
-  warn: (message: string) => void,
-): Promise<string[]> {
-  const hasSubject = {
-    key: await schemas?.includeIfExists(`${topic}-key`),
-    value: await schemas?.includeIfExists(`${topic}-value`),
-  }
+  hasSubject: Readonly<Record<'key' | 'value', boolean>>,
+): Promise<{ readonly lines: string[]; readonly undecoded: number }> {
   const lines: string[] = []
   let undecoded = 0
   for (const record of records) {
@@ -43,16 +42,23 @@ export async function recordLines(
     }
     lines.push(`${formatRecordJson({ partition, timestamp, key, value, headers, decoded })}\n`)
   }
-  if (undecoded > 0) {
-    const why =
-      schemas === undefined
-        ? 'Use samsa export --schema-registry to export these values with their schemas'
-        : 'The registry has no schema that can decode these values'
-    warn(
-      `${topic}: values that seem to have a schema ID were exported as raw bytes (count: ${undecoded}). ${why}.`,
-    )
-  }
-  return lines
+  return { lines, undecoded }
+}
+
+export function warnOfUndecoded(
+  topic: string,
+  undecoded: number,
+  schemas: SchemaExport | undefined,
+  warn: (message: string) => void,
+): void {
+  if (undecoded === 0) return
+  const why =
+    schemas === undefined
+      ? 'Use samsa export --schema-registry to export these values with their schemas'
+      : 'The registry has no schema that can decode these values'
+  warn(
+    `${topic}: values that seem to have a schema ID were exported as raw bytes (count: ${undecoded}). ${why}.`,
+  )
 }
 
 function base64Of(bytes: Uint8Array): string {

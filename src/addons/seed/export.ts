@@ -1,16 +1,8 @@
-// Reads topics, records, group offsets, schemas and ACLs from a cluster, and returns the files of a
+// Reads topics, records, group offsets, schemas and ACLs from a cluster, and writes the files of a
 // seed folder. The result depends neither on offsets nor on schema IDs, which seeding changes.
-import { Codecs } from '../../../protocol/records/index.ts'
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
-import {
-  consume,
-  type ConsumedRecord,
-  EARLIEST,
-  LAST_STABLE,
-  LATEST,
-  listOffsets,
-} from '../../client/consume.ts'
+import type { ConsumedRecord } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
 import { describeTopicConfigs } from '../../client/topic-configs.ts'
@@ -18,13 +10,14 @@ import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
 import { exportAcls } from './export-acls.ts'
-import { ExportedFiles, tooLarge } from './export-files.ts'
+import { type AppendToFile, ExportedFiles } from './export-files.ts'
 import { raisedLimits } from './export-limits.ts'
-import { recordLines } from './export-records.ts'
-import { seedableRecords, warnOfOpenTransactions } from './export-omissions.ts'
+import { type ExportRange, newestRanges, recordsIn } from './export-ranges.ts'
+import { recordLines, warnOfUndecoded } from './export-records.ts'
+import { fitsRequest, warnOfKeyless } from './export-omissions.ts'
 import { SchemaExport } from './export-schemas.ts'
 import { MARKER_GROUP } from './markers.ts'
-import { MANIFEST, MAX_SEED_BYTES, MAX_SEED_RECORDS } from './seed.ts'
+import { MANIFEST } from './seed.ts'
 
 export interface ExportOptions {
   /** The names of the topics to export. */
@@ -32,6 +25,7 @@ export interface ExportOptions {
   /** The number of records to export from the end of each partition. */
   readonly maxRecords: number
   readonly registry: RegistryClient | undefined
+  readonly append: AppendToFile
   readonly warn: (message: string) => void
   /** Called after each topic has been read. */
   readonly exported: (topic: ExportedTopic) => void
@@ -50,49 +44,38 @@ const DYNAMIC_TOPIC_CONFIG = 1
 const CLUSTER_KEYS =
   /^(min\.insync\.replicas|.*\.throttled\.replicas|remote\..*|local\.retention\..*)$/
 
-/** Returns the text of each file by its relative path. seed.yaml comes last. */
-export async function exportSeed(
-  client: Client,
-  options: ExportOptions,
-): Promise<ReadonlyMap<string, string>> {
-  const files = new ExportedFiles()
+/** Writes the records as they are read. seed.yaml comes last. */
+export async function exportSeed(client: Client, options: ExportOptions): Promise<void> {
+  const files = new ExportedFiles(options.append)
   const schemas = options.registry && (await SchemaExport.open(options.registry, options.warn))
   // Read the offsets before the records, so that no offset is after the end of the export.
   const committed = await groupOffsetsOf(client, options.warn)
   const topics = new Map<string, object>()
   const groups = new Map<string, { readonly offsets: Map<string, Map<number, number>> }>()
   const withoutSubject: (readonly [topic: string, part: 'key' | 'value'])[] = []
-  let total = 0
   for (const name of options.topics.toSorted()) {
     const config = await configOf(client, name, options.warn)
-    const { parts: read, isTruncated } = await newestRecords(client, name, options)
-    const parts = seedableRecords(name, config, read, options.warn)
-    const records = parts.flat()
-    total += records.length
-    if (total > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
-    for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
-      options.warn(
-        `Setting ${key}=${value} for topic ${name} in the seed, because the topic would ` +
-          'otherwise reject some of its exported records.',
-      )
-      config.set(key, value)
-    }
+    const ranges = await newestRanges(client, name, options.maxRecords, options.warn)
+    const hasSubject = { key: false, value: false }
     for (const part of ['key', 'value'] as const) {
-      if (!(await schemas?.includeIfExists(`${name}-${part}`))) withoutSubject.push([name, part])
+      hasSubject[part] = (await schemas?.includeIfExists(`${name}-${part}`)) ?? false
+      if (!hasSubject[part]) withoutSubject.push([name, part])
     }
-    const lines = await recordLines(name, records, schemas, options.warn)
+    const positions = ranges.map((range) => positionsIn(range, committed))
+    const topic = { name, config, ranges, hasSubject, positions }
+    const records = await writeRecords(topic, { client, files, schemas, warn: options.warn })
     topics.set(name, {
-      partitions: parts.length,
+      partitions: ranges.length,
       ...(config.size > 0 && { config: sortedByKey(config) }),
-      ...(lines.length > 0 && { records: files.addLines(name, lines) }),
+      ...(records > 0 && { records: files.pathsOf(name) }),
     })
-    for (const [group, offsets] of committed) {
-      const translated = translate(offsets.get(name), parts)
-      if (translated.size === 0) continue
+    for (const { group, partition, seeded } of positions.flat()) {
       if (!groups.has(group)) groups.set(group, { offsets: new Map() })
-      groups.get(group)!.offsets.set(name, translated)
+      const { offsets } = groups.get(group)!
+      offsets.set(name, (offsets.get(name) ?? new Map<number, number>()).set(partition, seeded))
     }
-    options.exported({ name, partitions: parts.length, records: records.length, isTruncated })
+    const isTruncated = ranges.some(({ surplus }) => surplus > 0)
+    options.exported({ name, partitions: ranges.length, records, isTruncated })
   }
   // A topic's soft-deleted subject may have been added to the export later, because a record or a
   // schema reference needed it. Seeding must not use that subject to encode the records that were
@@ -111,7 +94,57 @@ export async function exportSeed(
     ...(acls.length > 0 && { acls }),
   }
   const text = stringify(manifest, { lineWidth: 0, aliasDuplicateObjects: false })
-  return new Map([...files.texts, [MANIFEST, text]])
+  options.append(MANIFEST, text)
+}
+
+interface SourceTopic {
+  readonly name: string
+  readonly config: Map<string, string | number>
+  readonly ranges: readonly ExportRange[]
+  readonly hasSubject: Readonly<Record<'key' | 'value', boolean>>
+  /** The groups' positions in each partition. */
+  readonly positions: readonly (readonly GroupPosition[])[]
+}
+
+interface RunningExport extends Pick<ExportOptions, 'warn'> {
+  readonly client: Client
+  readonly files: ExportedFiles
+  readonly schemas: SchemaExport | undefined
+}
+
+/** Returns the number of records. Updates the topic's `config` and `positions` to match them. */
+async function writeRecords(
+  { name, config, ranges, hasSubject, positions }: SourceTopic,
+  { client, files, schemas, warn }: RunningExport,
+): Promise<number> {
+  const needsKey = String(config.get('cleanup.policy') ?? '').includes('compact')
+  const raised = new Set<string>()
+  let [count, keyless, undecoded] = [0, 0, 0]
+  for (const range of ranges) {
+    for await (const read of recordsIn(client, range)) {
+      const fitting = read.filter((record) => fitsRequest(name, record, warn))
+      const records = fitting.filter(({ key }) => key !== null || !needsKey)
+      for (const [key, value] of raisedLimits(config, records, client.clock.now())) {
+        config.set(key, value)
+        raised.add(key)
+      }
+      const formatted = await recordLines(name, records, schemas, hasSubject)
+      files.addLines(name, formatted.lines)
+      advance(positions[range.partition]!, records)
+      count += records.length
+      keyless += fitting.length - records.length
+      undecoded += formatted.undecoded
+    }
+  }
+  warnOfKeyless(name, keyless, warn)
+  for (const key of raised) {
+    warn(
+      `Setting ${key}=${config.get(key)} for topic ${name} in the seed, because the topic would ` +
+        'otherwise reject some of its exported records.',
+    )
+  }
+  warnOfUndecoded(name, undecoded, schemas, warn)
+  return count
 }
 
 function sortedByKey<Value>(map: ReadonlyMap<string, Value>): Map<string, Value> {
@@ -132,21 +165,28 @@ async function groupOffsetsOf(
   return found
 }
 
-/**
- * Converts committed offsets to offsets in the seeded topic. Seeded offsets count from 0, so each
- * new offset is the number of exported records before the committed offset.
- */
-function translate(
-  offsets: ReadonlyMap<number, number> | undefined,
-  parts: readonly (readonly ConsumedRecord[])[],
-): Map<number, number> {
-  const translated = new Map<number, number>()
-  for (const [partition, records] of parts.entries()) {
-    const committed = offsets?.get(partition) ?? -1
-    if (committed < 0) continue
-    translated.set(partition, records.findLastIndex(({ offset }) => offset < committed) + 1)
+interface GroupPosition {
+  readonly group: string
+  readonly partition: number
+  readonly committed: number
+  /** The offset in the seeded topic: the number of exported records before `committed`. */
+  seeded: number
+}
+
+function positionsIn(
+  { topic, partition }: ExportRange,
+  groups: ReadonlyMap<string, GroupOffsets>,
+): GroupPosition[] {
+  return [...groups].flatMap(([group, offsets]) => {
+    const committed = offsets.get(topic)?.get(partition) ?? -1
+    return committed < 0 ? [] : [{ group, partition, committed, seeded: 0 }]
+  })
+}
+
+function advance(positions: readonly GroupPosition[], records: readonly ConsumedRecord[]): void {
+  for (const position of positions) {
+    position.seeded += records.findLastIndex(({ offset }) => offset < position.committed) + 1
   }
-  return translated
 }
 
 async function configOf(
@@ -166,48 +206,4 @@ async function configOf(
     } else config.set(name, String(Number(value)) === value ? Number(value) : value)
   }
   return config
-}
-
-/** Returns the newest `max` committed records of each partition. */
-async function newestRecords(
-  client: Client,
-  topic: string,
-  { maxRecords: max, warn }: ExportOptions,
-): Promise<{ readonly parts: ConsumedRecord[][]; readonly isTruncated: boolean }> {
-  const partitions = (await client.topic(topic)).partitions.map((_, partition) => partition)
-  const starts = await listOffsets(client, topic, partitions, EARLIEST)
-  const latest = await listOffsets(client, topic, partitions, LATEST)
-  const ends = await listOffsets(client, topic, partitions, LAST_STABLE)
-  warnOfOpenTransactions(topic, latest, ends, warn)
-  const options = { codecs: new Codecs(), committed: true, reset: () => 'earliest' as const }
-  const parts: ConsumedRecord[][] = []
-  let [isTruncated, bytes] = [false, 0]
-  for (const partition of partitions) {
-    let kept: ConsumedRecord[] = []
-    let end = ends.get(partition)!
-    // Compaction and transactions leave gaps, so read backwards in growing windows. One record
-    // more than `max` shows that the export is truncated.
-    for (let size = max + 1; kept.length <= max && end > starts.get(partition)!; size *= 2) {
-      const start = Math.max(starts.get(partition)!, end - size)
-      const window: ConsumedRecord[] = []
-      const from = new Map([[partition, start]])
-      for await (const records of consume(client, topic, {
-        ...options,
-        from,
-        partitions: [partition],
-      })) {
-        for (const record of records.filter(({ offset }) => offset < end)) {
-          window.push(record)
-          bytes += (record.key?.length ?? 0) + (record.value?.length ?? 0)
-        }
-        if (bytes > MAX_SEED_BYTES) throw tooLarge(`${MAX_SEED_BYTES >> 20} MiB`)
-        if ((records.at(-1)?.offset ?? -1) >= end - 1) break
-      }
-      kept = [...window, ...kept]
-      end = start
-    }
-    isTruncated ||= kept.length > max
-    parts.push(kept.slice(Math.max(0, kept.length - max)))
-  }
-  return { parts, isTruncated }
 }

@@ -1,8 +1,6 @@
 // `samsa export DIR` writes topics of any Kafka cluster to a seed folder.
 import { printableLines } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { join, parentOf } from '../../../storage/fs/path.ts'
-import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
 import type { RegistryClient } from '../../addons/registry/serde/index.ts'
 import { type ExportedTopic, exportSeed } from '../../addons/seed/export.ts'
@@ -13,8 +11,15 @@ import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
 import { shellWord } from '../shared/hints.ts'
+import { StagingFolder } from './staging-folder.ts'
 
 const DEFAULT_MAX_RECORDS = 1000
+/** The codes that a shell reports for a process that the signal has ended. */
+const SIGNAL_EXIT_CODES: Readonly<Record<string, number>> = {
+  SIGHUP: 129,
+  SIGINT: 130,
+  SIGTERM: 143,
+}
 
 export const exportDeclaration = {
   name: 'export',
@@ -73,11 +78,19 @@ export async function runExport(
   }
   inDirectory(directory, () => checkEmpty(context, directory))
   const connected = withCommandConfig(context, options['command-config'])
-  const files = await withClient(connected, options['bootstrap-server'], async (client) =>
+  const staging = inDirectory(
+    directory,
+    () => new StagingFolder(context.fs, directory, context.pid),
+  )
+  let signal: string | undefined
+  const exporting = withClient(connected, options['bootstrap-server'], async (client) =>
     exportSeed(client, {
       topics: await selectTopics(client, options),
       maxRecords: Number(max),
       registry: await registryOf(context, options['schema-registry']),
+      append: (path, text) => {
+        if (signal === undefined) inDirectory(directory, () => staging.append(path, text))
+      },
       warn: (message) => context.error(`samsa: ${printableLines(message)}\n`),
       exported: (topic) => context.out(`${options.json ? JSON.stringify(topic) : lineOf(topic)}\n`),
     }),
@@ -86,15 +99,22 @@ export async function runExport(
     const isOfRegistry = name === 'RegistryError' || name === 'InvalidSchema'
     throw isOfRegistry ? new StartFailure(message, EXIT_FAILURE, error) : error
   })
-  inDirectory(directory, () => {
-    // Reading the cluster can take minutes, in which another program may have added files.
-    checkEmpty(context, directory)
-    for (const [relative, text] of files) {
-      const path = relative.split('/').reduce((parent, name) => join(parent, name), directory)
-      context.fs.mkdir(parentOf(path))
-      writeFile(context.fs, path, Buffer.from(text))
-    }
-  })
+  try {
+    signal = await Promise.race([exporting.then(() => undefined), context.stopSignal()])
+    if (signal === undefined)
+      inDirectory(directory, () => {
+        // Reading the cluster can take minutes, in which another program may have added files.
+        checkEmpty(context, directory)
+        staging.publish()
+      })
+  } finally {
+    inDirectory(directory, () => staging.discard())
+  }
+  if (signal !== undefined) {
+    const exitCode = SIGNAL_EXIT_CODES[signal] ?? EXIT_FAILURE
+    context.exit?.(exitCode)
+    return exitCode
+  }
   if (options.json) return 0
   const start = `${context.program} start --seed ${shellWord(directory)}`
   context.out(`To start a broker with the exported data, run:\n  ${start}\n`)
@@ -109,9 +129,9 @@ function checkEmpty({ fs }: CommandContext, directory: string): void {
   throw usageFailure(`Cannot export to '${directory}': expected a new or empty folder.`)
 }
 
-function inDirectory(directory: string, work: () => void): void {
+function inDirectory<Result>(directory: string, work: () => Result): Result {
   try {
-    work()
+    return work()
   } catch (error) {
     const code = codeOf(error)
     if (code === '') throw error

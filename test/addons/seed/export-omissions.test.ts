@@ -1,18 +1,17 @@
 // An export reports the records that it leaves out, and the result loads.
 import { expect, test } from 'vitest'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { exportSeed } from '../../../src/addons/seed/export.ts'
-import { seedableRecords } from '../../../src/addons/seed/export-omissions.ts'
+import { fitsRequest } from '../../../src/addons/seed/export-omissions.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/topic-configs.ts'
-import { lines, load, NOW, startTarget, text } from './harness.ts'
+import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
 
 async function startSource(records: readonly object[], more = '') {
   const source = await startTarget()
   const manifest = `topics: { t: { records: t.jsonl } }\n${more}`
   await source.apply(await load({ 'seed.yaml': manifest, 't.jsonl': lines(records) }))
   const exportAndLoad = async () => {
-    const files = await exportSeed(source.client, {
+    const files = await exportFiles(source.client, {
       topics: ['t'],
       maxRecords: 100,
       registry: undefined,
@@ -68,6 +67,6 @@ test('skips a record that is too large for a request once it is decompressed', (
   } as Partial<ConsumedRecord>
   const warnings: string[] = []
   const warn = (message: string) => void warnings.push(message)
-  expect(seedableRecords('t', new Map(), [[record as ConsumedRecord]], warn)[0].length).toBe(0)
+  expect(fitsRequest('t', record as ConsumedRecord, warn)).toBe(false)
   expect(warnings).toEqual([expect.stringMatching(/offset 7 of t-0.*socket.request.max.bytes/)])
 })

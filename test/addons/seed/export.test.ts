@@ -1,11 +1,10 @@
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
-import { exportSeed } from '../../../src/addons/seed/export.ts'
 import { ExportedFiles } from '../../../src/addons/seed/export-files.ts'
 import { produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import { avro, type Files, lines, load, startTarget, text } from './harness.ts'
+import { exportFiles, avro, type Files, lines, load, startTarget, text } from './harness.ts'
 
 const FILES = {
   'seed.yaml': `
@@ -59,7 +58,7 @@ async function seedAndExport(
   const registry = new RegistryClient({ url, network: tcpNetwork(), clock: systemClock() })
   if (shiftsIds) await registry.register('unrelated', { type: 'AVRO', text: '"int"' })
   await target.apply(await load(files))
-  const exported = await exportSeed(target.client, {
+  const exported = await exportFiles(target.client, {
     topics: ['orders', 'state', 'events'],
     maxRecords,
     registry,
@@ -103,7 +102,7 @@ test('exports the newest records, and translates the offsets of groups', async (
 })
 
 test('gives files names that are valid and distinct on Windows', () => {
-  const files = new ExportedFiles()
+  const files = new ExportedFiles(() => undefined)
   const paths = ['a', 'A', 'con', '../b:c'].map((name) => files.add('f', name, '.x', ''))
   expect(paths).toEqual(['f/a.x', 'f/A-2.x', 'f/_con.x', 'f/_._b_c.x'])
 })
@@ -112,7 +111,7 @@ type Target = Awaited<ReturnType<typeof startTarget>>
 
 async function exportOf({ client, started, warnings }: Target) {
   const url = started.registry?.url
-  const exported = await exportSeed(client, {
+  const exported = await exportFiles(client, {
     topics: ['t'],
     maxRecords: 100,
     registry: url
@@ -208,7 +207,7 @@ test.each([
     await produce(source.client, 't', records, {})
     const warn = (message: string) => source.warnings.push(message)
     const options = { topics: ['t'], maxRecords: 9, registry, warn, exported: () => undefined }
-    const files = Object.fromEntries(await exportSeed(source.client, options))
+    const files = Object.fromEntries(await exportFiles(source.client, options))
     expect(source.warnings).toEqual([])
     const target = await startTarget({ schemaRegistry: true })
     await target.apply(await load(files))

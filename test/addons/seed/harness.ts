@@ -4,6 +4,7 @@ import { silentLogger } from '../../../base/logger.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { type ApplyOptions, applySeed } from '../../../src/addons/seed/apply.ts'
+import { type ExportOptions, exportSeed } from '../../../src/addons/seed/export.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
 import type { Seed } from '../../../src/addons/seed/seed.ts'
 import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
@@ -35,6 +36,13 @@ export function load(
     brokerSetting: (name) => config[name],
     warn: (message) => warnings.push(message),
   })
+}
+
+export async function exportFiles(client: Client, options: Omit<ExportOptions, 'append'>) {
+  const files = new Map<string, string>()
+  const append = (path: string, added: string) => files.set(path, (files.get(path) ?? '') + added)
+  await exportSeed(client, { ...options, append })
+  return files
 }
 
 export function lines(records: readonly object[]): string {

@@ -3,11 +3,10 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { exportSeed } from '../../../src/addons/seed/export.ts'
 import { loadSeed } from '../../../src/addons/seed/load.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
-import { type Files, lines, load, NOW, startTarget } from './harness.ts'
+import { exportFiles, type Files, lines, load, NOW, startTarget } from './harness.ts'
 
 const manifest = (file: string, more = '') => `topics:\n  t:\n    records: ${file}\n${more}`
 
@@ -128,7 +127,7 @@ test('seeding and exporting get no error responses from a broker without an auth
   onTestFinished(() => send.mockRestore())
   const acls = "acls: [{principal: 'User:a', topic: t, operations: all}]"
   await target.apply(await load({ 'seed.yaml': `topics: {t: 3}\n${acls}` }))
-  await exportSeed(target.client, {
+  await exportFiles(target.client, {
     topics: ['t'],
     maxRecords: 1,
     registry: undefined,

@@ -6,6 +6,7 @@ import { runCommand } from '../../../src/cli/commands.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import { produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { avro, startTarget, text } from '../../addons/seed/harness.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -165,4 +166,30 @@ test('writes the records with a warning if it may not change the retention', asy
   addFile('/s/seed.yaml', TWO_TOPICS)
   expect((await run('seed /s')).error).toMatch(/retention.ms=-1 for topic u .*AUTHORIZATION/)
   expect(await values('u')).toEqual(['old'])
+})
+
+test('exports the newest records across many fetches, and leaves nothing if it is stopped', async () => {
+  const values = Array.from({ length: 3000 }, (_, n) => `${n}`.padEnd(400, '.'))
+  const source = await start({
+    'seed.yaml':
+      'topics: {t: {records: {file: data, format: lines}}}\ngroups: {g: {offsets: {t: {0: 2000}}}}',
+    data: values.join('\n'),
+  })
+  await source.run('seed /s')
+  expect((await source.run('export /out --max 2300')).out).toContain('t: 2300 records (raise')
+  expect(source.fs.readdir('/out').toSorted()).toEqual(['records', 'seed.yaml'])
+  const exported = (path: string) => readFile(source.fs, `/out/${path}`).toString().trim()
+  expect(exported('seed.yaml')).toContain('0: 1300')
+  expect(
+    exported('records/t.jsonl')
+      .split('\n')
+      .map((line) => JSON.parse(line).value),
+  ).toEqual(values.slice(700))
+  let stop: (signal: string) => void
+  const stopSignal = () => new Promise<string>((resolve) => (stop = resolve))
+  const { code } = await source.run('export /new/out', '', {
+    stopSignal,
+    out: () => stop('SIGINT'),
+  })
+  expect([code, source.fs.stat('/new')]).toEqual([130, undefined])
 })

@@ -1,0 +1,90 @@
+// Finds and streams the newest committed records of each partition, without keeping them in memory.
+import { Codecs } from '../../../protocol/records/index.ts'
+import type { Client } from '../../client/client.ts'
+import {
+  consume,
+  type ConsumedRecord,
+  EARLIEST,
+  LAST_STABLE,
+  LATEST,
+  listOffsets,
+} from '../../client/consume.ts'
+import { tooLarge } from './export-files.ts'
+import { warnOfOpenTransactions } from './export-omissions.ts'
+import { MAX_SEED_RECORDS } from './seed.ts'
+
+export interface ExportRange {
+  readonly topic: string
+  readonly partition: number
+  readonly start: number
+  readonly end: number
+  /**
+   * The number of records from `start` on that are too old. It is 0 unless the export is truncated.
+   */
+  readonly surplus: number
+}
+
+/** A decoded record takes many times its size in memory, so each fetch is small. */
+const MAX_FETCH_BYTES = 256 * 1024
+const MAX_RECORDS_PER_WRITE = 500
+
+/** Returns the range of the newest `max` committed records of each partition. */
+export async function newestRanges(
+  client: Client,
+  topic: string,
+  max: number,
+  warn: (message: string) => void,
+): Promise<ExportRange[]> {
+  const partitions = (await client.topic(topic)).partitions.map((_, partition) => partition)
+  const starts = await listOffsets(client, topic, partitions, EARLIEST)
+  const latest = await listOffsets(client, topic, partitions, LATEST)
+  const ends = await listOffsets(client, topic, partitions, LAST_STABLE)
+  warnOfOpenTransactions(topic, latest, ends, warn)
+  const ranges: ExportRange[] = []
+  for (const partition of partitions) {
+    const [start, end] = [starts.get(partition)!, ends.get(partition)!]
+    const whole = { topic, partition, start, end, surplus: 0 }
+    ranges.push(end - start <= max ? whole : await narrowed(client, whole, max))
+  }
+  return ranges
+}
+
+/**
+ * Compaction and transactions leave gaps, so this counts backwards in growing windows. One record
+ * more than `max` shows that the export is truncated.
+ */
+async function narrowed(client: Client, whole: ExportRange, max: number): Promise<ExportRange> {
+  let [start, count] = [whole.end, 0]
+  for (let size = max + 1; count <= max && start > whole.start; size *= 2) {
+    const end = start
+    start = Math.max(whole.start, end - size)
+    for await (const records of recordsIn(client, { ...whole, start, end })) {
+      count += records.length
+      if (Math.min(count, max) > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
+    }
+  }
+  return { ...whole, start, surplus: Math.max(0, count - max) }
+}
+
+export async function* recordsIn(
+  client: Client,
+  { topic, partition, start, end, surplus }: ExportRange,
+): AsyncGenerator<ConsumedRecord[]> {
+  if (start >= end) return
+  let skipped = surplus
+  for await (const fetched of consume(client, topic, {
+    codecs: new Codecs(),
+    committed: true,
+    reset: () => 'earliest',
+    from: new Map([[partition, start]]),
+    partitions: [partition],
+    maxBytes: MAX_FETCH_BYTES,
+  })) {
+    const records = fetched.filter(({ offset }) => offset < end)
+    for (let at = skipped; at < records.length; at += MAX_RECORDS_PER_WRITE) {
+      yield records.slice(at, at + MAX_RECORDS_PER_WRITE)
+    }
+    skipped = Math.max(0, skipped - records.length)
+    if ((fetched.at(-1)?.offset ?? -1) >= end - 1) return
+  }
+}
