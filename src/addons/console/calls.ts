@@ -13,6 +13,7 @@ import {
   groupsOfTopic,
   missingCoordinators,
 } from './groups.ts'
+import { parseImport } from './import.ts'
 import { describeNodes } from './nodes.ts'
 import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
@@ -73,6 +74,7 @@ export const calls: CallTable = {
   recordWay: describeRecordWay,
   produce: produceRecords,
   write: writeRecords,
+  parseImport,
   sendBack,
   missingCoordinators,
   groups: groupEntries,

@@ -10,6 +10,7 @@ import type { RegistryOptions } from '../registry/serde/index.ts'
 import { CONSOLE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import type { Question, QuestionAbout, Reports } from '../../telemetry/report.ts'
 import type { ClusterEntry, SearchLine } from './contract.ts'
+import { ImportUploads } from './import-uploads.ts'
 import { Schemas } from './schemas.ts'
 import type { SearchTask } from './search.ts'
 
@@ -55,11 +56,13 @@ export class ClusterSession {
   readonly options: ConsoleOptions
   readonly codecs = new Codecs()
   readonly schemas: Schemas
+  readonly uploads: ImportUploads
   #client: Promise<Client> | undefined
 
   constructor(options: ConsoleOptions) {
     this.options = options
     this.schemas = new Schemas(options.registry)
+    this.uploads = new ImportUploads(options.clock, options.random)
   }
 
   /**

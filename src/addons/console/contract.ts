@@ -10,6 +10,7 @@ import type {
   SegmentReport,
 } from '../../telemetry/report.ts'
 import type { FlowCalls } from './flow-contract.ts'
+import type { ImportCalls } from './import-contract.ts'
 import type { GroupLag, Overview } from './overview-contract.ts'
 import type {
   CopyLine,
@@ -54,7 +55,7 @@ export type * from './schema-contract.ts'
  * All API calls by name. `asked` is the request body and `answer` is the response. A streaming call
  * has `line` instead of `answer`, and sends one JSON value per line until either side stops.
  */
-export interface Calls extends FlowCalls, TimelineCalls {
+export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly clusters: { asked: EmptyBody; answer: readonly ClusterEntry[] }
   readonly cluster: { asked: EmptyBody; answer: ClusterInfo }
   readonly overview: { asked: EmptyBody; answer: Overview }
@@ -125,7 +126,7 @@ export type LineOf<Name extends keyof Calls> = Calls[Name] extends { line: infer
   ? Line
   : never
 
-/** The calls that change the cluster. A read-only console rejects them. */
+/** The calls that change the cluster or prepare an import. A read-only console rejects them. */
 export const MUTATING_CALLS: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'createTopic',
   'deleteTopic',
@@ -134,6 +135,7 @@ export const MUTATING_CALLS: ReadonlySet<keyof Calls> = new Set<keyof Calls>([
   'produce',
   'sendBack',
   'write',
+  'parseImport',
   'reset',
   'deleteGroup',
   'abortTransaction',

@@ -1,5 +1,5 @@
 // Formats records for export, either as JSON in the format of `samsa consume --json` or as CSV.
-// Importing the result (page/import-lines.ts) restores the same bytes.
+// Importing the result (import.ts) restores the same bytes.
 import { BASE64, FORMULA } from '../record-files/content.ts'
 import type { Content, FullRecord } from './contract.ts'
 

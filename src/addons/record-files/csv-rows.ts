@@ -12,6 +12,8 @@ export interface Row {
   readonly line: number
   /** Whether a cell starts with quotes that were read as part of its text. */
   readonly hasLiteralQuotes: boolean
+  /** Whether the row follows a byte order mark, as the first row of an appended file can. */
+  readonly startsFile: boolean
 }
 
 /**
@@ -23,6 +25,7 @@ export const SEPARATORS = [',', ';', '\t', '|']
 const MAX_CELLS = 100_000
 
 const [TAB, NEWLINE, RETURN, SPACE, QUOTE] = [0x09, 0x0a, 0x0d, 0x20, 0x22]
+const BYTE_ORDER_MARK = 0xfeff
 
 /** Returns the separator that a first line such as `sep=;` declares, as Excel reads it. */
 export function declaredSeparator(line: string): string | undefined {
@@ -46,6 +49,7 @@ export class CsvRows {
   #before = ''
   #after = ''
   #hasLiteralQuotes = false
+  #startsFile = false
   /**
    * The parser state. 'blank' is a cell that has only spaces so far. 'quote' follows a quote that
    * either closes the cell or is the first half of an escaped quote.
@@ -77,6 +81,9 @@ export class CsvRows {
       if (code === RETURN || code === NEWLINE) {
         if (!isCrlf) yield this.#endRow()
         at++
+      } else if (code === BYTE_ORDER_MARK && this.#isAtRowStart()) {
+        this.#startsFile = true
+        at++
       } else at = this.#readUnquoted(piece, at)
     }
     const isTooLong =
@@ -89,6 +96,10 @@ export class CsvRows {
       throw formatErrorAt(this.#firstLine, why)
     }
     if (isLast) yield this.#endRow()
+  }
+
+  #isAtRowStart(): boolean {
+    return this.#state === 'blank' && this.#cells.length === 0 && this.#text === ''
   }
 
   /** Reads up to the next single quote, and returns the index after it. */
@@ -183,8 +194,9 @@ export class CsvRows {
       cells: this.#cells,
       line: this.#firstLine,
       hasLiteralQuotes: this.#hasLiteralQuotes,
+      startsFile: this.#startsFile,
     }
-    this.#hasLiteralQuotes = false
+    this.#hasLiteralQuotes = this.#startsFile = false
     this.#cells = []
     this.#characters = 0
     this.#firstLine = ++this.#line

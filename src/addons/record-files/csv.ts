@@ -1,6 +1,6 @@
 // Parses records from CSV, whether it was exported by the console, saved by a spreadsheet or
 // written by hand.
-import { BASE64, type Content, FORMULA } from './content.ts'
+import { BASE64, type Content, FORMULA, type RecordDraft } from './content.ts'
 import {
   type Cell,
   CsvRows,
@@ -9,20 +9,20 @@ import {
   SEPARATORS,
   trimmedCell,
 } from './csv-rows.ts'
+import { checkIsComplete } from './downloads.ts'
+import type { Warn } from './entry.ts'
 import {
   bytesIn,
-  type RecordParser,
+  type DateParser,
   FIELDS,
   headersIn,
   inLine,
   jsonIn,
-  onlyValue,
-  type ParserOptions,
   partitionIn,
-  type ReadRecord,
   timeIn,
   ImportFormatError,
 } from './fields.ts'
+import { JoinedTables } from './joined-tables.ts'
 
 /** The file's format, as detected from its header row. */
 export interface CsvHead {
@@ -77,52 +77,46 @@ function titleIn(text: string): string {
   return text.trim().replaceAll('"', '').trim()
 }
 
-/**
- * Creates a parser for the text after the header row. If `isWhole` is set, each row becomes a JSON
- * object that is used as the record's value.
- */
-export function csvRecords(head: CsvHead, options: ParserOptions): RecordParser {
+/** Creates a parser for the text after the header row. */
+export function csvRecords(
+  head: CsvHead,
+  parseDate: DateParser,
+  warn: Warn,
+): (
+  piece: string,
+  isLast: boolean,
+) => Iterable<{ readonly draft: RecordDraft; readonly line: number }> {
   const { names } = head
   const twice = names.find((name, i) => FIELDS.has(name) && names.indexOf(name) !== i)
   if (twice !== undefined) throw new ImportFormatError(`The file has two columns named ${twice}.`)
-  const ignored = head.titles.filter(
-    (_, i) => !options.isWhole && names[i] !== '' && !FIELDS.has(names[i]!),
-  )
+  const joined = new JoinedTables(head.titles, warn)
   const rows = new CsvRows(head.separator, head.line + 1)
   return function* (piece, isLast) {
-    for (const { cells: written, line } of rows.push(piece, isLast)) {
-      const cells = unpadded(written, head)
-      if (cells.every(isEmptyCell)) continue
-      // Skip repeated header rows, which occur in concatenated files.
-      if (
-        names.length > 1 &&
-        head.titles.every((title, i) => title === titleIn(cells[i]?.text ?? ''))
-      )
-        continue
-      yield { draft: inLine(line, () => draftOf(head, cells, options)), ignored, line }
+    for (const row of rows.push(piece, isLast)) {
+      if (row.cells.every(isEmptyCell)) continue
+      const cells = joined.cellsOf({ ...row, cells: unpadded(row.cells, head) })
+      if (cells === undefined) continue
+      yield { draft: inLine(row.line, () => draftOf(head, cells, parseDate)), line: row.line }
     }
   }
 }
 
 function draftOf(
-  { names, titles, separator }: CsvHead,
+  { names, separator }: CsvHead,
   cells: readonly Cell[],
-  { isWhole, parseDate }: ParserOptions,
-): ReadRecord['draft'] {
+  parseDate: DateParser,
+): RecordDraft {
   if (!cells.slice(names.length).every(isEmptyCell)) {
     const count = `the row has ${cells.length} cells, but the header has ${names.length} columns`
     throw new ImportFormatError(
       `${count}. Put quotes around any cell that contains ${JSON.stringify(separator)}`,
     )
   }
-  if (isWhole) {
-    const fields = titles.map((title, i) => [title, cells[i]?.text ?? ''] as const)
-    return onlyValue({ text: JSON.stringify(Object.fromEntries(fields)) })
-  }
   // A missing value would become a tombstone, which can delete data.
   if (cells.length <= names.indexOf('value'))
     throw new ImportFormatError('the row ends before the "value" column')
   const cell = (name: string): Cell => cells[names.indexOf(name)] ?? { text: '', isQuoted: false }
+  checkIsComplete((name) => cell(name.toLowerCase()).text.trim())
   const headers = cell('headers').text.trim()
   return {
     key: contentOf(cell('key')),

@@ -16,11 +16,13 @@ const RPK_FIELDS = new Set(
 
 /** Returns the tool that prints objects with exactly such fields. */
 export function dumpToolOf(text: string): 'kcat' | 'rpk' | undefined {
-  try {
-    return isTooDeep(text) ? undefined : toolOf(JSON.parse(text))
-  } catch {
-    return undefined
-  }
+  return toolOf(objectIn(text))
+}
+
+/** Parses a JSON object. Returns an empty object for any other text. */
+export function objectIn(text: string): Readonly<Record<string, unknown>> {
+  const item = orError(0, () => parseDumped(text))
+  return isObject(item) && !(item instanceof ImportFormatError) ? item : {}
 }
 
 function toolOf(item: unknown): 'kcat' | 'rpk' | undefined {

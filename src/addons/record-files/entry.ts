@@ -28,6 +28,9 @@ export type Parser<Item = Entry> = (
 
 export type Warn = (message: string, line: number) => void
 
+/** A message can quote the file, so a file could cause a different one on each line. */
+const MAX_WARNINGS = 100
+
 /** Returns the result of `read`, or its format error with the line number. */
 export function orError<Item>(line: number, read: () => Item): Item | ImportFormatError {
   try {
@@ -57,4 +60,14 @@ export function nameLike(wanted: string, names: readonly string[]): string | und
   if (names.includes(wanted)) return wanted
   const similar = names.filter((name) => name.toLowerCase() === wanted.toLowerCase())
   return similar.length === 1 ? similar[0] : undefined
+}
+
+/** Returns a function that passes on each message only for the first line that it concerns. */
+export function warningOnce(warn: Warn): Warn {
+  const reported = new Set<string>()
+  return (message, line) => {
+    if (reported.has(message) || reported.size === MAX_WARNINGS) return
+    reported.add(message)
+    warn(message, line)
+  }
 }

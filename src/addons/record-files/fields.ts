@@ -19,28 +19,8 @@ export class ImportFormatError extends Error {
   }
 }
 
-export interface ReadRecord {
-  readonly draft: RecordDraft
-  /** The names of the input fields that are skipped because they are not recognized. */
-  readonly ignored: readonly string[]
-  /** The line on which the record starts. */
-  readonly line: number
-}
-
 /** Parses a timestamp that is not an integer. Returns NaN if the text is invalid. */
 export type DateParser = (text: string) => number
-
-export interface ParserOptions {
-  /** If true, each entry becomes a record's value, even if it has a `value` field or column. */
-  readonly isWhole: boolean
-  readonly parseDate: DateParser
-}
-
-/**
- * A streaming parser. It takes the next chunk of text and returns the records that the chunk
- * completes.
- */
-export type RecordParser = (piece: string, isLast: boolean) => Iterable<ReadRecord>
 
 /** The size limit for one record. Without it, an unclosed quote or bracket could exhaust memory. */
 export const MAX_RECORD_CHARACTERS = 200_000_000
@@ -73,8 +53,9 @@ export function formatErrorAt(line: number, why: string, fix?: RecordForm): Impo
   return new ImportFormatError(`Invalid record on line ${line}: ${why}.`, line, fix)
 }
 
-export function onlyValue(value: Content): RecordDraft {
-  return { key: null, value, headers: [], partition: null, timestamp: null }
+/** Removes the line number from a message, for callers that print it in front. */
+export function withoutLine(message: string): string {
+  return message.replace(/(?<=^Invalid record) on line \d+/, '')
 }
 
 export function jsonIn(text: string, what: string): unknown {
@@ -108,15 +89,15 @@ export function headersIn(headers: unknown): RecordDraft['headers'] {
 
 /**
  * Converts a JSON value to record content. A value that is not a string, base64 bytes or null
- * becomes JSON text, taken from `written` if it is provided.
+ * becomes JSON text.
  */
-export function contentIn(value: unknown, written?: () => string): Content {
+function contentIn(value: unknown): Content {
   if (value === null || value === undefined) return null
   if (typeof value === 'string') return { text: value }
   if (isObject(value) && typeof value['base64'] === 'string' && Object.keys(value).length === 1) {
     return bytesIn(value['base64'])
   }
-  return { text: written?.() ?? textOfExact(value)! }
+  return { text: textOfExact(value)! }
 }
 
 export function bytesIn(base64: string): { readonly base64: string } {
@@ -148,7 +129,7 @@ export function partitionIn(value: unknown): number | null {
   throw new ImportFormatError(`the partition is ${text}, but must be a non-negative integer`)
 }
 
-const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|[+-]\d\d(?::?\d\d)?)?)?$`
+const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$`
 const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${CLOCK}`, 'i')
 const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${CLOCK}`, 'i')
 
@@ -174,18 +155,29 @@ export function before1970(time: string): string {
 }
 
 /**
- * Rewrites a date that starts with the year, or has the form DD.MM.YYYY, as ISO 8601, with a zone
- * only if the text has one. Returns undefined for other text, including forms such as 01/02/2026,
- * whose order of day and month is ambiguous.
+ * Rewrites a date that starts with the year, names its month in English or has the form DD.MM.YYYY
+ * as ISO 8601, with a zone only if the text has one. Returns undefined for other text, including
+ * forms such as 01/02/2026, whose order of day and month is ambiguous.
  */
 export function isoDateIn(text: string): string | undefined {
-  const [, day, month, year, ...clock] = DAY_FIRST.exec(text) ?? []
+  const [, day, month, year, ...clock] = DAY_FIRST.exec(withMonthNumber(text)) ?? []
   const parts = day === undefined ? YEAR_FIRST.exec(text)?.slice(1) : [year, month, day, ...clock]
   if (parts === undefined) return undefined
   const [y, m, d, hours = '0', rest = ':00', zone = ''] = parts
   const date = `${y}-${m!.padStart(2, '0')}-${d!.padStart(2, '0')}`
-  const offset = /^[zu]/i.test(zone) ? 'Z' : zone.length === 3 ? `${zone}:00` : zone
+  const offset = /^[zug]/i.test(zone) ? 'Z' : zone.length === 3 ? `${zone}:00` : zone
   return `${date}T${hours.padStart(2, '0')}${rest.replace(',', '.')}${offset}`
+}
+
+const MONTHS = 'jan feb mar apr may jun jul aug sep oct nov dec'.split(' ')
+const NAMED_MONTH = /^(?:[a-z]{3,9}, )?(\d\d?[ -][a-z]{3,9}|[a-z]{3,9} \d\d?),?[ -](?=\d{4})/i
+
+/** Rewrites "Tue, 5 Mar 2024" and "March 5, 2024" as 5.3.2024. */
+function withMonthNumber(text: string): string {
+  return text.replace(NAMED_MONTH, (whole, date: string) => {
+    const month = MONTHS.indexOf(/[a-z]{3}/.exec(date.toLowerCase())![0]) + 1
+    return month === 0 ? whole : `${date.replaceAll(/\D/g, '')}.${month}.`
+  })
 }
 
 /**

@@ -5,8 +5,6 @@ import { ImportFormatError } from './fields.ts'
 /** The number of bytes at the start of the file that are searched for the header row. */
 export const BEGINNING_BYTES = 64 * 1024
 
-export const UNCLOSED_ARRAY = 'The JSON array has no closing bracket. The file may be truncated.'
-
 const SAVE_AS_CSV = 'Save the table as "CSV UTF-8" and import that file.'
 /** The first bytes of each format, in hexadecimal. */
 const BINARY_FORMATS: readonly (readonly [magic: RegExp, description: string])[] = [
@@ -20,8 +18,7 @@ const BINARY_FORMATS: readonly (readonly [magic: RegExp, description: string])[]
   [/^04224d18/, 'compressed with lz4. Decompress it first.'],
 ]
 
-export interface FileFormat {
-  readonly encoding: string
+interface Layout {
   /** The header row, or undefined for JSON. */
   readonly head: CsvHead | undefined
   /**
@@ -30,13 +27,6 @@ export interface FileFormat {
    * `[` must also be followed by `{` or a line break, so the line [1, 2] is one record.
    */
   readonly mayBeArray: boolean
-}
-
-/** Detects the format from the file's name and its first bytes. Throws ImportFormatError. */
-export function formatOf(name: string, bytes: Uint8Array): FileFormat {
-  checkIsText(bytes)
-  const encoding = encodingOf(bytes)
-  return { encoding, ...layoutOf(name, new TextDecoder(encoding).decode(bytes)) }
 }
 
 /** Throws ImportFormatError if the file starts like a common binary format. */
@@ -52,7 +42,7 @@ export function describeBinary(bytes: Uint8Array): string | undefined {
 }
 
 /** Detects the layout from the file's name and the start of its text. Throws ImportFormatError. */
-export function layoutOf(name: string, beginning: string): Omit<FileFormat, 'encoding'> {
+export function layoutOf(name: string, beginning: string): Layout {
   const isTable = /\.(csv|tsv)$/i.test(name)
   const isJson = /\.(nd)?jsonl?$/i.test(name) || /^\s*[[{]/.test(beginning)
   const head = isTable || !isJson ? csvHeadIn(beginning) : undefined

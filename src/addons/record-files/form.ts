@@ -91,6 +91,13 @@ export function parseForm(
   return form
 }
 
+/** Applies suggested options. The options of one format do not apply to another. */
+export function withFix(form: RecordForm, fix: RecordForm): RecordForm {
+  if (fix.format === undefined) return { ...form, ...fix }
+  const { encoding } = form
+  return encoding === undefined || fix.format === 'avro' ? fix : { encoding, ...fix }
+}
+
 function parseOption(option: FormOption, text: string, fail: (expected: string) => never): unknown {
   const oneOf = (choices: readonly string[]): string =>
     choices.includes(text) ? text : fail(`one of ${choices.join(', ')}`)

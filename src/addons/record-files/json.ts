@@ -1,55 +1,8 @@
-// Parses records from JSON: either a sequence of values, each on one or more lines, or the elements
-// of a single array.
-import { compactJson, memberText } from '../../../base/exact-json.ts'
+// Splits streamed JSON into items: either a sequence of values, each on one or more lines, or the
+// elements of a single array.
 import { MAX_STORED_NESTING, TOO_DEEP_TO_STORE } from '../../../base/json-nesting.ts'
-import {
-  contentIn,
-  type RecordParser,
-  FIELDS,
-  headersIn,
-  inLine,
-  isObject,
-  jsonIn,
-  MAX_RECORD_CHARACTERS,
-  onlyValue,
-  type ParserOptions,
-  partitionIn,
-  type ReadRecord,
-  timeIn,
-  formatErrorAt,
-} from './fields.ts'
+import { formatErrorAt, MAX_RECORD_CHARACTERS } from './fields.ts'
 import { innerArrayAdvice } from './inner-array.ts'
-
-/** `isArray` means that the file is one array, whose elements are the records. */
-export function jsonRecords(isArray: boolean, options: ParserOptions): RecordParser {
-  const values = new JsonValues(isArray)
-  return function* (piece, isLast) {
-    for (const entry of values.push(piece, isLast)) {
-      yield inLine(entry.line, () => recordOf(entry, options))
-    }
-  }
-}
-
-/**
- * Parses one entry. An object with a `value` field describes a record, unless `isWhole` is set. Any
- * other entry becomes the value of a record.
- */
-function recordOf({ text, line }: JsonText, { isWhole, parseDate }: ParserOptions): ReadRecord {
-  const parsed = jsonIn(text, 'the text is')
-  if (isWhole || !isObject(parsed) || !('value' in parsed)) {
-    return { draft: onlyValue(contentIn(parsed, () => compactJson(text))), ignored: [], line }
-  }
-  const content = (name: string) => contentIn(parsed[name], () => memberText(text, name))
-  const draft = {
-    key: content('key'),
-    value: content('value'),
-    headers: headersIn(parsed['headers']),
-    partition: partitionIn(parsed['partition']),
-    timestamp: timeIn(parsed['timestamp'], parseDate),
-  }
-  const ignored = Object.keys(parsed).filter((name) => !FIELDS.has(name))
-  return { draft, ignored, line }
-}
 
 interface JsonText {
   readonly text: string

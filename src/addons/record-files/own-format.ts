@@ -2,8 +2,9 @@
 // the options that would read it.
 import { nearest } from '../../config/nearest.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
-import { dumpToolOf, rpkEntry } from './dumps.ts'
-import { isTotalLabel, type Parser, type Warn } from './entry.ts'
+import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
+import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'
+import { type Entry, isTotalLabel, type Parser, type Warn, warningOnce } from './entry.ts'
 import { FIELDS, ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import { exportFormatOf, exportReader } from './tool-exports.ts'
@@ -20,14 +21,21 @@ export function ownJsonReader(
   warn: Warn,
 ): (text: string, line: number) => FileRecord | ImportFormatError {
   const readExport = exportReader(warn)
+  const warnOnce = warningOnce(warn)
+  const dumpedEntry = (text: string, line: number): Entry | ImportFormatError | undefined => {
+    const format = exportFormatOf(text)
+    if (format !== undefined) return readExport(format, text, line)
+    if (dumpToolOf(text) === 'rpk') return rpkEntry(text, line)
+    const item = objectIn(text)
+    return isDownload(Object.keys(item)) ? downloadEntry(text, item, line, warnOnce) : undefined
+  }
   let isFirst = true
   return (text, line) => {
     const [record, wasFirst] = [recordOfJson(text, line), isFirst]
     isFirst = false
     if (!(record instanceof ImportFormatError)) return record
-    const format = exportFormatOf(text) ?? dumpToolOf(text)
-    if (format !== undefined && format !== 'kcat') {
-      const entry = format === 'rpk' ? rpkEntry(text, line) : readExport(format, text, line)
+    const entry = dumpedEntry(text, line)
+    if (entry !== undefined) {
       return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, {})
     }
     const fix = wasFirst ? likelyForm(text, record.message) : undefined
@@ -45,6 +53,7 @@ export function likelyForm(text: string, message: string): RecordForm | undefine
   }
   const tool = dumpToolOf(text) ?? exportFormatOf(text)
   if (tool !== undefined) return { format: tool }
+  if (isDownload(Object.keys(objectIn(text)))) return { format: 'records' }
   const isOtherData = /^(The record has no "value"|Unknown field|Expected an object)/.test(message)
   return isOtherData ? { format: 'values' } : undefined
 }
@@ -64,14 +73,17 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
     relativeMs = relativeMsIn(date)
     return relativeMs === undefined ? utcDateIn(date) : 0
   }
-  const parse = csvRecords(head, { isWhole: false, parseDate })
+  const parse = csvRecords(head, parseDate, warn)
+  const extra = head.titles.filter((title) => title !== '' && !FIELDS.has(title.toLowerCase()))
+  const unknown = isDownload(head.titles) ? undefined : extra[0]
+  if (isDownload(head.titles)) warn(extraFieldsNotice(extra), head.line)
   let skipped = head.end
   let totalLine: number | undefined
   return function* (piece, isLast) {
     const text = piece.slice(skipped)
     skipped = 0
-    for (const { draft, ignored, line } of parse(text, isLast)) {
-      if (ignored.length > 0) throw unknownColumn(ignored[0]!, head.line)
+    for (const { draft, line } of parse(text, isLast)) {
+      if (unknown !== undefined) throw unknownColumn(unknown, head.line)
       if (SPREADSHEET_DAYS.test(String(draft.timestamp))) {
         throw new ImportFormatError(
           `timestamp: ${draft.timestamp} looks like a spreadsheet's day number. Format the ` +

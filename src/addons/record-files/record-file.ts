@@ -1,12 +1,13 @@
-// Reads a record file in any format, chunk by chunk. Seed folders and `samsa produce --format` both
-// use it.
+// Reads a record file in any format, chunk by chunk. Seed folders, `samsa produce --format` and the
+// console's import all use it.
 import type * as Formats from '../registry/bundled-formats.ts'
+import { DumpWatcher, isKcatDump } from './dump-detection.ts'
+import { canDetectLayout } from './early-layout.ts'
 import { dumpToolOf, kcatEntry, rpkEntry } from './dumps.ts'
 import type { Entry, Parser, Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import { BEGINNING_BYTES, checkIsText, layoutOf } from './file-format.ts'
 import { EXPORT_FORMATS, type RecordForm } from './form.ts'
-import { JsonValues } from './json.ts'
 import { tableHeadIn } from './table-head.ts'
 import { type TableOptions, tableRows } from './table.ts'
 import { textLines } from './text-lines.ts'
@@ -21,16 +22,20 @@ export interface ReadOptions extends TableOptions, Pick<JsonLayout, 'maxRecordBy
   /** The file's name, or an empty string for standard input. */
   readonly name: string
   /** Required for the format avro. */
-  readonly formats: typeof Formats | undefined
+  readonly formats:
+    | Pick<typeof Formats, 'avroValues' | 'InvalidRecord' | 'InvalidSchema'>
+    | undefined
 }
 
 /**
  * Takes the next chunk of a file and returns the records that the chunk completes. An invalid
- * record is returned as an error. If the rest cannot be read, it throws ImportFormatError.
+ * record is returned as an error. If the rest cannot be read, it throws ImportFormatError. `isSlow`
+ * means that the rest may take long to arrive, so the reader should not wait for a larger sample.
  */
 export type FileReader = (
   chunk: Buffer,
   isLast: boolean,
+  isSlow?: boolean,
 ) => Iterable<FileRecord | ImportFormatError>
 
 /** The size of the chunks in which a file is parsed. It keeps the temporary strings small. */
@@ -39,11 +44,12 @@ const CHUNK_BYTES = BEGINNING_BYTES
 export function fileReader(options: ReadOptions): FileReader {
   let beginning = Buffer.alloc(0)
   let read: FileReader | undefined
-  return function* (chunk, isLast) {
+  return function* (chunk, isLast, isSlow = false) {
     let bytes = chunk
     if (read === undefined) {
       bytes = beginning.length === 0 ? chunk : Buffer.concat([beginning, chunk])
-      if (!isLast && !isDecided(bytes, options.form)) return void (beginning = Buffer.from(bytes))
+      if (!isLast && !canDetectLayout(bytes, options.form, isSlow))
+        return void (beginning = Buffer.from(bytes))
       const isWhole = isLast && bytes.length <= CHUNK_BYTES
       read =
         options.form.format === 'avro'
@@ -56,14 +62,6 @@ export function fileReader(options: ReadOptions): FileReader {
   }
 }
 
-/** Whether enough has arrived to detect the layout. Formats with one record per line never wait. */
-function isDecided(bytes: Buffer, { format }: RecordForm): boolean {
-  if (bytes.length >= BEGINNING_BYTES) return true
-  if (bytes.length < 4 || format === 'table') return false
-  if (format === 'lines' || format === 'avro') return true
-  return format !== undefined && bytes[0] === '{'.charCodeAt(0)
-}
-
 function textReader(start: Buffer, isWhole: boolean, options: ReadOptions): FileReader {
   checkIsText(start)
   if (isAvroFile(start)) {
@@ -73,7 +71,8 @@ function textReader(start: Buffer, isWhole: boolean, options: ReadOptions): File
   }
   const encoding = fileEncoding(start, options.form.encoding)
   const beginning = new TextDecoder(encoding).decode(start, { stream: true })
-  const format = options.form.format ?? (isKcatDump(beginning) ? 'kcat' : 'records')
+  const { format: declared = 'records' } = options.form
+  const format = declared === 'records' && isKcatDump(beginning) ? 'kcat' : declared
   const isBinary = format === 'kcat' && encoding === 'utf-8'
   const form = { ...options.form, format }
   const parse = parserOf({ beginning, isWhole, isBinary }, { ...options, form })
@@ -85,15 +84,6 @@ function textReader(start: Buffer, isWhole: boolean, options: ReadOptions): File
     for (const piece of pieces) yield* parse(piece, false)
     if (isLast) yield* parse('', true)
   }
-}
-
-function isKcatDump(text: string): boolean {
-  const beginning = text.replace(/^(?:% .*[\r\n]+)+/, '')
-  // The first record can be longer than the text, but kcat always starts with the same fields.
-  if (/^\{"topic":"[\w.-]+","partition":\d+,"offset":\d+,"tstype":/.test(beginning)) return true
-  if (!/^\s*[[{]/.test(beginning) || !beginning.includes('"payload"')) return false
-  const [first] = new JsonValues(/^\s*\[/.test(beginning)).push(beginning, false)
-  return first !== undefined && dumpToolOf(first.text) === 'kcat'
 }
 
 interface Start {
@@ -114,7 +104,10 @@ function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
     )
   }
   const parse = entryParser(start, options)
+  const isStoredWhole = ['values', 'lines', 'table'].includes(form.format!)
+  const watcher = isStoredWhole ? new DumpWatcher(warn) : undefined
   return function* (piece, isLast) {
+    watcher?.push(piece)
     for (const entry of parse(piece, isLast)) yield converted(entry, form)
   }
 }

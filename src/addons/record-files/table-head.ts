@@ -8,7 +8,7 @@ import {
   type Row,
   SEPARATORS,
 } from './csv-rows.ts'
-import { excerpt, listOfNames, type Warn } from './entry.ts'
+import { excerpt, listOfNames, orError, type Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
 
@@ -85,6 +85,26 @@ export function tableHeadIn(
   const later = first.cells.slice(1).filter((cell) => !cell.isQuoted && cell.text !== '')
   const isPadded = later.length > 0 && later.every(({ text }) => text.startsWith(' '))
   return { separator, names, titles, line: first.line, isPadded }
+}
+
+/**
+ * Whether the first rows of an unfinished table show its layout: the header and most rows below it
+ * have the same columns, or the sample is complete. Lines with one cell could still be a title.
+ */
+export function hasClearHead(beginning: string, form: RecordForm): boolean {
+  const head = orError(0, () => tableHeadIn({ beginning, isWhole: false }, form, () => undefined)!)
+  if (head instanceof ImportFormatError) {
+    return fromLine(beginning, (form.headerLine ?? 1) + SAMPLE_ROWS + 1) !== ''
+  }
+  const { separator, line, names, titles } = head
+  const rows = rowsOf(fromLine(beginning, line), false, new CsvRows(separator, line))
+  const isPlaced = form.headerLine !== undefined || form.columns !== undefined
+  if (rows.length === SAMPLE_ROWS || (isPlaced && form.separator !== undefined)) return true
+  if (!isPlaced && (names.length < 2 || names[0]!.startsWith('#'))) return false
+  const complete = rows.filter(
+    ({ cells }) => cells.length >= names.length && filledWidth(cells) <= names.length,
+  )
+  return complete.length > Math.max(titles === undefined ? 0 : 1, rows.length / 2)
 }
 
 /** Returns the text from the start of a line on. */

@@ -12,6 +12,7 @@ import {
 } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { FormOption, RecordForm } from './form.ts'
+import { JoinedTables } from './joined-tables.ts'
 import { cellConverter, type ColumnType } from './table-cells.ts'
 import { fromLine, type TableHead } from './table-head.ts'
 
@@ -31,16 +32,18 @@ export function tableRows(head: TableHead, options: TableOptions): Parser {
   const { separator, titles } = head
   const entryOf = rowConverter(head, options)
   const rows = new CsvRows(separator, head.line, options.maxCharacters)
+  const joined = titles && new JoinedTables(titles, options.warn)
   let isFirst = true
   let [lastLabel, lastLine] = ['', 0]
   return function* (piece, isLast) {
     const text = isFirst ? fromLine(piece, head.line) : piece
     isFirst = false
-    for (const { cells: written, line } of rows.push(text, isLast)) {
-      if (written.every(({ text }) => text.trim() === '')) continue
-      // The header row is repeated in concatenated files.
-      const isHeader = titles?.every((title, i) => title === written[i]?.text.trim())
-      if (isHeader && (line === head.line || titles!.length > 1)) continue
+    for (const row of rows.push(text, isLast)) {
+      const { line } = row
+      if (row.cells.every(({ text }) => text.trim() === '')) continue
+      if (joined !== undefined && line === head.line) continue
+      const written = joined === undefined ? row.cells : joined.cellsOf(row)
+      if (written === undefined) continue
       const cells = head.isPadded ? written.map(trimmedCell) : written
       lastLabel = cells[0]!.text
       lastLine = line

@@ -73,14 +73,16 @@ function utf8Decoder(): Decode {
 }
 
 function otherDecoder(encoding: string): Decode {
-  const decoder = new TextDecoder(encoding, { fatal: true })
+  // Both decoders see every chunk, because an invalid chunk can start inside a character.
+  const [lenient, strict] = [new TextDecoder(encoding), new TextDecoder(encoding, { fatal: true })]
   return (bytes, isLast) => {
+    // Without `stream`, some releases of Node decode Windows-1252 as ISO 8859-1.
+    const text = lenient.decode(bytes, { stream: true }) + (isLast ? lenient.decode() : '')
     try {
-      // Without `stream`, some releases of Node decode Windows-1252 as ISO 8859-1.
-      const text = decoder.decode(bytes, { stream: true }) + (isLast ? decoder.decode() : '')
+      strict.decode(bytes, { stream: !isLast })
       return { text, isValid: true }
     } catch {
-      return { text: new TextDecoder(encoding).decode(bytes), isValid: false }
+      return { text, isValid: false }
     }
   }
 }

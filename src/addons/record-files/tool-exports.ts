@@ -1,9 +1,9 @@
-// Reads the JSON that `kaf consume` prints, and that Kafka UI and Redpanda Console save. These tools
-// show records instead of copying them, so the readers warn about what may have changed.
+// Reads the JSON that `kaf consume` prints, and that Kafka UI and Redpanda Console save. These
+// tools show records instead of copying them, so the readers warn about what may have changed.
 import { memberText } from '../../../base/exact-json.ts'
 import type { RecordDraft } from './content.ts'
 import { parseDumped, timestampOf } from './dumps.ts'
-import { type Entry, orError, type Part, type Warn } from './entry.ts'
+import { type Entry, orError, type Part, type Warn, warningOnce } from './entry.ts'
 import { bytesIn, headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
 import { EXPORT_FORMATS } from './form.ts'
 import { redpandaConsoleRecord } from './redpanda-console.ts'
@@ -42,7 +42,7 @@ const TOOLS: Readonly<Record<ExportFormat, Tool>> = {
 
 /** How Go and JavaScript print the time of a record that has no timestamp. */
 const NO_TIMESTAMP: readonly unknown[] = ['0001-01-01T00:00:00Z', '1969-12-31T23:59:59.999Z']
-const EXACT_COPY = "Use 'samsa export' for an exact copy."
+export const EXACT_COPY = "Use 'samsa export' for an exact copy."
 
 /** Returns the format whose records have exactly such fields. */
 export function exportFormatOf(text: string): ExportFormat | undefined {
@@ -56,7 +56,7 @@ export function exportFormatOf(text: string): ExportFormat | undefined {
 export function exportReader(
   warn: Warn,
 ): (format: ExportFormat, text: string, line: number) => Entry | ImportFormatError {
-  const reported = new Set<string>()
+  const report = warningOnce(warn)
   return (format, text, line) =>
     orError(line, () => {
       const [tool, item] = [TOOLS[format], parseDumped(text)]
@@ -66,14 +66,9 @@ export function exportReader(
             `and optionally ${tool.optional.join(', ')}`,
         )
       }
-      const warnOnce = (message: string): void => {
-        if (!reported.has(message)) warn(`${message} ${EXACT_COPY}`, line)
-        reported.add(message)
-      }
+      const warnOnce = (message: string): void => report(`${message} ${EXACT_COPY}`, line)
       const { key, value, headers = [], ...rest } = tool.read(text, item, warnOnce)
-      if ([key, value, ...headers.map((header) => header[1])].some(hasReplacedBytes)) {
-        warnOnce('The record contains U+FFFD, so the export has probably lost binary data.')
-      }
+      warnOfReplacedBytes({ line, key, value, headers }, report)
       const timestamp = NO_TIMESTAMP.includes(rest.timestamp) ? undefined : rest.timestamp
       return { ...rest, line, key, value, headers, timestamp }
     })
@@ -82,6 +77,14 @@ export function exportReader(
 function isRecordOf({ required, optional }: Tool, item: unknown): item is Item {
   if (!isObject(item) || !required.every((name) => name in item)) return false
   return Object.keys(item).every((name) => required.includes(name) || optional.includes(name))
+}
+
+export function warnOfReplacedBytes({ line, key, value, headers = [] }: Entry, warn: Warn): void {
+  if (![key, value, ...headers.map((header) => header[1])].some(hasReplacedBytes)) return
+  warn(
+    `The record contains U+FFFD, so the export has probably lost binary data. ${EXACT_COPY}`,
+    line,
+  )
 }
 
 function hasReplacedBytes(part: Part): boolean {

@@ -10,7 +10,6 @@ import {
   type Part,
 } from './entry.ts'
 import { formatErrorAt, ImportFormatError, isObject } from './fields.ts'
-import { UNCLOSED_ARRAY } from './file-format.ts'
 import type { RecordForm } from './form.ts'
 import { innerArrayAdvice, innerObjectsAdvice } from './inner-array.ts'
 import { JsonValues } from './json.ts'
@@ -27,6 +26,7 @@ export interface JsonLayout {
  * one byte for it. An item with more values than this is parsed only if it may fit a record.
  */
 export const MAX_UNCHECKED_VALUES = 1_000_000
+const UNCLOSED_ARRAY = 'The JSON array has no closing bracket. The file may be truncated.'
 
 /** Returns a parser that calls `read` with the text of each value or array element. */
 export function jsonItems<Item>(

@@ -7,6 +7,7 @@ import {
   isObject,
   MAX_RECORD_CHARACTERS,
   timestampWarning,
+  withoutLine,
 } from '../record-files/fields.ts'
 import { innerArrayAdvice } from '../record-files/inner-array.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
@@ -16,13 +17,7 @@ import { encodeJson, type FileRecord, recordOfJson } from '../record-files/file-
 import type { SeedFolder } from './folder.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { fileReader } from '../record-files/record-file.ts'
-import {
-  failureOf,
-  isInlineRecord,
-  readSource,
-  type RecordSource,
-  withoutLine,
-} from './record-source.ts'
+import { failureOf, isInlineRecord, readSource, type RecordSource } from './record-source.ts'
 import type { Encoder, SchemaCatalog, SchemaSelector } from './schema-catalog.ts'
 import { MAX_SEED_RECORDS, type SeedRecord, type SeedSchema, type TopicData } from './seed.ts'
 

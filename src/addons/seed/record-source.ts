@@ -1,8 +1,14 @@
 // Reads an item under `records` in seed.yaml that names a file, and reports the file's errors with
 // the lines of seed.yaml that would fix them.
 import { type StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { ImportFormatError } from '../record-files/fields.ts'
-import { FORM_OPTIONS, LIST_OPTIONS, parseForm, type RecordForm } from '../record-files/form.ts'
+import { type ImportFormatError, withoutLine } from '../record-files/fields.ts'
+import {
+  FORM_OPTIONS,
+  LIST_OPTIONS,
+  parseForm,
+  type RecordForm,
+  withFix,
+} from '../record-files/form.ts'
 import { isAvroFile } from '../record-files/avro-file.ts'
 import type { Field } from './field.ts'
 import type { SeedFile, SeedFolder } from './folder.ts'
@@ -71,9 +77,7 @@ export function failureOf(
   const place = line === undefined ? file.path : `${file.path}:${line}`
   const problem = `${place}: ${withoutLine(message)}`
   if (fix === undefined) return usageFailure(problem)
-  // The options of one format do not apply to another.
-  const kept = fix.format === undefined ? form : { encoding: form.encoding }
-  const fields = { ...kept, ...fix, partition: ignoresPartitions ? 'auto' : undefined }
+  const fields = { ...withFix(form, fix), partition: ignoresPartitions ? 'auto' : undefined }
   const lines = Object.entries(fields)
     .filter(([, value]) => value !== undefined)
     .map(([option, value]) => `\n        ${option}: ${yamlOf(value)}`)
@@ -83,11 +87,6 @@ export function failureOf(
 }
 
 const INTRODUCTION = 'If this describes the file, write it in seed.yaml:'
-
-/** Removes the line number from a message, for callers that print it in front. */
-export function withoutLine(message: string): string {
-  return message.replace(/(?<=^Invalid record) on line \d+/, '')
-}
 
 function yamlOf(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(yamlOf).join(', ')}]`

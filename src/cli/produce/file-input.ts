@@ -1,11 +1,11 @@
-// `samsa produce --format` reads standard input with the parsers of seed folders.
+// `samsa produce --format` reads standard input with the reader of record files.
+import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
-import { before1970, ImportFormatError } from '../../addons/record-files/fields.ts'
+import { before1970, ImportFormatError, withoutLine } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
 import { fileReader } from '../../addons/record-files/record-file.ts'
-import { withoutLine } from '../../addons/seed/record-source.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -14,6 +14,9 @@ import type { SchemaWriters } from '../shared/record-schemas.ts'
 import { optionsAdvice } from './form-options.ts'
 import { encodedRecord } from './json-input.ts'
 import type { InputRecord } from './sender.ts'
+import { timedChunks } from './slow-input.ts'
+
+const WAITING_NOTICE_MS = 3000
 
 /**
  * Yields the records of each chunk. They are parsed while the caller iterates, so that each is
@@ -27,6 +30,8 @@ export async function* fileRecords(
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
+  let notice: Alarm | undefined
+  let hasRecord = false
   const read = fileReader({
     name: '',
     form,
@@ -37,21 +42,14 @@ export async function* fileRecords(
     maxRecordBytes: () => sizeLimit ?? Infinity,
     warn: (message, line) => context.error(`samsa: line ${line}: ${printableLines(message)}\n`),
   })
-  const convert = (
-    entry: FileRecord | ImportFormatError,
-    nowMs: number,
-  ): ProducerRecord | Error => {
-    if (entry instanceof ImportFormatError) return new Error(explained(entry))
-    const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
-    if (timestamp < 0) return new Error(`${before1970('The relative time')}.`)
-    return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
-  }
-  function* recordsIn(chunk: Uint8Array, isLast: boolean): Generator<InputRecord> {
+  function* recordsIn(chunk: Uint8Array, isLast: boolean, isSlow = false): Generator<InputRecord> {
     const nowMs = context.clock.now()
     try {
-      for (const entry of read(Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length), isLast)) {
+      const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
+      for (const entry of read(bytes, isLast, isSlow)) {
+        hasRecord = true
         bytesSinceRecord = chunk.length
-        yield { line: entry.line!, record: convert(entry, nowMs) }
+        yield { line: entry.line!, record: convert(entry, nowMs, writers) }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -59,13 +57,43 @@ export async function* fileRecords(
       throw new StartFailure(`Cannot read ${place}. ${explained(error)}`)
     }
   }
-  for await (const chunk of context.input()) {
-    bytesSinceRecord += chunk.length
-    // Only a large item is worth the requests.
-    if (bytesSinceRecord > MAX_UNCHECKED_VALUES) sizeLimit ??= await lookUpSizeLimit()
-    yield recordsIn(chunk, false)
+  const warnIfWaiting = (): void => {
+    if (!hasRecord) context.error(waitingNotice(form))
+  }
+  try {
+    for await (const { chunk, isSlow } of timedChunks(context.input(), context.clock)) {
+      notice ??= context.clock.at(context.clock.monotonic() + WAITING_NOTICE_MS, warnIfWaiting)
+      bytesSinceRecord += chunk.length
+      // Only a large item is worth the requests.
+      if (bytesSinceRecord > MAX_UNCHECKED_VALUES) sizeLimit ??= await lookUpSizeLimit()
+      yield recordsIn(chunk, false, isSlow)
+    }
+  } finally {
+    notice?.cancel()
   }
   yield recordsIn(new Uint8Array(), true)
+}
+
+function convert(
+  entry: FileRecord | ImportFormatError,
+  nowMs: number,
+  writers: SchemaWriters | undefined,
+): ProducerRecord | Error {
+  if (entry instanceof ImportFormatError) return new Error(explained(entry))
+  const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
+  if (timestamp < 0) return new Error(`${before1970('The relative time')}.`)
+  return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
+}
+
+function waitingNotice({ format }: RecordForm): string {
+  const advice =
+    format === 'table'
+      ? ' To skip the detection, pass --separator with --header-line or --columns.'
+      : ''
+  return (
+    'samsa: Nothing has been sent yet. Waiting for more input, to detect its layout and read the ' +
+    `first record.${advice}\n`
+  )
 }
 
 function explained({ message, fix }: ImportFormatError): string {

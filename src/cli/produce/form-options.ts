@@ -15,7 +15,7 @@ export const FORMAT_OPTIONS = {
   format: text(
     'FORMAT',
     'Read the input as values (each JSON item is a value), table (CSV or TSV), lines, ' +
-      "records (a seed's JSON or CSV), kcat, rpk, kaf, kafka-ui or redpanda-console (their JSON " +
+      'records (an export or any dump), kcat, rpk, kaf, kafka-ui or redpanda-console (their JSON ' +
       'output), or avro (a container file)',
   ),
   'key-field': text('NAME', 'values, table, avro: Copy this field to the key'),

@@ -4,7 +4,6 @@ import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
 import { before1970 } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
-import { exportFormatOf } from '../../addons/record-files/tool-exports.ts'
 import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import { encodeJson, type FileRecord } from '../../addons/record-files/file-record.ts'
 import { likelyForm } from '../../addons/record-files/own-format.ts'
@@ -55,8 +54,7 @@ export function jsonRecord(
 /** Recognizes another tool's export that is one JSON array on a single line. */
 function exportedArrayForm(text: string, message: string): RecordForm | undefined {
   if (!message.startsWith('Expected an object') || !/^\s*\[\s*\{/.test(text)) return undefined
-  const format = exportFormatOf(membersOf(text.trim())[0]!.text)
-  return format && { format }
+  return likelyForm(membersOf(text.trim())[0]!.text, message)
 }
 
 interface Encoding {

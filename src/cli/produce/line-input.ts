@@ -1,6 +1,7 @@
 // Reads the input of `samsa produce` without --format: one record per line.
 import type { Clock } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { DumpWatcher } from '../../addons/record-files/dump-detection.ts'
 import { describeBinary } from '../../addons/record-files/file-format.ts'
 import { separatorIn } from '../../addons/record-files/form.ts'
 import { isAvroFile } from '../../addons/record-files/avro-file.ts'
@@ -10,6 +11,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
 import { utf8Input } from '../shared/text-input.ts'
+import { optionsAdvice } from './form-options.ts'
 import { jsonRecord } from './json-input.ts'
 import type { InputRecord } from './sender.ts'
 
@@ -36,10 +38,14 @@ export async function* lineRecords(
   }
   const numbered = (bytes: Uint8Array) => ({ line: ++line, record: parse(bytes) })
   const lines = new Lines()
+  const watcher = new DumpWatcher((message) => {
+    context.error(`samsa: ${message}${optionsAdvice({ format: 'records' })}\n`)
+  })
   let isFirst = true
   for await (const chunk of utf8Input(context.input())) {
     if (isFirst) checkIsLines(context, chunk)
     isFirst = false
+    if (!json && !watcher.isDone) watcher.push(Buffer.from(chunk).toString())
     yield lines.take(chunk).map(numbered)
   }
   yield lines.end().map(numbered)

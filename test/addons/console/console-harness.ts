@@ -6,6 +6,7 @@ import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.t
 import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import { calls } from '../../../src/addons/console/calls.ts'
 import type { ResponseOf, Calls, LineOf } from '../../../src/addons/console/contract.ts'
+import type { ImportSource } from '../../../src/addons/console/page/import-upload.ts'
 import { Schemas } from '../../../src/addons/console/schemas.ts'
 import { runSearch } from '../../../src/addons/console/search.ts'
 import type { RegistryOptions } from '../../../src/addons/registry/serde/index.ts'
@@ -93,6 +94,11 @@ export class ConsoleHarness {
       LineOf<Name>
     >
     return this.run(allOf(lines))
+  }
+
+  /** Describes a file that the page imports into the topic t. */
+  importSource(file: File, form: ImportSource['form'] = {}): ImportSource {
+    return { topic: 't', file, form, parse: (request) => this.ask('parseImport', request) }
   }
 
   async produce(topic: string, records: readonly OutgoingRecord[], options?: ProduceOptions) {

@@ -1,43 +1,40 @@
 // Tests the import of real-world files. Each is either parsed correctly or rejected with the line
 // number and the reason.
-import { expect, test } from 'vitest'
+import { beforeEach, expect, test } from 'vitest'
 import { NoResponseError } from '../../../src/addons/console/page/no-response.ts'
-import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
+import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
 import {
   fromTheStart,
   runImport,
   summarizeFile,
   writtenIn,
 } from '../../../src/addons/console/page/import-run.ts'
+import { MAX_IDLE_MS, MAX_UPLOADS } from '../../../src/addons/console/import-uploads.ts'
+import { ConsoleHarness } from './console-harness.ts'
+
+let harness: ConsoleHarness
+
+beforeEach(async () => {
+  harness = await ConsoleHarness.start()
+})
 
 const { signal } = new AbortController()
 
-/** Returns a file that streams in chunks of `pieceBytes` bytes. */
-function fileOf(name: string, text: string, pieceBytes = Infinity): File {
-  const bytes = Buffer.from(text)
-  const step = Math.min(pieceBytes, bytes.length)
-  const stream = () => {
-    return new ReadableStream({
-      start(controller) {
-        for (let at = 0; at < bytes.length; at += step)
-          controller.enqueue(bytes.subarray(at, at + step))
-        controller.close()
-      },
-    })
-  }
-  return Object.assign(new File([bytes], name), { stream })
+function fileOf(name: string, text: string, form = {}) {
+  return harness.importSource(new File([text], name), form)
 }
 
-async function read(file: File, isWhole = false) {
+async function read(file: ReturnType<typeof fileOf>) {
   const found = []
-  for await (const { draft } of draftsIn(file, isWhole)) found.push(draft)
+  for await (const { draft } of recordsIn(file)) found.push(draft)
   return found
 }
 
-async function valuesOf(name: string, text: string, isWhole = false) {
-  return (await read(fileOf(name, text), isWhole)).map(({ value }) => value.text)
+async function valuesOf(name: string, text: string, form = {}) {
+  return (await read(fileOf(name, text, form))).map(({ value }) => value.text)
 }
 
+const VALUES = { format: 'values' }
 const A = '{"key":"ä","value":"1,5","timestamp":7}'
 const B = '{"key":"b","value":"2","timestamp":8}'
 const TABLE = 'key,value,timestamp\nä,"1,5",7\nb,2,8\n'
@@ -67,8 +64,8 @@ test.each([
   ['a table saved as text', 'x.txt', 'key\tvalue\ttimestamp\nä\t1,5\t7\nb\t2\t8'],
   ['pipes as separators', 'x.csv', 'key|value|timestamp\nä|1,5|7\nb|2|8'],
 ])('%s', async (_, name, text) => {
-  for (const pieceBytes of [1, Infinity]) {
-    const drafts = await read(fileOf(name, text, pieceBytes))
+  for (const chunkBytes of [1, 1000]) {
+    const drafts = await read({ ...fileOf(name, text), chunkBytes })
     expect(drafts.map(({ key, value, timestamp }) => [key.text, value.text, timestamp])).toEqual([
       ['ä', '1,5', 7],
       ['b', '2', 8],
@@ -77,9 +74,14 @@ test.each([
 })
 
 test('imports a line that is a JSON array as one value', async () => {
-  expect(await valuesOf('x.json', '[1,2]\n[3]')).toEqual(['[1,2]', '[3]'])
-  expect(await valuesOf('x.jsonl', '[1,2]\n')).toEqual(['[1,2]'])
-  expect(await valuesOf('x.json', '[1, "]", [2], true]')).toEqual(['1', ']', '[2]', 'true'])
+  expect(await valuesOf('x.json', '[1,2]\n[3]', VALUES)).toEqual(['[1,2]', '[3]'])
+  expect(await valuesOf('x.jsonl', '[1,2]\n', VALUES)).toEqual(['[1,2]'])
+  expect(await valuesOf('x.json', '[1, "]", [2], true]', VALUES)).toEqual([
+    '1',
+    '"]"',
+    '[2]',
+    'true',
+  ])
 })
 
 test('preserves number formatting and whitespace in values', async () => {
@@ -88,23 +90,25 @@ test('preserves number formatting and whitespace in values', async () => {
   expect(await valuesOf('x.csv', 'key,value,offset\na, b ,1')).toEqual([' b '])
 })
 
-test('reports unknown fields as ignored, and can keep them in the record value', async () => {
+test('rejects unknown fields, and suggests the format that keeps them in the record value', async () => {
   const json = '{"id":"1","value":"5","Unit":"kg"}'
   for (const [name, text] of [
     ['x.jsonl', json],
     ['x.csv', 'id,value,Unit\n1,5,kg'],
   ]) {
-    const { ignored } = await summarizeFile(fileOf(name, text), false, signal)
-    expect(ignored).toEqual(['id', 'Unit'])
-    expect(await valuesOf(name, text, true)).toEqual([json])
+    const { message, fix } = await summarizeFile(fileOf(name, text), signal).catch((error) => error)
+    expect(message).toMatch(/^Line 1: Unknown (field|column) "id"/)
+    expect(await valuesOf(name, text, fix)).toEqual([json])
   }
 })
 
 test.each([
   ['2024-03-05T10:30:00Z', Date.UTC(2024, 2, 5, 10, 30)],
   ['2024/3/5 11:30 +01', Date.UTC(2024, 2, 5, 10, 30)],
-  ['5.3.2024 10:30', new Date(2024, 2, 5, 10, 30).getTime()],
-  ['2024-03-05', new Date(2024, 2, 5).getTime()],
+  ['5.3.2024 10:30', Date.UTC(2024, 2, 5, 10, 30)],
+  ['2024-03-05', Date.UTC(2024, 2, 5)],
+  ['March 5, 2024', Date.UTC(2024, 2, 5)],
+  ['Tue, 05 Mar 2024 10:30:00 GMT', Date.UTC(2024, 2, 5, 10, 30)],
   ['1,709,634,600,000', 1_709_634_600_000],
   ['1709634600000.0', 1_709_634_600_000],
   ['-1', null],
@@ -113,25 +117,37 @@ test.each([
 })
 
 test.each([
-  ['x.csv', 'value,timestamp\nv,01/02/2024', 'line 2: 01/02/2024 is not a valid timestamp'],
+  [
+    'x.csv',
+    'value,timestamp\nv,01/02/2024',
+    'Line 2: Invalid record: 01/02/2024 is not a valid timestamp',
+  ],
   ['x.csv', 'value,timestamp\nv,2024-02-30', 'not a valid timestamp'],
   ['x.csv', 'value,timestamp\nv,1.70963E+12', 'A spreadsheet seems to have rounded the number'],
-  ['x.csv', 'key,value\na,"1\n2"\nb,1,5', 'line 4: the row has 3 cells, but the header has 2'],
-  ['x.csv', 'key,value\na,1\nTotal: 1', 'line 3: the row ends before the "value" column'],
-  ['x.csv', 'key,value\na,"1\nb,2', 'line 2: a quoted cell has no closing quote'],
+  [
+    'x.csv',
+    'key,value\na,"1\n2"\nb,1,5',
+    'Line 4: Invalid record: the row has 3 cells, but the header has 2',
+  ],
+  [
+    'x.csv',
+    'key,value\na,1\nTotal: 1',
+    'Line 3: Invalid record: the row ends before the "value" column',
+  ],
+  ['x.csv', 'key,value\na,"1\nb,2', 'Line 2: Invalid record: a quoted cell has no closing quote'],
   ['x.csv', 'value\n"{"a":1}"', 'each inner quote doubled'],
   ['x.csv', 'value,Value\n1,2', 'two columns named value'],
   ['x.csv', 'value\nbase64:%%', 'is not valid base64'],
   ['x.json', `[${A},\n${B}`, 'no closing bracket'],
-  ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'line 2: the text is not valid JSON'],
-  ['x.jsonl', '{"value":1,"headers":"a=b"}', 'headers must have the form'],
+  ['x.jsonl', `${A}\n{"value":"a}\n${B}`, 'Line 2: The record is not valid JSON'],
+  ['x.jsonl', '{"value":1,"headers":"a=b"}', 'in "headers": expected'],
 ])('rejects %s with the content %j', async (name, text, why) => {
   await expect(read(fileOf(name, text))).rejects.toThrow(why)
 })
 
 test('an import that is resumed after repeated failures writes each record once', async () => {
   const values = Array.from({ length: 4500 }, (_, n) => `${n}`)
-  const file = fileOf('x.jsonl', values.join('\n'))
+  const file = fileOf('x.jsonl', values.join('\n'), VALUES)
   const refusals = new Set(['1', '1999', '3500', '4499'])
   const topic: string[] = []
   let calls = 0
@@ -148,11 +164,11 @@ test('an import that is resumed after repeated failures writes each record once'
     const failure = index < 0 ? null : { index, error: 'No.', isOfRecord: true, unsure: 0 }
     return { written: [], left, failure }
   }
-  let progress = fromTheStart(await summarizeFile(file, false, signal))
+  let progress = fromTheStart(await summarizeFile(file, signal))
   const keep = (now) => void (progress = now)
   const said: string[] = []
   while (writtenIn(progress) < values.length) {
-    const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
+    const how = { ...file, keepsPartitions: false, signal, write, keep }
     await runImport(how, progress).catch((error) => said.push(error.message))
     expect([writtenIn(progress), progress.unsure]).toEqual([topic.length, 0])
   }
@@ -163,24 +179,24 @@ test('an import that is resumed after repeated failures writes each record once'
 
 test('reports the oldest timestamp before the import, and can discard timestamps', async () => {
   const file = fileOf('x.csv', 'value,timestamp\na,1766275200\nb,\nc,1766275200000')
-  const found = await summarizeFile(file, false, signal)
+  const found = await summarizeFile(file, signal)
   expect(found.oldest).toBe(1_766_275_200)
   const times = []
   const write = async (records) => {
     times.push(...records.map(({ timestamp }) => timestamp))
     return { written: [], left: [], failure: null }
   }
-  const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep() {} }
+  const how = { ...file, keepsPartitions: false, signal, write, keep() {} }
   await runImport({ ...how, isRetimed: true }, fromTheStart(found))
   expect(times).toEqual([null, null, null])
 })
 
 test('counts records whose response was lost as uncertain, not as written or rejected', async () => {
-  const file = fileOf('x.jsonl', '1\n2')
-  let progress = fromTheStart(await summarizeFile(file, false, signal))
+  const file = fileOf('x.jsonl', '1\n2', VALUES)
+  let progress = fromTheStart(await summarizeFile(file, signal))
   const write = () => Promise.reject(new NoResponseError())
   const keep = (now) => void (progress = now)
-  const how = { file, isWhole: false, keepsPartitions: false, signal, write, keep }
+  const how = { ...file, keepsPartitions: false, signal, write, keep }
   await expect(runImport(how, progress)).rejects.toThrow('is not responding')
   expect(progress).toMatchObject({ left: [0, 1], unsure: 2 })
 })
@@ -191,6 +207,26 @@ test.each([
   [1_700_000_000_000, /^none$/],
 ])('checks whether the timestamp %d was meant as milliseconds', async (timestamp, expected) => {
   const text = `{"value":1,"timestamp":0}\n{"value":1,"timestamp":${timestamp}}`
-  const { timestampWarning } = await summarizeFile(fileOf('a.jsonl', text), false, signal)
+  const { timestampWarning } = await summarizeFile(fileOf('a.jsonl', text), signal)
   expect(timestampWarning ?? 'none').toMatch(expected)
+})
+
+test('recognizes a file with relative timestamps when the import is resumed later', async () => {
+  const file = fileOf('x.jsonl', '{"value":1,"timestamp":"-1s"}')
+  const first = await summarizeFile(file, signal)
+  harness.broker.clock.advance(1000)
+  const second = await summarizeFile(file, signal)
+  expect([second.mark, second.oldest > first.oldest]).toEqual([first.mark, true])
+})
+
+test('rejects a chunk that is repeated, or whose upload was abandoned', async () => {
+  const send = async (file = { topic: 't', name: '', form: {} }) =>
+    (await harness.ask('parseImport', { file, base64: btoa('{'), isLast: false })).next
+  const tokens = []
+  for (let i = 0; i <= MAX_UPLOADS; i++) tokens.push(await send())
+  await expect(send(tokens[0])).rejects.toThrow('expired')
+  const next = await send(tokens[1])
+  await expect(send(tokens[1])).rejects.toThrow('expired')
+  harness.broker.clock.advance(MAX_IDLE_MS + 1)
+  await expect(send(next)).rejects.toThrow('expired')
 })

@@ -1,12 +1,20 @@
 import * as fc from 'fast-check'
-import { expect, test } from 'vitest'
-import { draftsIn } from '../../../src/addons/console/page/import-lines.ts'
+import { beforeEach, expect, test } from 'vitest'
+import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
 import { bytesOf } from '../../../src/addons/console/previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
+import { ConsoleHarness } from './console-harness.ts'
+
+let harness: ConsoleHarness
+
+beforeEach(async () => {
+  harness = await ConsoleHarness.start()
+})
 
 async function read(name: string, text: string | Uint8Array) {
   const found = []
-  for await (const { draft } of draftsIn(new File([text], name))) found.push(draft)
+  for await (const { draft } of recordsIn(harness.importSource(new File([text], name))))
+    found.push(draft)
   return found
 }
 
@@ -64,12 +72,16 @@ test('escapes CSV cells that a spreadsheet would treat as formulas', () => {
 })
 
 test('imports lines that are not in the export format', async () => {
-  const text = '{"value":"a","headers":{"h":"1"}}\n\n{"value":{"n":1},"partition":2}\n"plain"\n7'
+  const text =
+    '{"value":"a","headers":{"h":"1"}}\n\n{"value":{"n":1},"partition":2}\n{"value":"plain"}\n{"value":7}'
   const drafts = await read('x.jsonl', text)
   expect(drafts.map(({ value }) => value)).toEqual(
     ['a', '{"n":1}', 'plain', '7'].map((each) => ({ text: each })),
   )
-  const long = await read('x.jsonl', '{"value":{"id":1234567890123456789}}\n1234567890123456789')
+  const long = await read(
+    'x.jsonl',
+    '{"value":{"id":1234567890123456789}}\n{"value":1234567890123456789}',
+  )
   expect(long.map(({ value }) => value)).toEqual([
     { text: '{"id":1234567890123456789}' },
     { text: '1234567890123456789' },
@@ -101,13 +113,17 @@ test('reads the CSV variants that spreadsheets save', async () => {
 test('rejects a file in Latin-1', async () => {
   const text = Buffer.from('value\nplain\nMüller\n', 'latin1')
   await expect(read('x.csv', text)).rejects.toThrow('not valid UTF-8')
-  await expect(read('x.jsonl', text)).rejects.toThrow('not valid UTF-8')
+  await expect(read('x.jsonl', Buffer.from('{"value":"Müller"}', 'latin1'))).rejects.toThrow(
+    'not valid UTF-8',
+  )
 })
 
 test('rejects invalid input and reports where the problem is', async () => {
   await expect(read('x.jsonl', '{"value":1}\n{')).rejects.toThrow(
-    'Invalid record on line 2: the text is not valid JSON',
+    'Line 2: The record is not valid JSON',
   )
   await expect(read('x.csv', 'a,b\n1,2')).rejects.toThrow('a column named "value"')
-  await expect(read('x.jsonl', '{"value":1,"partition":-1}')).rejects.toThrow('the partition is -1')
+  await expect(read('x.jsonl', '{"value":1,"partition":-1}')).rejects.toThrow(
+    'Invalid value -1 in "partition"',
+  )
 })

@@ -216,3 +216,55 @@ test('produce counts one record and one line in the singular', async () => {
   const { error } = await launch(harness, 'produce t --format values', { input }).finished()
   expect(error).toContain('1 record sent so far\n1 more line was rejected')
 })
+
+/** Pipes two parts with a long pause between them, and returns the values before and after it. */
+async function pipeSlowly(options: string, first: string, second = '') {
+  let resume: () => void
+  const input = async function* () {
+    yield Buffer.from(first)
+    await new Promise<void>((resolve) => (resume = resolve))
+    yield Buffer.from(second)
+  }
+  const command = launch(harness, `produce t --format ${options}`, { input })
+  const { clock } = harness
+  await passing(
+    harness,
+    new Promise<void>((resolve) => clock.at(clock.monotonic() + 10_000, resolve)),
+  )
+  const early = (await run(harness, 'consume t --from-beginning')).out
+  resume()
+  const { error } = await command.finished()
+  return { early, error, all: (await run(harness, 'consume t --from-beginning')).out }
+}
+
+test.each([
+  ['table', 'a;b\n1;2\n', '3;4\n', '{"a":"1","b":"2"}\n'],
+  ['table --columns a', '1\n', '2\n', '{"a":"1"}\n'],
+  ['table --columns a,b --separator ,', '1,2\n3', ',4\n', '{"a":"1","b":"2"}\n'],
+  ['records', 'key,value\nk,1\n', 'k,2\n', '1\n'],
+  ['records', '\uFEFF[{"value":1},', '{"value":2}]', '1\n'],
+  ['values', '1\n', '2\n', '1\n'],
+  ['values', '[\n{},', '{}]', '{}\n'],
+  ['lines', 'a\n', 'b\n', 'a\n'],
+])('--format %s sends %j while the pipe is open', async (options, first, second, expected) => {
+  const { early, error } = await pipeSlowly(options, first, second)
+  expect(early).toBe(expected)
+  expect(error).toMatch(/^2 records sent/m)
+})
+
+test.each([
+  ['table', 'Report\nof May\n', 'a,b\n1,2\n3,4\n', '{"a":"1","b":"2"}\n{"a":"3","b":"4"}\n'],
+  ['values', '[1]\n', '[2]\n', '[1]\n[2]\n'],
+])(
+  '--format %s reports that it waits after the ambiguous start %j',
+  async (format, first, second, all) => {
+    const error = expect.stringContaining('Nothing has been sent yet')
+    expect(await pipeSlowly(format, first, second)).toEqual({ early: '', error, all })
+  },
+)
+
+test('sends the lines of a dump unchanged without --format, and names the format', async () => {
+  const line = '{"topic":"a","partition":0,"offset":0,"key":"k","payload":"v"}\n'
+  expect((await run(harness, 'produce t', line)).error).toMatch(/like a dump.*--format records/)
+  expect((await run(harness, 'consume t --from-beginning')).out).toBe(line)
+})

@@ -1,10 +1,13 @@
 // The import dialog. It validates the file before writing anything, and then shows the progress.
 import { useEffect, useMemo, useState } from 'preact/hooks'
+import { ImportFormatError } from '../../record-files/fields.ts'
+import type { RecordForm } from '../../record-files/form.ts'
 import type { RecordDraft, TopicInfo } from '../contract.ts'
 import { ask } from './ask.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { count, inWords, plural, time } from './format.ts'
 import { useSessionState, usePolled } from './hooks.ts'
+import { FormatField, SuggestedOptions } from './import-format.tsx'
 import {
   fromTheStart,
   type Progress,
@@ -14,6 +17,7 @@ import {
   withoutRefused,
   writtenIn,
 } from './import-run.ts'
+import type { ImportSource } from './import-upload.ts'
 
 interface ImportProps {
   readonly topic: TopicInfo
@@ -22,7 +26,7 @@ interface ImportProps {
 
 interface Choice {
   readonly file: File | undefined
-  readonly isWhole: boolean
+  readonly form: RecordForm
   readonly keepsPartitions: boolean
   readonly isRetimed: boolean
   /** Incremented whenever the file must be read again. */
@@ -31,7 +35,7 @@ interface Choice {
 
 const NO_CHOICE: Choice = {
   file: undefined,
-  isWhole: false,
+  form: {},
   keepsPartitions: false,
   isRetimed: false,
   turn: 0,
@@ -39,10 +43,10 @@ const NO_CHOICE: Choice = {
 
 export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: ImportProps) {
   const [choice, setChoice] = useState(NO_CHOICE)
-  const { file, isWhole } = choice
-  const { answer: found, error: wrong } = usePolled(`${choice.turn}`, 0, async (signal) => {
-    return file === undefined ? undefined : summarizeFile(file, isWhole, signal)
-  })
+  const { file, form } = choice
+  const setForm = (changed: RecordForm) =>
+    setChoice({ ...choice, form: changed, turn: choice.turn + 1 })
+  const { found, wrong, fix, read } = useSummary(topic, choice, setForm)
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
   const [kept, keep] = useSessionState<Progress | null>(`import ${topic} ${id}`, null)
@@ -52,7 +56,10 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   const { isBusy, error, start } = useAction(async (from: Progress) => {
     setTriedTurn(choice.turn)
     const write = (records: readonly RecordDraft[]) => ask('write', { topic, records })
-    await runImport({ ...choice, file: file!, signal: left.signal, write, keep }, from)
+    await runImport(
+      { ...choice, ...sourceOf(topic, choice), signal: left.signal, write, keep },
+      from,
+    )
   })
   const progress = kept !== null && kept.mark === found?.mark && kept.next > 0 ? kept : undefined
   const isTried = triedTurn === choice.turn
@@ -67,16 +74,41 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
         />
       )}
       <Failure error={wrong === undefined ? undefined : `${wrong} No records were imported.`} />
+      <SuggestedOptions form={form} fix={fix} onChange={setForm} />
       <Failure error={isTried ? error : undefined} />
       {found === undefined || kept === null || progress !== undefined || isTried ? null : (
         <EarlierImportNotice written={writtenIn(kept)} />
       )}
       <p class="faint" role="status">
-        {file === undefined || wrong !== undefined ? '' : statusOf(found, progress, isBusy)}
+        {file === undefined || wrong !== undefined ? '' : statusOf(found, progress, isBusy, read)}
       </p>
       <Actions {...{ found, progress, isBusy, isTried, start, onClose }} />
     </Dialog>
   )
+}
+
+function sourceOf(topic: string, { file, form }: Choice, signal?: AbortSignal): ImportSource {
+  return { topic, file: file!, form, parse: (request) => ask('parseImport', request, signal) }
+}
+
+/** Validates the chosen file. Selects the format values for JSON that has no "value" field. */
+function useSummary(topic: string, choice: Choice, setForm: (form: RecordForm) => void) {
+  const [read, setRead] = useState(0)
+  const { answer, error } = usePolled(`${choice.turn}`, 0, async (signal) => {
+    setRead(0)
+    if (choice.file === undefined) return undefined
+    try {
+      return { found: await summarizeFile(sourceOf(topic, choice, signal), signal, setRead) }
+    } catch (failure) {
+      if (!(failure instanceof ImportFormatError) || signal.aborted) throw failure
+      const { message, fix } = failure
+      const isPlainJson = fix?.format === 'values' && !message.includes('Unknown field')
+      if (!isPlainJson || choice.form.format !== undefined) return { wrong: message, fix }
+      setForm({ ...choice.form, ...fix })
+      return undefined
+    }
+  })
+  return { found: answer?.found, wrong: answer?.wrong ?? error, fix: answer?.fix, read }
 }
 
 function restOf({ total }: FileSummary, progress: Progress | undefined): number {
@@ -87,8 +119,9 @@ function statusOf(
   found: FileSummary | undefined,
   progress: Progress | undefined,
   isBusy: boolean,
+  read: number,
 ): string {
-  if (found === undefined) return 'Reading the file…'
+  if (found === undefined) return `Reading the file…${read > 0 ? ` ${count(read)} records` : ''}`
   if (found.total === 0) return 'The file has no records.'
   if (progress === undefined) return ''
   const { leftOut, unsure } = progress
@@ -121,28 +154,32 @@ interface ImportFieldsProps {
 }
 
 function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
-  const { isWhole, keepsPartitions } = choice
+  const { keepsPartitions } = choice
   const turn = choice.turn + 1
-  const ignored = found?.ignored ?? []
   return (
     <>
       <label class="stacked">
-        <span>JSON file, or CSV file with a header row</span>
+        <span>JSON, CSV, text or Avro file</span>
         <input
           type="file"
-          accept=".jsonl,.ndjson,.json,.csv,.tsv,.txt"
+          accept=".jsonl,.ndjson,.json,.csv,.tsv,.txt,.log,.avro"
           disabled={isBusy}
           onChange={({ currentTarget }) => {
             set({
               ...choice,
               file: currentTarget.files?.[0],
-              isWhole: false,
+              form: choice.file === undefined ? choice.form : {},
               isRetimed: false,
               turn,
             })
           }}
         />
       </label>
+      <FormatField
+        form={choice.form}
+        isBusy={isBusy}
+        onChange={(form) => set({ ...choice, form, turn })}
+      />
       <label class="check">
         <input
           type="checkbox"
@@ -152,20 +189,11 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
         />
         Use the partitions in the file instead of partitioning by key
       </label>
-      {ignored.length === 0 ? null : (
-        <p class="notice warn">These fields will be ignored: {ignored.join(', ')}.</p>
-      )}
-      {ignored.length === 0 && !isWhole ? null : (
-        <label class="check">
-          <input
-            type="checkbox"
-            checked={isWhole}
-            disabled={isBusy}
-            onChange={() => set({ ...choice, isWhole: !isWhole, turn })}
-          />
-          Import each whole row or object as a JSON value
-        </label>
-      )}
+      {found?.notices.map((notice) => (
+        <p key={notice} class="notice warn">
+          {notice}
+        </p>
+      ))}
     </>
   )
 }

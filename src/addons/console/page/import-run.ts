@@ -2,7 +2,7 @@
 // been written, so that an interrupted import can resume.
 import { timestampWarning } from '../../record-files/fields.ts'
 import type { RecordDraft, WriteResult } from '../contract.ts'
-import { draftsIn } from './import-lines.ts'
+import { type ImportSource, recordsIn } from './import-upload.ts'
 import { NoResponseError } from './no-response.ts'
 
 /** A summary of the file, computed before anything is written. */
@@ -10,8 +10,7 @@ export interface FileSummary {
   readonly total: number
   /** A hash of the records, which distinguishes this file from another one with the same name. */
   readonly mark: number
-  /** Fields that are not imported. */
-  readonly ignored: readonly string[]
+  readonly notices: readonly string[]
   /** The smallest timestamp, or Infinity if no record has one. */
   readonly oldest: number
   /** A warning about the first timestamp that was probably not meant as milliseconds. */
@@ -36,9 +35,7 @@ export interface Progress {
   readonly refused: number | null
 }
 
-export interface ImportOptions {
-  readonly file: File
-  readonly isWhole: boolean
+export interface ImportOptions extends ImportSource {
   readonly keepsPartitions: boolean
   /** If true, records get the current time instead of the timestamps in the file. */
   readonly isRetimed?: boolean
@@ -54,28 +51,34 @@ export interface ImportOptions {
 
 const MAX_RECORDS = 2000
 const MAX_CHARACTERS = 4_000_000
-const MAX_IGNORED = 8
+const MAX_NOTICES = 20
+const RECORDS_PER_PROGRESS = 10_000
 
 /** Reads the whole file, so that an invalid line is reported before anything is written. */
 export async function summarizeFile(
-  file: File,
-  isWhole: boolean,
+  source: ImportSource,
   signal: AbortSignal,
+  onProgress?: (records: number) => void,
 ): Promise<FileSummary> {
-  const ignored = new Set<string>()
+  const notices: string[] = []
+  const notify = (notice: string): void => {
+    if (notices.length < MAX_NOTICES) notices.push(notice)
+    else notices[MAX_NOTICES] = 'Further notices are not shown.'
+  }
   let [total, mark, oldest] = [0, 0, Infinity]
   let warning: string | undefined
-  for await (const record of draftsIn(file, isWhole)) {
+  for await (const record of recordsIn(source, notify)) {
     signal.throwIfAborted()
-    total++
+    if (++total % RECORDS_PER_PROGRESS === 0) onProgress?.(total)
     oldest = Math.min(oldest, record.draft.timestamp ?? Infinity)
     const doubt = warning === undefined ? timestampWarning(record.draft.timestamp ?? 0) : undefined
     if (doubt !== undefined) warning = `Line ${record.line}: ${doubt}`
-    const text = JSON.stringify(record.draft)
+    const text = JSON.stringify(
+      record.isRelative ? { ...record.draft, timestamp: null } : record.draft,
+    )
     for (let i = 0; i < text.length; i++) mark = Math.imul(mark ^ text.charCodeAt(i), 16_777_619)
-    for (const name of record.ignored) if (ignored.size < MAX_IGNORED) ignored.add(name)
   }
-  return { total, mark, oldest, timestampWarning: warning, ignored: [...ignored] }
+  return { total, mark, oldest, timestampWarning: warning, notices }
 }
 
 export function fromTheStart({ mark }: FileSummary): Progress {
@@ -101,7 +104,7 @@ export async function runImport(options: ImportOptions, from: Progress): Promise
   let chunk = new Map<number, RecordDraft>()
   let [index, characters] = [-1, 0]
   options.keep(progress)
-  for await (const { draft } of draftsIn(options.file, options.isWhole)) {
+  for await (const { draft } of recordsIn(options)) {
     if (options.signal.aborted) return
     if (++index < from.next && !again.has(index)) continue
     const partition = options.keepsPartitions ? draft.partition : null

@@ -1,0 +1,40 @@
+// The types of the console's HTTP API for parsing an import file, which the page uploads in chunks.
+import type { RecordDraft } from '../record-files/content.ts'
+import type { RecordForm } from '../record-files/form.ts'
+
+export interface ImportFile {
+  readonly topic: string
+  readonly name: string
+  readonly form: RecordForm
+}
+
+export interface ParseImportRequest {
+  /**
+   * Describes the file in the first request. Later requests have the `next` of the last response.
+   */
+  readonly file: ImportFile | string
+  /** The next chunk. It must be empty after a response with `hasMore`. */
+  readonly base64: string
+  readonly isLast: boolean
+}
+
+export interface ImportedRecord {
+  readonly draft: RecordDraft
+  readonly line: number
+  /** Whether the timestamp depends on the time of the import. */
+  readonly isRelative: boolean
+}
+
+export interface ParsedImport {
+  readonly records: readonly ImportedRecord[]
+  readonly notices: readonly string[]
+  /** Whether the chunk has more records than fit into this response. */
+  readonly hasMore: boolean
+  readonly next: string
+  /** The first error in the file, and the options with which the file could probably be read. */
+  readonly failure?: { readonly message: string; readonly fix: RecordForm | undefined }
+}
+
+export interface ImportCalls {
+  readonly parseImport: { asked: ParseImportRequest; answer: ParsedImport }
+}

@@ -1,0 +1,116 @@
+// Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
+// returned records in separate requests.
+import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { type Warn, warningOnce } from '../record-files/entry.ts'
+import { before1970, ImportFormatError, withoutLine } from '../record-files/fields.ts'
+import type { FileRecord } from '../record-files/file-record.ts'
+import { parseForm } from '../record-files/form.ts'
+import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
+import { avroValues } from '../registry/serde/avro-values.ts'
+import { InvalidRecord, InvalidSchema } from '../registry/serde/index.ts'
+import type { ClusterSession } from './cluster-session.ts'
+import { ConsoleError } from './errors.ts'
+import type {
+  ImportedRecord,
+  ImportFile,
+  ParsedImport,
+  ParseImportRequest,
+} from './import-contract.ts'
+import type { ChunkParser } from './import-uploads.ts'
+import { contentOf } from './previews.ts'
+
+/** A small chunk of a compressed Avro file can hold very many records. */
+const MAX_RESPONSE_RECORDS = 4000
+const MAX_RESPONSE_BYTES = 4_000_000
+/** A larger record does not fit into the default socket.request.max.bytes. */
+const MAX_CHARACTERS = 100_000_000
+
+export async function parseImport(
+  session: ClusterSession,
+  { file, base64, isLast }: ParseImportRequest,
+): Promise<ParsedImport> {
+  const parse =
+    typeof file === 'string'
+      ? session.uploads.take(file)
+      : chunkParser(await readOptionsOf(session, file), session.options.clock.now())
+  const parsed = parse(Buffer.from(base64, 'base64'), isLast)
+  const isDone = parsed.failure !== undefined || (isLast && !parsed.hasMore)
+  return { ...parsed, next: isDone ? '' : session.uploads.keep(parse) }
+}
+
+async function readOptionsOf(
+  session: ClusterSession,
+  { topic, name, form }: ImportFile,
+): Promise<Omit<ReadOptions, 'warn'>> {
+  const [found] = await describeTopicConfigs(await session.client(), [topic], ['max.message.bytes'])
+  return {
+    name,
+    form: parseForm(
+      (option) => (form[option] === undefined ? undefined : [form[option]].flat().map(String)),
+      (option, why) => {
+        throw new ConsoleError(`${option}: ${why}`, 400)
+      },
+    ),
+    formats: { avroValues, InvalidRecord, InvalidSchema },
+    schemaTypes: undefined,
+    maxCharacters: MAX_CHARACTERS,
+    maxRecordBytes: () => Number(found?.configs[0]?.value ?? Infinity),
+  }
+}
+
+function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkParser {
+  const notices: string[] = []
+  const warn: Warn = (message, line) => notices.push(`Line ${line}: ${message}`)
+  const warnOnce = warningOnce(warn)
+  const read = fileReader({ ...options, warn })
+  let entries: Iterator<FileRecord | ImportFormatError, void> | undefined
+  function* nextRecords(): Generator<ImportedRecord> {
+    for (
+      let count = 0, bytes = 0;
+      count < MAX_RESPONSE_RECORDS && bytes < MAX_RESPONSE_BYTES;
+      count++
+    ) {
+      const { done, value: entry } = entries!.next()
+      if (done) return void (entries = undefined)
+      if (entry instanceof ImportFormatError) throw entry
+      bytes += entry.value.bytes?.length ?? 0
+      yield importedRecord(entry, nowMs, warnOnce)
+    }
+  }
+  return (chunk, isLast) => {
+    if (entries !== undefined && chunk.length > 0) {
+      throw new ConsoleError('The previous chunk has more records. Send an empty chunk first.', 400)
+    }
+    entries ??= read(chunk, isLast)[Symbol.iterator]()
+    try {
+      const records = [...nextRecords()]
+      return { records, notices: notices.splice(0), hasMore: entries !== undefined }
+    } catch (error) {
+      if (!(error instanceof ImportFormatError)) throw error
+      const { line, fix } = error
+      const message = (line === undefined ? '' : `Line ${line}: `) + withoutLine(error.message)
+      return { records: [], notices, hasMore: false, failure: { message, fix } }
+    }
+  }
+}
+
+function importedRecord(entry: FileRecord, nowMs: number, warn: Warn): ImportedRecord {
+  const { line, key, value, headers, partition, isRelative } = entry
+  const timestamp = entry.timestamp + (isRelative ? nowMs : 0)
+  if (timestamp < 0) throw new ImportFormatError(`${before1970('The relative time')}.`, line)
+  if (key.isDecoded || value.isDecoded) {
+    warn(
+      'The record names a schema, but the import stores it as JSON. To encode it, use ' +
+        "'samsa produce --format records --schema-registry URL'.",
+      line,
+    )
+  }
+  const draft = {
+    key: contentOf(key.bytes),
+    value: contentOf(value.bytes),
+    headers: headers.map((header) => [header.key, contentOf(header.value)] as const),
+    partition,
+    timestamp: isRelative && entry.timestamp === 0 ? null : timestamp,
+  }
+  return { draft, line, isRelative }
+}
