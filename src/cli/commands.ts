@@ -1,5 +1,6 @@
 // The table of `samsa` commands and the dispatcher. Each command is imported on demand, so that
 // `start` does not pay for loading the others.
+import { withEscapedOutput } from './shared/untrusted-output.ts'
 import { printableLines } from '../../base/printable.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { columns, type CommandDeclaration, helpOf } from './shared/arguments.ts'
@@ -275,7 +276,7 @@ export async function runCommand(
   words: readonly string[],
 ): Promise<number> {
   try {
-    return await dispatch(context, words)
+    return await dispatch(withEscapedOutput(context), words)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     context.error(`samsa: ${withProgramName(printableLines(error.message), context.program)}\n`)

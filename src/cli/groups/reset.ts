@@ -103,7 +103,9 @@ export async function planReset(
   if (report !== undefined && report.members.length > 0) {
     const message = `Cannot reset group ${group} while it has members. ${STOP_CONSUMERS}`
     if (!dryRun) throw new StartFailure(message)
-    context.error(`Group ${group} has members. Stop its consumers before you reset its offsets.\n`)
+    context.error(
+      `Group ${printable(group)} has members. Stop its consumers before you reset its offsets.\n`,
+    )
   }
   const scopes = topics.length > 0 ? topics : await defaultScopes(client, group, report)
   const old = byTopic(report?.partitions ?? [])
@@ -136,7 +138,9 @@ export async function planReset(
   }
   if (changes.length === 0) throw new StartFailure(`Group ${group} has no offsets to shift.`)
   if (report === undefined) {
-    context.error(`Group ${group} does not exist. The reset creates it as a consumer group.\n`)
+    context.error(
+      `Group ${printable(group)} does not exist. The reset creates it as a consumer group.\n`,
+    )
   }
   const apply = async (): Promise<void> => {
     if (dryRun) return

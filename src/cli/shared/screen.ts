@@ -1,4 +1,5 @@
 // Redraws the whole terminal, for commands with --watch.
+import { printableLines } from '../../../base/printable.ts'
 import type { CommandContext } from './context.ts'
 
 /** An upper limit for the height that a terminal reports. */
@@ -17,6 +18,8 @@ export function scrollScreen(context: CommandContext): void {
 export function drawScreen(context: CommandContext, lines: readonly string[]): void {
   const { rows, columns } = screenSize(context)
   // Truncate long lines, because a wrapped line would shift all lines below it.
-  const shown = lines.slice(0, rows - 1).map((line) => `${line.slice(0, columns)}\x1b[K\n`)
-  context.out(`\x1b[H${shown.join('')}\x1b[J`)
+  const shown = lines
+    .slice(0, rows - 1)
+    .map((line) => `${printableLines(line).slice(0, columns)}\x1b[K\n`)
+  context.out(Buffer.from(`\x1b[H${shown.join('')}\x1b[J`))
 }

@@ -7,3 +7,20 @@ import type { CommandContext } from './context.ts'
 export function printUntrusted(context: CommandContext, output: string | Buffer): void {
   context.out(context.isOutputTerminal ? printableLines(output.toString()) : output)
 }
+
+/**
+ * Escapes all text that a command prints to a terminal's standard output. Bytes pass unchanged, so
+ * a command must write its own control sequences as bytes.
+ */
+export function withEscapedOutput(context: CommandContext): CommandContext {
+  if (context.isOutputTerminal !== true) return context
+  return {
+    ...context,
+    out: (output) => context.out(typeof output === 'string' ? printableLines(output) : output),
+  }
+}
+
+/** Escapes standard error, which usually reaches a terminal even if the output is redirected. */
+export function withEscapedErrors(context: CommandContext): CommandContext {
+  return { ...context, error: (text) => context.error(printableLines(text)) }
+}
