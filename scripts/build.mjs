@@ -6,6 +6,7 @@
 import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import path from 'node:path'
+import { exitOnHelp } from './help.mjs'
 import { isUpToDate, startRecord } from './build-record.mjs'
 import { writeCommonJs } from './common-js.mjs'
 import { writeDeclarations } from './declarations.mjs'
@@ -14,6 +15,8 @@ import { buildNative } from './native.mjs'
 import { writeNotices } from './notices.mjs'
 import { buildPages } from './pages.mjs'
 import { versionOnly } from './version.mjs'
+
+exitOnHelp(import.meta.url)
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)))
 process.chdir(root)

@@ -1,11 +1,14 @@
 // `npm run check:schemas -- FILE` compares Samsa's message definitions with the output of `samsa
 // protocol --json`, with one of Apache Kafka's JSON schemas, or with a folder of those schemas. It
 // exits with code 1 if it finds a difference that is not listed below.
+import { exitOnHelp } from './help.mjs'
 import { mkdtempSync, readFileSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { build } from 'esbuild'
+
+exitOnHelp(import.meta.url)
 
 /** Intended differences, each with its reason. */
 const KNOWN = [

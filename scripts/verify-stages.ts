@@ -202,6 +202,7 @@ export const STAGES: readonly Stage[] = [
       'scripts/build-record.mjs',
       'scripts/common-js.mjs',
       'scripts/native.mjs',
+      'scripts/help.mjs',
       'scripts/version.mjs',
       'storage/fs/',
       'src/net/',

@@ -37,6 +37,15 @@ test('explains how to get a missing build, both in a checkout and in node_module
   )
 })
 
+test.each([
+  ['bun.lock', 'node_modules/samsa'],
+  ['pnpm-lock.yaml', 'node_modules/.pnpm/samsa@1/node_modules/samsa'],
+])('recommends the tarball in a project with %s', (lock, folder) => {
+  mkdirSync(path.join(home, lock))
+  writeFileSync(path.join(home, lock, lock), '')
+  expect(versionFrom(path.join(lock, folder))).toContain('Install the tarball')
+})
+
 test('a missing permission of Deno is reported with the option that grants it', () => {
   const denied = path.join(home, 'denied.cjs')
   const error = `Object.assign(new Error('Requires read access'), { name: 'NotCapable' })`

@@ -1,8 +1,11 @@
 // `npm run apache -- [--version 4.4.0] [--release-version 3.9] [--set key=value ...]` starts Apache
 // Kafka for manual testing and prints its address. Ctrl-C stops it. With `--for SECONDS`, it stops
 // automatically after that time.
+import { exitOnHelp } from '../../../scripts/help.mjs'
 import { hostPort, startApache } from './apache.ts'
 import type { ApacheVersion } from './libs.ts'
+
+exitOnHelp(import.meta.url)
 
 const args = process.argv.slice(2)
 function option(name: string): string | undefined {

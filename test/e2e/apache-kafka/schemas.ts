@@ -5,7 +5,10 @@ import { spawnSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { exitOnHelp } from '../../../scripts/help.mjs'
 import { apacheLibs, requireTool } from './libs.ts'
+
+exitOnHelp(import.meta.url)
 
 const JARS = /^kafka-(clients|metadata|raft|storage|(group|share|transaction)-coordinator)-4/
 /** The folders in the jars that contain schemas. */

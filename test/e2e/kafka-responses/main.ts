@@ -11,6 +11,7 @@
 // names run on separate pairs of clusters. The last three options are for the sequences in
 // stateful/, which `--only stateful` selects.
 import { writeFileSync } from 'node:fs'
+import { exitOnHelp } from '../../../scripts/help.mjs'
 import { logTail } from '../../support/program.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
 import { type Pair, type PairKind, startPair } from './pair.ts'
@@ -25,6 +26,8 @@ import { securityScenarios, unlistedScenarios } from './security/index.ts'
 import { compareStateful, families } from './stateful/index.ts'
 import type { Entry, Scenario } from './trial.ts'
 import { twoNodeScenarios } from './two-nodes/scenarios.ts'
+
+exitOnHelp(import.meta.url)
 
 const args = process.argv.slice(2)
 const option = (name: string) => {

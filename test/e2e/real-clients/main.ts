@@ -23,6 +23,7 @@
 //   --secure           Require TLS and authentication on every listener in cluster and full-load
 import { existsSync } from 'node:fs'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { exitOnHelp } from '../../../scripts/help.mjs'
 import { confluent } from './confluent.ts'
 import { cluster } from './cluster.ts'
 import { crash } from './crash.ts'
@@ -62,6 +63,8 @@ import { taxi } from './taxi.ts'
 import { transactions } from './transactions.ts'
 import { Trial, type Check } from './trial.ts'
 import { missingPrerequisite } from '../../support/prerequisite.ts'
+
+exitOnHelp(import.meta.url)
 
 const checks: readonly Check[] = [
   matrix,

@@ -5,10 +5,13 @@
 import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { exitOnHelp } from '../../../../scripts/help.mjs'
 import { apacheLibs, requireTool } from '../libs.ts'
 import { runProgram } from '../../../support/program.ts'
 import { writeStreamsGolden } from '../../streams-operators/main.ts'
 import { dynamicBounds } from './dynamic-bounds.ts'
+
+exitOnHelp(import.meta.url)
 
 const OUTPUT = path.resolve('test', 'golden', 'messages')
 const SOURCES = path.resolve('test/e2e/apache-kafka/golden')

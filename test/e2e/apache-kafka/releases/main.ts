@@ -3,8 +3,11 @@
 // pom.xml.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { exitOnHelp } from '../../../../scripts/help.mjs'
 import { runProgram } from '../../../support/program.ts'
 import { requireTool, resolvedJars } from '../libs.ts'
+
+exitOnHelp(import.meta.url)
 
 interface Advertised {
   readonly apis: readonly (readonly [key: number, min: number, max: number])[]
