@@ -16,7 +16,7 @@ export class Traffic implements ConsumerListener {
   readonly sources = new Sources()
   readonly history = new WriteHistory()
   /** The group whose offsets a producer commits, by its client ID. */
-  readonly transactionalGroups = new Map<string, string>()
+  readonly transactionalGroups = new Map<string, Pick<Commit, 'group' | 'peer'>>()
   /** By topic ID and partition. */
   readonly runs = new Map<string, Map<number, WriteRun>>()
   readonly #connected = new Map<Peer, Source>()
@@ -44,7 +44,7 @@ export class Traffic implements ConsumerListener {
 
   committed({ peer, group, isTransactional }: Commit): void {
     if (!isTransactional || isDefaultId(peer.clientId)) return
-    const groups = this.transactionalGroups.set(peer.clientId, group)
+    const groups = this.transactionalGroups.set(peer.clientId, { group, peer })
     if (groups.size > MAX_TRANSACTIONAL_CLIENTS) groups.delete(groups.keys().next().value!)
   }
 

@@ -74,6 +74,20 @@ test('uses the client ID if a connection closes before its lookup, or if that fa
   expect(await nodes()).toEqual([' > job > orders:2'])
 })
 
+test('does not give a group the writes of a short-lived producer with its client ID', async () => {
+  await inProcess(BILLING, () => broker.consumer('invoices', { clientId: 'app' }))
+  const link = broker.link('app')
+  append(link, 'payments', ['a'])
+  broker.close(link)
+  expect(await broker.edges()).toEqual(['app > payments: 1', 'orders > invoices: 0'])
+})
+
+test('does not give a group in an unknown process the writes of a known process', async () => {
+  await inProcess(undefined, () => broker.consumer('invoices', { clientId: 'app' }))
+  await inProcess(SHOP, () => append(broker.link('app'), 'payments', ['a']))
+  expect(await broker.edges()).toEqual(['app > payments: 1', 'orders > invoices: 0'])
+})
+
 test('numbers services with one name, and gives none a group that they share', async () => {
   for (const service of [SHOP, { ...BILLING, name: 'shop' }]) {
     await inProcess(service, () => [

@@ -130,12 +130,12 @@ export class Clients {
     const known = this.#sources.get(source)
     if (known !== undefined) return known
     const { clientId, service } = source.identity
-    // Frameworks give all their applications the same default ID, so the process outranks it.
-    const fits = (group: Client | undefined): boolean =>
-      !service || !group?.service || group.service === service
+    // The connections of a group are unknown if it uses only other brokers.
+    const fits = ({ identities }: Client): boolean =>
+      identities.size === 0 || [...identities].some((one) => hasSameOrigin(one, source.identity))
     const users = [...(this.#applications.get(applicationOf(clientId) ?? '') ?? [])].filter(fits)
     const client: Client = (users.length === 1 ? users[0] : undefined) ??
-      (users.length === 0 ? [this.#transactionalGroup(clientId)].find(fits) : undefined) ?? {
+      (users.length === 0 ? this.#transactionalGroup(source.identity) : undefined) ?? {
         ...newClient(`client:${source.id}`, clientName(clientId), null),
         service,
       }
@@ -157,8 +157,11 @@ export class Clients {
     return services.size === 1 ? [...services][0] : undefined
   }
 
-  #transactionalGroup(clientId: string): Client | undefined {
-    return this.#groups.get(this.#traffic.transactionalGroups.get(clientId) ?? '')
+  #transactionalGroup(producer: Identity): Client | undefined {
+    const commit = this.#traffic.transactionalGroups.get(producer.clientId)
+    return commit && hasSameOrigin(commit.peer, producer)
+      ? this.#groups.get(commit.group)
+      : undefined
   }
 
   #ofGroup(id: string): Client {
@@ -187,6 +190,16 @@ export class Clients {
     )
     return [...groups, ...[...byName.values()].flat()].toSorted(byNames)
   }
+}
+
+/**
+ * A shared client ID proves little, because frameworks give all their applications the same one. A
+ * connection that closed before its process was looked up therefore matches no known service.
+ */
+function hasSameOrigin(one: Identity, other: Identity): boolean {
+  if (one.service || other.service) return one.service === other.service
+  const isSameLibrary = one.software === other.software || !one.software || !other.software
+  return one.host === other.host && isSameLibrary
 }
 
 /** Gives a reader to the only one of its candidate groups that can be in its process. */
