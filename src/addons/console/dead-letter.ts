@@ -37,6 +37,12 @@ const CONVENTIONS: readonly Convention[] = [
   { prefix: 'kafka_dlt-', ...SPRING },
   // Spring's retry topics use the same names without "dlt-".
   { prefix: 'kafka_', ...SPRING },
+  // Spring Cloud Stream. An application's own header, such as x-original-url, must not match.
+  {
+    prefix: 'x-',
+    ...SPRING,
+    added: /^x-(original-(topic|partition|offset|timestamp(-type)?)$|exception-)/,
+  },
   {
     prefix: '__connect.errors.',
     exception: ['exception.class.name'],
@@ -81,7 +87,9 @@ export function deadLetterOf(headers: FullRecord['headers']): DeadLetter | undef
       isSpring ? valuesOf(`${prefix}original-${name}`)[0] : valuesOf(prefix + name).at(-1)
     const topic = textOf(original('topic'))
     if (!topic && !latest(exception)) continue
-    const partition = (isSpring ? int32Of : decimalOf)(original('partition'))
+    // Some applications use Spring's names, but write the number as text.
+    const number = original('partition')
+    const partition = decimalOf(number) ?? (isSpring ? int32Of(number) : null)
     const canReturn = topic && valuesOf(HELD_RESULT_HEADER).length === 0
     const origin = canReturn ? { topic, partition } : undefined
     return {

@@ -59,8 +59,25 @@ test.each([
     ),
   ],
   ['Streams', STREAMS],
+  [
+    'Spring Cloud Stream',
+    texts(
+      ['x-original-topic', 'orders'],
+      ['x-original-partition', '\0\0\0\x01'],
+      ['x-original-timestamp-type', 'CreateTime'],
+      ['x-exception-fqcn', 'Bad'],
+    ),
+  ],
+  [
+    "an application that writes Spring Cloud Stream's headers as text",
+    texts(
+      ['x-original-topic', 'orders'],
+      ['x-original-partition', '1'],
+      ['x-exception-fqcn', 'Bad'],
+    ),
+  ],
 ])('sends a dead letter of %s to its partition, with only its own headers', async (_, headers) => {
-  const own = texts(['kafka_correlationId', '7'])
+  const own = texts(['kafka_correlationId', '7'], ['x-original-url', '/'])
   expect(deadLetterOf(headers)?.exception).toBe('Bad')
   const { sendBack, copy } = await withLetters([...own, ...headers])
   expect(await sendBack()).toMatchObject({ left: [], failure: null })
