@@ -1,4 +1,4 @@
-// Limits the nesting of JSON from files and pipes. Deeper values overflow the stack of
+// Limits the nesting of JSON from files, pipes and requests. Deeper values overflow the stack of
 // JSON.stringify, and a long run of brackets exhausts the heap in JSON.parse.
 
 /** The same limit as in Jackson. */

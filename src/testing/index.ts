@@ -14,7 +14,13 @@ export type {
 } from './hazards/hazard.ts'
 export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './setup/hooks.ts'
 export type { DeclareOptions, TestKafka, TopicDeclaration } from './kafka.ts'
-export type { Content, KafkaRecord, RecordToSend, RecordWithHeaderList } from './records/record.ts'
+export type {
+  Content,
+  KafkaRecord,
+  RecordToSend,
+  RecordWithHeaderList,
+  SchemaChoice,
+} from './records/record.ts'
 export type { ApiName, SeenRequest, SeenRequestOf, SentBatch } from './requests/request-log.ts'
 export {
   createKafka,

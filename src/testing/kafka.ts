@@ -36,6 +36,8 @@ import {
   type RecordToSend,
   type RecordWithHeaderList,
 } from './records/record.ts'
+import { SchemaDecoder } from './records/schema-decoder.ts'
+import { encodeRecords } from './records/schema-encoder.ts'
 import type { ApiName, SeenRequest, SeenRequestOf } from './requests/request-log.ts'
 import { createTopics, restoreCluster, unseededTopics } from './reset/restore-cluster.ts'
 import type { SingleBroker } from './brokers/single-broker.ts'
@@ -82,7 +84,9 @@ export class TestKafka {
   readonly #topics: DeclaredTopics
   readonly #kept = new KeptRecords()
   readonly #codecs = new Codecs()
+  readonly #decoder = new SchemaDecoder(() => this.#running())
   readonly #reader = new TopicReader({
+    decoder: this.#decoder,
     codecs: this.#codecs,
     client: () => this.#ownClient(),
     connect: () => this.#connect(),
@@ -116,6 +120,7 @@ export class TestKafka {
     if (this.#started !== undefined) return
     await keepProcessAlive(async () => {
       const started = (this.#started = await this.#start())
+      this.#decoder.clear()
       const client = (this.#client = this.#connect())
       await started.access?.addUsers(client)
       await createTopics(client, unseededTopics(started, this.#topics))
@@ -326,14 +331,26 @@ export class TestKafka {
   /**
    * Produces records, in order within each partition. Strings and bytes are sent unchanged, and
    * other values as JSON. Creates a missing topic, unless `auto.create.topics.enable` is false.
+   * `keySchema` and `valueSchema` select a schema to encode with. If a record does not fit its
+   * schema, no record is sent.
    */
   async produce(
     topic: string,
     ...records: readonly (string | RecordToSend | RecordWithHeaderList)[]
   ): Promise<void> {
+    await this.#produce(topic, records)
+  }
+
+  /** For internal use. Like `produce`, for more records than a call can have as arguments. */
+  static produceAll(kafka: TestKafka, topic: string, records: readonly unknown[]): Promise<void> {
+    return kafka.#produce(topic, records)
+  }
+
+  async #produce(topic: string, records: readonly unknown[]): Promise<void> {
     checkTopicName(topic)
     const checked = records.map(checkRecord)
     await this.#request(`produce('${topic}', ...)`, async () => {
+      const encoded = await encodeRecords(this.#running(), checked)
       const client = this.#ownClient()
       // The cached leader may have been stopped.
       if (this.#running().nodes !== undefined) client.forget(topic)
@@ -345,7 +362,7 @@ export class TestKafka {
       await produce(
         client,
         topic,
-        checked.map((record) => outgoing(record, now, nextPartition)),
+        encoded.map((record) => outgoing(record, now, nextPartition)),
       )
     })
   }
@@ -456,7 +473,7 @@ export class TestKafka {
           throw error
         })
       },
-      nextRecord: (lag) => nextRecord(source(), lag),
+      nextRecord: (lag) => nextRecord(source(), lag, this.#decoder),
       allGroups: () =>
         listGroups(this.#ownClient()).catch((error: unknown) => {
           if (isDisconnect(error)) return undefined
@@ -531,6 +548,7 @@ export class TestKafka {
     traffic.requests.clear()
     instruments.lines.clear()
     instruments.detectors.clear()
+    this.#decoder.clear()
     this.#nextPartition = 0
   }
 

@@ -10,9 +10,12 @@ import type { FaultRule } from './faults/faults.ts'
 import type { HazardKind, HazardOptions, HazardReport } from './hazards/hazard.ts'
 import type { DeclareOptions, TopicDeclaration } from './kafka.ts'
 import {
+  type AnyRecordToSend,
   bytesOf,
+  type Decoding,
   headerPairs,
   KafkaRecord,
+  partsWithSchema,
   type RecordToSend,
   type RecordWithHeaderList,
 } from './records/record.ts'
@@ -23,7 +26,7 @@ import { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 export type { ClientSettings, LoginChoice } from './brokers/access.ts'
 export type { Finding, FindingKind } from '../telemetry/finding.ts'
 export type { HazardEvent, HazardKind, HazardOptions } from './hazards/hazard.ts'
-export type { KafkaRecord, RecordToSend } from './records/record.ts'
+export type { KafkaRecord, RecordToSend, SchemaChoice } from './records/record.ts'
 export { type WaitOptions, WaitTimeout } from './waits/waits.ts'
 
 /** Options of remoteKafka. */
@@ -173,13 +176,16 @@ export class RemoteKafka {
     return (await this.#requestJson<{ text: string }>('GET', `/diagnostics${query}`)).text
   }
 
-  /** Produces records. Strings and bytes are sent unchanged, and other values as JSON. */
+  /**
+   * Produces records. Strings and bytes are sent unchanged, and other values as JSON, unless
+   * `keySchema` or `valueSchema` selects a schema to encode with.
+   */
   async produce(
     topic: string,
     ...records: readonly (string | RecordToSend | RecordWithHeaderList)[]
   ): Promise<void> {
-    const given = records.map((one) => (typeof one === 'string' ? { value: one } : inJson(one)))
-    await this.#request('POST', `${pathOf(topic)}/records`, given)
+    const texts = await Promise.all(records.map(recordText))
+    await this.#request('POST', `${pathOf(topic)}/records`, `[${texts.join(',')}]`)
   }
 
   /**
@@ -188,7 +194,10 @@ export class RemoteKafka {
    */
   async records(topic: string): Promise<KafkaRecord[]> {
     const found: KafkaRecord[] = []
-    for await (const one of this.#lines<SentRecord>('GET', `${pathOf(topic)}/records`)) {
+    for await (const one of this.#lines<SentRecord>(
+      'GET',
+      `${pathOf(topic)}/records?decode=true`,
+    )) {
       found.push(recordFrom(one))
     }
     return found
@@ -274,7 +283,7 @@ export class RemoteKafka {
     matches: (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean,
     signal: AbortSignal,
   ): Promise<KafkaRecord> {
-    const path = `${pathOf(topic)}/records?follow=true`
+    const path = `${pathOf(topic)}/records?follow=true&decode=true`
     const seen: KafkaRecord[] = []
     for await (const one of this.#lines<SentRecord>('GET', path, signal)) {
       const record = recordFrom(one)
@@ -301,7 +310,7 @@ export class RemoteKafka {
   async #request(
     method: string,
     path: string,
-    body?: object,
+    body?: object | string,
     signal?: AbortSignal,
   ): Promise<string> {
     return textOf(await this.#send(method, path, body, signal))
@@ -310,10 +319,11 @@ export class RemoteKafka {
   async #send(
     method: string,
     path: string,
-    body?: object,
+    body?: object | string,
     signal?: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>> {
-    const response = await this.#client.send(method, path, body && JSON.stringify(body), signal)
+    const json = typeof body === 'string' ? body : body && JSON.stringify(body)
+    const response = await this.#client.send(method, path, json, signal)
     if (response.status < 300) return response.body
     const { error } = JSON.parse(await textOf(response.body)) as { readonly error: string }
     throw response.status === 408 ? new WaitTimeout(error) : new Error(error)
@@ -330,10 +340,23 @@ function pathOf(topic: string): string {
   return `/topics/${encodeURIComponent(topic)}`
 }
 
+/** Content with a schema may contain bigint values and bytes, which JSON.stringify cannot write. */
+async function recordText(record: string | AnyRecordToSend): Promise<string> {
+  if (typeof record === 'string') return JSON.stringify({ value: record })
+  const parts: readonly string[] = partsWithSchema(record)
+  if (parts.length === 0) return JSON.stringify(inJson(record))
+  const { jsonTextOf } = await import('../addons/registry/bundled-formats.ts')
+  const members = Object.entries(inJson(record)).flatMap(([name, value]) => {
+    if (value === undefined) return []
+    return `${JSON.stringify(name)}:${parts.includes(name) ? jsonTextOf(value) : JSON.stringify(value)}`
+  })
+  return `{${members.join(',')}}`
+}
+
 /**
  * Converts a record to the control port's JSON, in which bytes go into keyBase64 and valueBase64.
  */
-function inJson({ key, value, headers, ...rest }: RecordToSend | RecordWithHeaderList): object {
+function inJson({ key, value, headers, ...rest }: AnyRecordToSend): object {
   const named = (name: string, content: RecordToSend['value'] | undefined): object => {
     if (!ArrayBuffer.isView(content)) return content === undefined ? {} : { [name]: content }
     return { [`${name}Base64`]: Buffer.from(bytesOf(content)!).toString('base64') }
@@ -350,6 +373,8 @@ interface SentRecord extends Pick<ConsumedRecord, 'partition' | 'offset' | 'time
   readonly topic: string
   readonly key: string | null
   readonly value: string | null
+  readonly decodedKey?: Decoding
+  readonly decoded?: Decoding
   readonly keyBase64?: string
   readonly valueBase64?: string
   readonly headersBase64?: Readonly<Record<string, string>>
@@ -357,13 +382,13 @@ interface SentRecord extends Pick<ConsumedRecord, 'partition' | 'offset' | 'time
 }
 
 function recordFrom(given: SentRecord): KafkaRecord {
-  const { topic, keyBase64, valueBase64, headersBase64 = {}, ...sent } = given
+  const { topic, keyBase64, valueBase64, headersBase64 = {}, decodedKey, decoded, ...sent } = given
   const encodedHeaders = new Map(Object.entries(headersBase64))
   const bytes = (text: string | null, encoded?: string): Buffer | null => {
     if (encoded !== undefined) return Buffer.from(encoded, 'base64')
     return text === null ? null : Buffer.from(text)
   }
-  return new KafkaRecord(topic, {
+  const record = {
     ...sent,
     key: bytes(sent.key, keyBase64),
     value: bytes(sent.value, valueBase64),
@@ -374,5 +399,6 @@ function recordFrom(given: SentRecord): KafkaRecord {
     sequence: -1,
     producerId: -1,
     isTransactional: false,
-  })
+  }
+  return new KafkaRecord(topic, record, (part) => (part === 'key' ? decodedKey : decoded))
 }

@@ -2,6 +2,7 @@
 // and downloads. It rejects requests for other host names and, except for page navigations,
 // requests from other web sites.
 import type { IncomingMessage, ServerResponse } from 'node:http'
+import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
@@ -233,8 +234,10 @@ async function bodyOf(request: IncomingMessage, response: ServerResponse): Promi
   const bytes = await readBody(request, response, MAX_BODY_BYTES)
   if (bytes === undefined)
     throw new ConsoleError('The request body exceeds the limit of 256 MB.', 413)
+  const text = bytes.toString()
+  if (isTooDeep(text)) throw new ConsoleError(`Invalid request body: ${TOO_DEEP}.`, 400)
   try {
-    const body = JSON.parse(bytes.toString()) as unknown
+    const body = JSON.parse(text) as unknown
     if (typeof body === 'object' && body !== null) return body
   } catch {
     // The error is thrown below.

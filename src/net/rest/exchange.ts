@@ -1,5 +1,6 @@
 // The requests, responses and errors of a REST port, in the format of Confluent's servers.
 import type { IncomingHttpHeaders } from 'node:http'
+import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 
 export interface RestRequest<User = RestUser> {
   readonly method: string
@@ -77,9 +78,11 @@ export function json(value: unknown): RestReply {
 export function jsonBodyOf({ body }: RestRequest): JsonObject {
   if (body.length === 0)
     throw new RestError(422, 'The request body is empty. Expected a JSON object.')
+  const text = body.toString()
+  if (isTooDeep(text)) throw new RestError(400, `Invalid request body: ${TOO_DEEP}.`)
   let value: unknown
   try {
-    value = JSON.parse(body.toString())
+    value = JSON.parse(text)
   } catch (error) {
     throw new RestError(400, `The request body is not valid JSON: ${(error as Error).message}`)
   }
@@ -92,4 +95,24 @@ export function jsonBodyOf({ body }: RestRequest): JsonObject {
  */
 export function flagOf({ query }: RestRequest<unknown>, name: string): boolean {
   return query.get(name)?.toLowerCase() === 'true'
+}
+
+/**
+ * Splits the target into path and query. It avoids `URL`, which would resolve the segments `.` and
+ * `..`. Throws RestError.
+ */
+export function partsOf(target: string): { path: string[]; query: URLSearchParams } {
+  const at = target.indexOf('?')
+  const segments = (at === -1 ? target : target.slice(0, at)).split('/')
+  try {
+    return {
+      path: segments.filter((segment) => segment !== '').map(decodeURIComponent),
+      query: new URLSearchParams(at === -1 ? '' : target.slice(at + 1)),
+    }
+  } catch {
+    throw new RestError(
+      400,
+      'The path contains invalid percent-encoding. Expected percent-encoded UTF-8.',
+    )
+  }
 }

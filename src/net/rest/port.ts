@@ -11,7 +11,13 @@ import { isFromBrowser, crossOriginError } from '../cross-origin.ts'
 import type { TlsListening } from '../tls-server.ts'
 import { BASIC_CHALLENGE } from '../token.ts'
 import type { Logger } from '../../../base/logger.ts'
-import { RestError, type RestHandler, type RestUser, type ServedReply } from './exchange.ts'
+import {
+  partsOf,
+  RestError,
+  type RestHandler,
+  type RestUser,
+  type ServedReply,
+} from './exchange.ts'
 import { SocketStream } from './socket-stream.ts'
 
 export interface Caller {
@@ -302,26 +308,6 @@ async function sendParts(response: ServerResponse, parts: AsyncIterable<string>)
     if (!response.write(part)) await new Promise<void>((resolve) => (wake = resolve))
   }
   response.end()
-}
-
-/**
- * Splits the target into path and query. It avoids `URL`, which would resolve the segments `.` and
- * `..`. Throws RestError.
- */
-function partsOf(target: string): { path: string[]; query: URLSearchParams } {
-  const at = target.indexOf('?')
-  const segments = (at === -1 ? target : target.slice(0, at)).split('/')
-  try {
-    return {
-      path: segments.filter((segment) => segment !== '').map(decodeURIComponent),
-      query: new URLSearchParams(at === -1 ? '' : target.slice(at + 1)),
-    }
-  } catch {
-    throw new RestError(
-      400,
-      'The path contains invalid percent-encoding. Expected percent-encoded UTF-8.',
-    )
-  }
 }
 
 function basicLogin(authorization = ''): Pick<Caller, 'username' | 'password'> {

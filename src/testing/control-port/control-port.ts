@@ -2,6 +2,7 @@
 // from web pages: a page in a local browser can send requests to localhost, but its headers reveal
 // its origin.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
@@ -92,13 +93,14 @@ async function serve(
     }
     const { cluster, pathname } = clusterIn(url.pathname)
     const found = routeTo(request.method ?? '', pathname)
-    const body = await bodyOf(request, response)
+    const { body, bodyText } = await bodyOf(request, response)
     const known = await target
     const { clusters } = known
     const asked: ControlRequest = {
       path: found.path,
       query: url.searchParams,
       body,
+      bodyText,
       signal,
       clusters,
       origin: `http://${request.headers.host}`,
@@ -165,15 +167,20 @@ function routeTo(
   )
 }
 
-async function bodyOf(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
+async function bodyOf(
+  request: IncomingMessage,
+  response: ServerResponse,
+): Promise<Pick<ControlRequest, 'body' | 'bodyText'>> {
   const body = await readBody(request, response, MAX_BODY_BYTES)
   if (body === undefined) throw new BadRequest(413, 'The request body exceeds the limit of 64 MB.')
-  if (body.length === 0) return undefined
+  if (body.length === 0) return { body: undefined, bodyText: '' }
   if (!mayBeJson(request)) {
     throw new BadRequest(415, 'The request body must be JSON, with Content-Type: application/json.')
   }
+  const bodyText = body.toString()
+  if (isTooDeep(bodyText)) throw new BadRequest(400, `Invalid request body: ${TOO_DEEP}.`)
   try {
-    return JSON.parse(body.toString()) as unknown
+    return { body: JSON.parse(bodyText) as unknown, bodyText }
   } catch (error) {
     throw new BadRequest(400, `The request body is not valid JSON: ${(error as Error).message}`)
   }

@@ -1,6 +1,7 @@
 // The routes of the control port, which mirror the methods of TestKafka. Both the request handling
 // and the OpenAPI document are derived from this table.
 import { isUtf8 } from 'node:buffer'
+import { membersOf, memberText, parseExact } from '../../../base/exact-json.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { FINDING_KINDS } from '../../telemetry/finding.ts'
@@ -17,10 +18,12 @@ import {
   type Content,
   type HeaderPair,
   headerPairs,
-  type KafkaRecord,
+  KafkaRecord,
+  partsWithSchema,
   type RecordToSend,
-  type RecordWithHeaderList,
+  type AnyRecordToSend,
 } from '../records/record.ts'
+import { JsonSource } from '../records/schema-encoder.ts'
 import { containsFields } from '../records/contains-fields.ts'
 import type { ApiName } from '../requests/request-log.ts'
 import { traceRoutes } from '../trace/trace-routes.ts'
@@ -32,6 +35,8 @@ export interface ControlRequest {
   readonly query: URLSearchParams
   /** The parsed JSON body, or undefined if the request has none. */
   readonly body: unknown
+  /** The body as it was sent, in which no number is rounded. */
+  readonly bodyText: string
   /** Aborted when the client disconnects. */
   readonly signal: AbortSignal
   readonly clusters: Clusters
@@ -80,6 +85,22 @@ const object = (
   properties,
   ...(required.length === 0 ? {} : { required }),
 })
+const decode = { type: 'boolean', description: 'Add decoded and decodedKey to returned records' }
+const decoding = {
+  oneOf: [object({ json: text }, ['json']), object({ error: text }, ['error'])],
+  description:
+    'The content as JSON text, or the reason why it cannot be decoded. Present only with ' +
+    '?decode=true, if the content has a schema ID',
+}
+const schemaChoice = {
+  oneOf: [
+    text,
+    object({ subject: text, version: { ...count, minimum: 1 }, message: text }, ['subject']),
+  ],
+  description:
+    "Encode the content with this subject's schema, unless it is null (default: the latest " +
+    'version, and the first Protobuf message)',
+}
 const record = object({
   topic: text,
   partition: count,
@@ -100,6 +121,8 @@ const record = object({
     ...texts,
     description: 'The headers whose values are not valid UTF-8, in base64',
   },
+  decodedKey: decoding,
+  decoded: decoding,
 })
 const newHeaders = {
   oneOf: [texts, { type: 'array', items: { type: 'array', items: { type: ['string', 'null'] } } }],
@@ -111,13 +134,15 @@ const keepRecords = {
 }
 const newRecord = object(
   {
-    key: { type: ['string', 'null'] },
+    key: { description: 'Sent in the same way as the value (default: no key)' },
     value: {
       description:
         'A string is sent unchanged, null is a tombstone, and any other value is sent as JSON',
     },
     keyBase64: text,
     valueBase64: text,
+    keySchema: schemaChoice,
+    valueSchema: schemaChoice,
     headers: newHeaders,
     headersBase64: newHeaders,
     partition: count,
@@ -267,12 +292,8 @@ export const routes: readonly Route[] = [
     path: '/topics/{topic}/records',
     summary: 'Produce one record or an array of records',
     body: { oneOf: [newRecord, { type: 'array', items: newRecord }] },
-    run: async (kafka, { path, body }) => {
-      const records = (Array.isArray(body) ? body : [body]).map(recordFrom)
-      // A function call accepts only about 120,000 arguments.
-      do await kafka.produce(path['topic']!, ...records.splice(0, 50_000))
-      while (records.length > 0)
-    },
+    run: (kafka, request) =>
+      TestKafka.produceAll(kafka, request.path['topic']!, recordsFrom(request)),
   },
   {
     method: 'GET',
@@ -280,17 +301,17 @@ export const routes: readonly Route[] = [
     summary:
       'Get all records of a topic; with ?follow=true, also stream new records until you ' +
       'disconnect',
-    query: { follow: { type: 'boolean' }, trace },
+    query: { follow: { type: 'boolean' }, decode, trace },
     answer: record,
     isLines: true,
     run: async (kafka, { path, query, signal }) => {
       const topic = path['topic']!
-      if (query.get('follow') === 'true') return new Lines(followed(kafka, topic, signal))
+      if (query.get('follow') === 'true') return new Lines(followed(kafka, topic, query, signal))
       const isTraced = query.get('trace') !== 'false'
       const records = await (isTraced
         ? kafka.records(topic)
         : TestKafka.untracedRecords(kafka, topic))
-      return new Lines(each(records.map(recordOut)))
+      return new Lines(each(records.map((one) => recordOut(one, query))))
     },
   },
   {
@@ -298,6 +319,7 @@ export const routes: readonly Route[] = [
     path: '/topics/{topic}/wait',
     summary: 'Wait for a record that matches all given fields, and return it',
     query: {
+      decode,
       trace,
       filter: { ...text, description: 'For a trace: the predicate that the caller applies' },
     },
@@ -308,13 +330,16 @@ export const routes: readonly Route[] = [
         description:
           'Match records whose JSON value contains these fields. Other fields are ignored',
       },
+      decoded: { description: 'Like json, for the value after decoding it with its schema' },
+      decodedKey: { description: 'Like decoded, for the key' },
       headers: { type: 'object', additionalProperties: text },
       count: { ...count, description: 'Wait until this many records match (default: 1)' },
       timeoutMs,
     }),
     answer: record,
-    run: async (kafka, { path, query, body, signal }) => {
-      const wanted = fields(body, ['key', 'value', 'json', 'headers', 'count', 'timeoutMs'])
+    run: async (kafka, request) => {
+      const { path, query, signal } = request
+      const wanted = criteriaFrom(request)
       const minMatches = (wanted['count'] as number | undefined) ?? 1
       let found = 0
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
@@ -326,7 +351,7 @@ export const routes: readonly Route[] = [
       const filter = () =>
         source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
       const wait = { matches, filter: query.get('trace') === 'false' ? undefined : filter }
-      return recordOut(await TestKafka.waitWithFilter(kafka, path['topic']!, wait, options))
+      return recordOut(await TestKafka.waitWithFilter(kafka, path['topic']!, wait, options), query)
     },
   },
   {
@@ -550,17 +575,25 @@ async function* each(values: readonly unknown[]): AsyncGenerator {
   yield* values
 }
 
-async function* followed(kafka: TestKafka, topic: string, signal: AbortSignal): AsyncGenerator {
+async function* followed(
+  kafka: TestKafka,
+  topic: string,
+  query: URLSearchParams,
+  signal: AbortSignal,
+): AsyncGenerator {
   let given = 0
   while (!signal.aborted) {
     const isNext = (_: KafkaRecord, all: readonly KafkaRecord[]): boolean => all.length > given
     const options = { signal, timeoutMs: 2 ** 31 - 1 }
-    yield recordOut(await TestKafka.waitWithFilter(kafka, topic, { matches: isNext }, options))
+    yield recordOut(
+      await TestKafka.waitWithFilter(kafka, topic, { matches: isNext }, options),
+      query,
+    )
     given++
   }
 }
 
-function recordOut(one: KafkaRecord): Readonly<Record<string, unknown>> {
+function recordOut(one: KafkaRecord, query: URLSearchParams): Readonly<Record<string, unknown>> {
   const { topic, partition, offset, timestamp, key, value, headers } = one
   const [keyBytes, valueBytes] = [one.keyBytes(), one.valueBytes()]
   const binaryHeaders = Object.keys(headers).flatMap((name) => {
@@ -578,6 +611,10 @@ function recordOut(one: KafkaRecord): Readonly<Record<string, unknown>> {
     ...(keyBytes === null || isUtf8(keyBytes) ? {} : { keyBase64: base64(keyBytes) }),
     ...(valueBytes === null || isUtf8(valueBytes) ? {} : { valueBase64: base64(valueBytes) }),
     ...(binaryHeaders.length > 0 && { headersBase64: Object.fromEntries(binaryHeaders) }),
+    ...(query.get('decode') === 'true' && {
+      decodedKey: KafkaRecord.decodingOf(one, 'key'),
+      decoded: KafkaRecord.decodingOf(one, 'value'),
+    }),
   }
 }
 
@@ -591,7 +628,20 @@ interface GivenRecord extends Partial<RecordToSend> {
   readonly headersBase64?: unknown
 }
 
-function recordFrom(given: unknown): RecordToSend | RecordWithHeaderList {
+function recordsFrom({ body, bodyText }: ControlRequest): AnyRecordToSend[] {
+  let sources: readonly { readonly text: string }[] | undefined
+  return (Array.isArray(body) ? body : [body]).map((given, i) => {
+    let one = recordFrom(given)
+    for (const part of partsWithSchema(one)) {
+      if (ArrayBuffer.isView(one[part])) continue
+      sources ??= Array.isArray(body) ? membersOf(bodyText) : [{ text: bodyText }]
+      one = { ...one, [part]: new JsonSource(memberText(sources[i]!.text, part)) }
+    }
+    return one
+  })
+}
+
+function recordFrom(given: unknown): AnyRecordToSend {
   const record: GivenRecord = fields(given, Object.keys(newRecord.properties))
   const { keyBase64, valueBase64, headersBase64, key, value, ...rest } = record
   if (value === undefined && valueBase64 === undefined) {
@@ -617,16 +667,27 @@ function binaryHeadersFrom(given: unknown): HeaderPair[] {
   })
 }
 
+function criteriaFrom({ body, bodyText }: ControlRequest): Readonly<Record<string, unknown>> {
+  const exact = ['decoded', 'decodedKey']
+  const wanted = {
+    ...fields(body, ['key', 'value', 'json', ...exact, 'headers', 'count', 'timeoutMs']),
+  }
+  for (const name of exact)
+    if (name in wanted) wanted[name] = parseExact(memberText(bodyText, name))
+  return wanted
+}
+
 function matchesRecord(one: KafkaRecord, wanted: Readonly<Record<string, unknown>>): boolean {
-  const { key, value, json, headers } = wanted
+  const { key, value, headers } = wanted
   if (key !== undefined && one.key !== key) return false
   if (value !== undefined && one.value !== value) return false
   if (headers !== undefined && !containsFields(one.headers, headers)) return false
-  if (json === undefined) return true
   try {
-    return containsFields(one.json(), json)
+    return (['json', 'decoded', 'decodedKey'] as const).every(
+      (form) => wanted[form] === undefined || containsFields(one[form](), wanted[form]),
+    )
   } catch {
-    // A value that is not JSON does not match.
+    // A record that cannot be parsed or decoded does not match.
     return false
   }
 }

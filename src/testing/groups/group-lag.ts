@@ -10,7 +10,8 @@ import { committedOffsets } from '../../client/group-offsets.ts'
 import { listShareGroupOffsets } from '../../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../../client/readable-records.ts'
 import type { GroupMembers } from './group-members.ts'
-import { KafkaRecord } from '../records/record.ts'
+import type { KafkaRecord } from '../records/record.ts'
+import type { SchemaDecoder } from '../records/schema-decoder.ts'
 import type { ShareReaders } from './share-readers.ts'
 
 interface TopicPartition {
@@ -214,6 +215,7 @@ async function readableLags(
 export async function nextRecord(
   { client, codecs }: LagSource,
   { topic, partition, from, readsAborted }: PartitionLag,
+  decoder: SchemaDecoder,
 ): Promise<KafkaRecord | undefined> {
   const options = {
     codecs,
@@ -223,7 +225,7 @@ export async function nextRecord(
     committed: !readsAborted,
   }
   for await (const [record] of consume(client, topic, options)) {
-    if (record !== undefined) return new KafkaRecord(topic, record)
+    if (record !== undefined) return (await decoder.records(topic, [record]))[0]
   }
   return undefined
 }

@@ -1,7 +1,19 @@
 // The records that tests read and produce, with keys and values as strings or as bytes.
+import { parseExact } from '../../../base/exact-json.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import type { Partitioner } from '../../client/partitioner.ts'
 import type { OutgoingRecord } from '../../client/produce.ts'
+
+export const PARTS = ['key', 'value'] as const
+export type RecordPart = (typeof PARTS)[number]
+
+/** A key or value that has a schema ID, as JSON text, or the reason why it cannot be decoded. */
+export type Decoding = { readonly json: string } | { readonly error: string }
+type DecodePart = (part: RecordPart) => Decoding | undefined
+
+export const NO_REGISTRY =
+  'No schema registry is running. Start the fixture with its schema registry option, or with a ' +
+  'seed that has schemas.'
 
 /** A record in a topic, with its key, value and headers decoded as text. */
 export class KafkaRecord {
@@ -17,8 +29,9 @@ export class KafkaRecord {
   /** The headers, decoded as UTF-8. If a name occurs several times, the last value wins. */
   readonly headers: Readonly<Record<string, string | null>>
   readonly #record: ConsumedRecord
+  readonly #decode: DecodePart
 
-  constructor(topic: string, record: ConsumedRecord) {
+  constructor(topic: string, record: ConsumedRecord, decode: DecodePart) {
     this.topic = topic
     this.partition = record.partition
     this.offset = record.offset
@@ -27,6 +40,36 @@ export class KafkaRecord {
     this.value = text(record.value)
     this.headers = Object.fromEntries(record.headers.map(({ key, value }) => [key, text(value)]))
     this.#record = record
+    this.#decode = decode
+  }
+
+  /** For internal use. Returns undefined if the key or value is null or has no schema ID. */
+  static decodingOf(record: KafkaRecord, part: RecordPart): Decoding | undefined {
+    return record.#decode(part)
+  }
+
+  /**
+   * Decodes the value with its Avro, Protobuf or JSON schema from the fixture's registry. An
+   * integer beyond 2^53 is a bigint, and bytes are base64. The type is not checked. Returns null
+   * for a tombstone, and throws if the value cannot be decoded.
+   */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
+  decoded<Type = unknown>(): Type {
+    return this.#decoded('value') as Type
+  }
+
+  /** Like `decoded`, for the key. Returns null if the record has none. */
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
+  decodedKey<Type = unknown>(): Type {
+    return this.#decoded('key') as Type
+  }
+
+  #decoded(part: RecordPart): unknown {
+    if (this[part] === null) return null
+    const decoding = this.#decode(part) ?? { error: 'It has no schema ID.' }
+    if ('json' in decoding) return parseExact(decoding.json)
+    const where = `${this.topic}-${this.partition} at offset ${this.offset}`
+    throw new Error(`Cannot decode the ${part} of the record in ${where}. ${decoding.error}`)
   }
 
   /**
@@ -73,12 +116,24 @@ function text(bytes: Uint8Array | null): string | null {
  */
 export type Content = string | Uint8Array | null | object | number | boolean
 
+/**
+ * A subject in the fixture's schema registry, such as 'orders-value'. An object can also select a
+ * version (default: the latest) and a Protobuf message (default: the first).
+ */
+export type SchemaChoice =
+  | string
+  | { readonly subject: string; readonly version?: number; readonly message?: string }
+
 /** A record for `kafka.produce()`. */
 export interface RecordToSend {
   /** The key. Default: no key. */
   readonly key?: Content
   /** The value, or null for a tombstone. */
   readonly value: Content
+  /** Encodes the key with this schema, in Confluent's wire format. */
+  readonly keySchema?: SchemaChoice
+  /** Encodes the value with this schema, in Confluent's wire format. Null stays a tombstone. */
+  readonly valueSchema?: SchemaChoice
   readonly headers?: Readonly<Record<string, string | Uint8Array>>
   /** The target partition. Default: chosen by the key's hash, or round-robin without a key. */
   readonly partition?: number
@@ -95,6 +150,15 @@ export interface RecordWithHeaderList extends Omit<RecordToSend, 'headers'> {
   readonly headers: readonly HeaderPair[]
 }
 
+export type AnyRecordToSend = RecordToSend | RecordWithHeaderList
+
+/** Returns the parts that must be encoded. As in Confluent's serializers, null is not encoded. */
+export function partsWithSchema(record: AnyRecordToSend): RecordPart[] {
+  return PARTS.filter(
+    (part) => record[`${part}Schema`] !== undefined && (record[part] ?? null) !== null,
+  )
+}
+
 export type HeaderPair = readonly [name: string, value: string | Uint8Array | null]
 
 export function headerPairs(
@@ -108,7 +172,7 @@ export function headerPairs(
  * key.
  */
 export function outgoing(
-  record: RecordToSend | RecordWithHeaderList,
+  record: AnyRecordToSend,
   now: number,
   nextPartition: () => number,
 ): OutgoingRecord {

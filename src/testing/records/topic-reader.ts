@@ -5,7 +5,8 @@ import type { Client } from '../../client/client.ts'
 import { consume } from '../../client/consume.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
-import { KafkaRecord } from './record.ts'
+import type { KafkaRecord } from './record.ts'
+import type { SchemaDecoder } from './schema-decoder.ts'
 import { recordsReport } from '../waits/timeout-report.ts'
 import { WaitDeadline, type WaitLimits } from '../waits/waits.ts'
 
@@ -14,6 +15,7 @@ export type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => bool
 /** The parts of the fixture that the reader uses. */
 interface ReaderSource {
   readonly codecs: Codecs
+  readonly decoder: SchemaDecoder
   /** Returns the fixture's shared client. */
   client(): Client
   /** Creates another client, which the caller must close. */
@@ -38,7 +40,7 @@ export class TopicReader {
     const found: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true }
     for await (const batch of consume(client, topic, options)) {
-      for (const record of batch) found.push(new KafkaRecord(topic, record))
+      for (const record of await this.#source.decoder.records(topic, batch)) found.push(record)
     }
     return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
   }
@@ -90,8 +92,7 @@ export class TopicReader {
     const seen: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true, follow: true }
     for await (const batch of consume(client, topic, options)) {
-      for (const one of batch) {
-        const record = new KafkaRecord(topic, one)
+      for (const record of await this.#source.decoder.records(topic, batch)) {
         seen.push(record)
         if (matches(record, seen)) return record
       }

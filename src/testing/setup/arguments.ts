@@ -10,7 +10,16 @@ import type { Content, RecordToSend, RecordWithHeaderList } from '../records/rec
 import type { ApiName } from '../requests/request-log.ts'
 import type { WaitOptions } from '../waits/waits.ts'
 
-const RECORD_FIELDS = ['key', 'value', 'headers', 'partition', 'timestamp', 'partitioner']
+const RECORD_FIELDS = [
+  'key',
+  'value',
+  'headers',
+  'partition',
+  'timestamp',
+  'partitioner',
+  'keySchema',
+  'valueSchema',
+]
 const MAX_SHOWN_CHARACTERS = 80
 
 /** Formats a value for an error message. */
@@ -136,8 +145,8 @@ export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderLis
   const { key, value, headers = {}, partition, timestamp, partitioner } = record
   if (value === undefined)
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
-  checkContent('record value', value)
-  if (key !== undefined) checkContent('record key', key)
+  checkPart('value', value, record['valueSchema'])
+  checkPart('key', key ?? null, record['keySchema'])
   const pairs = isPlain(headers) ? Object.entries(headers) : headers
   if (!isPairList(pairs)) {
     rejectValue('headers', headers, "an object such as { trace: '7' }, or [name, value] pairs")
@@ -151,6 +160,24 @@ export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderLis
     rejectValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
   }
   return record as unknown as RecordToSend
+}
+
+function checkPart(part: string, content: unknown, schema: unknown): void {
+  if (schema === undefined || typeof content !== 'bigint') checkContent(`record ${part}`, content)
+  if (schema === undefined || (typeof schema === 'string' && schema !== '')) return
+  const what = `${part} schema`
+  if (!isPlain(schema)) {
+    rejectValue(
+      what,
+      schema,
+      `a subject such as 'orders-${part}', or { subject, version, message }`,
+    )
+  }
+  checkFields(what, schema, ['subject', 'version', 'message'])
+  const { subject, version, message } = schema
+  checkText(`subject of the ${what}`, subject)
+  if (version !== undefined) checkInteger(`version of the ${what}`, version, 1)
+  if (message !== undefined) checkText(`message of the ${what}`, message)
 }
 
 export function isPairList(value: unknown): value is readonly (readonly [string, unknown])[] {

@@ -2,14 +2,12 @@
 // only when a trace is written, so that it does not slow down the test.
 import type { Clock } from '../../../base/clock.ts'
 import { isError } from '../../../base/built-in-types.ts'
-import { silentLogger } from '../../../base/logger.ts'
 import { SCHEMA_HEADERS, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { Payload, TraceEvent } from '../../addons/trace/events.ts'
-import { memoryNetwork } from '../../net/memory-network.ts'
+import { registryClientOf } from '../records/registry-access.ts'
 
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
-const ADDRESS = { host: 'localhost', port: 8081 }
 /** Other binary data can look like a schema ID, so the number of lookups is limited. */
 const MAX_SCHEMAS = 200
 
@@ -27,21 +25,8 @@ export async function decodeWithSchemas(
 ): Promise<void> {
   const encoded = registry === undefined ? [] : events.flatMap(encodedIn)
   if (registry === undefined || encoded.length === 0) return
-  const { openRegistryPort } = await import('../../addons/registry/index.ts')
-  const { RegistryClient, SchemaRecords } = await import('../../addons/registry/bundled-formats.ts')
-  // A private port in memory needs neither the users nor the certificate of the real one.
-  const network = memoryNetwork(clock)
-  const guard = { identify: () => ({ mayWrite: () => false }), tls: undefined }
-  const port = await openRegistryPort({
-    network,
-    clock,
-    log: silentLogger,
-    address: ADDRESS,
-    guard,
-  })
-  port.serve(registry.serve)
-  const url = `http://${ADDRESS.host}:${ADDRESS.port}`
-  const records = new SchemaRecords(new RegistryClient({ url, network, clock }))
+  const { SchemaRecords } = await import('../../addons/registry/bundled-formats.ts')
+  const records = new SchemaRecords(await registryClientOf(registry, clock))
   const keys = new Set<unknown>()
   for (const { payload, header, subject } of encoded) {
     const bytes = Buffer.from(payload.bytes, 'latin1')
@@ -57,7 +42,6 @@ export async function decodeWithSchemas(
       payload.decoded = { problem: `Not decoded with schema ${key}: ${reason}` }
     }
   }
-  await port.close()
 }
 
 function encodedIn({ topic, content }: TraceEvent): Encoded[] {

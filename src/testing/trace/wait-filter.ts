@@ -1,5 +1,6 @@
 // The filter of a wait, as a trace shows it. A predicate is understood from its source text and is
 // never called with invented records, because it may have side effects.
+import { textOfExact } from '../../../base/exact-json.ts'
 import { clipped } from '../../addons/trace/events.ts'
 
 /** A field of a record, such as `['json', 'total']`, and the value that it must have. */
@@ -32,11 +33,20 @@ const LANGUAGES = [
 
 /** Takes the body of POST /topics/{topic}/wait. */
 export function filterOfFields(wanted: Readonly<Record<string, unknown>>): WaitFilter {
-  const { key, value, json, headers, count } = wanted
+  const { key, value, json, headers, count, decoded, decodedKey } = wanted
   const fields = { key, value, json, headers }
-  const text = JSON.stringify({ ...fields, count: count === 1 ? undefined : count })
+  const text = textOfExact({
+    ...fields,
+    decodedKey,
+    decoded,
+    count: count === 1 ? undefined : count,
+  })!
   if (text === '{}') return { text: '', conditions: [] }
-  return { text: clipped(text, MAX_FILTER_LENGTH), conditions: conditionsIn(fields, []) }
+  const isUnderstood = decoded === undefined && decodedKey === undefined
+  return {
+    text: clipped(text, MAX_FILTER_LENGTH),
+    conditions: isUnderstood ? conditionsIn(fields, []) : [],
+  }
 }
 
 function conditionsIn(value: unknown, path: readonly string[]): Condition[] {

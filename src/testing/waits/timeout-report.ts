@@ -1,7 +1,7 @@
 // The details in the message of a wait that timed out: records, the requests of clients and the
 // broker's log. Repeated lines are folded, so that polling does not hide what happened.
 import { type Finding, formatFinding } from '../../telemetry/finding.ts'
-import type { KafkaRecord } from '../records/record.ts'
+import { KafkaRecord, NO_REGISTRY, type RecordPart } from '../records/record.ts'
 import type { RequestLog } from '../requests/request-log.ts'
 
 const MAX_RECORDS = 10
@@ -111,7 +111,17 @@ export function recordsReport(topic: string, seen: readonly KafkaRecord[] | unde
   )
 }
 
-export function recordLine({ topic, partition, offset, key, value }: KafkaRecord): string {
-  const text = `  ${topic}-${partition}@${offset} key=${key} value=${value}`
+export function recordLine(record: KafkaRecord): string {
+  const place = `${record.topic}-${record.partition}@${record.offset}`
+  const text = `  ${place} key=${shown(record, 'key')} value=${shown(record, 'value')}`
   return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}...` : text
+}
+
+function shown(record: KafkaRecord, part: RecordPart): string | null {
+  const decoding = KafkaRecord.decodingOf(record, part)
+  if (decoding === undefined) return record[part]
+  if ('json' in decoding) return decoding.json
+  // Binary data may only look like a schema ID. A note on such a key would crowd out the value.
+  const mayBeOtherData = part === 'key' || decoding.error === NO_REGISTRY
+  return mayBeOtherData ? record[part] : `(not decoded) ${decoding.error}`
 }

@@ -7,12 +7,14 @@ import path from 'node:path'
 import { startProgram } from '../../support/program.ts'
 import { checkDebezium } from './debezium.ts'
 import { checkFigures } from './figures.ts'
+import { checkFixture } from './fixture.ts'
 import { checkLarge } from './large.ts'
 import { checkSerializers } from './serializers.ts'
 
 const CHECKS = {
   serializers: checkSerializers,
   debezium: checkDebezium,
+  fixture: checkFixture,
   large: checkLarge,
   figures: checkFigures,
 }

@@ -9,7 +9,7 @@ import { pythonWith } from '../real-clients/matrix/clients/python.ts'
 import { installed } from '../real-clients/prepare.ts'
 
 export const CLIENTS = 'test/e2e/schema-registry/clients'
-const order = { item: 'Käse </b> 😀', price: { cents: 450 } }
+export const order = { item: 'Käse </b> 😀', price: { cents: 450 } }
 const money = { type: 'record', name: 'Money', fields: [{ name: 'cents', type: 'int' }] }
 const avro = {
   type: 'record',
@@ -87,19 +87,10 @@ export async function checkSerializers(
   { url }: { url: string },
   say: (line: string) => void,
 ): Promise<void> {
-  const task = {
-    url,
-    order,
-    avro: JSON.stringify(avro),
-    json: JSON.stringify(json),
-    descriptors: descriptors(),
-  }
   const records = new Map<string, unknown>()
   // The first two clients run again to read the records that the later ones wrote.
   for (const name of ['python', 'npm', 'go', 'python', 'npm']) {
-    const [command, ...words] = PROGRAMS[name]()
-    const input = JSON.stringify({ ...task, records: [...records.values()] })
-    const { written, read } = JSON.parse(await programOutput(command, words, { input }))
+    const { written, read } = await runSerializers(name, url, [...records.values()])
     assert.deepEqual(
       read,
       Array.from({ length: records.size + 3 }, () => order),
@@ -108,4 +99,18 @@ export async function checkSerializers(
     for (const record of written) records.set(record.topic, record)
     say(`${name}: wrote Avro, JSON Schema and Protobuf, and read ${read.length} records`)
   }
+}
+
+/** Lets a client write the order in each format, and read `records` and then its own. */
+export async function runSerializers(name: string, url: string, records: readonly unknown[]) {
+  const task = {
+    url,
+    order,
+    avro: JSON.stringify(avro),
+    json: JSON.stringify(json),
+    descriptors: descriptors(),
+  }
+  const [command, ...words] = PROGRAMS[name]()
+  const input = JSON.stringify({ ...task, records })
+  return JSON.parse(await programOutput(command, words, { input }))
 }

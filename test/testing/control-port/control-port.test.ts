@@ -222,3 +222,18 @@ test('the OpenAPI document lists the paths, and all its references resolve', asy
   const ids = operations.map(({ operationId }) => operationId)
   expect(new Set(ids).size).toBe(ids.length)
 })
+
+test.each(['/topics/orders/records', '/topics/orders/wait', '/faults'])(
+  'rejects deeply nested JSON at %s',
+  async (path) => {
+    const response = await fetch(`http://127.0.0.1:${port.address.port}${path}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: '['.repeat(20_000) + ']'.repeat(20_000),
+    })
+    expect([response.status, await response.text()]).toEqual([
+      400,
+      expect.stringContaining('nested more than'),
+    ])
+  },
+)

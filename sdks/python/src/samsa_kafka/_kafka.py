@@ -17,7 +17,16 @@ from ._faults import Faults
 from ._findings import Finding, finding_from_json
 from ._hazards import Hazards
 from ._options import Config, Topics, config_to_json, parse_options, topics_to_json
-from ._records import Headers, NewRecord, Partitioner, Record, record_from_json, record_to_json
+from ._records import (
+    DECODE,
+    Headers,
+    NewRecord,
+    Partitioner,
+    Record,
+    SchemaChoice,
+    record_from_json,
+    record_to_json,
+)
 from ._requests import Request, request_from_json
 from ._waits import ANY, Predicate, Text, check_fields, header_texts, wait_for_match
 
@@ -151,12 +160,17 @@ class Kafka:
         partition: int | None = None,
         timestamp: int | None = None,
         partitioner: Partitioner | None = None,
+        key_schema: SchemaChoice | None = None,
+        value_schema: SchemaChoice | None = None,
     ) -> None:
         """Produces one record, and creates the topic if it does not exist.
 
         Strings and bytes are sent unchanged, and other keys and values as JSON. The value None is a
         tombstone. `timestamp` is in milliseconds since the epoch (default: the broker's time).
         `partitioner="crc32"` chooses the same partition for a key as confluent-kafka does.
+
+        `value_schema="orders-value"` encodes the value with that subject's latest schema, and
+        `key_schema` does the same for the key.
         """
         if isinstance(value, NewRecord):
             raise TypeError("Invalid value: got a NewRecord. Pass it to produce_many() in a list.")
@@ -167,6 +181,8 @@ class Kafka:
             partition=partition,
             timestamp=timestamp,
             partitioner=partitioner,
+            key_schema=key_schema,
+            value_schema=value_schema,
         )
         self.produce_many(topic, [record])
 
@@ -185,7 +201,7 @@ class Kafka:
 
     def records(self, topic: str) -> list[Record]:
         """Returns the topic's committed records, sorted by partition and offset."""
-        lines = self._lease.call("GET", f"{_topic_path(topic)}/records")
+        lines = self._lease.call("GET", f"{_topic_path(topic)}/records", query=DECODE)
         return [record_from_json(fields) for fields in lines]
 
     def wait_for(
@@ -196,6 +212,8 @@ class Kafka:
         key: Text = ANY,
         value: Text = ANY,
         json: object = None,
+        decoded: object = None,
+        decoded_key: object = None,
         headers: Headers | None = None,
         count: int = 1,
         timeout: Timeout = DEFAULT_TIMEOUT,
@@ -204,7 +222,8 @@ class Kafka:
 
         Select records either with the function `matches` or with fields: `key` and `value` must be
         equal, and the record must contain the given `json` fields and `headers`. With `count`, the
-        call waits for that many matching records and returns the last of them.
+        call waits for that many matching records and returns the last of them. `decoded` and
+        `decoded_key` are like `json`, for the results of the Record methods with those names.
 
         If `matches` requires a second argument, it gets the records so far, including this one.
         `value=None` selects a tombstone, and `key=None` a record without a key.
@@ -213,7 +232,12 @@ class Kafka:
         fields: dict[str, object] = {
             **{name: text for name, text in (("key", key), ("value", value)) if text is not ANY},
             **without_none(
-                {"json": json, "headers": None if headers is None else header_texts(headers)}
+                {
+                    "json": json,
+                    "decoded": decoded,
+                    "decodedKey": decoded_key,
+                    "headers": None if headers is None else header_texts(headers),
+                }
             ),
         }
         if not isinstance(count, int) or count < 1:
@@ -224,7 +248,9 @@ class Kafka:
             return wait_for_match(self._lease, path, matches, count, timeout_ms)
         check_fields(fields)
         body = {**fields, "count": count, "timeoutMs": timeout_ms}
-        return record_from_json(self._lease.call("POST", f"{path}/wait", body, wait_ms=timeout_ms))
+        return record_from_json(
+            self._lease.call("POST", f"{path}/wait", body, query=DECODE, wait_ms=timeout_ms)
+        )
 
     def wait_for_group(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
         """Waits until the group's consumers read from all their partitions, and miss no record."""

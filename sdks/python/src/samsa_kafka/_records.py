@@ -4,15 +4,22 @@ import base64
 import json
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field
+from datetime import date, time
+from decimal import Decimal
 from typing import Any, Literal, TypeAlias
+from uuid import UUID
 
-from ._control import without_none
+from ._control import Fields, without_none
 
 __tracebackhide__ = True
 
 Headers: TypeAlias = Mapping[str, str | bytes | None] | Sequence[tuple[str, str | bytes | None]]
 """A mapping, or (name, value) pairs as in the Kafka clients, in which a name may repeat."""
 Partitioner: TypeAlias = Literal["murmur2", "crc32", "fnv1a"]
+SchemaChoice: TypeAlias = str | Mapping[str, str | int]
+"""A subject, or a mapping with "subject", and optionally "version" and a Protobuf "message"."""
+
+DECODE: Fields = {"decode": "true"}
 
 
 @dataclass(frozen=True)
@@ -45,6 +52,26 @@ class Record:
                 f"{self.offset} is not valid JSON: {self.value[:200]!r}"
             ) from None
 
+    def decoded(self) -> Any:
+        """Decodes the value with its Avro, Protobuf or JSON schema, or raises ValueError.
+
+        Bytes are base64, and times are ISO 8601 strings. Returns None for a tombstone.
+        """
+        return None if self.value is None else self._decoded("value")
+
+    def decoded_key(self) -> Any:
+        """Like `decoded`, for the key. Returns None if the record has none."""
+        return None if self.key is None else self._decoded("key")
+
+    def _decoded(self, part: str) -> Any:
+        decoding = getattr(self, "_decodings", {}).get(part) or {"error": "It has no schema ID."}
+        if "json" in decoding:
+            return json.loads(decoding["json"])
+        raise ValueError(
+            f"Cannot decode the {part} of the record in {self.topic}-{self.partition} at offset "
+            f"{self.offset}. {decoding['error']}"
+        )
+
 
 @dataclass(frozen=True)
 class NewRecord:
@@ -57,11 +84,13 @@ class NewRecord:
     partition: int | None = None
     timestamp: int | None = None
     partitioner: Partitioner | None = None
+    key_schema: SchemaChoice | None = None
+    value_schema: SchemaChoice | None = None
 
 
 def record_from_json(fields: Mapping[str, Any]) -> Record:
     binary_headers = fields.get("headersBase64", {})
-    return Record(
+    record = Record(
         topic=fields["topic"],
         partition=fields["partition"],
         offset=fields["offset"],
@@ -76,6 +105,11 @@ def record_from_json(fields: Mapping[str, Any]) -> Record:
             for name, text in fields["headers"].items()
         },
     )
+    decodings = {"key": fields.get("decodedKey"), "value": fields.get("decoded")}
+    if any(decodings.values()):
+        # This is not a field, so that dataclasses.asdict() returns only what Kafka stores.
+        object.__setattr__(record, "_decodings", decodings)
+    return record
 
 
 def record_to_json(record: NewRecord) -> dict[str, object]:
@@ -91,9 +125,15 @@ def record_to_json(record: NewRecord) -> dict[str, object]:
             "partitioner": record.partitioner,
         }
     )
-    for name, content in (("key", record.key), ("value", record.value)):
+    for name, content, schema in (
+        ("key", record.key, record.key_schema),
+        ("value", record.value, record.value_schema),
+    ):
         if content is None:
             fields[name] = None
+        elif schema is not None:
+            fields[name] = schema_json(content)
+            fields[f"{name}Schema"] = schema_json(schema)
         else:
             fields[f"{name}Base64"] = _encode(f"record {name}", content)
     if record.headers is not None:
@@ -101,6 +141,26 @@ def record_to_json(record: NewRecord) -> dict[str, object]:
             (name, _encode_header(name, content)) for name, content in header_pairs(record.headers)
         ]
     return fields
+
+
+def schema_json(content: object) -> object:
+    """Converts content to the JSON form that the broker encodes with a schema."""
+    return json.loads(json.dumps(content, default=_schema_form), parse_constant=str)
+
+
+def _schema_form(value: object) -> object:
+    if isinstance(value, bytes | bytearray | memoryview):
+        return base64.b64encode(value).decode()
+    if isinstance(value, date | time):
+        return value.isoformat()
+    if isinstance(value, Decimal | UUID):
+        return str(value)
+    if isinstance(value, Mapping):
+        return dict(value)
+    raise TypeError(
+        f"Cannot encode {value!r} with a schema: expected JSON values, bytes, dates, times, "
+        "Decimal or UUID."
+    )
 
 
 def header_pairs(headers: object) -> list[tuple[str, object]]:

@@ -11,7 +11,7 @@ from ._clusters import Lease
 from ._control import Fields, PendingResponse
 from ._duration import MAX_TIMEOUT_MS
 from ._errors import SamsaError, WaitTimeout
-from ._records import Record, header_pairs, record_from_json
+from ._records import DECODE, Record, header_pairs, record_from_json
 from ._source import predicate_text
 
 __tracebackhide__ = True
@@ -90,7 +90,7 @@ def wait_for_match(
         )
 
     def read_records() -> list[Record]:
-        lines = lease.call("GET", f"{topic_path}/records", query=_UNTRACED)
+        lines = lease.call("GET", f"{topic_path}/records", query={**_UNTRACED, **DECODE})
         return [record_from_json(each) for each in lines]
 
     # A wait that cannot succeed is the deadline. The broker extends it while a hazard holds records

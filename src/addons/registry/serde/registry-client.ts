@@ -3,7 +3,7 @@
 import type { Clock } from '../../../../base/clock.ts'
 import type { Network } from '../../../net/network.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
-import { callRest } from '../../../net/rest/call.ts'
+import { callRest, type RestCall } from '../../../net/rest/call.ts'
 import type { ResolvedReference, Schema, SchemaType } from '../formats/format.ts'
 import {
   InvalidSchema,
@@ -31,6 +31,8 @@ export interface RegistryOptions {
   /** The TLS settings for https URLs (default: the CA certificates that Node trusts). */
   readonly tls?: ClientTls | undefined
   readonly timeoutMs?: number
+  /** Replaces HTTP, for a registry in this process. */
+  readonly send?: (call: RestCall) => Promise<{ readonly status: number; readonly body: string }>
 }
 
 export interface SchemaReference {
@@ -442,10 +444,11 @@ export class RegistryClient {
       tls = { checksHost: true, trusted: undefined },
       timeoutMs = method === 'POST' ? REGISTER_TIMEOUT_MS : TIMEOUT_MS,
       login,
+      send = (call: RestCall) => callRest(this.#options, call),
     } = this.#options
     const isSecure = url.protocol === 'https:'
     const user = login ? `${login.username}:${login.password}` : loginOf(url)
-    const reply = await callRest(this.#options, {
+    const reply = await send({
       to: {
         host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
         port: Number(url.port || (isSecure ? 443 : 80)),

@@ -2,6 +2,14 @@ package dev.samsa.kafka;
 
 import java.lang.reflect.Method;
 import java.lang.reflect.RecordComponent;
+import java.time.Instant;
+import java.time.LocalDateTime;
+import java.time.LocalTime;
+import java.time.OffsetDateTime;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
+import java.time.temporal.Temporal;
+import java.util.Base64;
 import java.util.Collection;
 import java.util.HexFormat;
 import java.util.LinkedHashMap;
@@ -11,19 +19,55 @@ import java.util.UUID;
 /** Serializes maps, collections, Java records and scalar values as JSON. */
 final class JsonWriter {
   private final StringBuilder out = new StringBuilder();
+  private final boolean hasSchema;
 
-  private JsonWriter() {}
+  /** JSON text that is written unchanged. */
+  record Serialized(String json) {}
+
+  private JsonWriter(boolean hasSchema) {
+    this.hasSchema = hasSchema;
+  }
 
   /** Throws IllegalArgumentException if the value contains something that has no JSON form. */
   static String write(Object value) {
-    JsonWriter writer = new JsonWriter();
+    JsonWriter writer = new JsonWriter(false);
     writer.value(value);
     return writer.out.toString();
   }
 
-  private void value(Object value) {
+  /** Like {@link #write}, and also accepts the values that a schema takes as strings. */
+  static Serialized writeForSchema(Object value) {
+    JsonWriter writer = new JsonWriter(true);
+    writer.value(value);
+    return new Serialized(writer.out.toString());
+  }
+
+  private static Object schemaForm(Object value) {
+    if (value instanceof byte[] bytes) {
+      return Base64.getEncoder().encodeToString(bytes);
+    }
+    if (value instanceof Double || value instanceof Float) {
+      return Double.isFinite(((Number) value).doubleValue()) ? value : value.toString();
+    }
+    if (value instanceof OffsetDateTime || value instanceof ZonedDateTime) {
+      return Instant.from((Temporal) value).toString();
+    }
+    // The toString() of these two classes omits zero seconds.
+    if (value instanceof LocalDateTime time) {
+      return DateTimeFormatter.ISO_LOCAL_DATE_TIME.format(time);
+    }
+    if (value instanceof LocalTime time) {
+      return DateTimeFormatter.ISO_LOCAL_TIME.format(time);
+    }
+    return value instanceof Temporal ? value.toString() : value;
+  }
+
+  private void value(Object given) {
+    Object value = hasSchema ? schemaForm(given) : given;
     if (value == null || value instanceof Boolean) {
       out.append(value);
+    } else if (value instanceof Serialized serialized) {
+      out.append(serialized.json());
     } else if (value instanceof Number number) {
       number(number);
     } else if (value instanceof CharSequence || value instanceof UUID) {

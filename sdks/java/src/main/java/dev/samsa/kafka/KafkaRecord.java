@@ -11,9 +11,15 @@ import java.util.Map;
 /** A record that was read from a topic. Its key, value and headers are available as text. */
 public final class KafkaRecord {
   private final JsonObject fields;
+  private final JsonObject keyDecoding;
+  private final JsonObject valueDecoding;
 
-  KafkaRecord(JsonObject fields) {
-    this.fields = fields;
+  KafkaRecord(JsonObject response) {
+    // Equality must not depend on the schemas that the registry had when the record was read.
+    Map<String, Object> stored = new LinkedHashMap<>(response.asMap());
+    keyDecoding = new JsonObject(stored.remove("decodedKey"));
+    valueDecoding = new JsonObject(stored.remove("decoded"));
+    fields = new JsonObject(stored);
   }
 
   /** Returns the name of the record's topic. */
@@ -83,6 +89,31 @@ public final class KafkaRecord {
               + " is not valid JSON: " + value(),
           error);
     }
+  }
+
+  /**
+   * Decodes the value with its Avro, Protobuf or JSON schema, into the same types as {@link
+   * #json()}. Bytes are base64, and times are ISO 8601 strings. Returns null for a tombstone.
+   *
+   * @throws SamsaException if the value cannot be decoded
+   */
+  public Object decoded() {
+    return value() == null ? null : parse("value", valueDecoding);
+  }
+
+  /** Like {@link #decoded()}, for the key. Returns null if the record has none. */
+  public Object decodedKey() {
+    return key() == null ? null : parse("key", keyDecoding);
+  }
+
+  private Object parse(String part, JsonObject decoding) {
+    if (decoding.has("json")) {
+      return JsonReader.parse(decoding.string("json"));
+    }
+    String reason = decoding.has("error") ? decoding.string("error") : "It has no schema ID.";
+    throw new SamsaException(
+        "Cannot decode the " + part + " of the record in " + topic() + "-" + partition()
+            + " at offset " + offset() + ". " + reason);
   }
 
   @Override

@@ -11,7 +11,7 @@ import java.util.Objects;
  * NewRecord.of("7", order).header("source", "web")}. It is immutable: each method returns a copy.
  *
  * <p>A key or value that is a String or a byte[] is sent unchanged. Maps, collections, Java
- * records, numbers and booleans are sent as JSON.
+ * records, numbers and booleans are sent as JSON. A {@link SchemaValue} is encoded with its schema.
  */
 public final class NewRecord {
   private final Map<String, Object> fields;
@@ -82,7 +82,9 @@ public final class NewRecord {
   }
 
   private static void putContent(Map<String, Object> fields, String field, Object content) {
-    if (content instanceof byte[] bytes) {
+    if (content instanceof SchemaValue withSchema) {
+      fields.putAll(withSchema.toJson(field));
+    } else if (content instanceof byte[] bytes) {
       fields.put(field + "Base64", Base64.getEncoder().encodeToString(bytes));
     } else if (content == null || content instanceof CharSequence) {
       fields.put(field, Objects.toString(content, null));

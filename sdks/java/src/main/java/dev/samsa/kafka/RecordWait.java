@@ -63,7 +63,7 @@ final class RecordWait {
   }
 
   private List<KafkaRecord> read() {
-    String path = TestKafka.topicPath(topic) + "/records?trace=false";
+    String path = TestKafka.topicPath(topic) + "/records?trace=false&decode=true";
     return control.getLines(path).stream().map(KafkaRecord::new).toList();
   }
 

@@ -158,7 +158,8 @@ public final class TestKafka implements AutoCloseable {
    * transactions are skipped. Throws if the topic does not exist.
    */
   public List<KafkaRecord> records(String topic) {
-    return control.getLines(topicPath(topic) + "/records").stream().map(KafkaRecord::new).toList();
+    String path = topicPath(topic) + "/records?decode=true";
+    return control.getLines(path).stream().map(KafkaRecord::new).toList();
   }
 
   /** Waits until the topic has a record, and returns it. The topic does not have to exist yet. */
@@ -169,7 +170,7 @@ public final class TestKafka implements AutoCloseable {
   /** Like {@link #waitFor(String)}, with a timeout. */
   public KafkaRecord waitFor(String topic, Duration timeout) {
     Map<String, Object> body = Map.of("timeoutMs", checked(timeout).toMillis());
-    String found = control.await("POST", topicPath(topic) + "/wait", body, timeout);
+    String found = control.await("POST", topicPath(topic) + "/wait?decode=true", body, timeout);
     return new KafkaRecord(JsonObject.parse(found));
   }
 

@@ -1,0 +1,56 @@
+"""Records with Avro, Protobuf and JSON schemas."""
+
+from datetime import datetime, timezone
+from decimal import Decimal
+
+import pytest
+
+from samsa_kafka import Kafka, SamsaError, WaitTimeout
+from support import CHECKOUT
+
+pytestmark = pytest.mark.samsa(seed=CHECKOUT / "test" / "testing" / "records" / "schemas")
+ID = 2**63 - 1
+
+
+@pytest.mark.parametrize("subject", ["avro", "protobuf", "json"])
+def test_keeps_long_integers_and_bytes(kafka: Kafka, subject: str) -> None:
+    for number in (ID - 1, ID):
+        order = {"id": number, "code": b"\xff\0"}
+        kafka.produce("orders", order, key=order, key_schema=subject, value_schema=subject)
+    for record in (
+        kafka.records("orders")[1],
+        kafka.wait_for("orders", decoded={"id": ID}),
+        kafka.wait_for("orders", decoded_key={"id": ID}),
+        kafka.wait_for("orders", lambda each: each.decoded()["id"] == ID),
+    ):
+        assert record.decoded() == record.decoded_key() == {"id": ID, "code": "/wA="}
+    with pytest.raises(WaitTimeout, match=f'value={{"id":{ID},'):
+        kafka.wait_for("orders", decoded={"id": 1}, timeout=0.01)
+
+
+def test_supports_tombstones_messages_and_logical_types(kafka: Kafka) -> None:
+    at, amount = datetime(2030, 1, 31, tzinfo=timezone.utc), Decimal("1.00000000000000000001")
+    kafka.produce("t", None, value_schema="avro")
+    kafka.produce(
+        "t", {"reason": "late"}, value_schema={"subject": "protobuf", "message": "Refund"}
+    )
+    kafka.produce("t", {"at": at, "sum": amount, "rate": float("nan")}, value_schema="payment")
+    assert [record.decoded() for record in kafka.records("t")] == [
+        None,
+        {"reason": "late"},
+        {"at": "2030-01-31T00:00:00.000Z", "sum": str(amount), "rate": "NaN"},
+    ]
+
+
+def test_explains_what_it_cannot_convert(kafka: Kafka) -> None:
+    with pytest.raises(SamsaError, match="subject avro"):
+        kafka.produce("t", {"id": 1}, value_schema="avro")
+    with pytest.raises(TypeError, match="expected JSON values"):
+        kafka.produce("t", object(), value_schema="avro")
+    kafka.produce("t", b"\0\0\0\0\x63", key="7")
+    with pytest.raises(ValueError, match="Schema 99"):
+        kafka.wait_for("t").decoded()
+    with pytest.raises(ValueError, match="no schema ID"):
+        kafka.wait_for("t").decoded_key()
+    with pytest.raises(TypeError, match="bytes"):
+        kafka.wait_for("t", decoded={"code": b"x"})

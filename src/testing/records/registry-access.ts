@@ -1,0 +1,28 @@
+// Reads the fixture's own schema registry without HTTP. The lookups need no user or certificate,
+// and a test's fake timers and HTTP mocks do not affect them.
+import type { Clock } from '../../../base/clock.ts'
+import type { RegistryClient } from '../../addons/registry/bundled-formats.ts'
+import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import { memoryNetwork } from '../../net/memory-network.ts'
+import type { RestCall } from '../../net/rest/call.ts'
+import { partsOf, RestError } from '../../net/rest/exchange.ts'
+
+/** Returns a read-only client with an empty cache. The first call loads the schema formats. */
+export async function registryClientOf(
+  { url, serve }: StartedRegistry,
+  clock: Clock,
+): Promise<RegistryClient> {
+  const formats = await import('../../addons/registry/bundled-formats.ts')
+  const send = async ({ method, target }: RestCall) => {
+    const request = { method, target, ...partsOf(target), headers: {}, body: Buffer.alloc(0) }
+    try {
+      const { status = 200, body } = await serve({ ...request, user: { mayWrite: () => false } })
+      return { status, body }
+    } catch (error) {
+      if (!(error instanceof RestError)) throw error
+      const { status, errorCode, message } = error
+      return { status, body: JSON.stringify({ error_code: errorCode, message }) }
+    }
+  }
+  return new formats.RegistryClient({ url, clock, network: memoryNetwork(clock), send })
+}

@@ -1,0 +1,73 @@
+// Encodes the keys and values for which a test names a schema, in Confluent's wire format.
+import { isError } from '../../../base/built-in-types.ts'
+import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
+import { usageFailure } from '../../config/start-failure.ts'
+import type { Started } from '../brokers/started.ts'
+import { type AnyRecordToSend, NO_REGISTRY, partsWithSchema, type SchemaChoice } from './record.ts'
+import { registryClientOf } from './registry-access.ts'
+
+const SUBJECT_NOT_FOUND = 40_401
+
+/** A key or value as the caller of the control port wrote it. Parsing would round its numbers. */
+export class JsonSource {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+/**
+ * Replaces each key and value that has a schema with its bytes. Subjects are looked up on each
+ * call, because they change during a test. Rejects with StartFailure.
+ */
+export async function encodeRecords(
+  started: Started,
+  records: readonly AnyRecordToSend[],
+): Promise<readonly AnyRecordToSend[]> {
+  if (records.every((record) => partsWithSchema(record).length === 0)) return records
+  const { jsonTextOf } = await import('../../addons/registry/bundled-formats.ts')
+  const writers = new Map<string, RecordWriter>()
+  const encoded = [...records]
+  for (const [i, record] of records.entries()) {
+    for (const part of partsWithSchema(record)) {
+      const [content, given] = [record[part], record[`${part}Schema`]!]
+      const choice = typeof given === 'string' ? { subject: given } : given
+      try {
+        const name = JSON.stringify(choice)
+        if (!writers.has(name)) writers.set(name, await writerOf(started, choice))
+        const json = content instanceof JsonSource ? content.text : jsonTextOf(content)
+        encoded[i] = { ...encoded[i]!, [part]: writers.get(name)!.encode(json) }
+      } catch (error) {
+        if (!isError(error)) throw error
+        const which = records.length === 1 ? part : `${part} of record ${i + 1}`
+        throw usageFailure(
+          `Cannot encode the ${which} with subject ${choice.subject}. ${reasonOf(error)}`,
+        )
+      }
+    }
+  }
+  return encoded
+}
+
+async function writerOf(
+  { registry, instruments }: Started,
+  { subject, version, message }: Exclude<SchemaChoice, string>,
+): Promise<RecordWriter> {
+  if (registry === undefined) throw new Error(NO_REGISTRY)
+  const { SchemaRecords } = await import('../../addons/registry/bundled-formats.ts')
+  const client = await registryClientOf(registry, instruments.machineClock)
+  const found = await client.version(subject, version)
+  if (message !== undefined && found.schema.type !== 'PROTOBUF') {
+    throw new Error('Only a Protobuf schema has messages. Remove the "message" field.')
+  }
+  return new SchemaRecords(client).writer(found, message)
+}
+
+function reasonOf(error: Error): string {
+  if (!('code' in error) || error.code !== SUBJECT_NOT_FOUND) return error.message
+  return (
+    'The subject does not exist. A reset deletes subjects, so add the schema to a seed folder, ' +
+    'or register it in each test.'
+  )
+}
