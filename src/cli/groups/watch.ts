@@ -1,5 +1,6 @@
 // Implements `samsa groups --watch`. On a terminal, the screen is redrawn in place. With --json or
 // redirected output, the whole result is printed again whenever it has changed.
+import { printableLines } from '../../../base/printable.ts'
 import { type Client, isRetriableError } from '../../client/index.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -35,7 +36,7 @@ export async function watch(
     if (isScreen) drawScreen(context, fitted(lines, screenSize(context).rows - 1))
     else if (text !== previous) {
       if (Array.isArray(result)) context.out(previous === undefined || json ? text : `\n${text}`)
-      else context.error(text)
+      else context.error(printableLines(text))
     }
     previous = text
     result = await Promise.race([stopped, refresh()])
