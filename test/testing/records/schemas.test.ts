@@ -28,8 +28,8 @@ afterAll(async () => {
 })
 
 async function send(url, body: string, method = 'POST') {
-  const headers = { 'content-type': 'application/json' }
-  return JSON.parse(await (await fetch(url, { method, headers, body })).text())
+  const request = { method, headers: { 'content-type': 'application/json' }, body }
+  return JSON.parse(await (await fetch(url, request)).text())
 }
 
 async function register(subject, type, more = {}): Promise<number> {
