@@ -40,7 +40,7 @@ export class ChangeDetector {
       grown.set(this.#values)
       this.#values = grown
     }
-    if (this.#next >= this.#count || this.#values[this.#next] !== value) this.#changed = true
+    if (this.#values[this.#next] !== value) this.#changed = true
     this.#values[this.#next++] = value
   }
 

@@ -77,7 +77,6 @@ export class ResourceWaiter {
   }
 
   #arm(): void {
-    if (this.#state === 'stopped') return
     const { clock, deadlines } = this.#options
     this.#nextProbe = deadlines.set(clock.monotonic() + this.#waitMs, () => {
       if (this.#probe()) this.#resumeSome([...this.#waiting])
@@ -87,6 +86,7 @@ export class ResourceWaiter {
 
   /** Resumes writers in time slices, because a full disk stops all its partitions at once. */
   #resumeSome(left: StalledWriter[]): void {
+    if (this.#state === 'stopped') return
     const { clock } = this.#options
     const until = clock.monotonic() + SLICE_MS
     for (let next = left.shift(); next !== undefined; next = left.shift()) {

@@ -239,10 +239,9 @@ export class VoterChanges {
       return this.#end(late(`${aborted} it is lagging behind`))
     }
     const { nodeId, directoryId } = replica
-    const isAppended = this.#append(
-      withVoter(voters, voterOf(nodeId, directoryId!, listeners, versions)),
-    )
-    if (!ackWhenCommitted && isAppended) this.#open?.answer(DONE)
+    this.#append(withVoter(voters, voterOf(nodeId, directoryId!, listeners, versions)))
+    // A failed append has already ended the change.
+    if (!ackWhenCommitted) this.#open?.answer(DONE)
   }
 
   /** Returns the current voters if they may change now, and otherwise the error response. */
@@ -294,14 +293,11 @@ export class VoterChanges {
    * Appends the new voter set, which takes effect immediately. The response is sent when it is
    * committed, unless the caller responds earlier (`ackWhenCommitted` is false).
    */
-  #append(voters: VoterSet): boolean {
+  #append(voters: VoterSet): void {
     const offset = this.#write(voters)
     if (offset === undefined) {
       this.#end({ errorCode: errors.KAFKA_STORAGE_ERROR, errorMessage: null })
-      return false
-    }
-    if (this.#open !== undefined) this.#open.offset = offset
-    return true
+    } else if (this.#open !== undefined) this.#open.offset = offset
   }
 
   #write(voters: VoterSet): number | undefined {

@@ -1,6 +1,10 @@
 // Tests eligible leader replicas (ELR, KIP-966): their metadata records and the rules for
 // membership.
 import { beforeEach, describe, expect, test } from 'vitest'
+import {
+  enableElrRecords,
+  lastLeaderAfter,
+} from '../../../src/broker/controller/eligible-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { MetadataLoader } from '../../../src/broker/controller/metadata-loader.ts'
 import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
@@ -315,4 +319,27 @@ test('writes the same records as Apache Kafka 4.4 for the same events', () => {
   const { compared, unexplained } = explain(goldenRecords())
   expect(unexplained).toEqual([])
   expect(compared).toBeGreaterThan(20)
+})
+
+test.each([
+  [[], [2], [], [2]],
+  [[1], [2], [], [1]],
+  [[], [2, 3], [], []],
+  [[], [2], [2], []],
+])(
+  'without a leader, last known ELR %j and ISR %j to %j give %j',
+  (lastKnownElr, isr, next, expected) => {
+    const partition = { leader: -1, isr, lastKnownElr } as never
+    expect(lastLeaderAfter(partition, { leader: -1, isr: next })).toEqual(expected)
+  },
+)
+
+test.each([
+  [ELR, 1, ['ConfigRecord']],
+  [ELR, 0, []],
+  ['group.version', 1, []],
+])('setting %s to %i adds the records %j', (name, featureLevel, expected) => {
+  const state = { configs: new Map(), topicsById: new Map() } as never
+  const change = newRecord('FeatureLevelRecord', 0, { name, featureLevel })
+  expect(enableElrRecords(state, [change], 1).map((record) => record.name)).toEqual(expected)
 })

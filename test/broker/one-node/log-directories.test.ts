@@ -1,6 +1,6 @@
 // Tests a broker with several log directories: partition placement, moves between directories, and
 // directory failures.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
@@ -506,4 +506,37 @@ describe('a failed directory', () => {
     await bench.start(['log.dirs=/data,/new,/b,/c'])
     expect(readAll(bench.link(), 't', 1)).toEqual(['v1'])
   })
+})
+
+test('a completed move logs no error', async () => {
+  const harness = await filled()
+  move(harness, '/b')
+  harness.advance(5000)
+  expect(layout(harness)['/b']).toEqual(['t-0', 't-1'])
+  expect(harness.lines.filter((line) => line.startsWith('ERROR'))).toEqual([])
+})
+
+test('a write error in the copy of a move takes the target directory offline', async () => {
+  const harness = await filled()
+  harness.files.decide(({ kind, path }) =>
+    kind === 'write' && /-future\/.*\.log$/.test(path) ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  const failed = vi.spyOn(harness.parts.partitions.directories, 'failed')
+  move(harness, '/b')
+  harness.advance(1000)
+  expect(failed.mock.calls[0]![0].path).toBe('/b')
+  expect(layout(harness)).toMatchObject({ '/data': ['t-0'], '/b': 'KAFKA_STORAGE_ERROR' })
+})
+
+test.each([
+  [true, ['t-0', 't-1']],
+  [false, ['t-0 future', 't-1']],
+])('a move waits for a gap in the log only on a follower (leads: %s)', async (leads, expected) => {
+  const harness = await filled()
+  const partition = harness.parts.partitions.held('t', 0)!
+  vi.spyOn(partition, 'leads', 'get').mockReturnValue(leads)
+  vi.spyOn(partition.log, 'gapFrom', 'get').mockReturnValue(0)
+  move(harness, '/b')
+  harness.advance(5000)
+  expect(layout(harness)['/b'].toSorted()).toEqual(expected)
 })

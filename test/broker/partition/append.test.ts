@@ -401,3 +401,17 @@ test('compression.type applies even if record validation is off', () => {
   partition.log.forEachBatch(0, ({ codec }) => void stored.push(codec))
   expect(stored).toEqual([1])
 })
+
+test('rejects a batch that is larger than a segment', () => {
+  const { length } = batchOf(2)
+  const codeWith = (segmentBytes) => append(openPartition({ segmentBytes }), batchOf(2)).errorCode
+  expect([length, length - 1].map(codeWith)).toEqual([errors.NONE, errors.RECORD_LIST_TOO_LARGE])
+})
+
+test('returns the log start offset with INVALID_RECORD', () => {
+  const batch = batchOf(1, { producerId: 1, producerEpoch: 0, baseSequence: -1 })
+  expect(append(openPartition(), batch)).toMatchObject({
+    errorCode: errors.INVALID_RECORD,
+    logStartOffset: 0,
+  })
+})

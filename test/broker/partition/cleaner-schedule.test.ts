@@ -7,7 +7,7 @@ import { CleanerKit, codecs } from '../../storage/cleaner/cleaner-kit.ts'
 import { LogKit } from '../../storage/log/log-kit.ts'
 import { partitionOn, SETTINGS } from './partition-kit.ts'
 
-/** A cleaner with one dirty log, followed by so many others that a search takes two ticks. */
+/** A cleaner with one dirty log, followed by enough others to make a search take two ticks. */
 function cleaning(maxBytesPerSecond = Infinity) {
   const kit = new CleanerKit()
   const { clock } = kit

@@ -162,3 +162,11 @@ describe('incremental fetch sessions', () => {
     expect(bench.fetch(0, 0, { partitions: [asked('t', 0)] }).sessionId).toBe(0)
   })
 })
+
+test('a partition keeps its turn if only its high watermark was sent', () => {
+  const harness = new SessionHarness()
+  harness.fetch(0, 0, { partitions: [asked('t', 0), asked('t', 1)] })
+  const outcomes = ({ partition }) => outcome(6 - partition)
+  expect(harness.fetch(1, 1, { outcomes }).sent).toEqual([0])
+  expect(harness.fetch(1, 2).read.map(({ partition }) => partition)).toEqual([0, 1])
+})

@@ -193,3 +193,14 @@ test('a fenced partition with unsynced records does not shorten the wait of the 
   respond({})
   expect(calls).toMatchObject([{ maxWaitMs: 500 }])
 })
+
+test('does not wait for the sync of a closed log', () => {
+  const { fetcher, clock, respond, calls } = following()
+  const other = new LogKit({ flushMessages: 1 })
+  other.append()
+  fetcher.add(partitionOn(other.log, { role: roleOf('follower', 5) }))
+  other.log.abandon()
+  clock.advance(500)
+  respond({})
+  expect(calls).toMatchObject([{ maxWaitMs: 500 }])
+})

@@ -199,7 +199,9 @@ describe('background compaction', () => {
     put('keys', ['b=1'])
     const said = () => bench.lines.filter((line) => line.includes('failed to compact'))
     expect(said()).toEqual([
-      expect.stringMatching(/^WARN +failed to compact keys-0: .*ENOSPC.*retried in 15 s$/),
+      expect.stringMatching(
+        /^WARN +failed to compact keys-0: (?!\w*(Error|Failure):).*ENOSPC.*retried in 15 s$/,
+      ),
     ])
     bench.advance(20_000)
     expect(said()).toHaveLength(2)

@@ -1,6 +1,6 @@
 // Tests the partitions of one log directory on a crashable file system: reused topic names, stray
 // directories and file errors.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
@@ -77,6 +77,17 @@ function append(partition: Partition, count: number): void {
   expect(partition.append({ bytes, version: 9, origin: 'client' }).errorCode).toBe(0)
   partition.log.flushWrites()
   partition.settle()
+}
+
+/** Ends every time slice at once. */
+function slowClock(): Clock {
+  let elapsedMs = 0
+  return {
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic() + (elapsedMs += 100),
+    at: (deadline, run) => clock.at(deadline, run),
+    endOfTurn: (run) => clock.endOfTurn(run),
+  }
 }
 
 function live(fs: FaultyFileSystem): string[] {
@@ -586,4 +597,52 @@ describe('with two log directories', () => {
     publish(partitions, [], [topicOf(OLD_ID)])
     expect(partitions.get('t', 0)?.state).toBe(state)
   })
+})
+
+test('places an assigned replica even if all directories are cordoned', () => {
+  const { fs } = files()
+  fs.mkdir('/other')
+  const logDirectories = [
+    { path: '/data', id: 'ZGlyZWN0b3J5LW9mLXRlcw', cleanShutdown: true },
+    { path: '/other', id: 'b3RoZXItZGlyZWN0b3J5LQ', cleanShutdown: true },
+  ]
+  const partitions = open(fs, [], true, { logDirectories, isCordoned: () => true })
+  publish(partitions, [], [topicOf(OLD_ID)])
+  expect(partitions.get('t', 0)?.state).toBe('leader')
+})
+
+test('does not rewrite checkpoints at startup if they have no stale rows', () => {
+  const partitions = open(files().fs)
+  const write = vi.spyOn(partitions.directories.all[0]!.checkpoints, 'write')
+  partitions.settleDirectories(nobody)
+  clock.settle()
+  expect(write).not.toHaveBeenCalled()
+})
+
+test('reports an exception while logs are opened in the background, and nothing otherwise', () => {
+  for (const thrown of [[], [new Error('broken')]]) {
+    const onError = vi.fn()
+    const partitions = open(files().fs, [], false, { onError, clock: slowClock() })
+    publish(partitions, [], [topicOf(OLD_ID, 5)])
+    for (const error of thrown) vi.spyOn(partitions.directories, 'of').mockThrowOnce(error)
+    clock.settle()
+    expect(onError.mock.calls.flat()).toEqual(thrown)
+  }
+})
+
+test('deletes a replica that is reassigned before its log is opened', () => {
+  const { fs } = files()
+  const topic = topicOf(OLD_ID, 5)
+  const before = open(fs)
+  publish(before, [], [topic])
+  for (const partition of before.all()) append(partition, 1)
+  before.close()
+  const after = open(fs, [], true, { clock: slowClock() })
+  publish(after, [], [topic])
+  expect([...after.opened()].length).toBeLessThan(5)
+  const elsewhere = { replicas: [2], isr: [2], leader: 2 }
+  const partitions = topic.partitions.map((one) => ({ ...one, ...elsewhere }))
+  publish(after, [], [{ ...topic, partitions }])
+  clock.settle()
+  expect(live(fs)).toEqual([])
 })

@@ -20,10 +20,13 @@ function leading() {
   const answers = []
   const alarms = []
   const live = { epoch: 1, fenced: false, inControlledShutdown: false }
+  const warnings = []
+  const clock = { monotonic: () => 200 }
   const replication = new ReplicationManager({
     nodeId: 1,
     lagMaxMs: 1000,
-    clock: { monotonic: () => 200 },
+    clock,
+    log: { warn: (line) => warnings.push(line) },
     deadlines: { set: (_at, run) => alarms.push(run) },
     partitions: { opened: () => [partition] },
     brokerEpoch: () => 1,
@@ -31,7 +34,7 @@ function leading() {
     settleSoon: (one) => looked.push(one),
     alterPartition: (_request, answer) => answers.push(answer),
   } as never)
-  return { partition, replication, looked, answers, alarms }
+  return { partition, replication, looked, answers, alarms, warnings, clock }
 }
 
 test.each([
@@ -65,3 +68,31 @@ test('retries a failed AlterPartition request without waiting for a fetch', () =
   alarms.shift()()
   expect(answers).toHaveLength(2)
 })
+
+test('proposes a pending ISR change when new metadata arrives', () => {
+  const { partition, replication, answers } = leading()
+  replication.fetched(partition as never)
+  replication.follow([])
+  expect(answers).toHaveLength(1)
+})
+
+test('ignores an AlterPartition response after it has stopped', () => {
+  const { partition, replication, answers, alarms, looked } = leading()
+  replication.fetched(partition as never)
+  replication.endTick()
+  replication.stop()
+  answers[0]({ refused: errors.REQUEST_TIMED_OUT })
+  expect([alarms, looked]).toEqual([[], []])
+})
+
+test.each([{ refused: errors.NOT_CONTROLLER }, { errorCode: errors.NOT_CONTROLLER, topics: [] }])(
+  'logs the error if an ISR change still fails after a minute: %j',
+  (response) => {
+    const { partition, replication, answers, warnings, clock } = leading()
+    replication.fetched(partition as never)
+    replication.endTick()
+    clock.monotonic = () => 60_000
+    answers[0](response)
+    expect(warnings).toEqual([expect.stringMatching(/failed with NOT_CONTROLLER$/)])
+  },
+)

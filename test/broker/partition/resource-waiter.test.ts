@@ -1,5 +1,5 @@
 // Tests waiting for disk space: how often the disk is probed, and which waiters resume.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { ResourceWaiter } from '../../../src/broker/partition/resource-waiter.ts'
@@ -151,4 +151,15 @@ test('does not report a recovery if no waiter has resumed', () => {
   add('a', () => FULL)
   clock.advance(600)
   expect(lines).toEqual([expect.stringContaining('is full')])
+})
+
+test('resumes no writer after it was stopped between two slices', () => {
+  const { clock, reopening, add, resumed } = room()
+  add('slow', () => {
+    vi.spyOn(clock, 'monotonic').mockReturnValueOnce(Infinity)
+    clock.endOfTurn(() => reopening.stop())
+  })
+  add('next')
+  clock.advance(60_000)
+  expect(resumed).toEqual(['slow'])
 })

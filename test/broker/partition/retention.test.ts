@@ -1,5 +1,6 @@
 // Tests retention on a complete broker: scheduling, ordering, time slicing and crash safety.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { Retention } from '../../../src/broker/partition/retention.ts'
@@ -272,4 +273,21 @@ test('retention can be stopped before and after it has started', () => {
     retention.stop()
     expect(deadlines.size()).toBe(0)
   }
+})
+
+test('deletes one slice of segments per tick until the log fails', () => {
+  const clock = new VirtualClock()
+  const dropBelowStart = vi.fn().mockReturnValue('more')
+  const partition = { log: { state: 'open', dropBelowStart } } as never
+  const partitions = { directories: { writeLater: (_, done) => done(true) } }
+  const touched = vi.fn()
+  const retention = new Retention({ clock, partitions, touched } as never)
+  for (let i = 0; i < 3; i++) retention.startsMoved([partition], () => undefined)
+  for (const ticks of [1, 2]) {
+    clock.runTick()
+    expect(dropBelowStart).toHaveBeenCalledTimes(ticks)
+  }
+  dropBelowStart.mockReturnValue(Object.create(LogFailure.prototype))
+  clock.settle()
+  expect(touched.mock.calls).toEqual([[partition]])
 })

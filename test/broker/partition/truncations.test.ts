@@ -1,6 +1,6 @@
 // Tests followers whose logs diverge from the leader's: many truncations at once, and events that
 // reach a partition during its truncation.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import type { Clock } from '../../../base/clock.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
@@ -255,4 +255,18 @@ test('a power loss at any tick of a truncation leaves a log without gaps', () =>
     expect([log.state, log.producers.size]).toEqual(['open', bases.length])
     if (isOver) return expect(bases).toHaveLength(2)
   }
+})
+
+test('does not retry a failed checkpoint write after shutdown', () => {
+  const followers = new Followers(1)
+  const { fs, virtual, partitions } = followers
+  fs.decide(({ kind, path }) =>
+    kind === 'write' && path.includes('checkpoint') ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+  )
+  followers.truncate(4)
+  virtual.settle()
+  partitions.close()
+  const writeLater = vi.spyOn(partitions.directories, 'writeLater')
+  virtual.advance(5000)
+  expect(writeLater).not.toHaveBeenCalled()
 })

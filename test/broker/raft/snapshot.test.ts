@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest'
+import { BatchView } from '../../../protocol/records/batch.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { SnapshotWriter } from '../../../src/broker/raft/snapshot.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
@@ -33,4 +35,22 @@ test('a snapshot that fails at any operation reports it once and leaks no open f
       return
     }
   }
+})
+
+test.each([
+  [undefined, [0, 1, 2]],
+  [[], [0, 3, 4]],
+])('the batches of a snapshot with the voters %j have consecutive offsets', (voters, expected) => {
+  const clock = new VirtualClock()
+  const fs = memoryFiles({ defer: (run) => clock.endOfTurn(run), now: () => clock.now() })
+  fs.mkdir('/m')
+  const facts = { id: { endOffset: 7, epoch: 1 }, lastContainedLogTimestamp: 5, voters }
+  new SnapshotWriter({ fs, clock }, '/m', facts).write([Buffer.from('a')].values(), () => {})
+  clock.settle()
+  const bytes = readFile(fs, `/m/${fs.readdir('/m')[0]}`)!
+  const offsets = []
+  for (let at = 0; at < bytes.length; at += new BatchView(bytes, at).sizeInBytes) {
+    offsets.push(new BatchView(bytes, at).baseOffset)
+  }
+  expect(offsets).toEqual(expected)
 })

@@ -2,15 +2,42 @@
 // mutate.ts prints, and the values give the reason.
 
 const BY_FILE: Record<string, Record<string, string>> = {
+  'src/broker/coordinator/txn/marker-channel-manager.ts': {
+    'resigned: drop this.#tasks.delete(partition)':
+      'The set is only read to cancel its tasks again. The call only frees memory.',
+  },
+  'src/broker/partition/directories.ts': {
+    'claim: always there !== undefined':
+      'The set of released names never has undefined. The condition only narrows the type.',
+  },
   'src/broker/partition/replica-manager.ts': {
     '#openPartition: never role === undefined':
       'A partition without a role ignores the checkpoint. The condition only saves the lookup.',
+  },
+  'src/broker/raft/raft-client.ts': {
+    '#arm: always this.#alarm === undefined':
+      'Arming again replaces the alarm with one that is computed from the same state.',
+  },
+  'src/broker/raft/raft-log.ts': {
+    'syncedEnd: use > in syncedOffset >= end.offset':
+      'The lookup below finds the epoch of the last record too.',
   },
   'src/broker/raft/server.ts': {
     'vote: never asked === undefined':
       'A missing partition also sets the error code. The condition only narrows the type.',
   },
+  'src/broker/raft/voter-self-updater.ts': {
+    '#actionFor: never voters === undefined':
+      'kraft.version 1 is written in one batch with the voters. The condition narrows the type.',
+  },
   'storage/producers/producer-state.ts': {
+    '#replay: use > in segment.baseOffset >= end': 'The scan stops at its first batch.',
+    'agrees: drop byMarker.delete(entry.lastOffset)':
+      'An entry that matches the replay is also possible. The call only saves the lookups.',
+    'firstLeft: always !batch.isControl':
+      "The producer's marker ends the transaction, so no record lies between that start and its end.",
+    'isAt: never offset < segment.baseOffset':
+      "The segment's first batch starts after the offset, so the result is undefined too.",
     'firstLeft: always batch.lastOffset < last':
       'The producer has no records after its last batch. The condition only ends the scan early.',
     'isAt: use > in position >= segment.writtenSize':
