@@ -106,6 +106,11 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/addons/registry/formats': ['base'],
   'src/addons/registry/serde': ['base', 'src/net', 'src/net/rest', 'src/addons/registry/formats'],
+  'src/addons/registry/generator': [
+    'base',
+    'src/addons/registry/formats',
+    'src/addons/registry/serde',
+  ],
   'src/addons/streams': [
     'base',
     'protocol',
@@ -146,6 +151,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/addons/record-files',
     'src/addons/record-search',
     'src/addons/registry/serde',
+    'src/addons/registry/generator/index.ts',
     'src/security',
     'src/telemetry',
     'src/addons/trace',
@@ -395,7 +401,7 @@ describe('the injected interfaces', () => {
 
 describe("Jest's sandbox", () => {
   /** These files test for the Maps that our own JSON parser creates, in their own realm. */
-  const parsedJson = /^src\/addons\/(registry\/(formats|serde)|rest-proxy)\//
+  const parsedJson = /^src\/addons\/(registry\/(formats|generator|serde)|rest-proxy)\//
   const errors = '(?:Aggregate|Eval|Range|Reference|Syntax|Type|URI)?Error'
   const bytes = '\\w*Array|\\w*Buffer|DataView'
   const builtIn = new RegExp(

@@ -4,6 +4,8 @@
 export { examine } from './schema-jobs.ts'
 export { incompatibilities, parseSchema } from './formats/format.ts'
 export { readJson } from './formats/json-payload.ts'
+/** The generator is initialized only when it is needed, and not when a registry starts. */
+export const loadGenerator = () => import('./generator/index.ts')
 export { avroValues } from './serde/avro-values.ts'
 export { chooseMessage, messagesOf } from './serde/record-codec.ts'
 export { framedEncoder } from './serde/schema-records.ts'

@@ -50,17 +50,34 @@ export interface SchemaFile {
   readonly message?: string | undefined
 }
 
+/** The type of a key or value: a schema and, for Protobuf, one of its messages. */
+export type RecordType =
+  | RootedSchema
+  | { readonly type: 'PROTOBUF'; readonly model: ProtoSchema; readonly message: MessageType }
+
+/** Throws InvalidSchema. */
+export function recordTypeOf(schema: Schema, message: string | undefined): RecordType {
+  if (schema.type !== 'PROTOBUF') return schema
+  const { type, model } = schema
+  return { type, model, message: chooseMessage(messagesOf(model), message).type }
+}
+
+/** Throws InvalidSchema. */
+export function recordTypeOfFile({ type, bytes, message }: SchemaFile): RecordType {
+  if (type !== 'PROTOBUF')
+    return parseSchema({ type, text: asBuffer(bytes).toString() }) as RootedSchema
+  const { schema, messages } = protobufOf(bytes)
+  return { type, model: schema, message: chooseMessage(messages, message).type }
+}
+
 /** Returns a codec for records that have no schema ID prefix. Throws InvalidSchema. */
 export function codecOfFile(file: SchemaFile): RecordCodec {
-  if (file.type !== 'PROTOBUF') {
-    const text = asBuffer(file.bytes).toString()
-    const schema = parseSchema({ type: file.type, text }) as RootedSchema
-    return textCodec(payloadEncoder(schema, LOSSLESS), payloadDecoder(schema, LOSSLESS))
-  }
-  const { schema, messages } = protobufOf(file.bytes)
-  const { type } = chooseMessage(messages, file.message)
-  const decoder = new ProtobufDecoder(schema, LOSSLESS)
-  return textCodec(messageEncoder(schema, type), (bytes) => decoder.decode(type, bytes))
+  const type = recordTypeOfFile(file)
+  if (type.type !== 'PROTOBUF')
+    return textCodec(payloadEncoder(type, LOSSLESS), payloadDecoder(type, LOSSLESS))
+  const { model, message } = type
+  const decoder = new ProtobufDecoder(model, LOSSLESS)
+  return textCodec(messageEncoder(model, message), (bytes) => decoder.decode(message, bytes))
 }
 
 /** Returns the full names of the messages in a Protobuf file. Throws InvalidSchema. */

@@ -44,6 +44,9 @@ export class JsonSchema {
   /** The root schema, without the keywords that its draft ignores. */
   readonly root: Subschema
   readonly #text: string
+  readonly #references: readonly { name: string; text: string }[]
+  readonly #hasDraft7Keywords: boolean
+  readonly #unresolved = new Map<JsonObject, string>()
   /** The keywords that were removed from each schema. A `$ref` may still point into them. */
   readonly #ignored = new Map<JsonObject, JsonObject>()
   /** The members of ignored `$defs`. They are read only if a `$ref` needs them. */
@@ -59,7 +62,14 @@ export class JsonSchema {
    * Stored schemas from Confluent's registry may contain a `$ref` to a web address. Unless `isNew`
    * is set, an unresolved `$ref` accepts any value.
    */
-  constructor(text: string, references: readonly { name: string; text: string }[], isNew: boolean) {
+  constructor(
+    text: string,
+    references: readonly { name: string; text: string }[],
+    isNew: boolean,
+    hasDraft7Keywords = false,
+  ) {
+    this.#references = references
+    this.#hasDraft7Keywords = hasDraft7Keywords
     const root = read(text)
     const home = this.#add(root, HOME, undefined)
     this.#text = text
@@ -79,6 +89,7 @@ export class JsonSchema {
       if (target === undefined && isNew && !isMetaSchema) {
         fail(`Cannot resolve the $ref ${quoted(to)} in the schema or its references`)
       }
+      if (target === undefined) this.#unresolved.set(from, to)
       this.#targets.set(from, target ?? true)
     }
   }
@@ -94,6 +105,26 @@ export class JsonSchema {
    */
   isModern(schema: JsonObject): boolean {
     return this.#modern.has(schema)
+  }
+
+  /**
+   * Returns this schema with the keywords of draft 7, such as `const` and `if`, in effect even if
+   * it declares an earlier draft. Some validators read schemas in this way.
+   */
+  withDraft7Keywords(): JsonSchema {
+    const ignored = [...this.#ignored.values()].flatMap((keywords) => [...keywords.keys()])
+    if (ignored.every((key) => isUnknownIn(7, key))) return this
+    try {
+      return new JsonSchema(this.#text, this.#references, false, true)
+    } catch (error) {
+      if (error instanceof InvalidSchema) return this
+      throw error
+    }
+  }
+
+  /** Returns the subschema's `$ref` if its target is unknown, so that it accepts any value. */
+  unresolvedReference(schema: JsonObject): string | undefined {
+    return this.#unresolved.get(schema)
   }
 
   targetOf(schema: JsonObject): Subschema | undefined {
@@ -139,6 +170,7 @@ export class JsonSchema {
   #removeUnknown(schema: JsonObject, resource: Resource, place: string): void {
     for (const [key, value] of schema) {
       if (!isUnknownIn(resource.draft, key)) continue
+      if (this.#hasDraft7Keywords && !isUnknownIn(7, key)) continue
       schema.delete(key)
       this.#ignored.set(
         schema,

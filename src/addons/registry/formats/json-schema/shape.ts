@@ -21,7 +21,7 @@ const ANYTHING: Shape = { kind: 'anything', keywords: new Map() }
 const NOTHING: Shape = { kind: 'nothing', keywords: new Map() }
 
 /** The keywords from which a kind is inferred if the schema's `type` does not name it. */
-const KIND_KEYWORDS = Object.entries({
+export const KIND_KEYWORDS = Object.entries({
   array:
     'items prefixItems additionalItems unevaluatedItems minItems maxItems uniqueItems contains',
   object: `properties required minProperties maxProperties dependencies dependentRequired

@@ -32,14 +32,30 @@ export function jsonValidator(schema: JsonSchema): (value: unknown) => void {
   }
 }
 
+type FormatCheck = (schema: JsonObject) => Check | undefined
+
+/**
+ * Returns the validators of a schema's subschemas. With `formatCheck`, they are as strict as Ajv:
+ * formats are checked, and the siblings of a `$ref` apply in every draft.
+ */
+export function subschemaRules(
+  schema: JsonSchema,
+  formatCheck?: FormatCheck,
+): (part: Json) => Rule {
+  const plan = new Plan(schema, formatCheck)
+  return (part) => plan.ruleOf(part)
+}
+
 const ACCEPT: Rule = { check: () => undefined }
 const REJECT: Rule = { check: (_, run) => run.problem('is not allowed') }
 
 class Plan {
   readonly #schema: JsonSchema
   readonly #rules = new Map<JsonObject, Rule>()
+  readonly #formatCheck: FormatCheck | undefined
 
-  constructor(schema: JsonSchema) {
+  constructor(schema: JsonSchema, formatCheck?: FormatCheck) {
+    this.#formatCheck = formatCheck
     this.#schema = schema
   }
 
@@ -56,7 +72,8 @@ class Plan {
 
   #prepare(schema: JsonObject): Check {
     const target = this.#optional(this.#schema.targetOf(schema))
-    const hasOwnKeywords = target === undefined || this.#schema.isModern(schema)
+    const hasOwnKeywords =
+      target === undefined || this.#schema.isModern(schema) || this.#formatCheck !== undefined
     const types = hasOwnKeywords ? ([schema.get('type') ?? []].flat() as string[]) : []
     const [allowedTypes, typeNames] = [typeBits(types), types.join(' or ')]
     const checks = hasOwnKeywords ? this.#checks(schema) : []
@@ -82,6 +99,7 @@ class Plan {
   #checks(schema: JsonObject): Check[] {
     return [
       ...valueChecks(schema, this.#schema),
+      this.#formatCheck?.(schema),
       this.#allOf(schema),
       this.#choice(schema, 'anyOf'),
       this.#choice(schema, 'oneOf'),

@@ -1,0 +1,26 @@
+// Generates the arrays and maps of Avro and Protobuf, which may always be empty.
+import type { Json, JsonObject } from '../formats/json.ts'
+import type { Draw } from './draw.ts'
+import type { Place } from './place.ts'
+import { textFor } from './scalars.ts'
+
+type Generate = (place: Place) => Json
+
+export function itemsFor(place: Place, draw: Draw, generate: Generate): Json[] {
+  const item = place.item()
+  const length = draw.size(place)
+  return draw.optional(item, () => Array.from({ length }, () => generate(item))) ?? []
+}
+
+/** If the user has fixed some entries, the map has only those. */
+export function entriesFor(
+  place: Place,
+  draw: Draw,
+  generate: Generate,
+  newKey = (): string => textFor('word', draw),
+): JsonObject {
+  const { fixedNames } = place
+  const keys = fixedNames.length > 0 ? fixedNames : Array.from({ length: draw.size(place) }, newKey)
+  const entries = () => keys.map((key) => [key, generate(place.entry(key))] as const)
+  return new Map(draw.optional(place.item(), entries))
+}

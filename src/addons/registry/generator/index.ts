@@ -1,0 +1,175 @@
+// Generates records from Avro, Protobuf and JSON schemas, for `samsa produce`, seeds and the
+// console. A record depends only on the options, its index and its time.
+import { quoted } from '../formats/errors.ts'
+import { readJson } from '../formats/json-payload.ts'
+import { type Json, jsonText } from '../formats/json.ts'
+import { LOSSLESS } from '../formats/representation.ts'
+import { messageEncoder, payloadEncoder, type RecordType } from '../serde/record-codec.ts'
+import { AvroGenerator } from './avro.ts'
+import { Draw } from './draw.ts'
+import { JsonGenerator } from './json-schema/generator.ts'
+import { type FixedField, namesIn, Place, problemOf, UnmetConstraint } from './place.ts'
+import { ProtobufGenerator } from './protobuf.ts'
+
+type Part = 'key' | 'value'
+
+export interface PartOptions {
+  readonly type: RecordType
+  /**
+   * Fixed values by path, such as `customer.city`. A value is read as JSON if the field accepts
+   * that, and otherwise as a string.
+   */
+  readonly fixed?: ReadonlyMap<string, string>
+}
+
+export interface GeneratorOptions {
+  readonly value: PartOptions
+  readonly key?: PartOptions | undefined
+  /** The path of the value's field that is copied to the key. */
+  readonly keyField?: string | undefined
+  /** An unsigned 32-bit integer. */
+  readonly randomSeed: number
+  /** Returns a sentence that says how to fix the value of a field that cannot be generated. */
+  readonly advice: (part: Part, path: string) => string
+}
+
+export interface GeneratedRecord {
+  /** JSON if the key has a schema, and otherwise the key's text. */
+  readonly key: string | null
+  readonly value: string
+}
+
+/** Thrown if no valid record can be generated. The message names the field. */
+export class GenerationError extends Error {
+  override readonly name = 'GenerationError'
+}
+
+/** Unlucky choices can exhaust a record's limits, which should not end a long run. */
+const MAX_ATTEMPTS = 6
+
+/** Returns a function that generates and validates one record. Both throw GenerationError. */
+export function recordGenerator(
+  options: GeneratorOptions,
+): (index: number, timeMs: number) => GeneratedRecord {
+  const { keyField, randomSeed } = options
+  const values = new PartGenerator('value', options.value, options)
+  const keys = options.key && new PartGenerator('key', options.key, options)
+  const keyOf = (value: Json, draw: Draw): string | null => {
+    if (keyField === undefined)
+      return keys ? jsonText(keys.sharingFields(keys.generate(draw), value)) : null
+    const field = fieldAt(value, keyField)
+    const text = typeof field === 'string' ? field : jsonText(field)
+    if (field === null || keys === undefined) return field === null ? null : text
+    const key = [field, text].find((each) => keys.problemWith(each) === undefined)
+    if (key !== undefined) return jsonText(key)
+    throw new GenerationError(
+      `The key field ${quoted(keyField)} does not match the key schema. ${keys.problemWith(field)}`,
+    )
+  }
+  return (index, timeMs) => {
+    const draw = new Draw(randomSeed, index, timeMs)
+    const value = values.generate(draw)
+    return { key: keyOf(value, draw), value: jsonText(value) }
+  }
+}
+
+class PartGenerator {
+  readonly #part: Part
+  readonly #advice: GeneratorOptions['advice']
+  readonly #root: Place
+  readonly #generate: (draw: Draw) => Json
+  readonly #validate: (value: Json) => unknown
+
+  constructor(part: Part, { type, fixed }: PartOptions, { keyField, advice }: GeneratorOptions) {
+    const tree = fixedTree(fixed ?? new Map(), part === 'value' ? keyField : undefined)
+    const root = Place.root(part, tree)
+    this.#part = part
+    this.#advice = advice
+    this.#root = root
+    if (type.type === 'PROTOBUF') {
+      const generator = new ProtobufGenerator(type.model)
+      this.#generate = (draw) => generator.message(type.message, root, draw)
+      this.#validate = messageEncoder(type.model, type.message)
+    } else if (type.type === 'AVRO') {
+      const generator = new AvroGenerator()
+      this.#generate = (draw) => generator.value(type.model.root, root, draw)
+      this.#validate = payloadEncoder(type, LOSSLESS)
+    } else {
+      const generator = new JsonGenerator(type.model)
+      this.#generate = (draw) => generator.generate(root, draw)
+      this.#validate = (value) => generator.validate(value)
+    }
+  }
+
+  generate(draw: Draw): Json {
+    let failure: UnmetConstraint | undefined
+    for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
+      draw.restart()
+      try {
+        const value = this.#generate(draw)
+        const problem = this.problemWith(value)
+        if (problem === undefined) return value
+        failure ??= new UnmetConstraint(this.#root, problem)
+      } catch (error) {
+        if (!(error instanceof UnmetConstraint)) throw error
+        failure = error.or(failure)
+      }
+    }
+    throw new GenerationError(this.#describe(failure!))
+  }
+
+  problemWith(value: Json): string | undefined {
+    return problemOf(() => this.#validate(value))
+  }
+
+  /** Gives the key's fields the values of the value's fields with the same names, if valid. */
+  sharingFields(key: Json, value: Json): Json {
+    if (!(key instanceof Map) || !(value instanceof Map)) return key
+    for (const [name, own] of key) {
+      if (!value.has(name) || this.#root.fixedNames.includes(name)) continue
+      if (this.problemWith(key.set(name, value.get(name)!)) !== undefined) key.set(name, own)
+    }
+    return key
+  }
+
+  #describe({ place: { path }, kind, message }: UnmetConstraint): string {
+    const part = this.#part
+    const field = `${part === 'key' ? "key's " : ''}field ${quoted(path)}`
+    if (kind === 'unknown') return `The ${part} schema has no field ${quoted(path)}. ${message}`
+    if (kind === 'fixed') return `Invalid value for the ${field}. ${message}`
+    if (path !== '') return `Cannot generate the ${field}. ${message} ${this.#advice(part, path)}`
+    return `Cannot generate the ${part}. ${message} ${this.#advice(part, 'FIELD')}`
+  }
+}
+
+/** `keyField` is added without a value, so that it is never omitted or null. */
+function fixedTree(fixed: ReadonlyMap<string, string>, keyField: string | undefined): FixedField {
+  const root: FixedField = { children: new Map() }
+  const nodeAt = (path: string) =>
+    namesIn(path).reduce(({ children }, name) => {
+      if (!children.has(name)) children.set(name, { children: new Map() })
+      return children.get(name)!
+    }, root)
+  for (const [path, text] of fixed) {
+    const inner = [...fixed.keys()].find((other) => other.startsWith(`${path}.`))
+    if (inner !== undefined)
+      throw new GenerationError(`Cannot set both ${quoted(path)} and ${quoted(inner)}. Remove one.`)
+    const readings: Json[] = []
+    problemOf(() => readings.push(readJson(text)))
+    nodeAt(path).readings = typeof readings[0] === 'string' ? readings : [...readings, text]
+  }
+  if (keyField !== undefined) nodeAt(keyField)
+  return root
+}
+
+function fieldAt(value: Json, path: string): Json {
+  return namesIn(path).reduce<Json>((outer, name) => {
+    // An Avro union can wrap a record in an object that names its branch.
+    const isWrapped = outer instanceof Map && outer.size === 1 && !outer.has(name)
+    const record = isWrapped ? [...outer.values()][0] : outer
+    if (record instanceof Map && record.has(name)) return record.get(name)!
+    throw new GenerationError(
+      `Cannot use ${quoted(path)} as the key: the field is missing, or is inside an array.`,
+    )
+  }, value)
+}

@@ -1,0 +1,136 @@
+// The position of a value in a generated record, and the values that the user has fixed there.
+import { InvalidRecord, quoted, shortened } from '../formats/errors.ts'
+import type { Json } from '../formats/json.ts'
+import { type Hint, hintOf } from './hints.ts'
+
+/** A field that must be present. Its value is generated unless it has `readings`. */
+export interface FixedField {
+  /** The possible meanings of the user's text, such as 7 and "7". The first valid one is used. */
+  readings?: readonly Json[]
+  readonly children: Map<string, FixedField>
+}
+
+/** Splits a path at its dots. A dot after a backslash belongs to the name. */
+export function namesIn(path: string): string[] {
+  return path.split(/(?<!\\)\./).map((name) => name.replaceAll('\\.', '.'))
+}
+
+/** A wrong name or value may only mean that the wrong branch of a union was tried. */
+const RANKS = { unknown: 0, size: 1, fixed: 2, schema: 3 }
+
+/** Thrown if no valid value was found for a place. The caller may try another alternative. */
+export class UnmetConstraint extends Error {
+  readonly place: Place
+  /** 'fixed' and 'unknown' are the user's mistakes: an invalid value and a wrong field name. */
+  readonly kind: 'schema' | 'size' | 'fixed' | 'unknown'
+
+  constructor(place: Place, reason: string, kind: UnmetConstraint['kind'] = 'schema') {
+    super(reason)
+    this.place = place
+    this.kind = kind
+  }
+
+  /** Returns the more helpful of two failures: by kind, and then the more deeply nested one. */
+  or(other: UnmetConstraint | undefined): UnmetConstraint {
+    if (other === undefined) return this
+    const order = RANKS[this.kind] - RANKS[other.kind] || this.place.depth - other.place.depth
+    return order > 0 ? this : other
+  }
+}
+
+export class Place {
+  readonly parent: Place | undefined
+  /** Undefined for the root and for the items of an array, which share the array's path. */
+  readonly name: string | undefined
+  readonly fixed: FixedField | undefined
+  readonly hint: Hint
+  readonly depth: number
+  /** Whether the place is inside an array or a map, so that a record can have it several times. */
+  readonly isRepeated: boolean
+  /** The hints of the schema's field names, shared by all places below one root. */
+  readonly #hints: Map<string, Hint>
+
+  private constructor(
+    parent: Place | undefined,
+    name: string | undefined,
+    fixed: FixedField | undefined,
+    ownHint?: Hint,
+  ) {
+    this.parent = parent
+    this.name = name
+    this.fixed = fixed
+    this.hint = ownHint ?? parent!.hint
+    this.depth = parent === undefined ? 0 : parent.depth + 1
+    this.isRepeated = ownHint === undefined || parent?.isRepeated === true
+    this.#hints = parent === undefined ? new Map() : parent.#hints
+  }
+
+  static root(name: string, fixed: FixedField): Place {
+    return new Place(undefined, undefined, fixed, hintOf(name))
+  }
+
+  field(name: string): Place {
+    if (!this.#hints.has(name)) this.#hints.set(name, hintOf(name))
+    return new Place(this, name, this.fixed?.children.get(name), this.#hints.get(name))
+  }
+
+  item(): Place {
+    return new Place(this, undefined, this.fixed?.children.size ? this.fixed : undefined)
+  }
+
+  entry(key: string): Place {
+    return new Place(this, key, this.fixed?.children.get(key))
+  }
+
+  /** Returns the place of a map's keys. */
+  key(): Place {
+    return new Place(this, undefined, undefined, 'word')
+  }
+
+  /** The path as the user writes it to fix the field. It is empty for the root. */
+  get path(): string {
+    const above = this.parent?.path ?? ''
+    if (this.name === undefined) return above
+    return `${above}${above === '' ? '' : '.'}${this.name.replaceAll('.', '\\.')}`
+  }
+
+  get fixedNames(): string[] {
+    return this.fixed === undefined ? [] : [...this.fixed.children.keys()]
+  }
+
+  /** Returns the user's value for this place, if any. `check` throws InvalidRecord. */
+  fixedValue(check: (value: Json) => unknown): Json | undefined {
+    let first: string | undefined
+    for (const reading of this.fixed?.readings ?? []) {
+      const problem = problemOf(() => check(reading))
+      if (problem === undefined) return reading
+      first ??= problem
+    }
+    if (first !== undefined) throw new UnmetConstraint(this, first, 'fixed')
+    return undefined
+  }
+
+  /** Throws if the user has named a field below this place that is not among `known`. */
+  checkFixedNames(known: Iterable<string> = []): void {
+    if (!this.fixed?.children.size) return
+    const names = [...known]
+    const unknown = this.fixedNames.find((name) => !names.includes(name))
+    if (unknown === undefined) return
+    const reason =
+      names.length === 0
+        ? `${this.path === '' ? 'Its type' : quoted(this.path)} has no fields.`
+        : `Expected one of: ${shortened(names.join(', '))}.`
+    throw new UnmetConstraint(this.entry(unknown), reason, 'unknown')
+  }
+}
+
+/** Returns the message of the InvalidRecord that `check` throws, or undefined. */
+export function problemOf(check: () => unknown): string | undefined {
+  try {
+    check()
+    return undefined
+  } catch (error) {
+    if (error instanceof InvalidRecord) return error.message
+    throw error
+  }
+}

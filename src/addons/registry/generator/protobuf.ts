@@ -1,0 +1,133 @@
+// Generates Protobuf messages, in Protobuf's JSON mapping.
+import { type Json, JsonNumber, type JsonObject, jsonText } from '../formats/json.ts'
+import { integerJson } from '../formats/numbers.ts'
+import { ProtobufEncoder } from '../formats/protobuf/encoder.ts'
+import { type EnumType, type LinkedField, mapEntryOf } from '../formats/protobuf/link.ts'
+import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
+import { bytesOfLiteral } from '../formats/protobuf/string-literals.ts'
+import { type Oneof, optionText } from '../formats/protobuf/syntax.ts'
+import { hasOwnForm, NULL_VALUE } from '../formats/protobuf/well-known-json.ts'
+import { entriesFor, itemsFor } from './collections.ts'
+import type { Draw } from './draw.ts'
+import { type Place, problemOf, UnmetConstraint } from './place.ts'
+import { bytesFor, fractionFor, integerFor, isFresh, isPlaceholder, textFor } from './scalars.ts'
+import { wellKnownValue } from './protobuf-well-known.ts'
+
+export class ProtobufGenerator {
+  readonly #encoder: ProtobufEncoder
+  /** For each field, a message type with only that field, with which a value can be checked. */
+  readonly #holders = new Map<LinkedField, MessageType>()
+
+  constructor(schema: ProtoSchema) {
+    this.#encoder = new ProtobufEncoder(schema)
+  }
+
+  message(type: MessageType, place: Place, draw: Draw): Json {
+    const known = wellKnownValue(type.fullName, place, draw)
+    if (hasOwnForm(type.fullName)) {
+      place.checkFixedNames()
+      // The remaining types are wrappers, such as StringValue.
+      return known ?? this.#single(type.fields.get(1)!, place, draw)
+    }
+    place.checkFixedNames(type.names.keys())
+    const chosen = chooseOneofs(type, place, draw)
+    const message: JsonObject = new Map()
+    for (const field of type.fields.values()) {
+      const { oneof } = field.declaration
+      if (oneof !== undefined && chosen.get(oneof) !== field) continue
+      const at = place.field(
+        place.fixed?.children.has(field.jsonName) ? field.jsonName : field.name,
+      )
+      const value =
+        known instanceof Map && at.fixed === undefined
+          ? known.get(field.name)
+          : this.#field(type, field, at, draw)
+      if (value !== undefined) message.set(at.name!, value)
+    }
+    return message
+  }
+
+  #field(owner: MessageType, field: LinkedField, place: Place, draw: Draw): Json | undefined {
+    const fixed = place.fixedValue((value) => this.#check(owner, field, value))
+    if (fixed !== undefined) return fixed
+    const entry = mapEntryOf(field)
+    if (entry !== undefined) return this.#map(entry, place, draw)
+    const generate = (at = place) => this.#single(field, at, draw)
+    if (field.isRepeated) return itemsFor(place, draw, generate)
+    const given = isFresh(place.hint) || place.fixedNames.length > 0 ? null : defaultOf(field)
+    if (!isPlaceholder(given) && !problemOf(() => this.#check(owner, field, given))) return given
+    if (field.isRequired || !field.hasPresence) return generate()
+    // Applications usually expect a oneof to be set, so it is omitted only to end recursion.
+    const isWanted = field.declaration.oneof !== undefined && place.depth <= 3 && !place.isRepeated
+    return isWanted || draw.fills(place) ? draw.optional(place, generate) : undefined
+  }
+
+  #map(entry: MessageType, place: Place, draw: Draw): Json {
+    const [key, value] = [entry.fields.get(1)!, entry.fields.get(2)!]
+    const newValue = (at: Place) => {
+      const fixed = at.fixedValue((each) => this.#check(entry, value, each))
+      return fixed === undefined ? this.#single(value, at, draw) : fixed
+    }
+    return entriesFor(place, draw, newValue, () => {
+      const name = this.#single(key, place.key(), draw)
+      return typeof name === 'string' ? name : jsonText(name)
+    })
+  }
+
+  #single({ type }: LinkedField, place: Place, draw: Draw): Json {
+    draw.count(place)
+    if (typeof type !== 'string' && type.kind === 'message') return this.message(type, place, draw)
+    place.checkFixedNames()
+    if (typeof type !== 'string') return enumValue(type, draw)
+    if (type === 'string') return textFor(place.hint, draw)
+    if (type === 'bytes') return bytesFor(draw)
+    if (type === 'bool') return draw.chance(0.5)
+    if (type === 'float' || type === 'double') return fractionFor(place, draw)
+    return integerFor(place, draw, type.endsWith('32') ? 32 : 64)
+  }
+
+  #check(owner: MessageType, field: LinkedField, value: Json): void {
+    if (!this.#holders.has(field)) {
+      const [fields, names] = [new Map([[field.number, field]]), new Map([[field.name, field]])]
+      this.#holders.set(field, { ...owner, fields, names })
+    }
+    this.#encoder.encode(this.#holders.get(field)!, new Map([[field.name, value]]))
+  }
+}
+
+function chooseOneofs(type: MessageType, place: Place, draw: Draw): Map<Oneof, LinkedField> {
+  const chosen = new Map<Oneof, LinkedField>()
+  for (const name of place.fixedNames) {
+    const field = type.names.get(name)!
+    const { oneof } = field.declaration
+    if (oneof === undefined) continue
+    const other = chosen.get(oneof) ?? field
+    if (other !== field) {
+      const reason = `${other.name} is also set, and both belong to the oneof ${oneof.name}.`
+      throw new UnmetConstraint(place.field(name), reason, 'fixed')
+    }
+    chosen.set(oneof, field)
+  }
+  for (const { declaration } of type.fields.values()) {
+    const { oneof } = declaration
+    if (oneof === undefined || chosen.has(oneof)) continue
+    const members = [...type.fields.values()].filter((each) => each.declaration.oneof === oneof)
+    chosen.set(oneof, draw.pick(members))
+  }
+  return chosen
+}
+
+function enumValue({ fullName, names, first }: EnumType, draw: Draw): Json {
+  if (fullName === NULL_VALUE) return null
+  const meaningful = [...names.values()].filter((name) => !/UNSPECIFIED$|UNKNOWN$/i.test(name))
+  return meaningful.length > 0 ? draw.pick(meaningful) : (names.get(first) ?? integerJson(first))
+}
+
+/** Returns the declared default of a string, bytes or decimal number field, or else null. */
+function defaultOf({ type, declaration }: LinkedField): Json {
+  const text = optionText(declaration.options, 'default')
+  if (text === undefined) return null
+  if (type === 'string' || type === 'bytes')
+    return bytesOfLiteral(text).toString(type === 'bytes' ? 'base64' : 'utf8')
+  return /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(text) ? new JsonNumber(text) : null
+}
