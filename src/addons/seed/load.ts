@@ -141,6 +141,7 @@ async function readTopic(
     (!config.has('message.timestamp.type') && setting('message.timestamp.type') === 'LogAppendTime')
   const valueSchema = catalog.topicDefault(fields.valueSchema, `${name}-value`)
   const rules: TopicRules = {
+    name,
     partitions,
     isCompacted: setting('cleanup.policy').includes('compact'),
     maxBatchBytes: Number(setting('max.message.bytes')),

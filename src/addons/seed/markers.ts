@@ -22,6 +22,8 @@ export interface Marker {
   readonly fingerprint: string
   /** The time from which relative timestamps count. */
   readonly startMs: number
+  /** The time for which records were generated. Undefined if the topic has none. */
+  readonly generatedMs?: number | undefined
 }
 
 export class Markers {
@@ -41,13 +43,15 @@ export class Markers {
     const found = await fetchStableOffsets(this.#client, this.#group, new Map([[topic, [0]]]))
     const metadata = found.get(topic)?.get(0)?.metadata
     this.#hasGroup ||= metadata !== undefined
-    const [fingerprint, startMs] = metadata?.split(' ') ?? []
-    return fingerprint ? { fingerprint, startMs: Number(startMs) } : undefined
+    const [fingerprint, startMs, generated] = metadata?.split(' ') ?? []
+    const generatedMs = generated === undefined ? undefined : Number(generated)
+    return fingerprint ? { fingerprint, startMs: Number(startMs), generatedMs } : undefined
   }
 
   /** Sets the topic's marker, or clears it if `marker` is undefined. */
   async set(topic: string, marker: Marker | undefined): Promise<void> {
-    const metadata = marker === undefined ? '' : `${marker.fingerprint} ${marker.startMs}`
+    const words = [marker?.fingerprint, marker?.startMs, marker?.generatedMs]
+    const metadata = words.filter((word) => word !== undefined).join(' ')
     const offsets = new Map([
       [topic, new Map([[0, { offset: 0, leaderEpoch: NO_EPOCH, metadata }]])],
     ])

@@ -1,5 +1,6 @@
 // Turns the record files of a topic into encoded records, and checks that the topic accepts them.
 import { createHash } from 'node:crypto'
+import { randomOf } from '../../../base/random.ts'
 import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import type { Warn } from '../record-files/entry.ts'
 import {
@@ -15,13 +16,22 @@ import { type Field, suggestion } from './field.ts'
 import type { Formats } from './compatibility.ts'
 import { encodeJson, type FileRecord, recordOfJson } from '../record-files/file-record.ts'
 import type { SeedFolder } from './folder.ts'
+import { isGenerated, readGenerated } from './generated-source.ts'
 import { maxSizeOf } from './partitioning.ts'
 import { fileReader } from '../record-files/record-file.ts'
 import { failureOf, isInlineRecord, readSource, type RecordSource } from './record-source.ts'
 import type { Encoder, SchemaCatalog, SchemaSelector } from './schema-catalog.ts'
-import { MAX_SEED_RECORDS, type SeedRecord, type SeedSchema, type TopicData } from './seed.ts'
+import {
+  type Generation,
+  MAX_SEED_BYTES,
+  MAX_SEED_RECORDS,
+  type SeedRecord,
+  type SeedSchema,
+  type TopicData,
+} from './seed.ts'
 
 export interface TopicRules {
+  readonly name: string
   readonly partitions: number
   readonly isCompacted: boolean
   readonly maxBatchBytes: number
@@ -46,6 +56,14 @@ interface LoaderOptions {
   readonly progress?: (message: string) => void
 }
 
+/** The records of one `generate` item, which start at the index `first` among the topic's. */
+interface GeneratedRun {
+  readonly first: number
+  readonly count: number
+  readonly identity: string
+  readonly recordAt: (index: number, nowMs: number) => SeedRecord
+}
+
 type Part = 'key' | 'value'
 
 const SCHEMA_FIELDS = { key: 'keySchema', value: 'valueSchema' } as const
@@ -62,6 +80,7 @@ export class RecordLoader {
   readonly #catalog: SchemaCatalog
   readonly #options: LoaderOptions
   #count = 0
+  #generatedBytes = 0
 
   constructor(folder: SeedFolder, catalog: SchemaCatalog, options: LoaderOptions) {
     this.#folder = folder
@@ -73,7 +92,13 @@ export class RecordLoader {
   async read(items: readonly Field[], rules: TopicRules): Promise<TopicData | undefined> {
     const records: SeedRecord[] = []
     const hash = createHash('sha256')
+    const runs: GeneratedRun[] = []
     for (const item of items) {
+      if (isGenerated(item)) {
+        runs.push(await this.#generate(item, runs.length, rules, records))
+        hash.update(runs.at(-1)!.identity)
+        continue
+      }
       if (isInlineRecord(item)) {
         const json = item.json()
         hash.update(json)
@@ -91,7 +116,45 @@ export class RecordLoader {
       }
     }
     if (records.length === 0) return undefined
-    return { records, hash: hash.digest('hex'), maxBatchBytes: rules.maxBatchBytes }
+    const generation =
+      runs.length === 0 ? undefined : generationOf(runs, records, this.#options.nowMs)
+    return { records, hash: hash.digest('hex'), maxBatchBytes: rules.maxBatchBytes, generation }
+  }
+
+  /** Appends the records of an item. `position` counts the topic's earlier generated items. */
+  async #generate(
+    item: Field,
+    position: number,
+    rules: TopicRules,
+    records: SeedRecord[],
+  ): Promise<GeneratedRun> {
+    const formats = await this.#catalog.formats()
+    const defaultRandomSeed = randomOf(0, `${position} ${rules.name}`).uint32()
+    const source = await readGenerated(item, { ...rules, formats, defaultRandomSeed })
+    const { count, identity } = source
+    const first = records.length
+    const recordAt = (index: number, nowMs: number): SeedRecord => {
+      try {
+        const entry = source.record(index, nowMs)
+        if (rules.isCompacted && entry.key.bytes === null)
+          item.fail('The topic is compacted, so its records need keys. Add keyField: FIELD.')
+        const isNew = first + index === records.length
+        return isNew ? this.#recordOf(entry, rules) : this.#encoded(entry, rules)
+      } catch (error) {
+        if (!(error instanceof ImportFormatError)) throw error
+        return item.fail(withoutLine(error.message))
+      }
+    }
+    for (let index = 0; index < count; index++) {
+      records.push(recordAt(index, this.#options.nowMs))
+      this.#generatedBytes += maxSizeOf(records.at(-1)!)
+      if (this.#generatedBytes <= MAX_SEED_BYTES) continue
+      item.fail(
+        `The generated records exceed the limit of ${MAX_SEED_BYTES} bytes. Generate fewer, or ` +
+          "use 'samsa produce --generate'.",
+      )
+    }
+    return { first, count, identity, recordAt }
   }
 
   #readInline(item: Field, json: string, rules: TopicRules): SeedRecord {
@@ -143,6 +206,10 @@ export class RecordLoader {
     if (this.#count % RECORDS_PER_PROGRESS === 0) {
       this.#options.progress?.(`Read ${this.#count} seed records`)
     }
+    return this.#encoded(entry, rules, ownSchema)
+  }
+
+  #encoded(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
     const { key, value, headers, partition, timestamp, isRelative } = entry
     const keyEncoder = this.#encoderOf(entry, 'key', rules.keySchema)
     const valueEncoder = this.#encoderOf(entry, 'value', rules.valueSchema)
@@ -201,6 +268,30 @@ export class RecordLoader {
     const selector = { subject, version, message } as SchemaSelector
     return this.#catalog.encoder(selector, reject)
   }
+}
+
+function generationOf(
+  runs: readonly GeneratedRun[],
+  records: SeedRecord[],
+  nowMs: number,
+): Generation {
+  const { length: prefixLength } = idPrefix(0)
+  const generation = {
+    timeMs: nowMs,
+    moveTo(timeMs: number): void {
+      if (timeMs === generation.timeMs) return
+      generation.timeMs = timeMs
+      for (const { first, count, recordAt } of runs) {
+        for (let index = 0; index < count; index++) {
+          const [old, record] = [records[first + index]!, recordAt(index, timeMs)]
+          if (record.keySchema) record.key!.set(old.key!.subarray(0, prefixLength))
+          record.value!.set(old.value!.subarray(0, prefixLength))
+          records[first + index] = record
+        }
+      }
+    },
+  }
+  return generation
 }
 
 function fail({ line }: FileRecord, field: string, message: string): never {

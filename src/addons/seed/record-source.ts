@@ -33,6 +33,7 @@ export function isInlineRecord(item: Field): boolean {
 /** Rejects the options of a record file if they are written as fields of the topic. */
 export function rejectSourceFields(topic: Field): void {
   for (const [name, field] of topic.entries()) {
+    if (name === 'generate') field.fail('Write this field as records: { generate: N }.')
     if (name !== 'file' && !FORM_OPTIONS.some((option) => option === name)) continue
     const fields = name === 'file' ? 'file: FILE' : `file: FILE, ${name}: ...`
     field.fail(`This field belongs to a record file. Write it as records: { ${fields} }.`)

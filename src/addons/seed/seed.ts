@@ -56,6 +56,15 @@ export interface TopicData {
   readonly hash: string
   /** The topic's effective `max.message.bytes`. */
   readonly maxBatchBytes: number
+  /** Undefined unless some of the records are generated. */
+  readonly generation?: Generation | undefined
+}
+
+export interface Generation {
+  /** The time from which the times inside the generated keys and values count. */
+  readonly timeMs: number
+  /** Replaces the generated records with those of another time, keeping their schema IDs. */
+  moveTo(timeMs: number): void
 }
 
 export interface SeedRecord {

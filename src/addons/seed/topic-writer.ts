@@ -62,6 +62,8 @@ export async function writeTopic(
   const isEmpty = ends.every((end) => end === 0)
   const found = await markers?.get(name)
   if (!isEmpty && found === undefined) return false
+  // Continue with the records that the interrupted run, or another node, has generated.
+  if (found?.generatedMs !== undefined) data.generation?.moveTo(found.generatedMs)
   const parts = fitsPartitions(data.records, ends.length)
     ? splitByPartition(data.records, ends.length, topic.partitioner)
     : undefined
@@ -74,7 +76,7 @@ export async function writeTopic(
   if (isEmpty && options.keepsRecords) await disableDefaultRetention(client, topic, log)
   if (isEmpty || isResumed) {
     const startMs = isEmpty ? options.nowMs : found!.startMs
-    await markers?.set(name, { fingerprint, startMs })
+    await markers?.set(name, { fingerprint, startMs, generatedMs: data.generation?.timeMs })
     const producerId = producerIdOf(topicId, fingerprint)
     const plan = { name, parts, maxBatchBytes: data.maxBatchBytes, producerId, startMs }
     const starts = isEmpty ? ends : await resumePoints(client, plan, ends)
@@ -120,7 +122,8 @@ function fingerprintOf(
   parts: Plan['parts'],
   maxBatchBytes: number,
 ): string {
-  const counts = parts.map((part) => part.length).join()
+  // A generated key can contain a time, so the counts can differ between two loads of one seed.
+  const counts = data!.generation ? parts.length : parts.map((part) => part.length).join()
   const suffix = partitioner === 'murmur2' ? '' : ` ${partitioner}`
   return sha256(`${data!.hash} ${maxBatchBytes} ${counts}${suffix}`).toString('hex', 0, 16)
 }

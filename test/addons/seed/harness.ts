@@ -23,6 +23,7 @@ export function load(
   files: Files,
   config: Record<string, string> = {},
   warnings: string[] = [],
+  nowMs = NOW,
 ): Promise<Seed> {
   const fs = new MemoryFileSystem({ defer: (run) => run(), now: () => NOW })
   for (const [name, content] of Object.entries(files)) {
@@ -32,7 +33,7 @@ export function load(
   return loadSeed({
     fs,
     directory: '/seed',
-    nowMs: NOW,
+    nowMs,
     brokerSetting: (name) => config[name],
     warn: (message) => warnings.push(message),
   })
