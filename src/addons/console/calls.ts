@@ -17,6 +17,7 @@ import { parseImport } from './import.ts'
 import { describeNodes } from './nodes.ts'
 import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
+import { generateSample } from './sample.ts'
 import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
@@ -75,6 +76,7 @@ export const calls: CallTable = {
   produce: produceRecords,
   write: writeRecords,
   parseImport,
+  sample: generateSample,
   sendBack,
   missingCoordinators,
   groups: groupEntries,

@@ -75,6 +75,11 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly sendBack: { asked: SendBackRequest; answer: WriteResult }
   readonly produce: { asked: ProduceRequest; answer: readonly ProducedTo[] }
   readonly write: { asked: ProduceRequest; answer: WriteResult }
+  /** Generates JSON for the encoders' schemas. The key is null if its encoder has no schema. */
+  readonly sample: {
+    asked: Required<Pick<ProduceRequest, 'topic' | 'encoders'>>
+    answer: { key: string | null; value: string }
+  }
   readonly missingCoordinators: { asked: { of: 'groups' | 'transactions' }; answer: number }
   readonly groups: { asked: EmptyBody; answer: readonly GroupEntry[] }
   readonly groupFigures: { asked: { groups: readonly string[] }; answer: readonly GroupStats[] }

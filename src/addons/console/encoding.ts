@@ -51,7 +51,10 @@ async function writerOf(
   return session.schemas.registry().writer(schema, encoder.message)
 }
 
-function schemaNamed({ schemas }: ClusterSession, name: SchemaName): Promise<RegisteredSchema> {
+export function schemaNamed(
+  { schemas }: ClusterSession,
+  name: SchemaName,
+): Promise<RegisteredSchema> {
   const { registry } = schemas.registry()
   if ('subject' in name) return registry.version(name.subject)
   if (Number.isInteger(name.id)) return registry.schema(name.id, name.forSubject)

@@ -211,3 +211,22 @@ test("reads and writes with the schema that the ID has in the context of the top
   await bench.produce('t', [{ key: null, value: hex(SMALL) }])
   expect((await whole(0)).decoded.value).toMatchObject({ text: '{"id":7,"who":"Li"}' })
 })
+
+test('generates a sample that the same encoders can write', async () => {
+  const { bench, register, rows } = await start()
+  // Loading a module takes real time, during which the harness would advance its clock.
+  await import('../../../src/addons/registry/generator/index.ts')
+  await register('t-key', { schemaType: 'JSON', schema: '{"required":["id"]}' })
+  const subject = (name: string) => ({ as: 'registry', subject: name }) as const
+  const encoders = { key: subject('t-key'), value: subject('t-value') }
+  const { key, value } = await bench.ask('sample', { topic: 't', encoders })
+  expect(JSON.parse(value)).toEqual({ id: JSON.parse(key).id, who: expect.any(String) })
+  await bench.ask('produce', { topic: 't', records: [draft(value)], encoders })
+  expect(await rows()).toHaveLength(1)
+  const file = { as: 'avro', name: 'a.avsc', base64: btoa(ORDER) } as const
+  expect(await bench.ask('sample', { topic: 't', encoders: { value: file } })).toEqual({
+    key: null,
+    value: expect.stringContaining('"who"'),
+  })
+  await expect(bench.ask('sample', { topic: 't', encoders: {} })).rejects.toThrow('needs a schema')
+})

@@ -1,11 +1,13 @@
 // The dialog for producing records. It keeps its input after it is closed, because the next record
 // is usually similar to the last one.
 import { useContext, useMemo, useRef, useState } from 'preact/hooks'
+import { indentJson } from '../../../../base/exact-json.ts'
 import { Term } from '../../ui/term.tsx'
 import type { Decoders, Encoder, ProducedTo, FullRecord, WriteResult } from '../contract.ts'
 import { pathTo, withQuery } from './routing.ts'
 import { ask } from './ask.ts'
 import { ClusterContext } from './cluster.ts'
+import { isOfFile } from './decoder-dialog.tsx'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { EncoderField, SchemaView } from './encoder-field.tsx'
 import { TextField } from './fields.tsx'
@@ -87,6 +89,7 @@ export function ProduceDialog({
         )}
         <Key form={form} set={set} partitions={partitions} />
         <Value form={form} set={set} />
+        <Sample form={form} set={set} formats={formats} />
         <Encoding form={form} set={set} formats={formats} />
         <Headers form={form} set={set} />
         <Failure error={error ?? subjects.error} />
@@ -231,6 +234,28 @@ function Value({ form, set }: PartProps) {
         value={form.isTombstone ? '' : form.value.text}
         onInput={(event) => set({ value: { text: event.currentTarget.value } })}
       />
+    </div>
+  )
+}
+
+/** Fills the form from the selected schemas. Renders nothing if the value has no schema. */
+function Sample({ form, set, formats }: PartProps & { readonly formats: TopicFormats }) {
+  const encoders = {
+    key: encoderOf(form, 'key', formats),
+    value: encoderOf(form, 'value', formats),
+  }
+  const { error, start } = useAction(async () => {
+    const { key, value } = await ask('sample', { topic: formats.topic, encoders })
+    const text = form.isLines ? [...linesOf(form.value), value].join('\n') : indentJson(value)
+    set({ value: { text }, isTombstone: false, ...(key !== null && { key: { text: key } }) })
+  })
+  if (encoders.value.as !== 'registry' && !isOfFile(encoders.value)) return null
+  return (
+    <div class="stacked">
+      <button type="button" class="button add" onClick={() => start()}>
+        Generate sample
+      </button>
+      <Failure error={error} />
     </div>
   )
 }
