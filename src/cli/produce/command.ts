@@ -14,6 +14,8 @@ import { pairOption } from '../shared/option-values.ts'
 import { schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
+import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
+import { generatedRecords } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
@@ -71,6 +73,7 @@ export const produceDeclaration = {
     },
     ...FORMAT_OPTIONS,
     ...WRITING_OPTIONS,
+    ...GENERATE_OPTIONS,
   },
   examples: [
     'echo hello | samsa produce greetings',
@@ -78,6 +81,7 @@ export const produceDeclaration = {
     'samsa produce customers --format table --key-field id < customers.csv',
     'samsa consume orders --from-beginning --json | samsa produce copy --json',
     'samsa produce orders --schema-registry localhost:8081 < orders.jsonl',
+    'samsa produce orders --schema-registry localhost:8081 --generate 100',
   ],
 } as const satisfies CommandDeclaration
 
@@ -99,7 +103,9 @@ export async function produce(context: CommandContext, words: readonly string[])
   if (json && separator !== undefined) {
     throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
   }
-  const form = formOf(options)
+  const generation = generationOf(context, options)
+  const form = generation ? undefined : formOf(options)
+  const readsLines = (generation ?? form) === undefined
   const applyOptions = recordOptions(options)
   const sending = {
     acks: acksOf(options.acks),
@@ -107,7 +113,8 @@ export async function produce(context: CommandContext, words: readonly string[])
     partitioner: partitionerOf(options.partitioner),
     codecs: new Codecs(),
     hasOwnPartitions: options.partition === undefined,
-  }
+    unit: generation ? 'record' : 'line',
+  } as const
   return withClient(
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
@@ -116,18 +123,21 @@ export async function produce(context: CommandContext, words: readonly string[])
       // The limit applies after compression.
       const sizeLimit = async () =>
         sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
-      const batches =
-        form === undefined
+      const batches = generation
+        ? generatedRecords(context, generation, writers!)
+        : form === undefined
           ? lineRecords(context, options, writers)
           : fileRecords(context, form, writers, sizeLimit)
       const sender = new Sender(context, client, topic, sending)
-      if (context.isInteractive && form === undefined) {
+      if (context.isInteractive && readsLines) {
         context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
       }
       try {
         for await (const batch of batches) {
           await sender.send(batch, applyOptions)
-          if (form !== undefined) sender.showProgress()
+          // The broker would reject the remaining generated records for the same reason.
+          if (generation && sender.refused > 0) break
+          if (!readsLines) sender.showProgress()
         }
       } finally {
         sender.finish()

@@ -18,7 +18,7 @@ export const FORMAT_OPTIONS = {
       'records (an export or any dump), kcat, rpk, kaf, kafka-ui or redpanda-console (their JSON ' +
       'output), or avro (a container file)',
   ),
-  'key-field': text('NAME', 'values, table, avro: Copy this field to the key'),
+  'key-field': text('NAME', 'values, table, avro, --generate: Copy this field to the key'),
   'timestamp-field': text('NAME', 'values, table, avro: Take the timestamp from this field'),
   'timestamp-unit': text(
     'UNIT',

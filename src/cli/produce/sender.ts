@@ -50,6 +50,8 @@ interface SenderOptions extends Omit<ProducerOptions, 'client' | 'trouble'> {
    * that line.
    */
   readonly hasOwnPartitions: boolean
+  /** What `InputRecord.line` counts, for messages (default: line). */
+  readonly unit?: 'line' | 'record'
 }
 
 export class Sender {
@@ -63,6 +65,7 @@ export class Sender {
   readonly #topic: string
   readonly #producer: Producer
   readonly #hasOwnPartitions: boolean
+  readonly #unit: string
   #hasWarnedOfTimestamp = false
   #sent = 0
   #progressAt: number
@@ -78,13 +81,14 @@ export class Sender {
     context: CommandContext,
     client: Client,
     topic: string,
-    { hasOwnPartitions, ...sending }: SenderOptions,
+    { hasOwnPartitions, unit = 'line', ...sending }: SenderOptions,
   ) {
     this.#context = context
     this.#client = client
     this.#topic = topic
     this.#progressAt = context.clock.monotonic() + PROGRESS_INTERVAL_MS
     this.#hasOwnPartitions = hasOwnPartitions
+    this.#unit = unit
     const trouble = (error: Error | null): void => this.#onRetriableError(error)
     this.#producer = new Producer({
       client,
@@ -141,9 +145,9 @@ export class Sender {
     this.#deliveryTimer?.cancel()
     this.#producer.close()
     const unreported = this.refused - MAX_REPORTED_LINES
-    const lines = unreported === 1 ? 'line was' : 'lines were'
+    const lines = unreported === 1 ? `${this.#unit} was` : `${this.#unit}s were`
     const more = unreported > 0 ? `${unreported} more ${lines} rejected; ` : ''
-    const lost = this.#failure && `; line ${this.#lostFrom} is the first that was not sent`
+    const lost = this.#failure && `; ${this.#unit} ${this.#lostFrom} is the first that was not sent`
     this.#context.error(`${more}${this.#sentText()} to ${this.#topic}${lost ?? ''}\n`)
   }
 
@@ -177,7 +181,7 @@ export class Sender {
     const warning = this.#hasWarnedOfTimestamp ? undefined : timestampWarning(timestamp)
     if (warning === undefined) return
     this.#hasWarnedOfTimestamp = true
-    this.#context.error(`samsa: line ${line}: ${warning}\n`)
+    this.#context.error(`samsa: ${this.#unit} ${line}: ${warning}\n`)
   }
 
   #onResult(line: number, record: KeptFields, error: Error | null): void {
@@ -216,7 +220,7 @@ export class Sender {
   #refuse(line: number, error: Error, advice = ''): void {
     if (++this.refused > MAX_REPORTED_LINES) return
     this.#context.error(
-      `samsa: line ${line} was not sent: ${printableLines(error.message)}${advice}\n`,
+      `samsa: ${this.#unit} ${line} was not sent: ${printableLines(error.message)}${advice}\n`,
     )
   }
 

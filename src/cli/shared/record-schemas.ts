@@ -6,7 +6,7 @@ import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { ConsumedRecord, ProducerRecord } from '../../client/index.ts'
 import type { DecodedField } from '../../client/record-json.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import type { RecordCodec, RegistryClient } from '../../addons/registry/serde/index.ts'
+import type { RecordCodec, RecordType, RegistryClient } from '../../addons/registry/serde/index.ts'
 import { schemaHeader, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { ColumnType } from '../../addons/record-files/table-cells.ts'
 import { columnTypesOf } from '../../addons/seed/column-types.ts'
@@ -208,6 +208,7 @@ function plainReader(context: CommandContext, filter: RecordFilter | undefined):
 }
 
 interface SchemaWriter extends Pick<RecordCodec, 'encode'> {
+  readonly recordType: () => RecordType
   /** Returns the types of the schema's fields. Undefined for a Protobuf descriptor file. */
   readonly columnTypes?: (() => ReadonlyMap<string, ColumnType>) | undefined
 }
@@ -238,7 +239,11 @@ export async function schemaWriters(
       })
       const message = options[`${part}-message`]
       const writer = new formats.SchemaRecords(registry).writer(found, message)
-      return { ...writer, columnTypes: () => columnTypesOf(formats, found.schema, message) }
+      return {
+        ...writer,
+        recordType: () => formats.recordTypeOf(found.schema, message),
+        columnTypes: () => columnTypesOf(formats, found.schema, message),
+      }
     } catch (error) {
       if (!isSchemaError(error)) throw error
       if (error.code === 40_401 && references.length === 0) {
@@ -376,11 +381,12 @@ function fileCodec(
   const schema = isSchemaText(path) || !isFile ? schemaOfFile(context, path) : undefined
   try {
     const message = options[`${part}-message`]
-    const codec = formats.codecOfFile({
+    const file = {
       type: schema?.type ?? 'PROTOBUF',
       bytes: schema === undefined ? readFile(context.fs, path)! : Buffer.from(schema.text),
       message,
-    })
+    }
+    const codec = formats.codecOfFile(file)
     const columnTypes =
       schema &&
       (() =>
@@ -389,7 +395,7 @@ function fileCodec(
           formats.parseSchema({ type: schema.type, text: schema.text }),
           message,
         ))
-    return { ...codec, columnTypes }
+    return { ...codec, columnTypes, recordType: () => formats.recordTypeOfFile(file) }
   } catch (error) {
     if (!isSchemaError(error)) throw error
     const advice =

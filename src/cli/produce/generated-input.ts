@@ -1,0 +1,71 @@
+// Generates the records of `samsa produce --generate` in small batches, at the requested rate.
+import { isError } from '../../../base/built-in-types.ts'
+import { printableLines } from '../../../base/printable.ts'
+import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { shellWord } from '../shared/hints.ts'
+import type { SchemaWriters } from '../shared/record-schemas.ts'
+import type { Generation } from './generate-options.ts'
+import type { InputRecord } from './sender.ts'
+
+const MAX_BATCH_RECORDS = 1000
+const MAX_BATCH_BYTES = 512 * 1024
+/** After a stall, the rate is exceeded only to catch up on this much time. */
+const MAX_BACKLOG_MS = 1000
+
+/** Throws StartFailure if a valid record cannot be generated. */
+export async function* generatedRecords(
+  context: CommandContext,
+  generation: Generation,
+  writers: SchemaWriters,
+): AsyncGenerator<InputRecord[]> {
+  const { clock } = context
+  const { count, rate, startMs } = generation
+  const intervalMs = rate === undefined ? 0 : 1000 / rate
+  try {
+    const generate = await encodingGenerator(generation, writers)
+    let dueAt = clock.monotonic()
+    for (let index = 0; index < count;) {
+      if (dueAt > clock.monotonic()) await context.pause(Math.ceil(dueAt - clock.monotonic()))
+      const now = Math.max(dueAt, clock.monotonic())
+      dueAt = Math.max(dueAt, now - MAX_BACKLOG_MS)
+      const batch: InputRecord[] = []
+      const end = Math.min(count, index + MAX_BATCH_RECORDS)
+      for (let bytes = 0; index < end && bytes < MAX_BATCH_BYTES && dueAt <= now; index++) {
+        const offsetMs = Math.round(index * (intervalMs || 1))
+        const record = generate(index, startMs === undefined ? clock.now() : startMs + offsetMs)
+        batch.push({ line: index + 1, record })
+        bytes += record.value.length + (record.key?.length ?? 0)
+        dueAt += intervalMs
+      }
+      yield batch
+    }
+  } catch (error) {
+    if (!isError(error) || error.name !== 'GenerationError') throw error
+    throw new StartFailure(printableLines(error.message), EXIT_FAILURE, error)
+  }
+}
+
+async function encodingGenerator(
+  { randomSeed, keyField, fixed }: Generation,
+  writers: SchemaWriters,
+) {
+  const formats = await import('../../addons/registry/bundled-formats.ts')
+  const { recordGenerator } = await formats.loadGenerator()
+  const generate = recordGenerator({
+    value: { type: writers.value!.recordType(), fixed: fixed.value },
+    key: writers.key && { type: writers.key.recordType(), fixed: fixed.key },
+    keyField,
+    randomSeed,
+    advice: (part, path) =>
+      `Give it a value with ${part === 'key' ? '--set-key' : '--set'} ${shellWord(path)}=VALUE.`,
+  })
+  return (index: number, timestamp: number) => {
+    const { key, value } = generate(index, timestamp)
+    return {
+      timestamp,
+      key: key === null ? null : (writers.key?.encode(key) ?? Buffer.from(key)),
+      value: writers.value!.encode(value),
+    }
+  }
+}

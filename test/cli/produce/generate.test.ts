@@ -1,0 +1,92 @@
+// Tests `samsa produce --generate` with an in-process broker and registry.
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { consume } from '../../../src/cli/consume/command.ts'
+import { produce } from '../../../src/cli/produce/command.ts'
+import { generatedRecords } from '../../../src/cli/produce/generated-input.ts'
+import { schemaWriters } from '../../../src/cli/shared/record-schemas.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { startKafka } from '../../../src/testing/index.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const FILES = {
+  '/a.proto': 'syntax = "proto3"; message A { string id = 1; string at = 2; string city = 3; }',
+  '/key.json': '{"properties":{"id":{"type":"string"}},"required":["id","shard"]}',
+  '/hard.json': '{"properties":{"a":{"type":"string","pattern":"^(?=secret)"}},"required":["a"]}',
+}
+
+let kafka: Awaited<ReturnType<typeof startKafka>>
+beforeAll(async () => {
+  kafka = await startKafka({ schemaRegistry: true })
+})
+afterAll(() => kafka.stop())
+
+/** Runs a command line in which `@` is replaced by the registry option. */
+async function run(command: typeof produce, line: string) {
+  const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock() })
+  for (const [path, text] of Object.entries(FILES)) context.addFile(path, text)
+  const words = line.replace('@', `--schema-registry ${kafka.schemaRegistryUrl}`).split(' ')
+  return {
+    code: await command(context, [...words, '-b', kafka.bootstrapServers]),
+    ...context.printed,
+  }
+}
+
+test('sends the same records for the same random seed and start time', async () => {
+  const line =
+    'same @ --value-schema /a.proto --key-schema /key.json --generate 3 --set city=Rome ' +
+    '--set-key shard=4 --start-time 2026-01-01 --random-seed'
+  for (const seed of [7, 7, 8])
+    expect(await run(produce, `${line} ${seed}`)).toMatchObject({
+      code: 0,
+      error: '3 records sent to same\n',
+    })
+  const { out } = await run(consume, 'same @ --from-beginning --json')
+  const all = out
+    .trim()
+    .split('\n')
+    .map((each) => ({ ...JSON.parse(each), offset: 0 }))
+  expect(all.slice(3, 6)).toEqual(all.slice(0, 3))
+  expect(new Set(all.map(({ value }) => value.id)).size).toBe(6)
+  expect(all[1]).toMatchObject({
+    key: { id: all[1].value.id, shard: 4 },
+    value: { at: '2026-01-01T00:00:00.001Z', city: 'Rome' },
+  })
+})
+
+test('keeps to the rate, and catches up on at most one second after a stall', async () => {
+  let now = 0
+  const clock = { ...systemClock(), now: () => now, monotonic: () => now }
+  const context = fakeContext({ clock, pause: async (ms) => void (now += ms) })
+  context.addFile('/a.proto', FILES['/a.proto'])
+  const writers = await schemaWriters(context, { 'value-schema': '/a.proto' }, 't')
+  const fixed = { key: new Map(), value: new Map() }
+  const generation = { count: 6, rate: 2, randomSeed: 1, startMs: undefined, keyField: 'id', fixed }
+  const sent = []
+  for await (const batch of generatedRecords(context, generation, writers)) {
+    sent.push(`${batch.length} at ${now}`)
+    if (now === 500) now = 60_000
+  }
+  expect(sent).toEqual(['1 at 0', '1 at 500', '3 at 60000', '1 at 60500'])
+})
+
+test('stops after the first batch that the broker rejects', async () => {
+  const line = `large --value-schema /a.proto --generate 5 --set city=${'x'.repeat(2_000_000)}`
+  expect(await run(produce, line)).toMatchObject({
+    code: 1,
+    error: expect.stringMatching(/^samsa: record 1 was not sent.*\n0 records sent to large\n$/),
+  })
+})
+
+test.each([
+  ['--generate 1', 'needs a schema'],
+  ['--set a=1', '--set requires --generate'],
+  ['@ --generate 1 --json', 'Cannot use --json with --generate'],
+  ['@ --generate 1 --rate 0', "Invalid value '0' for --rate"],
+  ['@ --generate 1 --random-seed 4294967296', 'from 0 to 4294967295'],
+  ['@ --generate 1 --set-key a=1', 'requires --key-schema'],
+  ['--generate 1 --value-schema /a.proto --key-field di', 'Expected one of: id, at, city'],
+  ['--generate 1 --value-schema /hard.json', 'Give it a value with --set a=VALUE.'],
+])('rejects %s', async (line, message) => {
+  await expect(run(produce, `t ${line}`)).rejects.toThrow(message)
+})
