@@ -8,6 +8,7 @@ import { startProgram } from '../../support/program.ts'
 import { checkDebezium } from './debezium.ts'
 import { checkFigures } from './figures.ts'
 import { checkFixture } from './fixture.ts'
+import { checkGenerated } from './generated.ts'
 import { checkLarge } from './large.ts'
 import { checkSerializers } from './serializers.ts'
 
@@ -15,6 +16,7 @@ const CHECKS = {
   serializers: checkSerializers,
   debezium: checkDebezium,
   fixture: checkFixture,
+  generated: checkGenerated,
   large: checkLarge,
   figures: checkFigures,
 }

@@ -98,6 +98,43 @@ export const SCHEMA_CHECKS: Readonly<Record<string, Check>> = {
     }
   },
 
+  'schemas: a generated sample fills the produce form': async (_, scene) => {
+    if (scene.start === undefined) return
+    const own = await startWithConsole(['--schema-registry-port', '0'])
+    try {
+      const { registry } = await call(own, 'cluster', {})
+      await register(registry, 'sample-value', { schema: ORDER })
+      await register(registry, 'sample-key', { schemaType: 'PROTOBUF', schema: EVENTS })
+      await register(registry, 'endless', {
+        schemaType: 'PROTOBUF',
+        schema: 'message A { required A next = 1; }',
+      })
+      await create(new Kafka({ brokers: [own.bootstrap], logLevel: logLevel.NOTHING }), 'sample', 1)
+      const visitor = await Visitor.arrive(scene.browser, own.url)
+      const { page } = visitor
+      const textOf = (name: string) => page.getByRole('textbox', { name, exact: true }).inputValue()
+      await visitor.open('/topics/sample')
+      await visitor.button('Produce')
+      await visitor.button('Generate sample')
+      await until('a sample', WAIT_MS, async () => (await textOf('Value')) !== '')
+      const sample = JSON.parse(await textOf('Value'))
+      assert.deepEqual(JSON.parse(await textOf('Key')), { id: sample.id })
+      await visitor.button('Produce')
+      await page.getByText('Produced to partition 0 at offset 0').waitFor()
+      assert.deepEqual(await visitor.column(4), [JSON.stringify(sample)])
+      await page.getByLabel('Value format').selectOption('Subject endless')
+      await visitor.button('Generate sample')
+      await page.getByRole('alert').getByText('Cannot generate the field "next"').waitFor()
+      assert.deepEqual(JSON.parse(await textOf('Value')), sample)
+      await page.getByLabel('Value format').selectOption({ index: 0 })
+      await page.getByRole('button', { name: 'Generate sample' }).waitFor({ state: 'detached' })
+      assert.deepEqual(visitor.problems, [])
+      await visitor.leave()
+    } finally {
+      await own.stop()
+    }
+  },
+
   'schemas: decoders are chosen for a topic, and remembered': async (visitor, scene) => {
     await create(scene.kafka, 'rules', 1)
     await send(scene.kafka, 'rules', [{ key: hex('0020000000000001'), value: hex('089601') }])
