@@ -50,7 +50,8 @@ information, and \`samsa --version\` prints the version. If Samsa is installed i
 \`npx samsa\`. In a checkout of the repository, run \`bin/samsa\`.
 
 If the description of an option starts with the name of an action, such as "create:", the option
-applies only to that action.
+applies only to that action. Other actions reject it or print a warning. An action that destroys data
+always rejects it.
 `
 
 const EXIT_CODES = `## Exit codes

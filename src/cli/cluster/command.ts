@@ -2,6 +2,7 @@
 // the user can watch, kill and pause nodes, or hand them over to Apache Kafka.
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { portNumber } from '../shared/configuration.ts'
@@ -34,14 +35,20 @@ export const clusterDeclaration = {
     'hand-over [N]': 'Migrate node N, or all nodes, to Apache Kafka while clients keep running',
   },
   options: {
-    nodes: { type: 'string', short: 'n', value: 'N', doc: 'start: Run N nodes (default: 3)' },
+    nodes: {
+      type: 'string',
+      short: 'n',
+      value: 'N',
+      actions: ['start'],
+      doc: 'Run N nodes (default: 3)',
+    },
     port: {
       type: 'string',
       short: 'p',
       value: 'N',
+      actions: ['start', 'hand-over'],
       doc:
-        'start: Use port N for the first node and the following ports for the others ' +
-        '(default: 9092)',
+        'Use port N for the first node and the following ports for the others ' + '(default: 9092)',
     },
     'data-dir': {
       type: 'string',
@@ -56,54 +63,82 @@ export const clusterDeclaration = {
       short: 's',
       multiple: true,
       value: 'KEY=VALUE',
+      actions: ['start', 'hand-over'],
       doc:
-        'start: Set a configuration key on every node and remember it for later starts ' +
-        '(repeatable)',
+        'Set a configuration key on every node and remember it for later starts ' + '(repeatable)',
     },
     like: {
       ...LIKE_OPTION,
-      doc: `start: ${LIKE_OPTION.doc}. The cluster remembers it for later starts`,
+      actions: ['start', 'hand-over'],
+      doc: `${LIKE_OPTION.doc}. The cluster remembers it for later starts`,
     },
     seed: {
       type: 'string',
       value: 'DIR',
-      doc: 'start: Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
+      actions: ['start'],
+      isStrict: true,
+      doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
     },
     'schema-registry-port': {
       type: 'string',
       value: 'N',
-      doc: 'start: Serve a schema registry on port N of localhost',
+      actions: ['start'],
+      isStrict: true,
+      doc: 'Serve a schema registry on port N of localhost',
     },
     host: {
       type: 'string',
       value: 'NAME',
+      actions: ['start', 'hand-over'],
       doc:
-        'start: Make a new cluster listen on NAME (default: localhost). hand-over: Move a ' +
-        'running cluster to NAME',
+        'Make a new cluster listen on NAME, or move a running cluster there ' +
+        '(default: localhost)',
     },
     to: {
       type: 'string',
       value: 'FOLDER',
-      doc: 'hand-over: Migrate in place to the Apache Kafka installation in FOLDER',
+      actions: ['hand-over'],
+      isStrict: true,
+      doc: 'Migrate in place to the Apache Kafka installation in FOLDER',
     },
-    back: { type: 'boolean', doc: 'hand-over: Migrate in place from Apache Kafka back to Samsa' },
+    back: {
+      type: 'boolean',
+      actions: ['hand-over'],
+      isStrict: true,
+      doc: 'Migrate in place from Apache Kafka back to Samsa',
+    },
     plan: {
       type: 'string',
       value: 'HOST,...',
-      doc: 'hand-over: Write the scripts and files for a migration to these machines',
+      actions: ['hand-over'],
+      isStrict: true,
+      doc: 'Write the scripts and files for a migration to these machines',
     },
-    'dry-run': { type: 'boolean', doc: 'hand-over: Run the checks without changing anything' },
+    'dry-run': {
+      type: 'boolean',
+      actions: ['hand-over'],
+      isStrict: true,
+      doc: 'Run the checks without changing anything',
+    },
     force: {
       type: 'boolean',
-      doc: 'hand-over: Continue despite risks, such as topics with only one replica',
+      actions: ['hand-over'],
+      isStrict: true,
+      doc: 'Continue despite risks, such as topics with only one replica',
     },
-    ...CONSOLE_OPTIONS,
+    'console-port': { ...CONSOLE_OPTIONS['console-port'], actions: ['start', 'hand-over'] },
+    'no-console': { ...CONSOLE_OPTIONS['no-console'], actions: ['start', 'hand-over'] },
     'command-config': CONNECTION_OPTIONS['command-config'],
-    voter: { type: 'boolean', doc: 'add: Make the new node a voter in the controller quorum' },
+    voter: {
+      type: 'boolean',
+      actions: ['add'],
+      doc: 'Make the new node a voter in the controller quorum',
+    },
     watch: {
       type: 'boolean',
       short: 'w',
-      doc: 'status: Show every change, such as a failover, until Ctrl-C',
+      actions: ['status'],
+      doc: 'Show every change, such as a failover, until Ctrl-C',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
@@ -121,8 +156,6 @@ type Options = Arguments<typeof clusterDeclaration>['options']
 const ON_NODES = ['kill', 'pause', 'resume', 'restart']
 const ON_ALL = ['start', 'status', 'add']
 const ON_ALL_OR_NODES = ['stop', 'hand-over']
-const OF_START = ['seed', 'schema-registry-port'] as const
-const OF_HAND_OVER = ['to', 'back', 'plan', 'dry-run', 'force'] as const
 
 export async function cluster(
   unsecured: CommandContext,
@@ -132,7 +165,8 @@ export async function cluster(
   const context = withPrivateFiles(withCommandConfig(unsecured, options['command-config']))
   const [action = '', ...nodes] = operands
   const directory = options['data-dir'] ?? DEFAULT_DIRECTORY
-  checkWords(action, nodes, options)
+  checkWords(action, nodes)
+  checkActionOptions(context, clusterDeclaration, { action, options })
   try {
     if (action === 'status') return await status(context, directory, options)
     if (action === 'start') return await start({ unsecured, context }, directory, options)
@@ -148,8 +182,8 @@ export async function cluster(
   }
 }
 
-/** Throws StartFailure if the action, the node IDs and the options do not fit together. */
-function checkWords(action: string, nodes: readonly string[], options: Options): void {
+/** Throws StartFailure if the action and the node IDs do not fit together. */
+function checkWords(action: string, nodes: readonly string[]): void {
   const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
   if (!all.includes(action)) {
     const near = nearest(action, all)
@@ -167,14 +201,6 @@ function checkWords(action: string, nodes: readonly string[], options: Options):
       `Unexpected argument '${invalid}'. The ${action} action applies to the whole ` +
         `cluster${some}. Use --data-dir to select a cluster.`,
     )
-  }
-  const ofStart = OF_START.find((name) => options[name] !== undefined)
-  if (ofStart !== undefined && action !== 'start') {
-    throw usageFailure(`Option --${ofStart} applies only to start, not to ${action}.`)
-  }
-  const stray = OF_HAND_OVER.find((name) => options[name] !== undefined && options[name] !== false)
-  if (stray !== undefined && action !== 'hand-over') {
-    throw usageFailure(`Option --${stray} applies only to the hand-over action, not to ${action}.`)
   }
 }
 

@@ -1,6 +1,10 @@
 // Works out from the command declarations what may be typed next on a command line.
 import { ownValue } from '../../../base/own-value.ts'
-import type { CommandDeclaration, OptionDeclaration } from '../shared/arguments.ts'
+import {
+  describeOption,
+  type CommandDeclaration,
+  type OptionDeclaration,
+} from '../shared/arguments.ts'
 
 export interface DeclaredCommand {
   readonly name: string
@@ -128,7 +132,10 @@ function forPlaceholder(
 }
 
 function optionsOf({ options }: CommandDeclaration): Expectation {
-  const choices = Object.entries(options).map(([name, { doc }]): Choice => [`--${name}`, doc])
+  const choices = Object.entries(options).map(([name, option]): Choice => [
+    `--${name}`,
+    describeOption(option),
+  ])
   return { kind: 'words', choices: [...choices, HELP] }
 }
 

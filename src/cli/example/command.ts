@@ -2,6 +2,7 @@
 import path from 'node:path'
 import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { packageRoot } from '../shared/project/samsa-dependency.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -23,7 +24,9 @@ export const exampleDeclaration = {
     run: 'Run the example NAME, and pass it any options after NAME',
     copy: 'Copy the example NAME to DIR (default: ./NAME). Never overwrites a file',
   },
-  options: { json: { type: 'boolean', doc: 'Print the list as JSON' } },
+  options: {
+    json: { type: 'boolean', actions: ['list'], isStrict: true, doc: 'Print the list as JSON' },
+  },
   examples: [
     'samsa example',
     'samsa example run smart-meter',
@@ -41,7 +44,7 @@ export async function example(context: CommandContext, words: readonly string[])
     const hint = isName ? ` Did you mean 'samsa example run ${action}'?` : ''
     throw usageFailure(`Unknown action '${action}': expected list, run or copy.${hint}`)
   }
-  if (options.json && action !== 'list') throw usageFailure('--json applies only to the list.')
+  checkActionOptions(context, exampleDeclaration, { action, options })
   if (action === 'run') return run(context, exampleNamed(name), words.slice(end))
   if (action === 'copy') copy(context, exampleNamed(name), folder)
   else if (name === undefined) list(context, options.json)

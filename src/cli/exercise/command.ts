@@ -1,5 +1,6 @@
 // `samsa exercise` lists the exercises, writes their starter projects and checks solutions.
 import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
@@ -36,48 +37,68 @@ export const exerciseDeclaration = {
       type: 'string',
       short: 'l',
       value: 'NAME',
+      actions: ['start'],
       doc:
-        'With start: write a starter in python, javascript or java, or for a broker in ' +
+        'Write a starter in python, javascript or java, or for a broker in ' +
         'typescript or python (default: only the task)',
     },
     dir: {
       type: 'string',
       value: 'FOLDER',
-      doc: 'With start: write to FOLDER (default: NAME, or my-broker for a broker)',
+      actions: ['start'],
+      doc: 'Write to FOLDER (default: NAME, or my-broker for a broker)',
     },
     timeout: {
       type: 'string',
       value: 'SECONDS',
+      actions: ['check', 'run'],
       doc:
-        'With check: report a hang if a step takes this long, or connecting three times as long ' +
+        'Report a hang if a step takes this long, or connecting three times as long ' +
         `(default: ${DEFAULT_TIMEOUT_SECONDS}, or ${STAGE_TIMEOUT_SECONDS} for a broker)`,
     },
     timeline: {
       type: 'string',
       value: 'FILE',
-      doc: 'With check: write the timeline of a failed client to FILE (default: NAME-timeline.html)',
+      actions: ['check'],
+      doc: 'Write the timeline of a failed client to FILE (default: NAME-timeline.html)',
     },
     scenario: {
       type: 'string',
       value: 'N',
-      doc: 'With check: run one scenario of a stage, by its number or a part of its title (default: all)',
+      actions: ['check'],
+      isStrict: true,
+      doc: 'Run one scenario of a stage, by its number or a part of its title (default: all)',
     },
     'random-seed': {
       type: 'string',
       value: 'N',
-      doc: "With check: repeat the requests of a broker's stress scenario (default: a new seed)",
+      actions: ['check'],
+      isStrict: true,
+      doc: "Repeat the requests of a broker's stress scenario (default: a new seed)",
     },
     keep: {
       type: 'boolean',
-      doc: "With check: keep a broker's data directories, and print their paths",
+      actions: ['check'],
+      isStrict: true,
+      doc: "Keep a broker's data directories, and print their paths",
     },
     port: {
       type: 'string',
       value: 'PORT',
-      doc: `With run: use the first free ports from PORT on (default: ${DEFAULT_PORT})`,
+      actions: ['run'],
+      doc: `Use the first free ports from PORT on (default: ${DEFAULT_PORT})`,
     },
-    verbose: { type: 'boolean', short: 'v', doc: "With check: show the program's output live" },
-    json: { type: 'boolean', doc: 'Print the list or the result as JSON' },
+    verbose: {
+      type: 'boolean',
+      short: 'v',
+      actions: ['check'],
+      doc: "Show the program's output live",
+    },
+    json: {
+      type: 'boolean',
+      actions: ['list', 'check'],
+      doc: 'Print the list or the result as JSON',
+    },
   },
   examples: [
     'samsa exercise',
@@ -107,7 +128,8 @@ export async function exercise(context: CommandContext, words: readonly string[]
   if (!Object.hasOwn(exerciseDeclaration.actions, action)) {
     throw usageFailure(`Unknown action '${action}': expected list, start, check or run.`)
   }
-  if (action !== 'check' || 'topics' in targetNamed(name)) rejectCourseOptions(options)
+  checkActionOptions(context, exerciseDeclaration, { action, options })
+  if (action === 'check' && 'topics' in targetNamed(name)) rejectCourseOptions(options)
   if (action === 'check' || action === 'run') {
     const chosen = targetNamed(name)
     if (command.length === 0 || extra !== undefined) throw missingCommand(action, chosen)

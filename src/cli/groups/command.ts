@@ -1,11 +1,10 @@
 // `samsa groups` lists, describes, resets and deletes classic, consumer, share and streams groups.
-import { ownValue } from '../../../base/own-value.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { rejectOptions } from '../shared/action-options.ts'
+import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
@@ -27,32 +26,61 @@ export const groupsDeclaration = {
     watch: {
       type: 'boolean',
       short: 'w',
-      doc: 'list, describe: Refresh every second until Ctrl-C',
+      actions: ['list', 'describe'],
+      isStrict: true,
+      doc: 'Refresh every second until Ctrl-C',
     },
-    'to-earliest': { type: 'boolean', doc: 'reset: Move to the oldest record' },
-    'to-latest': { type: 'boolean', doc: 'reset: Move to the end, skipping all existing records' },
-    'to-offset': { type: 'string', value: 'N', doc: 'reset: Move to offset N in each partition' },
+    'to-earliest': {
+      type: 'boolean',
+      actions: ['reset'],
+      isStrict: true,
+      doc: 'Move to the oldest record',
+    },
+    'to-latest': {
+      type: 'boolean',
+      actions: ['reset'],
+      isStrict: true,
+      doc: 'Move to the end, skipping all existing records',
+    },
+    'to-offset': {
+      type: 'string',
+      value: 'N',
+      actions: ['reset'],
+      isStrict: true,
+      doc: 'Move to offset N in each partition',
+    },
     'to-time': {
       type: 'string',
       value: 'TIME',
+      actions: ['reset'],
+      isStrict: true,
       doc:
-        'reset: Move to the first record at or after TIME, such as 10m (ago) or ' +
+        'Move to the first record at or after TIME, such as 10m (ago) or ' +
         '2026-12-24T18:00 (default time zone: UTC)',
     },
     'shift-by': {
       type: 'string',
       value: 'N',
-      doc: 'reset: Move each offset by N, or back if N is negative',
+      actions: ['reset'],
+      isStrict: true,
+      doc: 'Move each offset by N, or back if N is negative',
     },
     topic: {
       type: 'string',
       multiple: true,
       value: 'TOPIC',
+      actions: ['reset'],
+      isStrict: true,
       doc:
-        'reset: Change only this topic, or some partitions, as in orders:0,1 (repeatable, ' +
+        'Change only this topic, or some partitions, as in orders:0,1 (repeatable, ' +
         'default: the topics in which the group has offsets)',
     },
-    'dry-run': { type: 'boolean', doc: 'reset: Print the new offsets without applying them' },
+    'dry-run': {
+      type: 'boolean',
+      actions: ['reset'],
+      isStrict: true,
+      doc: 'Print the new offsets without applying them',
+    },
   },
   examples: [
     'samsa groups',
@@ -62,23 +90,13 @@ export const groupsDeclaration = {
   ],
 } as const satisfies CommandDeclaration
 
-type Options = Arguments<typeof groupsDeclaration>['options']
-
-/**
- * For each action, the options that it takes in addition to the common ones. An option of another
- * action is rejected, because ignoring one such as --dry-run could lose data.
- */
-const ACTION_OPTIONS: Readonly<Record<string, readonly (keyof Options)[]>> = {
-  list: ['watch'],
-  describe: ['watch'],
-  reset: ['to-earliest', 'to-latest', 'to-offset', 'to-time', 'shift-by', 'topic', 'dry-run'],
-  delete: [],
-}
+const ACTIONS = ['list', 'describe', 'reset', 'delete']
 
 export async function groups(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(groupsDeclaration, words)
   const [action = 'list', ...names] = operands
-  checkUsage(action, names, options)
+  checkUsage(action, names)
+  checkActionOptions(context, groupsDeclaration, { action, options })
   const { json } = options
   const reset = action === 'reset' ? parseReset(options, context.clock.now()) : undefined
   const connected = withCommandConfig(context, options['command-config'])
@@ -112,9 +130,8 @@ export async function groups(context: CommandContext, words: readonly string[]):
   return 0
 }
 
-function checkUsage(action: string, names: readonly string[], options: Options): void {
-  const allowed = ownValue(ACTION_OPTIONS, action)
-  if (allowed === undefined) {
+function checkUsage(action: string, names: readonly string[]): void {
+  if (!ACTIONS.includes(action)) {
     throw usageFailure(
       `Unknown action '${action}' for samsa groups. Expected list, describe, reset or delete.`,
     )
@@ -131,10 +148,6 @@ function checkUsage(action: string, names: readonly string[], options: Options):
   // An empty name usually comes from an unset shell variable, and must not create a group.
   if (action === 'reset' && names.includes(''))
     throw usageFailure('The group name must not be empty.')
-  const ofOthers = Object.values(ACTION_OPTIONS)
-    .flat()
-    .filter((name) => !allowed.includes(name))
-  rejectOptions(`groups ${action}`, options, ofOthers)
 }
 
 async function describe(client: Client, names: readonly string[]): Promise<GroupReport[]> {

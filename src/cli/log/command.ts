@@ -3,7 +3,7 @@
 // running. In that case a notice is printed, because the newest files are still being written.
 import { ownValue } from '../../../base/own-value.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { rejectOptions } from '../shared/action-options.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { dump } from './dump.ts'
 import { printIndex } from './indexes.ts'
@@ -32,23 +32,46 @@ export const logDeclaration = {
       value: 'N',
       doc: 'If PATH is a data directory, use only partition N of each topic',
     },
-    records: { type: 'boolean', short: 'r', doc: 'dump: Also print the records of each batch' },
-    from: { type: 'string', value: 'OFFSET', doc: 'dump: Start at the batch that contains OFFSET' },
+    records: {
+      type: 'boolean',
+      short: 'r',
+      actions: ['dump'],
+      doc: 'Also print the records of each batch',
+    },
+    from: {
+      type: 'string',
+      value: 'OFFSET',
+      actions: ['dump'],
+      doc: 'Start at the batch that contains OFFSET',
+    },
     max: {
       type: 'string',
       short: 'n',
       value: 'N',
-      doc: 'dump, index: Stop after N lines (default: no limit)',
+      actions: ['dump', 'index'],
+      doc: 'Stop after N lines (default: no limit)',
     },
-    deep: { type: 'boolean', doc: 'verify: Decompress every batch and check its records' },
+    deep: {
+      type: 'boolean',
+      actions: ['verify'],
+      doc: 'Decompress every batch and check its records',
+    },
     'segments-only': {
       type: 'boolean',
-      doc: 'verify: Check only the .log and .index files, such as those of a broker that you wrote',
+      actions: ['verify'],
+      isStrict: true,
+      doc: 'Check only the .log and .index files, such as those of a broker that you wrote',
     },
-    notes: { type: 'boolean', doc: 'verify: Also print findings that are only informational' },
+    notes: {
+      type: 'boolean',
+      actions: ['verify'],
+      doc: 'Also print findings that are only informational',
+    },
     cut: {
       type: 'boolean',
-      doc: 'repair: Truncate corrupt logs. Without this option, only report what would be lost',
+      actions: ['repair'],
+      isStrict: true,
+      doc: 'Truncate corrupt logs. Without this option, only report what would be lost',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
@@ -103,11 +126,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   const max = numberOf('--max', options.max) ?? Infinity
   const from = numberOf('--from', options.from) ?? 0
   const partition = numberOf('--partition', options.partition)
-  if (options.cut && action !== 'repair')
-    throw usageFailure("Option --cut applies only to 'samsa log repair'.")
-  if (options['segments-only'] && action !== 'verify')
-    throw usageFailure("Option --segments-only applies only to 'samsa log verify'.")
-  if (action === 'repair') rejectOptions('log repair', options, ['from', 'max'])
+  checkActionOptions(context, logDeclaration, { action, options, destroysData: options.cut })
   const place = resolveLogPath(context.fs, path, { topic: options.topic, partition })
   const isLive = await isHeld(context, place.dataDirectory)
   if (isLive) {

@@ -1,17 +1,31 @@
-// Checks the options of commands that have several actions.
+// Checks that the given options belong to the chosen action of a command.
 import { usageFailure } from '../../config/start-failure.ts'
+import type { CommandDeclaration } from './arguments.ts'
+import type { CommandContext } from './context.ts'
+
+interface Invocation {
+  readonly action: string
+  readonly options: Readonly<Record<string, unknown>>
+  /** Such an action must not ignore an option that the user may expect to limit it. */
+  readonly destroysData?: boolean
+}
 
 /**
- * Throws StartFailure if one of the named options was given. A destructive action must not ignore
- * an option, because the user may expect it to limit the action, as --dry-run would.
+ * Warns about each option of another action. Throws StartFailure instead if the action destroys
+ * data or the option is strict.
  */
-export function rejectOptions<Options extends object>(
-  command: string,
-  options: Options,
-  names: readonly (keyof Options & string)[],
+export function checkActionOptions(
+  context: CommandContext,
+  declaration: CommandDeclaration,
+  { action, options, destroysData }: Invocation,
 ): void {
-  const given = names.find((name) =>
-    [options[name]].flat().some((value) => value !== undefined && value !== false),
-  )
-  if (given !== undefined) throw usageFailure(`'samsa ${command}' does not take --${given}.`)
+  const command = `'samsa ${declaration.name} ${action}'`
+  const warnings = Object.entries(declaration.options).flatMap(([name, { actions, isStrict }]) => {
+    const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)
+    if (!isGiven || actions === undefined || actions.includes(action)) return []
+    const option = `--${name}, which applies only to ${actions.join(' and ')}`
+    if (destroysData || isStrict) throw usageFailure(`${command} does not take ${option}.`)
+    return `samsa: ${command} ignores ${option}.\n`
+  })
+  for (const warning of warnings) context.error(warning)
 }

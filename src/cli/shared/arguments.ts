@@ -15,6 +15,10 @@ export interface OptionDeclaration {
   /** The placeholder for the value in the help, such as `FILE`. */
   readonly value?: string
   readonly doc: string
+  /** The actions that use the option (default: all). See `checkActionOptions`. */
+  readonly actions?: readonly string[]
+  /** With any other action, the option is an error and not a warning. */
+  readonly isStrict?: true
   /** Starts a section of the help, which has this option and those after it. */
   readonly heading?: string
 }
@@ -126,9 +130,9 @@ const USAGE = 'Usage: '
 
 /** Returns each option as the help shows it, such as `-p, --port N`, with its description. */
 export function optionRows({ options }: CommandDeclaration): (readonly [string, string])[] {
-  return Object.entries(options).map(([option, { short, value, type, doc }]) => {
+  return Object.entries(options).map(([option, { short, value, type, ...described }]) => {
     const names = `${short ? `-${short}, ` : ''}--${option}`
-    return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, doc]
+    return [type === 'boolean' ? names : `${names} ${value ?? 'VALUE'}`, describeOption(described)]
   })
 }
 
@@ -175,4 +179,11 @@ export function columns(rows: readonly (readonly [string, string])[], indent = 2
       return `${first}${lines.join(`\n${margin}`)}\n`
     })
     .join('')
+}
+
+export function describeOption({
+  actions,
+  doc,
+}: Pick<OptionDeclaration, 'actions' | 'doc'>): string {
+  return actions === undefined ? doc : `${actions.join(', ')}: ${doc}`
 }

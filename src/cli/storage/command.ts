@@ -30,6 +30,7 @@ import { SaslError } from '../../security/sasl-listener.ts'
 import { type ScramUser, scramUser } from '../../security/scram-user.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import type { Listener } from '../../config/listeners.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
@@ -61,50 +62,58 @@ export const storageDeclaration = {
       type: 'string',
       short: 't',
       value: 'ID',
-      doc: 'format: Use this cluster ID (required)',
+      actions: ['format'],
+      doc: 'Use this cluster ID (required)',
     },
     'ignore-formatted': {
       type: 'boolean',
       short: 'g',
-      doc: 'format: Skip directories that are already formatted',
+      actions: ['format'],
+      doc: 'Skip directories that are already formatted',
     },
     'release-version': {
       type: 'string',
       short: 'r',
       value: 'R',
-      doc: 'format, version-mapping: Use the feature levels of this release, such as 3.9',
+      actions: ['format', 'version-mapping'],
+      doc: 'Use the feature levels of this release, such as 3.9',
     },
     feature: {
       type: 'string',
       short: 'f',
       multiple: true,
       value: 'F=N',
-      doc: 'format, feature-dependencies: Specify level N of feature F (repeatable)',
+      actions: ['format', 'feature-dependencies'],
+      doc: 'Specify level N of feature F (repeatable)',
     },
     'add-scram': {
       type: 'string',
       short: 'S',
       multiple: true,
       value: 'USER',
+      actions: ['format'],
       doc:
-        "format: Create a SCRAM user, such as 'SCRAM-SHA-256=[name=alice,password=secret]' " +
+        "Create a SCRAM user, such as 'SCRAM-SHA-256=[name=alice,password=secret]' " +
         '(repeatable)',
     },
     standalone: {
       type: 'boolean',
       short: 's',
-      doc: 'format: Make this node the only initial controller',
+      actions: ['format'],
+      doc: 'Make this node the only initial controller',
     },
     'no-initial-controllers': {
       type: 'boolean',
       short: 'N',
-      doc: 'format: Prepare the node to join an existing controller quorum',
+      actions: ['format'],
+      doc: 'Prepare the node to join an existing controller quorum',
     },
     'initial-controllers': {
       type: 'string',
       short: 'I',
       value: 'V',
-      doc: 'format: List the initial controllers as ID@HOST:PORT:DIRECTORY-ID, separated by commas',
+      actions: ['format'],
+      doc: 'List the initial controllers as ID@HOST:PORT:DIRECTORY-ID, separated by commas',
     },
   },
   examples: ['samsa storage random-uuid', 'samsa storage format -t ID -c config/server.properties'],
@@ -115,7 +124,11 @@ type Options = Arguments<typeof storageDeclaration>['options']
 export async function storage(context: CommandContext, words: readonly string[]): Promise<number> {
   try {
     const { options, operands } = parseArguments(storageDeclaration, words)
-    return act(context, operands[0]!, options)
+    const action = operands[0]!
+    if (Object.hasOwn(storageDeclaration.actions, action)) {
+      checkActionOptions(context, storageDeclaration, { action, options })
+    }
+    return act(context, action, options)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     // Like kafka-storage.sh, exit with 1 on any error.

@@ -11,7 +11,7 @@ import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.t
 import { nearest } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { rejectOptions } from '../shared/action-options.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { replicationFactorHint } from '../shared/hints.ts'
@@ -30,31 +30,40 @@ export const topicsDeclaration = {
     partitions: {
       type: 'string',
       value: 'N',
+      actions: ['create', 'alter'],
       doc:
-        "create: Set the number of partitions (default: the broker's num.partitions). " +
-        'alter: Increase the number of partitions to N',
+        "Set the number of partitions, which can only grow (default: the broker's " +
+        'num.partitions)',
     },
     'replication-factor': {
       type: 'string',
       value: 'N',
+      actions: ['create'],
       doc:
-        "create: Set the number of replicas per partition (default: the broker's " +
+        "Set the number of replicas per partition (default: the broker's " +
         'default.replication.factor)',
     },
     config: {
       type: 'string',
       multiple: true,
       value: 'KEY=VALUE',
-      doc: 'create, alter: Set a topic config, such as retention.ms=60000 (repeatable)',
+      actions: ['create', 'alter'],
+      doc: 'Set a topic config, such as retention.ms=60000 (repeatable)',
     },
     'delete-config': {
       type: 'string',
       multiple: true,
       value: 'KEY',
-      doc: 'alter: Restore the default of a topic config (repeatable)',
+      actions: ['alter'],
+      isStrict: true,
+      doc: 'Restore the default of a topic config (repeatable)',
     },
-    'if-not-exists': { type: 'boolean', doc: 'create: Do not fail if the topic already exists' },
-    internal: { type: 'boolean', doc: 'list: Include internal topics' },
+    'if-not-exists': {
+      type: 'boolean',
+      actions: ['create'],
+      doc: 'Do not fail if the topic already exists',
+    },
+    internal: { type: 'boolean', actions: ['list'], doc: 'Include internal topics' },
   },
   examples: [
     'samsa topics',
@@ -65,8 +74,6 @@ export const topicsDeclaration = {
 } as const satisfies CommandDeclaration
 
 type Options = Arguments<typeof topicsDeclaration>['options']
-
-const NOT_FOR_DELETE = ['partitions', 'replication-factor', 'config', 'if-not-exists'] as const
 
 export async function topics(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(topicsDeclaration, words)
@@ -81,8 +88,9 @@ export async function topics(context: CommandContext, words: readonly string[]):
   if (names.length === 0 && action !== 'list' && action !== 'describe') {
     throw usageFailure(`The ${action} action requires a topic name.`)
   }
-  checkAlterOptions(action, options)
-  if (action === 'delete') rejectOptions('topics delete', options, NOT_FOR_DELETE)
+  if (action === 'alter') checkAlterOptions(options)
+  const destroysData = action === 'delete'
+  checkActionOptions(context, topicsDeclaration, { action, options, destroysData })
   const settings = topicOptionsOf(options)
   return withClient(
     withCommandConfig(context, options['command-config']),
@@ -96,12 +104,8 @@ export async function topics(context: CommandContext, words: readonly string[]):
   )
 }
 
-function checkAlterOptions(action: string, options: Options): void {
+function checkAlterOptions(options: Options): void {
   const deleted = options['delete-config']
-  if (action !== 'alter') {
-    if (deleted.length === 0) return
-    throw usageFailure("Only 'samsa topics alter' takes --delete-config.")
-  }
   if (options['replication-factor'] !== undefined) {
     throw usageFailure(
       'The alter action cannot change the replication factor. ' +

@@ -11,6 +11,7 @@ import {
 } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -25,7 +26,8 @@ export const transactionsDeclaration = {
     all: {
       type: 'boolean',
       short: 'a',
-      doc: 'list: Include transactional IDs that have no open transaction',
+      actions: ['list'],
+      doc: 'Include transactional IDs that have no open transaction',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per line' },
   },
@@ -67,6 +69,8 @@ export async function transactions(
   if (action !== 'list' && ids.length === 0) {
     throw usageFailure(`The ${action} action requires a transactional ID.`)
   }
+  const destroysData = action === 'abort'
+  checkActionOptions(context, transactionsDeclaration, { action, options, destroysData })
   const output = { all: options.all, json: options.json, now: context.clock.now() }
   return withClient(
     withCommandConfig(context, options['command-config']),

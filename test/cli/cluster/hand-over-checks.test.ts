@@ -310,7 +310,7 @@ test.each([
   [['hand-over', '/kafka'], "Unexpected argument '/kafka'"],
   [['hand-over', '--plan', 'a,a'], 'would both listen on a:9092'],
   [['hand-over', '--plan', 'a'], 'No cluster was found in ./samsa-cluster'],
-  [['start', '--back'], '--back applies only to the hand-over action'],
+  [['start', '--back'], '--back, which applies only to hand-over'],
 ])('rejects samsa cluster %j', async (words, sentence) => {
   await expect(cluster(fakeContext(), words)).rejects.toThrow(sentence)
 })

@@ -47,6 +47,6 @@ test('rejects a port that is taken before it creates the cluster', async () => {
 
 test('rejects the option for other actions', async () => {
   await expect(cluster(contextOf(), ['status', '--schema-registry-port', '0'])).rejects.toThrow(
-    '--schema-registry-port applies only to start',
+    '--schema-registry-port, which applies only to start',
   )
 })

@@ -1,0 +1,59 @@
+// Gives every declared option to actions that do not use it.
+import { expect, test } from 'vitest'
+import { COMMANDS, runCommand } from '../../../src/cli/commands.ts'
+import { StartFailure } from '../../../src/config/start-failure.ts'
+import { fakeContext } from '../fake-context.ts'
+
+const DESTRUCTIVE = [
+  'topics delete t',
+  'groups delete g',
+  'groups reset g --to-latest',
+  'log repair /d --cut',
+  'transactions abort x',
+]
+const HARMLESS = [
+  'topics list',
+  'topics create t',
+  'groups list',
+  'log dump /d',
+  'log repair /d',
+  'transactions describe x',
+  'cluster status',
+  'storage random-uuid',
+  'exercise list',
+  'example copy unknown',
+]
+const declarations = await Promise.all(COMMANDS.map(async (command) => command.declaration?.()))
+
+test.each([...DESTRUCTIVE, ...HARMLESS])('samsa %s reports each misplaced option', async (line) => {
+  const [command, action] = line.split(' ')
+  const { options } = declarations.find((one) => one?.name === command)!
+  const misplaced = Object.entries(options).filter(
+    ([, one]) => one.actions?.includes(action) === false,
+  )
+  expect(misplaced).not.toEqual([])
+  const run = async (...words) => {
+    const context = fakeContext({ network: () => Promise.reject(new StartFailure('Offline.')) })
+    return { code: await runCommand(context, [...line.split(' '), ...words]), ...context.printed }
+  }
+  const plain = await run()
+  for (const [name, { type, value, isStrict }] of misplaced) {
+    const argument = value?.includes('=') ? '=a=1' : '=1'
+    const result = await run(`--${name}${type === 'string' ? argument : ''}`)
+    expect(result).toEqual(
+      isStrict || DESTRUCTIVE.includes(line)
+        ? { code: 2, out: '', error: expect.stringContaining(`does not take --${name},`) }
+        : { ...plain, error: expect.stringContaining(`ignores --${name},`) },
+    )
+  }
+})
+
+test('options declare only actions that exist, and do not name them in their text', () => {
+  for (const { actions = {}, operands, options } of declarations.filter(Boolean)) {
+    const known = `${Object.keys(actions).join(' ')} ${operands[0]}`.match(/[\w-]+/g)
+    for (const option of Object.values(options)) {
+      expect(known).toEqual(expect.arrayContaining([...(option.actions ?? [])]))
+      expect(known).not.toContain(/^([a-z-]+)[,:]/.exec(option.doc)?.[1])
+    }
+  }
+})
