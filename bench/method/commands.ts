@@ -1,0 +1,78 @@
+// Measures the time and memory of `samsa` commands against a broker of their own. Requires a build.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import path from 'node:path'
+import { stablePort } from '../../test/support/port.ts'
+
+/** Ten times the records may grow the heap's young generation, but must not be kept. */
+const MAX_MEMORY_RATIO = 1.5
+
+export interface Run {
+  /** Standard output and standard error. */
+  readonly output: string
+  readonly seconds: number
+  readonly cpuSeconds: number
+  readonly megabytes: number
+}
+
+export async function startCommandBroker() {
+  const home = mkdtempSync(path.join(tmpdir(), 'samsa-bench-commands-'))
+  const usageFile = path.join(home, 'usage.json')
+  const probe = path.join(home, 'probe.cjs')
+  writeFileSync(
+    probe,
+    `process.on('exit', () => require('node:fs').writeFileSync(${JSON.stringify(usageFile)}, JSON.stringify(process.resourceUsage())))`,
+  )
+  const port = await stablePort()
+  const servers = `127.0.0.1:${port}`
+  const start = ['bin/samsa', 'start', '--port', `${port}`, '--data-dir', path.join(home, 'data')]
+  const broker = spawn(process.execPath, start, { stdio: 'ignore' })
+  const exited = once(broker, 'exit')
+  const samsa = async (words: readonly string[], inputFile?: string): Promise<Run> => {
+    const command = ['--require', probe, 'bin/samsa', ...words, '-b', servers]
+    const run = await timeProgram(process.execPath, command, inputFile)
+    const usage = JSON.parse(readFileSync(usageFile, 'utf8')) as NodeJS.ResourceUsage
+    const cpuSeconds = (usage.userCPUTime + usage.systemCPUTime) / 1e6
+    return { ...run, cpuSeconds, megabytes: Math.round(usage.maxRSS / 1024) }
+  }
+  const stop = async (): Promise<void> => {
+    broker.kill()
+    await exited
+    rmSync(home, { recursive: true, force: true })
+  }
+  await samsa(['ready', '--wait', '60'])
+  return { home, servers, samsa, stop }
+}
+
+export async function timeProgram(
+  program: string,
+  words: readonly string[],
+  inputFile?: string,
+): Promise<Pick<Run, 'output' | 'seconds'>> {
+  const input = inputFile === undefined ? 'ignore' : openSync(inputFile, 'r')
+  const startedAt = performance.now()
+  const child = spawn(program, words, { stdio: [input, 'pipe', 'pipe'] })
+  const chunks: Buffer[] = []
+  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (one) => chunks.push(one))
+  await once(child, 'close')
+  const seconds = (performance.now() - startedAt) / 1000
+  if (input !== 'ignore') closeSync(input)
+  return { output: Buffer.concat(chunks).toString(), seconds }
+}
+
+/** Prints the value, and sets the exit code if it is above the bound. */
+export function report(name: string, value: number, bound: number): void {
+  if (value > bound) process.exitCode = 1
+  console.log(
+    `${name.padEnd(58)}${value.toFixed(2).padStart(7)}  ${value > bound ? 'ABOVE' : 'within'} ${bound}`,
+  )
+}
+
+/** The second run has ten times the records of the first. */
+export function reportMemory(name: string, runs: readonly Run[]): void {
+  const [small, large] = runs.map(({ megabytes }) => megabytes)
+  const what = `${name}, peak memory of ${large} MB compared with ${small} MB`
+  report(what, large! / small!, MAX_MEMORY_RATIO)
+}
