@@ -148,10 +148,10 @@ export class Partition implements AppendTarget {
     this.#epochStartOffset = log.logEndOffset
     const { role } = options
     this.#role = role
-    const { promisedEndOffset, logStartOffset, logEndOffset, gapFrom } = log
+    const { logStartOffset, logEndOffset, gapFrom } = log
     const replicated = Math.min(options.highWatermark ?? 0, logEndOffset, gapFrom)
     this.#highWatermark =
-      role === undefined ? promisedEndOffset : Math.max(logStartOffset, replicated)
+      role === undefined ? unreplicatedHighWatermark(log) : Math.max(logStartOffset, replicated)
     // Recovery treats the transactions that it replayed as unreplicated. Release those that ended
     // below the high watermark.
     log.producers.onHighWatermark(this.#highWatermark)
@@ -302,9 +302,10 @@ export class Partition implements AppendTarget {
     if (batches.length > 0) this.log.append(batches, 0, batches.length, this.#leaderEpoch)
     this.#leaderHighWatermark = leader.highWatermark
     const start = Math.min(leader.logStartOffset, this.log.writtenEndOffset)
+    if (start <= this.log.logStartOffset) return
     // A leader deletes only committed records.
     this.#commitUpTo(start)
-    this.log.moveStartTo(start)
+    this.deleteRecordsBefore(start)
   }
 
   /**
@@ -332,6 +333,7 @@ export class Partition implements AppendTarget {
     const leaderEpoch = this.#leaderEpoch
     assert(this.#role !== undefined, 'a follower has a role')
     this.#resumeRole(this.#role)
+    this.#waiters.wakeReaders()
     return this.leads || this.#leaderEpoch !== leaderEpoch
   }
 
@@ -577,7 +579,7 @@ export class Partition implements AppendTarget {
     const { log } = this
     const failure = removed === 'all' ? log.truncateFullyAndStartAt(offset) : log.truncateTo(offset)
     if (failure !== undefined) return failure
-    this.#highWatermark = log.promisedEndOffset
+    this.#highWatermark = unreplicatedHighWatermark(log)
     this.#epochStartOffset = Math.min(this.#epochStartOffset, offset)
     this.#adoptLog(log)
     this.#waiters.settle(Infinity, Infinity)
@@ -616,7 +618,7 @@ export class Partition implements AppendTarget {
     this.#epochStartOffset = Math.min(this.#epochStartOffset, log.logEndOffset)
     if (this.#role === undefined) {
       this.#state = 'leader'
-      this.#highWatermark = log.promisedEndOffset
+      this.#highWatermark = unreplicatedHighWatermark(log)
       this.#adoptLog(log)
     } else this.#resumeRole(this.#role)
     this.#waiters.wakeReaders()
@@ -650,6 +652,15 @@ export class Partition implements AppendTarget {
 /** Whether this broker is the leader and the only in-sync replica. */
 export function isOnlyInSyncReplica(role: ReplicaRole | undefined): boolean {
   return role === undefined || (role.leads && role.assignment.isr.length <= 1)
+}
+
+/**
+ * Returns the high watermark of a partition with one replica. With flush.messages, a recovered log
+ * promises only its checkpointed recovery point until the first fsync, and DeleteRecords may have
+ * moved the log start offset past that.
+ */
+function unreplicatedHighWatermark(log: Log): number {
+  return Math.max(log.logStartOffset, log.promisedEndOffset)
 }
 
 const NOT_APPENDED = {
