@@ -2,7 +2,7 @@
 // CRC covers neither its offset nor its epoch, and a former leader can send its successor's batches
 // (KAFKA-18723).
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
-import { BatchView, nextBatch } from '../../../protocol/records/batch.ts'
+import { BatchView, checkBatch, nextBatch } from '../../../protocol/records/batch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { LogEnd, Quorum } from './quorum.ts'
 
@@ -32,6 +32,9 @@ function checkBatches(bytes: Uint8Array, end: LogEnd, maxEpoch: number): string 
   const batch = new BatchView(bytes)
   let { epoch, offset } = end
   for (let at = 0; nextBatch(bytes, at, bytes.length) > 0; at = batch.end) {
+    if (checkBatch(bytes, at, bytes.length) !== undefined) {
+      return `the batch at offset ${offset} is corrupt`
+    }
     const { baseOffset, nextOffset, partitionLeaderEpoch } = batch.at(bytes, at)
     if (baseOffset !== offset) return `a batch starts at offset ${baseOffset}, expected ${offset}`
     if (nextOffset <= offset) return `the batch at offset ${offset} ends before it starts`

@@ -17,6 +17,7 @@ import * as rules from './quorum.ts'
 import { mustSyncBeforeAck } from './quorum-rules.ts'
 import { METADATA_TOPIC } from './requests.ts'
 import { SnapshotDownload } from './snapshot-download.ts'
+import type { SnapshotId } from './snapshot.ts'
 import type { ControlRecordAtOffset } from './voter-history.ts'
 
 type SnapshotPartitionResponse = ResponseOf<
@@ -147,11 +148,8 @@ export class RaftFollower {
     let highWatermark = -1
     let failure: LogFailure | undefined
     if (divergingEpoch.epoch >= 0) failure = this.#truncate(divergingEpoch)
-    else if (snapshotId.endOffset >= 0) {
-      const { fs, directory } = this.#options
-      const from = { leaderId: source, epoch: this.#raft.quorum.epoch }
-      this.#download = new SnapshotDownload(fs, directory, { id: snapshotId, ...from })
-    } else {
+    else if (snapshotId.endOffset >= 0) failure = this.#startDownload(source, snapshotId)
+    else {
       failure = this.#append(answer.records)
       highWatermark = answer.highWatermark
       if (highWatermark >= 0) this.leaderHighWatermark = highWatermark
@@ -168,6 +166,17 @@ export class RaftFollower {
     // high watermark.
     if (!wasCaughtUp && this.#raft.isCaughtUp()) this.#options.committed(this.#raft.highWatermark())
     this.#syncThenPoll(highWatermark)
+  }
+
+  #startDownload(leaderId: number, id: SnapshotId): LogFailure | undefined {
+    const { fs, directory } = this.#options
+    const { epoch } = this.#raft.quorum
+    try {
+      this.#download = new SnapshotDownload(fs, directory, { id, leaderId, epoch })
+      return undefined
+    } catch (error) {
+      return new LogFailure(directory, 'write', error)
+    }
   }
 
   #truncate(diverging: {
