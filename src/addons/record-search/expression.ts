@@ -27,6 +27,8 @@ export interface RecordFields {
 export interface Expression {
   /** Whether the expression contains a regular expression. */
   readonly hasPattern: boolean
+  /** The top-level members of the value that it reads, or undefined if it may read any. */
+  readonly valueMembers: readonly string[] | undefined
   matches(subject: RecordFields): boolean
   /** Returns the fields that the expression has accessed but that no record has had so far. */
   unknown(): string[]
@@ -62,6 +64,7 @@ export function compileExpression(text: string): Expression {
   const evaluate = compiler.compile(tree.expression as SyntaxNode, [])
   return {
     hasPattern: compiler.hasPattern,
+    valueMembers: compiler.valueMembers && [...compiler.valueMembers],
     matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
   }
@@ -102,6 +105,7 @@ class Compiler {
   /** The field paths accessed so far, such as value.amount, and whether any record had them. */
   readonly fields = new Map<string, boolean>()
   hasPattern = false
+  valueMembers: Set<string> | undefined = new Set()
   readonly #text: string
 
   constructor(text: string) {
@@ -156,6 +160,7 @@ class Compiler {
     if (locals.includes(name)) return ({ locals: values }) => values[name]
     if (name === 'undefined') return () => undefined
     const known = NAMES.find((each) => each === name)
+    if (known === 'value') this.valueMembers = undefined
     if (known !== undefined) return ({ subject }) => subject[known]
     const meant = NAMES.find((each) => isTypoOf(name, each)) ?? `value.${name}`
     return this.#fail(
@@ -165,8 +170,12 @@ class Compiler {
   }
 
   #member(node: SyntaxNode, locals: readonly string[]): Evaluate {
-    const object = this.compile(node.object, locals)
     const { name } = node.property
+    const isOfValue = !node.computed && pathOf(node.object) === 'value' && !locals.includes('value')
+    if (isOfValue) this.valueMembers?.add(name)
+    const object: Evaluate = isOfValue
+      ? ({ subject }) => subject.value
+      : this.compile(node.object, locals)
     const property = node.computed ? this.compile(node.property, locals) : () => name
     const path = pathOf(node)
     if (path === undefined) return (scope) => fieldOf(object(scope), property(scope))

@@ -2,6 +2,7 @@
 import { bufferOf } from '../../../base/buffer-view.ts'
 import { parseExact } from '../../../base/exact-json.ts'
 import { compileExpression, type RecordFields } from './expression.ts'
+import { isPickable, pickMembers } from './member-picker.ts'
 import { timesIn } from './zoned-time.ts'
 
 type Part = 'key' | 'value'
@@ -47,11 +48,12 @@ export function recordMatcher({ text, key, expression, zone }: SearchCriteria): 
   if (key !== undefined) return keyMatcher(key)
   if (expression === undefined) return new TextMatcher(text ?? '')
   const compiled = compileExpression(expression)
-  const timeOf = timesIn(zone ?? 'UTC')
+  const valueMembers = compiled.valueMembers?.every(isPickable) ? compiled.valueMembers : undefined
+  const options = { timeOf: timesIn(zone ?? 'UTC'), valueMembers }
   return {
     mayBacktrack: compiled.hasPattern,
     mayHave: () => true,
-    matches: (record, decode) => compiled.matches(new LazyRecordFields(record, timeOf, decode)),
+    matches: (record, decode) => compiled.matches(new LazyRecordFields(record, options, decode)),
     unknown: () => compiled.unknown(),
   }
 }
@@ -66,8 +68,6 @@ function keyMatcher(text: string): RecordMatcher {
     unknown: () => [],
   }
 }
-
-type TimeOf = (timestamp: number) => string
 
 /**
  * Matches text case-insensitively. Non-ASCII characters match both as UTF-8 and as JSON escapes
@@ -132,17 +132,23 @@ function escapeOf(char: string): string {
   return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
 }
 
+interface FieldOptions {
+  readonly timeOf: (timestamp: number) => string
+  /** If set, the value's other members need not be parsed. */
+  readonly valueMembers: readonly string[] | undefined
+}
+
 /** Exposes a record to an expression, and decodes only the fields that the expression reads. */
 class LazyRecordFields implements RecordFields {
   readonly #record: SearchedRecord
-  readonly #timeOf: TimeOf
+  readonly #options: FieldOptions
   readonly #decode: Decode | undefined
   #value: unknown
   #key: unknown
 
-  constructor(record: SearchedRecord, timeOf: TimeOf, decode: Decode | undefined) {
+  constructor(record: SearchedRecord, options: FieldOptions, decode: Decode | undefined) {
     this.#record = record
-    this.#timeOf = timeOf
+    this.#options = options
     this.#decode = decode
   }
 
@@ -151,7 +157,7 @@ class LazyRecordFields implements RecordFields {
   }
 
   get value(): unknown {
-    return (this.#value ??= this.#parse('value', this.#record.value))
+    return (this.#value ??= this.#parse('value', this.#record.value, this.#options.valueMembers))
   }
 
   get headers(): Record<string, string | null> {
@@ -173,13 +179,15 @@ class LazyRecordFields implements RecordFields {
   }
 
   get time(): string {
-    return this.#timeOf(this.timestamp)
+    return this.#options.timeOf(this.timestamp)
   }
 
-  #parse(part: Part, bytes: Uint8Array | null): unknown {
+  #parse(part: Part, bytes: Uint8Array | null, members?: readonly string[]): unknown {
     if (bytes === null) return null
     const decoded = this.#decode?.(part)
     if (decoded !== undefined) return decoded.isJson ? parseExact(decoded.text) : decoded.text
+    const picked = members && pickMembers(bufferOf(bytes), members)
+    if (picked !== undefined) return picked
     const text = bufferOf(bytes).toString()
     if (!/^\s*[[{]/.test(text)) return text
     try {
