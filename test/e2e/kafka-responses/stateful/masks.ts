@@ -1,5 +1,5 @@
-// The differences that the stateful comparison accepts. Each mask checks the field, both values and
-// the requests that cause the difference. docs/reference/differences.md lists every mask by name.
+// The differences that the stateful comparison accepts. A mask checks the field, and as much of the
+// values and their cause as the responses show. docs/reference/differences.md lists every mask.
 import { isDeepStrictEqual } from 'node:util'
 import { errors } from '../../../../protocol/errors.ts'
 import type { Message } from '../codec.ts'
@@ -76,7 +76,9 @@ function isStableOffsetBelowStart(seen: Case): boolean {
     (field === 'ListOffsets.topics.partitions.offset' &&
       searchedTime(seen) === -1 &&
       reference.request['isolationLevel'] === 1)
-  return isStableOffset && right === logStartOffset(seen) && Number(left) < right
+  return (
+    isStableOffset && right === logStartOffset(seen) && Number(left) >= 0 && Number(left) < right
+  )
 }
 
 /**
@@ -92,7 +94,8 @@ function isTimeSearchBelowStart(seen: Case): boolean {
     start > 0 &&
     left['errorCode'] === errors.NONE &&
     left['offset'] === -1 &&
-    numberAt(right, 'offset') >= start
+    numberAt(right, 'offset') >= start &&
+    (right['timestamp'] === '<time>' || numberAt(right, 'timestamp') >= searchedTime(seen))
   )
 }
 
@@ -120,18 +123,22 @@ function isRetryAfterRestart(seen: Case): boolean {
 /** In a restart, Samsa moves the start of an open transaction to its first remaining batch, if any. */
 function isDeletedTransactionStart(seen: Case): boolean {
   if (!seen.field.endsWith('.currentTxnStartOffset') || !followsRestart(seen)) return false
-  const [left, right] = [Number(seen.left), Number(seen.right)]
-  return left >= 0 && left < logStartOffset(seen) && (right === -1 || right > left)
+  const start = logStartOffset(seen)
+  const batches = appendedBatches(seen, partitionsOf(seen)[0]['partitionIndex'])
+  const first = batches.find(({ baseOffset }) => baseOffset === seen.left)
+  if (first === undefined || first.baseOffset >= start) return false
+  const remaining = batches.find(
+    (one) => one.producerId === first.producerId && one.endOffset > start,
+  )
+  return seen.right === (remaining?.baseOffset ?? -1)
 }
 
 /** In a restart, Apache Kafka discards the producer snapshot of a log that DeleteRecords has emptied. */
 function isProducerOfEmptiedLog(seen: Case): boolean {
-  return (
-    seen.field.endsWith('.activeProducers.length') &&
-    seen.left === 0 &&
-    followsRestart(seen) &&
-    logStartOffset(seen) > 0
-  )
+  if (!seen.field.endsWith('.activeProducers.length') || !followsRestart(seen)) return false
+  const start = logStartOffset(seen)
+  const batches = appendedBatches(seen, partitionsOf(seen)[0]['partitionIndex'])
+  return seen.left === 0 && start > 0 && batches.every(({ endOffset }) => endOffset <= start)
 }
 
 /**
@@ -140,7 +147,11 @@ function isProducerOfEmptiedLog(seen: Case): boolean {
  */
 function followsLateDuplicate(seen: Case): boolean {
   if (!isOutOfOrderOnlyIn(seen.reference, seen.tested)) return false
-  const { producerEpoch, baseSequence } = producedBatch(seen.reference.request)
+  const { partition, producerId, producerEpoch, baseSequence } = producedBatch(
+    seen.reference.request,
+  )
+  const last = appendedBatches(seen, partition).findLast((one) => one.producerId === producerId)
+  if (last === undefined || last.baseSequence + last.recordCount !== baseSequence) return false
   return attemptsSinceAppend(seen)
     .filter((attempt) => outcomeOf(attempt)['errorCode'] === errors.NONE)
     .map(({ request }) => producedBatch(request))
@@ -166,18 +177,21 @@ function followsOtherVersion(seen: Case): boolean {
  * If a member joins without topics while an assignment is due, Apache Kafka still assumes equal
  * subscriptions. It gives all members the first member's topics, which may be none.
  */
-function isEmptySubscription({ field, right, reference, history }: Case): boolean {
+function isEmptySubscription({ field, right, reference, tested, history }: Case): boolean {
   if (field === 'ConsumerGroupHeartbeat.assignment.topicPartitions.length') {
     return joinsWithoutTopics(reference.request) && right === 0
   }
   if (!/^ConsumerGroupDescribe.*(groupState|ssignment\.)/.test(field)) return false
   const join = history.at(-1)!.request
-  const assignees = listAt(reference.result as Message, 'groups.0.members')
+  const assignees = assigneesOf(reference)
+  const isKafkaWrong = assignees.length === 0 || assignees.includes(join['memberId'])
+  return joinsWithoutTopics(join) && isKafkaWrong && !assigneesOf(tested).includes(join['memberId'])
+}
+
+function assigneesOf(describe: Exchange): unknown[] {
+  return listAt(describe.result as Message, 'groups.0.members')
     .filter((member) => listAt(member, 'targetAssignment.topicPartitions').length > 0)
     .map(({ memberId }) => memberId)
-  return (
-    joinsWithoutTopics(join) && (assignees.length === 0 || assignees.includes(join['memberId']))
-  )
 }
 
 /** Only Samsa's uniform assignor is required to find the stickiest and most balanced result. */
@@ -220,13 +234,24 @@ function attemptsSinceAppend({ reference, history }: Case): Exchange[] {
       request['transactionalId'] === transactionalId &&
       producedBatch(request).partition === partition,
   )
-  // The response to a duplicate has the original's timestamp as its append time.
-  const appended = attempts
-    .map(outcomeOf)
-    .findLastIndex(
-      ({ errorCode, logAppendTimeMs }) => errorCode === errors.NONE && logAppendTimeMs === -1,
-    )
-  return attempts.slice(appended + 1)
+  return attempts.slice(attempts.findLastIndex(isAppended) + 1)
+}
+
+/** The response to a duplicate has the original's timestamp as its append time. */
+function isAppended(produce: Exchange): boolean {
+  const { errorCode, logAppendTimeMs } = outcomeOf(produce)
+  return errorCode === errors.NONE && logAppendTimeMs === -1
+}
+
+function appendedBatches({ history }: Case, partition: unknown) {
+  return history
+    .filter((one) => one.api === 'Produce' && isAppended(one))
+    .map((one) => {
+      const batch = producedBatch(one.request)
+      const baseOffset = numberAt(outcomeOf(one), 'baseOffset')
+      return { ...batch, baseOffset, endOffset: baseOffset + batch.recordCount }
+    })
+    .filter((batch) => batch.partition === partition)
 }
 
 function searchedTime({ reference }: Case): number {
