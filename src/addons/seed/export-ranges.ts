@@ -18,10 +18,8 @@ export interface ExportRange {
   readonly partition: number
   readonly start: number
   readonly end: number
-  /**
-   * The number of records from `start` on that are too old. It is 0 unless the export is truncated.
-   */
-  readonly surplus: number
+  /** Whether older records are left out. */
+  readonly isTruncated: boolean
 }
 
 /** A decoded record takes many times its size in memory, so each fetch is small. */
@@ -43,7 +41,7 @@ export async function newestRanges(
   const ranges: ExportRange[] = []
   for (const partition of partitions) {
     const [start, end] = [starts.get(partition)!, ends.get(partition)!]
-    const whole = { topic, partition, start, end, surplus: 0 }
+    const whole = { topic, partition, start, end, isTruncated: false }
     ranges.push(end - start <= max ? whole : await narrowed(client, whole, max))
   }
   return ranges
@@ -63,15 +61,27 @@ async function narrowed(client: Client, whole: ExportRange, max: number): Promis
       if (Math.min(count, max) > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
     }
   }
-  return { ...whole, start, surplus: Math.max(0, count - max) }
+  if (count <= max) return whole
+  // The range must not depend on the count, because retention may delete records before it is read.
+  start = await offsetAfter(client, { ...whole, start }, count - max)
+  return { ...whole, start, isTruncated: true }
+}
+
+/** Returns the offset after the first `count` records of the range. */
+async function offsetAfter(client: Client, range: ExportRange, count: number): Promise<number> {
+  let left = count
+  for await (const records of recordsIn(client, range)) {
+    if (left <= records.length) return records[left - 1]!.offset + 1
+    left -= records.length
+  }
+  return range.end
 }
 
 export async function* recordsIn(
   client: Client,
-  { topic, partition, start, end, surplus }: ExportRange,
+  { topic, partition, start, end }: ExportRange,
 ): AsyncGenerator<ConsumedRecord[]> {
   if (start >= end) return
-  let skipped = surplus
   for await (const fetched of consume(client, topic, {
     codecs: new Codecs(),
     committed: true,
@@ -81,10 +91,9 @@ export async function* recordsIn(
     maxBytes: MAX_FETCH_BYTES,
   })) {
     const records = fetched.filter(({ offset }) => offset < end)
-    for (let at = skipped; at < records.length; at += MAX_RECORDS_PER_WRITE) {
+    for (let at = 0; at < records.length; at += MAX_RECORDS_PER_WRITE) {
       yield records.slice(at, at + MAX_RECORDS_PER_WRITE)
     }
-    skipped = Math.max(0, skipped - records.length)
     if ((fetched.at(-1)?.offset ?? -1) >= end - 1) return
   }
 }

@@ -74,7 +74,7 @@ export async function exportSeed(client: Client, options: ExportOptions): Promis
       const { offsets } = groups.get(group)!
       offsets.set(name, (offsets.get(name) ?? new Map<number, number>()).set(partition, seeded))
     }
-    const isTruncated = ranges.some(({ surplus }) => surplus > 0)
+    const isTruncated = ranges.some((range) => range.isTruncated)
     options.exported({ name, partitions: ranges.length, records, isTruncated })
   }
   // A topic's soft-deleted subject may have been added to the export later, because a record or a

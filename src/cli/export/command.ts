@@ -11,15 +11,10 @@ import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
 import { shellWord } from '../shared/hints.ts'
+import { exitForSignal } from '../shared/signal-exit.ts'
 import { StagingFolder } from './staging-folder.ts'
 
 const DEFAULT_MAX_RECORDS = 1000
-/** The codes that a shell reports for a process that the signal has ended. */
-const SIGNAL_EXIT_CODES: Readonly<Record<string, number>> = {
-  SIGHUP: 129,
-  SIGINT: 130,
-  SIGTERM: 143,
-}
 
 export const exportDeclaration = {
   name: 'export',
@@ -92,7 +87,9 @@ export async function runExport(
         if (signal === undefined) inDirectory(directory, () => staging.append(path, text))
       },
       warn: (message) => context.error(`samsa: ${printableLines(message)}\n`),
-      exported: (topic) => context.out(`${options.json ? JSON.stringify(topic) : lineOf(topic)}\n`),
+      // On a closed pipe, `out` would exit with 0 before the seed is written.
+      exported: (topic) =>
+        context.log(`${printableLines(options.json ? JSON.stringify(topic) : lineOf(topic))}\n`),
     }),
   ).catch((error: unknown) => {
     const { name, message } = error as Error
@@ -108,17 +105,23 @@ export async function runExport(
         staging.publish()
       })
   } finally {
-    inDirectory(directory, () => staging.discard())
+    discard(context, staging)
   }
-  if (signal !== undefined) {
-    const exitCode = SIGNAL_EXIT_CODES[signal] ?? EXIT_FAILURE
-    context.exit?.(exitCode)
-    return exitCode
-  }
+  if (signal !== undefined) return exitForSignal(context, signal)
   if (options.json) return 0
   const start = `${context.program} start --seed ${shellWord(directory)}`
   context.out(`To start a broker with the exported data, run:\n  ${start}\n`)
   return 0
+}
+
+/** A failure is only a warning, so that it does not hide the result of the export. */
+function discard(context: CommandContext, staging: StagingFolder): void {
+  try {
+    staging.discard()
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    context.error(`samsa: Cannot clean up after the export: ${(error as Error).message}\n`)
+  }
 }
 
 function checkEmpty({ fs }: CommandContext, directory: string): void {

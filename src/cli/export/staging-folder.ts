@@ -10,6 +10,8 @@ export class StagingFolder {
   readonly #path: string
   /** The target and its parents, as far as they did not exist before the export. */
   readonly #created: string[] = []
+  /** The entries that an unfinished `publish` has moved into the target. */
+  #moved: string[] = []
 
   constructor(fs: FileSystem, target: string, pid = 0) {
     this.#fs = fs
@@ -40,14 +42,15 @@ export class StagingFolder {
     const folders = this.#fs.readdir(this.#path).filter((name) => name !== MANIFEST)
     for (const name of [...folders, MANIFEST]) {
       this.#fs.rename(join(this.#path, name), join(this.#target, name))
+      this.#moved.push(join(this.#target, name))
     }
-    this.#fs.rmdir(this.#path)
+    this.#moved = []
   }
 
-  /** Removes the unpublished files, and the empty folders that were created for them. */
+  /** Removes the hidden folder. If the export is unpublished, also removes all that it created. */
   discard(): void {
     if (this.#fs.stat(this.#path) === undefined) return
-    this.#remove(this.#path)
+    for (const path of [...this.#moved, this.#path]) this.#remove(path)
     for (const path of this.#created) {
       if (this.#fs.readdir(path).length === 0) this.#fs.rmdir(path)
     }

@@ -1,7 +1,9 @@
 // An export reports the records that it leaves out, and the result loads.
 import { expect, test } from 'vitest'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { fitsRequest } from '../../../src/addons/seed/export-omissions.ts'
+import { newestRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/topic-configs.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
@@ -69,4 +71,16 @@ test('skips a record that is too large for a request once it is decompressed', (
   const warn = (message: string) => void warnings.push(message)
   expect(fitsRequest('t', record as ConsumedRecord, warn)).toBe(false)
   expect(warnings).toEqual([expect.stringMatching(/offset 7 of t-0.*socket.request.max.bytes/)])
+})
+
+test('keeps the newest records if older ones are deleted during the export', async () => {
+  const { client } = await startSource(['a', 'b', 'c', 'd'].map((value) => ({ value })))
+  const [range] = await newestRanges(client, 't', 2, () => undefined)
+  const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+  const to = (await client.topic('t')).partitions[0].leaderId
+  await client.send(DeleteRecords, { topics, timeoutMs: 30_000 }, { to })
+  const values = []
+  for await (const records of recordsIn(client, range))
+    values.push(...records.map(({ value }) => text(value)))
+  expect(values).toEqual(['c', 'd'])
 })

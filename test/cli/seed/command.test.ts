@@ -1,5 +1,5 @@
 // `samsa seed`, and commands that use a schema registry, against an in-memory broker.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { RegistryClient } from '../../../src/addons/registry/serde/index.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
@@ -189,7 +189,40 @@ test('exports the newest records across many fetches, and leaves nothing if it i
   const stopSignal = () => new Promise<string>((resolve) => (stop = resolve))
   const { code } = await source.run('export /new/out', '', {
     stopSignal,
-    out: () => stop('SIGINT'),
+    log: () => stop('SIGINT'),
   })
   expect([code, source.fs.stat('/new')]).toEqual([130, undefined])
+})
+
+test('a failed export leaves nothing behind, so that it can be repeated', async () => {
+  const { run, fs } = await start()
+  await run('produce t', 'a')
+  const rename = fs.rename.bind(fs)
+  const failing = vi.spyOn(fs, 'rename').mockImplementation((from, to) => {
+    if (to.endsWith('seed.yaml')) throw Object.assign(new Error(), { code: 'EPERM' })
+    rename(from, to)
+  })
+  expect((await run('export /out')).error).toContain('Cannot write to /out: EPERM')
+  expect(fs.stat('/out')).toBeUndefined()
+  failing.mockRestore()
+  expect((await run('export /out')).code).toBe(0)
+})
+
+test('an export only warns if it cannot remove its hidden folder', async () => {
+  const { run, fs } = await start()
+  await run('produce t', 'a')
+  const failWith = (code: string) => () => {
+    throw Object.assign(new Error(code), { code })
+  }
+  vi.spyOn(fs, 'rmdir').mockImplementation(failWith('EBUSY'))
+  expect(await run('export /a')).toMatchObject({ code: 0, error: expect.stringContaining('EBUSY') })
+  vi.spyOn(fs, 'open').mockImplementation(failWith('ENOSPC'))
+  expect((await run('export /b')).error).toContain('Cannot write to /b: ENOSPC')
+})
+
+test('an export finishes before a closed pipe can end the process', async () => {
+  const { run, fs } = await start()
+  await run('produce t', 'a')
+  const out = () => expect(fs.stat('/out/seed.yaml')).toBeDefined()
+  expect((await run('export /out', '', { out })).code).toBe(0)
 })
