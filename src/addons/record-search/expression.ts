@@ -27,6 +27,7 @@ export interface RecordFields {
 export interface Expression {
   /** Whether the expression contains a regular expression. */
   readonly hasPattern: boolean
+  readonly readsKey: boolean
   /** The top-level members of the value that it reads, or undefined if it may read any. */
   readonly valueMembers: readonly string[] | undefined
   matches(subject: RecordFields): boolean
@@ -64,6 +65,7 @@ export function compileExpression(text: string): Expression {
   const evaluate = compiler.compile(tree.expression as SyntaxNode, [])
   return {
     hasPattern: compiler.hasPattern,
+    readsKey: compiler.readsKey,
     valueMembers: compiler.valueMembers && [...compiler.valueMembers],
     matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
@@ -105,6 +107,7 @@ class Compiler {
   /** The field paths accessed so far, such as value.amount, and whether any record had them. */
   readonly fields = new Map<string, boolean>()
   hasPattern = false
+  readsKey = false
   valueMembers: Set<string> | undefined = new Set()
   readonly #text: string
 
@@ -160,6 +163,7 @@ class Compiler {
     if (locals.includes(name)) return ({ locals: values }) => values[name]
     if (name === 'undefined') return () => undefined
     const known = NAMES.find((each) => each === name)
+    this.readsKey ||= known === 'key'
     if (known === 'value') this.valueMembers = undefined
     if (known !== undefined) return ({ subject }) => subject[known]
     const meant = NAMES.find((each) => isTypoOf(name, each)) ?? `value.${name}`

@@ -22,6 +22,7 @@ type Decode = (part: Part) => { readonly text: string; readonly isJson: boolean 
 export interface RecordMatcher {
   /** Whether a regular expression of the user could block the thread for a long time. */
   readonly mayBacktrack: boolean
+  readonly readsKey: boolean
   /**
    * A quick check of a whole batch. If it returns false, none of the raw records can match. Most
    * batches do not contain a search text, so their records never have to be parsed.
@@ -52,6 +53,7 @@ export function recordMatcher({ text, key, expression, zone }: SearchCriteria): 
   const options = { timeOf: timesIn(zone ?? 'UTC'), valueMembers }
   return {
     mayBacktrack: compiled.hasPattern,
+    readsKey: compiled.readsKey,
     mayHave: () => true,
     matches: (record, decode) => compiled.matches(new LazyRecordFields(record, options, decode)),
     unknown: () => compiled.unknown(),
@@ -62,6 +64,7 @@ function keyMatcher(text: string): RecordMatcher {
   const wanted = Buffer.from(text)
   return {
     mayBacktrack: false,
+    readsKey: true,
     mayHave: (records) => bufferOf(records).includes(wanted),
     matches: ({ key }, decode) =>
       decode?.('key')?.text === text || (key !== null && wanted.equals(key)),
@@ -75,6 +78,7 @@ function keyMatcher(text: string): RecordMatcher {
  */
 class TextMatcher implements RecordMatcher {
   readonly mayBacktrack = false
+  readonly readsKey = true
   readonly #pattern: RegExp
   /**
    * The longest run of two or more digits or `_.@#-` characters in the search text, if any. These

@@ -84,6 +84,10 @@ export class Filter {
     return this.#matcher.mayBacktrack
   }
 
+  get readsKey(): boolean {
+    return this.#matcher.readsKey
+  }
+
   matches(record: ShownRecord): boolean {
     const { decoded } = record
     const isMatch = this.#matcher.matches(

@@ -84,6 +84,7 @@ export interface ShownRecord extends ConsumedRecord {
 }
 
 interface RecordFilter {
+  readonly readsKey: boolean
   matches(record: ShownRecord): boolean
 }
 
@@ -117,10 +118,8 @@ export async function recordReader(
   const records =
     registry &&
     new formats.SchemaRecords(registry, { avroLengthPrefix: options['avro-length-prefix'] })
-  const [key, value] = [
-    fileCodec(context, formats, options, 'key'),
-    fileCodec(context, formats, options, 'value'),
-  ]
+  const key = fileCodec(context, formats, options, 'key')
+  const value = fileCodec(context, formats, options, 'value')
   let [failures, exitCode] = [0, 0]
   const decode = async (
     topic: string,
@@ -160,7 +159,7 @@ export async function recordReader(
       for (const record of batch) {
         if (shown.length >= max) break
         const decoded = {
-          key: showsKeys || filter ? await decode(topic, record, 'key') : undefined,
+          key: showsKeys || filter?.readsKey ? await decode(topic, record, 'key') : undefined,
           value: await decode(topic, record, 'value'),
         }
         const whole = { ...record, decoded }

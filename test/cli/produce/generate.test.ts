@@ -90,3 +90,11 @@ test.each([
 ])('rejects %s', async (line, message) => {
   await expect(run(produce, `t ${line}`)).rejects.toThrow(message)
 })
+
+test('a filter on the value ignores a numeric key that looks like a schema ID', async () => {
+  await run(produce, 'numeric @ --value-schema /a.proto --generate 1 --set city=Rome')
+  const value = (await kafka.records('numeric'))[0].valueBytes()
+  await kafka.produce('numeric', { key: Buffer.of(...value.subarray(0, 5), 99, 99, 99), value })
+  const line = 'numeric @ --from-beginning --format %o --filter value.city=="Rome"'
+  expect(await run(consume, line)).toEqual({ code: 0, out: '01', error: '' })
+})
