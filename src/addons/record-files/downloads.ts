@@ -6,6 +6,8 @@ import { FIELDS, headersIn, ImportFormatError, partitionIn } from './fields.ts'
 import { EXACT_COPY, warnOfReplacedBytes } from './tool-exports.ts'
 import { fieldOf } from './values.ts'
 
+/** The year 5138 in seconds, and 1973 in milliseconds. */
+const MAX_SECONDS = 1e11
 const POSITION_FIELDS = ['partition', 'offset', 'timestamp']
 const TRUNCATION_FIELDS = ['exceededFields', 'truncated']
 const SCHEMA_ID_FIELDS = ['keySchemaId', 'valueSchemaId']
@@ -39,7 +41,7 @@ export function downloadEntry(
       value: 'value' in item ? fieldOf(text, item, 'value') : null,
       headers: headersIn(item['headers']),
       partition: partitionIn(item['partition']),
-      timestamp: timestampOf(item['timestamp']),
+      timestamp: timestampIn(item),
     }
     warn(extraFieldsNotice(Object.keys(item).filter((name) => !FIELDS.has(name))), line)
     if (!('value' in item)) warn('A record without a "value" field is read as a tombstone.', line)
@@ -53,6 +55,15 @@ export function downloadEntry(
     warnOfReplacedBytes(entry, warn)
     return entry
   })
+}
+
+/** AKHQ's download of a whole topic has epoch seconds, such as 1709634600.123000000. */
+function timestampIn(item: Readonly<Record<string, unknown>>): string | undefined {
+  const { timestamp } = item
+  const isSeconds =
+    'valueSchemaId' in item && typeof timestamp === 'number' && timestamp < MAX_SECONDS
+  if (!isSeconds) return timestampOf(timestamp)
+  return timestamp < 0 ? undefined : String(Math.round(timestamp * 1000))
 }
 
 export function extraFieldsNotice(names: readonly string[]): string {

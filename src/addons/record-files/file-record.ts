@@ -4,6 +4,7 @@ import { isRecordJsonError, type ParsedField, parseRecordJson } from '../../clie
 import { type Entry, orError, type Part } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
+import { withStandardMember } from './loose-members.ts'
 import { fieldTimeIn, type RecordTime, recordTimeIn } from './record-time.ts'
 
 export interface FileRecord extends RecordTime {
@@ -22,8 +23,12 @@ export interface FileRecord extends RecordTime {
 const NO_FIELD: ParsedField = { bytes: null, json: undefined, isDecoded: false }
 const NO_HEADERS: FileRecord['headers'] = []
 
-/** Parses a JSON object in Samsa's own record format. */
-export function recordOfJson(text: string, line: number): FileRecord | ImportFormatError {
+/** Parses a JSON object in Samsa's own record format. `isLoose` accepts more forms of fields. */
+export function recordOfJson(
+  text: string,
+  line: number,
+  isLoose = false,
+): FileRecord | ImportFormatError {
   try {
     const { key, value, headers, partition = null, timestamp } = parseRecordJson(text)
     return orError(line, () => {
@@ -31,6 +36,8 @@ export function recordOfJson(text: string, line: number): FileRecord | ImportFor
     })
   } catch (error) {
     if (!isRecordJsonError(error)) throw error
+    const rewritten = isLoose ? withStandardMember(text, error.field) : text
+    if (rewritten !== text) return recordOfJson(rewritten, line, true)
     return new ImportFormatError(error.message, line)
   }
 }

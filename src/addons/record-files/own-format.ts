@@ -38,8 +38,11 @@ export function ownJsonReader(
     if (entry !== undefined) {
       return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, {})
     }
-    const fix = wasFirst ? likelyForm(text, record.message) : undefined
-    return fix === undefined ? record : new ImportFormatError(record.message, line, fix)
+    // Dumps come first, because they also list their headers, but read base64 differently.
+    const loose = recordOfJson(text, line, true)
+    if (!(loose instanceof ImportFormatError)) return loose
+    const fix = wasFirst ? likelyForm(text, loose.message) : undefined
+    return fix === undefined ? loose : new ImportFormatError(loose.message, line, fix)
   }
 }
 

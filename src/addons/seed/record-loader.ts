@@ -159,7 +159,7 @@ export class RecordLoader {
 
   #readInline(item: Field, json: string, rules: TopicRules): SeedRecord {
     try {
-      const entry = recordOfJson(json, 0)
+      const entry = recordOfJson(json, 0, true)
       if (entry instanceof ImportFormatError) throw entry
       const warning = entry.isRelative ? undefined : timestampWarning(entry.timestamp)
       if (warning !== undefined) this.#options.warn?.(item.located(warning))

@@ -186,3 +186,48 @@ test.each([
   const { error, notices, records } = await read(content, { format: 'table' })
   expect(error ?? [...notices, ...records.map(({ value }) => value)].join()).toMatch(expected)
 })
+
+test.each([
+  [
+    '"headers":[{"key":"a","value":"1"},{"name":"a"}]',
+    {
+      headers: [
+        ['a', '1'],
+        ['a', null],
+      ],
+    },
+  ],
+  [
+    '"headers":{"a":{"n":12345678901234567890}}',
+    { headers: [['a', '{"n":12345678901234567890}']] },
+  ],
+  ['"partition":"2","headers":{"a":1.10}', { partition: 2, headers: [['a', '1.10']] }],
+  ['"partition":"","headers":""', { partition: null, headers: [] }],
+])('accepts %s in JSON, as in a CSV cell', async (members, expected) => {
+  const { records } = await read(`{"key":{"base64":"aw=="},"value":[1.10],${members}}`)
+  expect(records).toMatchObject([{ key: 'k', value: '[1.10]', ...expected }])
+})
+
+test.each([
+  '"partition":"x"',
+  '"partition":"2147483648"',
+  '"headers":[{"key":"a","val":"1"}]',
+  '"headers":[["a","1","2"]]',
+  '"headers":[{"key":"a","value":{"base64":"%"}}]',
+])('rejects %s', async (members) => {
+  expect((await read(`{"value":1,${members}}`)).error).toMatch(/^Line 1: Invalid value/)
+})
+
+test.each([
+  ['1609634600.123000000', 1_609_634_600_123],
+  ['1609634600.000000000', 1_609_634_600_000],
+  ['1609634600.1', 1_609_634_600_100],
+  ['1609634600123', 1_609_634_600_123],
+  ['-1.999000000', 0],
+])("reads the timestamp %s in AKHQ's download of a topic", async (written, timestamp) => {
+  const { records } = await read(
+    `[{"partition":0,"offset":1,"timestamp":${written},"keySchemaId":null,"valueSchemaId":null,` +
+      '"headers":[],"key":"k","value":"v"}]',
+  )
+  expect(records).toMatchObject([{ timestamp }])
+})
