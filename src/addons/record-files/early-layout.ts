@@ -16,11 +16,25 @@ export function canDetectLayout(bytes: Buffer, form: RecordForm, isSlow: boolean
   if (bytes.length < MIN_BYTES && !(isSlow && bytes.indexOf('\n') > 0)) return false
   if (format === 'lines' || format === 'avro') return true
   if (!isSlow && (format === 'table' || bytes[0] !== '{'.charCodeAt(0))) return false
-  const detected = encodingOf(bytes)
-  const encoding = detected === 'utf-8' ? form.encoding : detected
-  const text = new TextDecoder(encoding).decode(bytes, { stream: true })
+  const text = decoderOf(bytes, form).decode(bytes, { stream: true })
   if (format === 'table') return hasClearHead(text, form)
   return format === 'records' ? startsWithRecords(text) : startsWithItems(text.trimStart())
+}
+
+/** Returns the bytes up to the last line ending, or undefined if there is none. */
+export function completeLines(bytes: Buffer, form: RecordForm): Buffer | undefined {
+  const { encoding } = decoderOf(bytes, form)
+  const width = encoding.startsWith('utf-16') ? 2 : 1
+  for (let at = bytes.length - (bytes.length % width) - width; at >= 0; at -= width) {
+    const code = encoding === 'utf-16be' ? bytes.readUInt16BE(at) : bytes.readUIntLE(at, width)
+    if (code === 0x0a || code === 0x0d) return bytes.subarray(0, at + width)
+  }
+  return undefined
+}
+
+function decoderOf(bytes: Buffer, form: RecordForm): InstanceType<typeof TextDecoder> {
+  const detected = encodingOf(bytes)
+  return new TextDecoder(detected === 'utf-8' ? form.encoding : detected)
 }
 
 function startsWithRecords(text: string): boolean {

@@ -2,7 +2,7 @@
 // console's import all use it.
 import type * as Formats from '../registry/bundled-formats.ts'
 import { DumpWatcher, isKcatDump } from './dump-detection.ts'
-import { canDetectLayout } from './early-layout.ts'
+import { canDetectLayout, completeLines } from './early-layout.ts'
 import { dumpToolOf, kcatEntry, rpkEntry } from './dumps.ts'
 import type { Entry, Parser, Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
@@ -28,14 +28,19 @@ export interface ReadOptions extends TableOptions, Pick<JsonLayout, 'maxRecordBy
 }
 
 /**
+ * If the input is slow, the reader does not wait for a larger sample. If it was interrupted, the
+ * reader returns the complete lines of the sample that it was still collecting.
+ */
+export type InputState = 'flowing' | 'slow' | 'interrupted'
+
+/**
  * Takes the next chunk of a file and returns the records that the chunk completes. An invalid
- * record is returned as an error. If the rest cannot be read, it throws ImportFormatError. `isSlow`
- * means that the rest may take long to arrive, so the reader should not wait for a larger sample.
+ * record is returned as an error. If the rest cannot be read, it throws ImportFormatError.
  */
 export type FileReader = (
   chunk: Buffer,
   isLast: boolean,
-  isSlow?: boolean,
+  state?: InputState,
 ) => Iterable<FileRecord | ImportFormatError>
 
 /** The size of the chunks in which a file is parsed. It keeps the temporary strings small. */
@@ -44,11 +49,16 @@ const CHUNK_BYTES = BEGINNING_BYTES
 export function fileReader(options: ReadOptions): FileReader {
   let beginning = Buffer.alloc(0)
   let read: FileReader | undefined
-  return function* (chunk, isLast, isSlow = false) {
+  return function* (chunk, isLast, state = 'flowing') {
+    if (state === 'interrupted') {
+      const held = read === undefined ? completeLines(beginning, options.form) : undefined
+      if (held !== undefined) yield* fileReader(options)(held, true)
+      return
+    }
     let bytes = chunk
     if (read === undefined) {
       bytes = beginning.length === 0 ? chunk : Buffer.concat([beginning, chunk])
-      if (!isLast && !canDetectLayout(bytes, options.form, isSlow))
+      if (!isLast && !canDetectLayout(bytes, options.form, state === 'slow'))
         return void (beginning = Buffer.from(bytes))
       const isWhole = isLast && bytes.length <= CHUNK_BYTES
       read =

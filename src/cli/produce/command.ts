@@ -12,6 +12,8 @@ import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
 import { pairOption } from '../shared/option-values.ts'
 import { schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
+import { exitForSignal } from '../shared/signal-exit.ts'
+import { DeferredStop } from './deferred-stop.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
@@ -115,19 +117,20 @@ export async function produce(context: CommandContext, words: readonly string[])
     hasOwnPartitions: options.partition === undefined,
     unit: generation ? 'record' : 'line',
   } as const
-  return withClient(
+  const stop = new DeferredStop(context)
+  const exitCode = await withClient(
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
       const writers = await schemaWriters(context, options, topic)
       // The limit applies after compression.
-      const sizeLimit = async () =>
+      const lookUpSizeLimit = async () =>
         sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
       const batches = generation
         ? generatedRecords(context, generation, writers!)
         : form === undefined
           ? lineRecords(context, options, writers)
-          : fileRecords(context, form, writers, sizeLimit)
+          : fileRecords(context, form, { writers, lookUpSizeLimit, stop })
       const sender = new Sender(context, client, topic, sending)
       if (context.isInteractive && readsLines) {
         context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
@@ -145,6 +148,7 @@ export async function produce(context: CommandContext, words: readonly string[])
       return sender.refused === 0 ? 0 : EXIT_FAILURE
     },
   )
+  return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
 }
 
 /** Returns a function that applies --partition and --header to a record. */

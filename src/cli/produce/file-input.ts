@@ -5,18 +5,25 @@ import { before1970, ImportFormatError, withoutLine } from '../../addons/record-
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
-import { fileReader } from '../../addons/record-files/record-file.ts'
+import { fileReader, type InputState } from '../../addons/record-files/record-file.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MAX_LINE_BYTES } from '../shared/lines.ts'
 import type { SchemaWriters } from '../shared/record-schemas.ts'
+import type { DeferredStop } from './deferred-stop.ts'
 import { optionsAdvice } from './form-options.ts'
 import { encodedRecord } from './json-input.ts'
 import type { InputRecord } from './sender.ts'
 import { timedChunks } from './slow-input.ts'
 
 const WAITING_NOTICE_MS = 3000
+
+interface FileInputOptions {
+  readonly writers: SchemaWriters | undefined
+  readonly lookUpSizeLimit: () => Promise<number>
+  readonly stop: DeferredStop
+}
 
 /**
  * Yields the records of each chunk. They are parsed while the caller iterates, so that each is
@@ -25,8 +32,7 @@ const WAITING_NOTICE_MS = 3000
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  writers: SchemaWriters | undefined,
-  lookUpSizeLimit: () => Promise<number>,
+  { writers, lookUpSizeLimit, stop }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -42,17 +48,26 @@ export async function* fileRecords(
     maxRecordBytes: () => sizeLimit ?? Infinity,
     warn: (message, line) => context.error(`samsa: line ${line}: ${printableLines(message)}\n`),
   })
-  function* recordsIn(chunk: Uint8Array, isLast: boolean, isSlow = false): Generator<InputRecord> {
+  function* recordsIn(
+    chunk: Uint8Array,
+    isLast: boolean,
+    state: InputState,
+  ): Generator<InputRecord> {
     const nowMs = context.clock.now()
     try {
       const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.length)
-      for (const entry of read(bytes, isLast, isSlow)) {
+      for (const entry of read(bytes, isLast, state)) {
         hasRecord = true
+        stop.release()
         bytesSinceRecord = chunk.length
         yield { line: entry.line!, record: convert(entry, nowMs, writers) }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
+      if (state === 'interrupted') {
+        yield { line: error.line ?? 1, record: new Error(explained(error)) }
+        return
+      }
       const place = error.line === undefined ? 'the input' : `the input from line ${error.line} on`
       throw new StartFailure(`Cannot read ${place}. ${explained(error)}`)
     }
@@ -61,17 +76,18 @@ export async function* fileRecords(
     if (!hasRecord) context.error(waitingNotice(form))
   }
   try {
-    for await (const { chunk, isSlow } of timedChunks(context.input(), context.clock)) {
+    for await (const { chunk, isSlow } of timedChunks(stop.input(), context.clock)) {
       notice ??= context.clock.at(context.clock.monotonic() + WAITING_NOTICE_MS, warnIfWaiting)
       bytesSinceRecord += chunk.length
       // Only a large item is worth the requests.
       if (bytesSinceRecord > MAX_UNCHECKED_VALUES) sizeLimit ??= await lookUpSizeLimit()
-      yield recordsIn(chunk, false, isSlow)
+      yield recordsIn(chunk, false, isSlow ? 'slow' : 'flowing')
+      stop.defer()
     }
   } finally {
     notice?.cancel()
   }
-  yield recordsIn(new Uint8Array(), true)
+  yield recordsIn(new Uint8Array(), true, stop.signal === undefined ? 'flowing' : 'interrupted')
 }
 
 function convert(

@@ -3,6 +3,7 @@
 import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
 import { outgoing } from '../../../src/addons/console/produce.ts'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
+import { DeferredStop } from '../../../src/cli/produce/deferred-stop.ts'
 import { fileRecords } from '../../../src/cli/produce/file-input.ts'
 import { fakeContext } from '../../cli/fake-context.ts'
 import type { ConsoleHarness } from '../console/console-harness.ts'
@@ -32,7 +33,12 @@ export async function readEveryWay(
       error: (message) => notices.push(message),
     })
     const declared = { format: 'records', ...form } as const
-    for await (const batch of fileRecords(context, declared, undefined, async () => Infinity)) {
+    const options = {
+      writers: undefined,
+      lookUpSizeLimit: async () => Infinity,
+      stop: new DeferredStop(context),
+    }
+    for await (const batch of fileRecords(context, declared, options)) {
       for (const { line, record } of batch) {
         if (record instanceof Error) throw new Error(`Line ${line}: ${record.message}`)
         records.push(

@@ -1,6 +1,6 @@
 // Tests what `samsa produce` and `samsa consume` do with hostile, huge or misdeclared text.
 import { gzipSync } from 'node:zlib'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, test, vi } from 'vitest'
 import {
   consoleConsumer,
   consoleConsumerTool,
@@ -217,6 +217,11 @@ test('produce counts one record and one line in the singular', async () => {
   expect(error).toContain('1 record sent so far\n1 more line was rejected')
 })
 
+function elapse(ms: number) {
+  const { clock } = harness
+  return passing(harness, new Promise<void>((resolve) => clock.at(clock.monotonic() + ms, resolve)))
+}
+
 /** Pipes two parts with a long pause between them, and returns the values before and after it. */
 async function pipeSlowly(options: string, first: string, second = '') {
   let resume: () => void
@@ -226,11 +231,7 @@ async function pipeSlowly(options: string, first: string, second = '') {
     yield Buffer.from(second)
   }
   const command = launch(harness, `produce t --format ${options}`, { input })
-  const { clock } = harness
-  await passing(
-    harness,
-    new Promise<void>((resolve) => clock.at(clock.monotonic() + 10_000, resolve)),
-  )
+  await elapse(10_000)
   const early = (await run(harness, 'consume t --from-beginning')).out
   resume()
   const { error } = await command.finished()
@@ -267,4 +268,58 @@ test('sends the lines of a dump unchanged without --format, and names the format
   const line = '{"topic":"a","partition":0,"offset":0,"key":"k","payload":"v"}\n'
   expect((await run(harness, 'produce t', line)).error).toMatch(/like a dump.*--format records/)
   expect((await run(harness, 'consume t --from-beginning')).out).toBe(line)
+})
+
+test.each(['[INFO] a\n[WARN] b\n', '[,]\n', '{"a\n}\n', `${'['.repeat(65_000)}\n`])(
+  'sends lines that only start like JSON unchanged (%#)',
+  async (text) => {
+    expect((await run(harness, 'produce t', text)).code).toBe(0)
+    expect((await run(harness, 'consume t --from-beginning')).out).toBe(text)
+  },
+)
+
+test.each([
+  ['table', 'id\n1\n2\n3', 'utf8', '{"id":"1"}\n{"id":"2"}\n'],
+  ['table', '\uFEFFid\r\n1\r\n2', 'utf16le', '{"id":"1"}\n'],
+  ['table', 'id\n1\n"2\n', 'utf8', '{"id":"1"}\n'],
+  ['table', 'id', 'utf8', ''],
+  ['values', '{"a":', 'utf8', ''],
+])(
+  'Ctrl-C sends the complete records that --format %s holds back of %j',
+  async (format, text, encoding, sent) => {
+    // Ctrl-C usually stops the writing program too.
+    for (const topic of ['open', 'closed']) {
+      createTopic(harness.link(), topic)
+      let close: () => void
+      const input = async function* () {
+        yield Buffer.from(text, encoding)
+        await new Promise<void>((resolve) => (close = resolve))
+      }
+      const exit = vi.fn()
+      const command = launch(harness, `produce ${topic} --format ${format}`, { input, exit })
+      await elapse(1000)
+      if (topic === 'closed') close()
+      expect((await command.stop()).code).toBe(130)
+      expect(exit.mock.calls).toEqual([[130]])
+      expect((await run(harness, `consume ${topic} --from-beginning`)).out).toBe(sent)
+    }
+  },
+)
+
+test('Ctrl-C exits at once after the held rows have been sent', async () => {
+  const exit = vi.fn()
+  let stop: (signal: string) => void
+  const stopSignal = () => new Promise<string>((resolve) => (stop = resolve))
+  const input = async function* () {
+    yield Buffer.from('a,b\n')
+    await new Promise<void>((resolve) =>
+      harness.clock.at(harness.clock.monotonic() + 1000, resolve),
+    )
+    yield Buffer.from('1,2\n')
+    stop('SIGTERM')
+    await Promise.resolve()
+    expect(exit.mock.calls).toEqual([[143]])
+  }
+  await launch(harness, 'produce t --format table', { input, exit, stopSignal }).finished()
+  expect(exit).toHaveBeenCalledOnce()
 })
