@@ -8,11 +8,17 @@
 //
 // Both clusters are formatted with the feature levels of --release. --answers writes Apache Kafka's
 // responses to FILE. Scenarios with `security`, `voters`, `at-controller` or `two-nodes` in their
-// names run on separate pairs of clusters. The last three options are for the sequences in
-// stateful/, which `--only stateful` selects.
+// names run on separate pairs of clusters. `--only stateful` selects the sequences in stateful/, and
+// stateful-transactions, stateful-compaction, stateful-groups or stateful-uniform one family.
+//
+//   --sequences N       Run N short random sequences (default: 30, or 0 with --only)
+//   --steps N           Run whole stateful sequences for at least N steps (default: 20000)
+//   --shrink-seconds N  Shrink the differences for N seconds at the end (default: 120)
+//   --no-restart        Do not restart the brokers during a stateful sequence
 import { writeFileSync } from 'node:fs'
 import { exitOnHelp } from '../../../scripts/help.mjs'
 import { logTail } from '../../support/program.ts'
+import { exitWithUsageError, integerOption, parseOptions } from '../../support/script-options.ts'
 import { listed, readDifferences, type Difference } from './differences.ts'
 import { type Pair, type PairKind, startPair } from './pair.ts'
 import { show } from './pick.ts'
@@ -29,19 +35,32 @@ import { twoNodeScenarios } from './two-nodes/scenarios.ts'
 
 exitOnHelp(import.meta.url)
 
-const args = process.argv.slice(2)
-const option = (name: string) => {
-  const at = args.indexOf(`--${name}`)
-  return at === -1 ? undefined : args[at + 1]
-}
-const only = option('only')
-const against = option('against') === 'apache' ? 'apache' : 'samsa'
-const release = option('release') ?? '4.4'
-const seed = Number(option('seed') ?? Date.now() % 1_000_000)
-const sequences = Number(option('sequences') ?? (only === undefined ? 30 : 0))
-const length = Number(option('length') ?? 40)
-const most = Number(option('most') ?? 8)
-const answersFile = option('answers')
+const text = { type: 'string' } as const
+const { values } = parseOptions({
+  options: {
+    only: text,
+    answers: text,
+    sequences: text,
+    against: { ...text, default: 'samsa' },
+    release: { ...text, default: '4.4' },
+    seed: { ...text, default: `${Date.now() % 1_000_000}` },
+    length: { ...text, default: '40' },
+    most: { ...text, default: '8' },
+    steps: { ...text, default: '20000' },
+    'shrink-seconds': { ...text, default: '120' },
+    'no-restart': { type: 'boolean' },
+  },
+})
+const { only, release, answers: answersFile } = values
+const against =
+  (['samsa', 'apache'] as const).find((name) => name === values.against) ??
+  exitWithUsageError(`Invalid value '${values.against}' for --against: expected samsa or apache.`)
+const seed = integerOption('seed', values.seed)
+const sequences = integerOption('sequences', values.sequences ?? (only === undefined ? '30' : '0'))
+const length = integerOption('length', values.length)
+const most = integerOption('most', values.most)
+const steps = integerOption('steps', values.steps, 1)
+const shrinkMs = integerOption('shrink-seconds', values['shrink-seconds']) * 1000
 const run = (Date.now() % 1_679_616).toString(36)
 
 const started = performance.now()
@@ -69,12 +88,13 @@ const advertised = ranges.find((one) => one !== undefined)
 const stateful = chosen(families)
 if (advertised !== undefined || stateful.length === 0) process.exitCode = report(advertised)
 if (stateful.length > 0) {
+  process.stderr.write('stateful: starting both brokers\n')
   const isEqual = await compareStateful(await startPair(against, 'stateful', release), {
     families: stateful,
     seed,
-    steps: Number(option('steps') ?? 20_000),
-    shrinkMs: Number(option('shrink-seconds') ?? 120) * 1000,
-    restarts: !args.includes('--no-restart'),
+    steps,
+    shrinkMs,
+    restarts: !values['no-restart'],
   })
   if (!isEqual) process.exitCode = 1
 }
@@ -121,7 +141,7 @@ async function playAll(
 /** Prints the report and returns the exit code. */
 function report(versions: Pair['ranges'] | undefined): number {
   if (versions === undefined) {
-    print(`no scenario is called ${only}`)
+    print(`No scenario has '${only}' in its name. Pass --help for usage.`)
     return 1
   }
   for (const api of versions[1].keys()) {

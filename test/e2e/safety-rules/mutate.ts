@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
-import { parseArgs } from 'node:util'
+import { exitWithUsageError, integerOption, parseOptions } from '../../support/script-options.ts'
 import { equivalents } from './equivalents.ts'
 import { instrument, mutatedFiles, mutationsOf, sampleMutations } from './mutations.ts'
 import { searchFile, type Verdict } from './search.ts'
@@ -44,7 +44,7 @@ const TEST_FOLDERS = [
 /** A line of the results file: a verdict, or the mutations that survived a version of a test file. */
 type Result = Verdict | { file: string; hash: string; survivors: string[] }
 
-const { values, positionals } = parseArgs({
+const { values, positionals } = parseOptions({
   allowPositionals: true,
   options: {
     sample: { type: 'string', default: '100' },
@@ -59,15 +59,15 @@ if (values.help) {
   console.log(HELP)
   process.exit()
 }
-for (const name of ['sample', 'seed'] as const) {
-  if (!/^\d+$/.test(values[name]))
-    throw new Error(`Invalid value '${values[name]}' for --${name}: expected an integer`)
-}
+const size = integerOption('sample', values.sample, 1)
+integerOption('seed', values.seed)
+const files = testFiles()
 const population = mutatedFiles()
   .flatMap((file) => mutationsOf(file))
   .filter(({ key }) => matches(key, positionals))
-const sample = sampleMutations(population, Number(values.sample), values.seed)
-if (sample.length === 0) throw new Error('No mutation is selected')
+const sample = sampleMutations(population, size, values.seed)
+if (sample.length === 0)
+  exitWithUsageError(`No mutation has ${positionals.join(' or ')} in its name.`)
 sample.sort((a, b) => a.file.localeCompare(b.file) || a.start - b.start)
 console.log(`Seed ${values.seed}: ${sample.length} of ${population.length} mutations`)
 if (values.list) for (const { key, line } of sample) console.log(`${key} [line ${line}]`)
@@ -78,13 +78,14 @@ function matches(text: string, filters: readonly string[]): boolean {
 }
 
 function testFiles(): string[] {
-  const files = TEST_FOLDERS.flatMap((folder) =>
+  const found = TEST_FOLDERS.flatMap((folder) =>
     readdirSync(`test/${folder}`, { recursive: true, encoding: 'utf8' })
       .map((name) => `test/${folder}/${name.replaceAll('\\', '/')}`)
       .sort(),
   ).filter((file) => file.endsWith('.test.ts') && matches(file, values.tests))
-  if (files.length === 0) throw new Error('No test file is selected')
-  return [...new Set(files)]
+  if (found.length === 0)
+    exitWithUsageError(`No test file has ${values.tests.join(' or ')} in its path.`)
+  return [...new Set(found)]
 }
 
 function writeInstrumented(folder: string): void {
@@ -118,7 +119,6 @@ async function search(folder: string): Promise<Verdict[]> {
     return sample.map(({ key }) => key).filter((key) => !decided.has(key))
   }
   const trials = new TrialProcess(sources)
-  const files = testFiles()
   for (const [i, file] of files.entries()) {
     const hash = createHash('sha256').update(readFileSync(file)).digest('hex')
     const tried = results.flatMap((one) =>

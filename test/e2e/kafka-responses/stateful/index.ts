@@ -1,6 +1,7 @@
 // The stateful random comparison. Models of producers and group members send long random sequences
 // of requests to both brokers, which restart in the middle of each sequence. A difference that no
 // mask covers fails the run, and is shrunk to the steps that cause it.
+import { plural } from '../../../../base/number-text.ts'
 import type { Pair } from '../pair.ts'
 import { print } from '../report.ts'
 import { compaction } from './compaction.ts'
@@ -40,7 +41,6 @@ export async function compareStateful(pair: Pair, options: StatefulOptions): Pro
   let isEqual = false
   try {
     if (enabled.length === 0) throw new Error('The release supports none of the chosen families')
-    if (!(options.steps > 0)) throw new Error('Invalid --steps: expected a positive number')
     const waves = new Waves(pair)
     const totals = new Totals()
     const failed = await search(waves, totals, { ...options, families: enabled })
@@ -51,8 +51,8 @@ export async function compareStateful(pair: Pair, options: StatefulOptions): Pro
     }
     totals.print()
     print(
-      `\n${totals.steps} stateful steps and ${restarts} restarts compared: ` +
-        `${failed.length} sequences differ; seeds ${options.seed} to ${options.seed + totals.sequences - 1}`,
+      `\n${totals.steps} stateful steps and ${plural(restarts, 'restart')} compared: ` +
+        `${plural(failed.length, 'difference')}; seeds ${options.seed} to ${options.seed + totals.sequences - 1}`,
     )
     isEqual = failed.length === 0
     return isEqual
@@ -73,7 +73,7 @@ async function search(waves: Waves, totals: Totals, options: StatefulOptions): P
       process.stderr.write(`stateful: ${one.divergence.signature} (${writeTranscript(one)})\n`)
     }
     process.stderr.write(
-      `stateful: ${steps} of ${options.steps} steps, ${reported.size} differences\n`,
+      `stateful: ${steps} of ${options.steps} steps, ${plural(reported.size, 'difference')}\n`,
     )
   }, PROGRESS_INTERVAL_MS)
   try {

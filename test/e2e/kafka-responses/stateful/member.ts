@@ -1,6 +1,6 @@
 // A model of a member of a KIP-848 consumer group. It mostly follows the protocol, but it also
 // loses responses, repeats requests, releases partitions late and uses wrong epochs.
-import { errors } from '../../../../protocol/errors.ts'
+import { errorName, errors } from '../../../../protocol/errors.ts'
 import type { Message } from '../codec.ts'
 import { DAY_MS } from './config.ts'
 import type { Dice } from './dice.ts'
@@ -70,6 +70,31 @@ export class Member {
     if (response.memberEpoch !== this.epoch) this.#previousEpoch = this.epoch
     this.epoch = response.memberEpoch
     this.#assigned = response.assignment?.topicPartitions ?? this.#assigned
+    await this.#commitRevoked(dice)
+  }
+
+  /** Commits the partitions that the member still has to release, as a delayed commit would. */
+  async #commitRevoked(dice: Dice): Promise<void> {
+    const generationIdOrMemberEpoch = Math.max(0, this.epoch - dice.oneOf([0, 1, 1, 2]))
+    const member = {
+      groupId: this.#session.named('g'),
+      memberId: this.id,
+      generationIdOrMemberEpoch,
+    }
+    const outcomes: string[] = []
+    for (const { topicId, partitions } of this.#owned) {
+      const kept = this.#assigned.find((topic) => topic.topicId === topicId)?.partitions ?? []
+      for (const partitionIndex of partitions.filter((one) => !kept.includes(one))) {
+        const { topics } = await this.#session.send('OffsetCommit', 10, {
+          ...member,
+          topics: [{ topicId, partitions: [{ partitionIndex, committedOffset: 1 }] }],
+        })
+        outcomes.push(`${partitionIndex} ${errorName(topics[0]!.partitions[0]!.errorCode)}`)
+      }
+    }
+    // The brokers list an assignment in different orders.
+    if (outcomes.length > 0)
+      this.#session.observe('commitRevoked', { outcomes: outcomes.sort() }, member)
   }
 
   async resend(): Promise<void> {

@@ -1,4 +1,5 @@
 // Plays one sequence on both brokers in lockstep, and compares the responses after each step.
+import { errorName } from '../../../../protocol/errors.ts'
 import { type Json, mismatches, type Mismatch } from '../normalise.ts'
 import { type Mask, masks } from './masks.ts'
 import { type Player, RESTART, type Sequence, type Step } from './sequence.ts'
@@ -90,9 +91,13 @@ export class Playback {
         one.covers({ ...mismatch, field, reference, tested, history }),
       )
       if (mask === undefined) {
-        const values = `${JSON.stringify(mismatch.left)} / ${JSON.stringify(mismatch.right)}`
+        const isCode = /errorCode$/i.test(field)
+        const [left, right] = [mismatch.left, mismatch.right].map((value) =>
+          isCode && typeof value === 'number' ? errorName(value) : JSON.stringify(value),
+        )
+        const values = `${left} in Apache Kafka, but ${right}`
         this.divergence = {
-          signature: /errorCode$/i.test(field) ? `${field} ${values}` : field,
+          signature: isCode ? `${field} ${values}` : field,
           detail: `${mismatch.path}: ${values}`,
           transcript: [...history, reference],
           tested,

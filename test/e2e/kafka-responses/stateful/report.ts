@@ -37,9 +37,11 @@ export class Totals {
 
 /** Writes the requests and responses that led to a difference to a file, and returns its path. */
 export function writeTranscript({ sequence: { family, seed }, divergence }: Playback): string {
-  const { transcript, tested } = divergence!
+  const { transcript, tested, detail } = divergence!
   const file = path.join('logs', 'oracle', `${family.name}-${seed}.txt`)
-  const lines = transcript.map(showExchange)
+  const lines = [detail, repeatLine(family.name, seed), 'Apache Kafka:'].concat(
+    transcript.map(showExchange),
+  )
   if (tested !== undefined) lines.push(`The broker under test:\n${showExchange(tested)}`)
   mkdirSync(path.dirname(file), { recursive: true })
   writeFileSync(file, `${lines.join('\n')}\n`)
@@ -55,7 +57,11 @@ export function printDivergence(playback: Playback): void {
   print(`\nDIFFERENT: ${signature}\n  ${detail}`)
   print(`  ${kinds.length} steps: ${omitted}${kinds.slice(-MAX_PRINTED_STEPS).join(' ')}`)
   print(`  Transcript: ${writeTranscript(playback)}`)
-  print(`  Repeat: --only ${family.name} --seed ${seed} --steps 1`)
+  print(`  ${repeatLine(family.name, seed)}`)
+}
+
+function repeatLine(family: string, seed: number): string {
+  return `Repeat: --only ${family} --seed ${seed} --steps 1`
 }
 
 function showExchange({ api, version, request, result }: Exchange): string {
