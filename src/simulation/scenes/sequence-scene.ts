@@ -107,8 +107,8 @@ class CarelessProducer {
   readonly #acknowledged: (value: string, offset: number) => void
   #epoch = 0
   #nextSequence: number
-  /** The values of this epoch by sequence number. */
-  readonly #sent = new Map<number, string>()
+  /** The records of this epoch by sequence number. */
+  readonly #sent = new Map<number, { readonly value: string; readonly offset: number }>()
   #count = 0
 
   constructor(
@@ -140,7 +140,7 @@ class CarelessProducer {
       const offset = await this.#send(value, this.#nextSequence)
       if (offset === undefined) return this.#bumpEpoch()
       this.#acknowledged(value, offset)
-      this.#sent.set(this.#nextSequence++, value)
+      this.#sent.set(this.#nextSequence++, { value, offset })
     }
   }
 
@@ -148,7 +148,8 @@ class CarelessProducer {
   async #goBack(): Promise<void> {
     const distance = 1 + below(this.#random, Math.min(this.#nextSequence, 2 * RETAINED_BATCHES))
     const sequence = this.#nextSequence - distance
-    const old = below(this.#random, 3) === 0 ? this.#sent.get(sequence) : undefined
+    const original = this.#sent.get(sequence)
+    const old = below(this.#random, 3) === 0 ? original?.value : undefined
     const value = old ?? this.#newValue()
     const wasRetained = this.#isRetained(sequence)
     const offset = await this.#send(value, sequence)
@@ -156,8 +157,10 @@ class CarelessProducer {
     this.#stage.note(`${value} with the earlier sequence number ${sequence} is ${outcome}`)
     if (offset === undefined) return
     // Like Apache Kafka, the broker treats a sequence number that it still has in memory as a
-    // retry.
-    const isExcused = distance <= RETAINED_BATCHES && (wasRetained || this.#isRetained(sequence))
+    // retry. A retry gets the original's offset.
+    const isAppended = original !== undefined && original.offset !== offset
+    const isExcused =
+      !isAppended && distance <= RETAINED_BATCHES && (wasRetained || this.#isRetained(sequence))
     if (old !== undefined || !isExcused) this.#acknowledged(value, offset)
     // If the broker had forgotten the producer, it has appended the batch and now expects the
     // sequence number after it, so start a new epoch. Sometimes do that at random too.
