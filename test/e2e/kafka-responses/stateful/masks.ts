@@ -33,6 +33,7 @@ export const masks: readonly Mask[] = [
   { name: 'extra-aborted-transactions', covers: isExtraAbortedTransaction },
   { name: 'stable-offset-below-start', covers: isStableOffsetBelowStart },
   { name: 'time-search-below-start', covers: isTimeSearchBelowStart },
+  { name: 'time-search-in-empty-batch', covers: isTimeSearchInEmptyBatch },
   { name: 'newest-marker', covers: isNewestMarker },
   { name: 'retry-after-restart', covers: isRetryAfterRestart },
   { name: 'deleted-transaction-start', covers: isDeletedTransactionStart, endsSequence: true },
@@ -86,17 +87,32 @@ function isStableOffsetBelowStart(seen: Case): boolean {
  * DeleteRecords has removed the matching records from it.
  */
 function isTimeSearchBelowStart(seen: Case): boolean {
+  const found = offsetFoundOnlyBySamsa(seen)
+  return found !== undefined && logStartOffset(seen) > 0 && found >= logStartOffset(seen)
+}
+
+/** The same happens if compaction has emptied a batch, which keeps its largest timestamp. */
+function isTimeSearchInEmptyBatch(seen: Case): boolean {
+  const found = offsetFoundOnlyBySamsa(seen)
+  if (found === undefined) return false
+  const [{ partitionIndex }] = partitionsOf(seen)
+  return seen.history
+    .filter(({ api }) => api === 'Fetch')
+    .flatMap(({ result }) => listAt(result as Message, 'responses.0.partitions'))
+    .filter((partition) => partition['partitionIndex'] === partitionIndex)
+    .flatMap((partition) => listAt(partition, 'batches'))
+    .some((batch) => listAt(batch, 'records').length === 0 && numberAt(batch, 'lastOffset') < found)
+}
+
+/** Returns Samsa's result of a search by time, if it is late enough and Apache Kafka has none. */
+function offsetFoundOnlyBySamsa(seen: Case): number | undefined {
   if (!seen.field.startsWith('ListOffsets.topics.partitions.') || searchedTime(seen) < 0)
-    return false
+    return undefined
   const [left, right] = partitionsOf(seen)
-  const start = logStartOffset(seen)
-  return (
-    start > 0 &&
-    left['errorCode'] === errors.NONE &&
-    left['offset'] === -1 &&
-    numberAt(right, 'offset') >= start &&
-    (right['timestamp'] === '<time>' || numberAt(right, 'timestamp') >= searchedTime(seen))
-  )
+  if (left['errorCode'] !== errors.NONE || left['offset'] !== -1) return undefined
+  const isLate =
+    right['timestamp'] === '<time>' || numberAt(right, 'timestamp') >= searchedTime(seen)
+  return isLate ? numberAt(right, 'offset') : undefined
 }
 
 /** Markers carry the broker's time, so two of them can tie for the largest timestamp on one broker. */
