@@ -18,3 +18,7 @@ test('the same seed reproduces the same short run', async () => {
   const { timeline } = await playShortRun(1)
   expect((await playShortRun(1)).timeline).toEqual(timeline)
 })
+test('accepts a reused sequence number that is appended after the producer was forgotten', async () => {
+  const scene = scenes.find(({ name }) => name === 'sequences')
+  expect((await playShortRun(7_310_453, scene)).failure).toBeUndefined()
+})
