@@ -41,7 +41,6 @@ export const masks: readonly Mask[] = [
   { name: 'late-duplicate', covers: followsLateDuplicate, endsSequence: true },
   { name: 'other-transaction-version', covers: followsOtherVersion, endsSequence: true },
   { name: 'empty-subscription', covers: isEmptySubscription, endsSequence: true },
-  { name: 'uniform-quality', covers: isUniformQuality },
 ]
 
 /**
@@ -98,7 +97,8 @@ function isTimeSearchInEmptyBatch(seen: Case): boolean {
   const [{ partitionIndex }] = partitionsOf(seen)
   return seen.history
     .filter(({ api }) => api === 'Fetch')
-    .flatMap(({ result }) => listAt(result as Message, 'responses.0.partitions'))
+    .flatMap(({ result }) => listAt(result as Message, 'responses'))
+    .flatMap((topic) => listAt(topic, 'partitions'))
     .filter((partition) => partition['partitionIndex'] === partitionIndex)
     .flatMap((partition) => listAt(partition, 'batches'))
     .some((batch) => listAt(batch, 'records').length === 0 && numberAt(batch, 'lastOffset') < found)
@@ -208,11 +208,6 @@ function assigneesOf(describe: Exchange): unknown[] {
   return listAt(describe.result as Message, 'groups.0.members')
     .filter((member) => listAt(member, 'targetAssignment.topicPartitions').length > 0)
     .map(({ memberId }) => memberId)
-}
-
-/** Only Samsa's uniform assignor is required to find the stickiest and most balanced result. */
-function isUniformQuality({ field, right }: Case): boolean {
-  return /^invariants\.(isSticky|isBalanced)$/.test(field) && right === true
 }
 
 /** Returns the part of each broker's response for the partition that has the mismatch. */
