@@ -540,3 +540,11 @@ test.each([
   harness.advance(5000)
   expect(layout(harness)['/b'].toSorted()).toEqual(expected)
 })
+
+test('a move does not copy a partition whose log can no longer be trusted', async () => {
+  const harness = await filled()
+  move(harness, '/b')
+  harness.parts.partitions.held('t', 0)!.fence()
+  harness.advance(5000)
+  expect(onDisk(harness, '/data')).toEqual(['t-0'])
+})

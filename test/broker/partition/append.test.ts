@@ -1,4 +1,5 @@
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
+import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -12,6 +13,7 @@ import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { Log } from '../../../storage/log/log.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { COMPACTION } from '../../storage/log/log-kit.ts'
+import { partitionOn } from './partition-kit.ts'
 
 const NOW = 1_700_000_000_000
 const codecs = new Codecs()
@@ -414,4 +416,14 @@ test('returns the log start offset with INVALID_RECORD', () => {
     errorCode: errors.INVALID_RECORD,
     logStartOffset: 0,
   })
+})
+
+test('reports a failed read during an append, and keeps the partition online', () => {
+  const onError = vi.fn()
+  const partition = partitionOn(openPartition().log, { onError })
+  const failure = new LogFailure('/data/t-0', 'read', new Error('EIO'))
+  vi.spyOn(partition.log.producers, 'validate').mockThrowOnce(failure)
+  expect(append(partition, batchOf(1)).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(onError.mock.calls).toEqual([[failure]])
+  expect(append(partition, batchOf(1)).errorCode).toBe(errors.NONE)
 })

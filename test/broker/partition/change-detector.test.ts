@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest'
-import { ChangeDetector } from '../../../src/broker/partition/change-detector.ts'
+import {
+  ChangeDetector,
+  haveOffsetsChanged,
+} from '../../../src/broker/partition/change-detector.ts'
 
 function round(marks: ChangeDetector, values: readonly number[]): boolean {
   marks.begin()
@@ -24,4 +27,18 @@ test('an empty round counts as a change only after a non-empty one', () => {
   expect(round(marks, [])).toBe(false)
   expect(round(marks, [0])).toBe(true)
   expect(round(marks, [])).toBe(true)
+})
+
+test.each([0, 1, 2, 3, 4])('detects a change of checkpointed number %i', (changed) => {
+  const detector = new ChangeDetector()
+  const check = ([recoveryPoint, logStartOffset, highWatermark, upTo, others]: number[]) => {
+    const log = {
+      checkpointableRecoveryPoint: () => recoveryPoint,
+      logStartOffset,
+      cleaned: { upTo },
+    }
+    return haveOffsetsChanged(detector, [{ log, highWatermark } as never], others)
+  }
+  const zeros = [0, 0, 0, 0, 0]
+  expect([zeros, zeros, zeros.with(changed, 1)].map(check)).toEqual([true, false, true])
 })

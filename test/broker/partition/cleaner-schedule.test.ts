@@ -1,5 +1,6 @@
 // Tests which log the cleaner picks, and that it leaves no work behind when it stops.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { Cleaner } from '../../../storage/cleaner/cleaner.ts'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { LogCleaner } from '../../../src/broker/partition/log-cleaner.ts'
@@ -62,4 +63,14 @@ test('stopping cancels a throttled compaction and its timer', () => {
   cleaner.stop()
   clock.advance(1000)
   expect([results, clock.nextAlarm()]).toEqual([[expect.stringContaining('cancelled')], undefined])
+})
+
+test('continues a compaction that takes several slices', () => {
+  const { clock, cleaner, notes } = cleaning()
+  const step = vi.spyOn(Cleaner.prototype, 'step')
+  onTestFinished(() => step.mockRestore())
+  for (let i = 0; i < 2500; i++) step.mockReturnValueOnce('more')
+  cleaner.start()
+  clock.advance(200)
+  expect(notes).toEqual([expect.stringContaining('1 of 2 records removed;')])
 })

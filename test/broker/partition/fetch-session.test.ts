@@ -170,3 +170,14 @@ test('a partition keeps its turn if only its high watermark was sent', () => {
   expect(harness.fetch(1, 1, { outcomes }).sent).toEqual([0])
   expect(harness.fetch(1, 2).read.map(({ partition }) => partition)).toEqual([0, 1])
 })
+
+test('a new session evicts the idle one, and not an older one that is in use', () => {
+  const harness = new SessionHarness()
+  const open = () => harness.fetch(0, 0, { partitions: [asked('t', 0)] }).sessionId
+  const [used, idle] = [open(), open()]
+  harness.now = 2 * LIMITS.evictionMs
+  harness.fetch(used, 1)
+  open()
+  expect(harness.fetch(used, 2).errorCode).toBe(errors.NONE)
+  expect(harness.fetch(idle, 1).errorCode).toBe(errors.FETCH_SESSION_ID_NOT_FOUND)
+})

@@ -646,3 +646,12 @@ test('deletes a replica that is reassigned before its log is opened', () => {
   clock.settle()
   expect(live(fs)).toEqual([])
 })
+
+test('does not open a waiting log after its directory has gone offline', () => {
+  const partitions = open(files().fs, [], false, { clock: slowClock() })
+  publish(partitions, [], [topicOf(OLD_ID, 5)])
+  partitions.directories.all[0]!.goOffline()
+  clock.settle()
+  expect(partitions.held('t', 4)).toBeUndefined()
+  expect(partitions.errorForMissing('t', 4)).toBe(errors.KAFKA_STORAGE_ERROR)
+})

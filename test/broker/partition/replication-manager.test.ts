@@ -96,3 +96,11 @@ test.each([{ refused: errors.NOT_CONTROLLER }, { errorCode: errors.NOT_CONTROLLE
     expect(warnings).toEqual([expect.stringMatching(/failed with NOT_CONTROLLER$/)])
   },
 )
+
+test('proposes no ISR change for a partition that was fenced in the same tick', () => {
+  const { partition, replication, answers } = leading()
+  replication.fetched(partition as never)
+  partition.state = 'failed'
+  replication.endTick()
+  expect(answers).toEqual([])
+})

@@ -1,9 +1,12 @@
 // Tests the snapshots of the metadata log, and the scan of its files at startup.
 import { expect, test } from 'vitest'
+import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { scanMetadataLog } from '../../../src/broker/raft/scan.ts'
 import {
   BOOTSTRAP_SNAPSHOT,
+  dataBatch,
   listSnapshots,
+  readSnapshot,
   snapshotBytes,
   snapshotFile,
 } from '../../../src/broker/raft/snapshot.ts'
@@ -172,4 +175,44 @@ test('an empty replica fetches records until there is a snapshot', () => {
   expect(kind()).toBe('same')
   snapshot(2)
   expect(kind()).toBe('snapshot')
+})
+
+test('without a snapshot, a replica with a negative epoch diverges', () => {
+  expect(filled().log.compare({ epoch: -1, offset: 1 }).kind).toBe('diverging')
+})
+
+test('a downloaded snapshot replaces the older ones', () => {
+  const { log, snapshot, fs } = filled()
+  snapshot(2)
+  const id = { endOffset: 10, epoch: 6 }
+  writeFile(fs, log.snapshotPath(id), snapshotBytes({ ...infoOf(10), id }, [], 0))
+  log.takeSnapshot(id)
+  expect([log.newestSnapshot, listSnapshots(fs, DIRECTORY)]).toEqual([id, [id]])
+})
+
+test('a snapshot that is truncated at any byte is rejected', () => {
+  const bytes = snapshotBytes(infoOf(2), [Buffer.from('a')], 0)
+  const { fs } = diskWith({})
+  for (let length = 0; length < bytes.length; length++) {
+    writeFile(fs, `${DIRECTORY}/part`, bytes.subarray(0, length))
+    expect(() => readSnapshot(fs, `${DIRECTORY}/part`)).toThrow(/corrupt|incomplete/)
+  }
+})
+
+test.each([
+  [499, false],
+  [500, true],
+])('after a replay of %i records, a snapshot is soon due: %s', (count, isDue) => {
+  const batch = dataBatch(Array(count).fill(GARBAGE), { baseOffset: 0, epoch: 1, timestampMs: 0 })
+  const { raft, clock } = scriptedNode({ kit: diskWith(segmentAt(0, batch)) })
+  clock.advance(1000)
+  expect(raft.log.snapshotDue()).toBe(isDue)
+})
+
+test('closes its files if the log does not match the scan', () => {
+  const kit = diskWith(segmentAt(0, recordAt(0, 1)))
+  const fs = new FaultyFileSystem(kit.memory)
+  const scanned = { ...scanMetadataLog(fs, DIRECTORY), endOffset: 9 }
+  expect(() => scriptedNode({ kit, options: { fs, scanned } })).toThrow('its scan ended at 9')
+  expect(fs.openPaths()).toEqual([])
 })

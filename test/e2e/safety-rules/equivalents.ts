@@ -2,9 +2,21 @@
 // mutate.ts prints, and the values give the reason.
 
 const BY_FILE: Record<string, Record<string, string>> = {
+  'src/broker/controller/eligible-leaders.ts': {
+    "isSwitchedOn: always name === 'FeatureLevelRecord'":
+      'No other record has a feature level. The condition only narrows the type.',
+  },
   'src/broker/coordinator/txn/marker-channel-manager.ts': {
     'resigned: drop this.#tasks.delete(partition)':
       'The set is only read to cancel its tasks again. The call only frees memory.',
+  },
+  'src/broker/partition/append.ts': {
+    'appendBatch: always !isValidated':
+      'The scan accepts every batch that the fast path accepts. The condition only saves time.',
+  },
+  'src/broker/partition/checkpoints.ts': {
+    '#begin: never !isWanted()':
+      'The background write checks this before its first step. At worst, a later write is repeated.',
   },
   'src/broker/partition/directories.ts': {
     'claim: always there !== undefined':

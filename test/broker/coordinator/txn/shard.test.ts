@@ -1,5 +1,6 @@
 // Tests the records of a transaction shard, and its filters and timers at their exact boundaries.
 import { expect, test } from 'vitest'
+import { complete } from '../../../../src/broker/coordinator/txn/end.ts'
 import { txnCodec } from '../../../../src/broker/coordinator/txn/record-codec.ts'
 import { createTxnState, sizeBound } from '../../../../src/broker/coordinator/txn/shard-state.ts'
 import { txnMachine } from '../../../../src/broker/coordinator/txn/shard.ts'
@@ -81,4 +82,24 @@ test('a transaction and its tombstone are read back as they were written', () =>
   }))
   const stored = recordsIn(Buffer.from(txnCodec.encode(written, 0)))
   expect(stored.map((one) => txnCodec.decode(one.key, one.value, -1).value)).toEqual([value, null])
+})
+
+test.each([0, 1] as const)('a record of version %i keeps its version', (version) => {
+  const value: Transaction = { ...STORED, producerId: 1, state: 'Empty', clientVersion: 0 }
+  const [stored] = recordsIn(
+    Buffer.from(txnCodec.encode([{ transactionalId: 'a', value, version }], 0)),
+  )
+  expect(txnCodec.decode(stored.key, stored.value, -1).version).toBe(version)
+})
+
+test.each([
+  [1, 0, ['CompleteCommit']],
+  [1, 1, []],
+  [2, 0, []],
+])('the markers of producer %i in epoch %i lead to %j', (producerId, producerEpoch, states) => {
+  const state = createTxnState()
+  state.hard.transactions.set('a', { ...STORED, producerId: 1, state: 'PrepareCommit' })
+  const context = { state, records: [], bytes: 0, environment: { now: 0, image: IMAGE } }
+  complete(context as never, { transactionalId: 'a', producerId, producerEpoch } as never)
+  expect(context.records.map(({ value }) => value.state)).toEqual(states)
 })
