@@ -6,23 +6,29 @@ import type { AvroType } from '../formats/avro/schema.ts'
 import { type Json, JsonNumber } from '../formats/json.ts'
 import { compactInteger, integerJson, scaledText } from '../formats/numbers.ts'
 import type { Draw } from './draw.ts'
+import { memoized } from './memoized.ts'
 import type { Place } from './place.ts'
 import { DAY_MS, instantFor, inUnit, rangeFor, textFor, timeFor, unscaledFor } from './scalars.ts'
 
 const CONNECT_PACKAGE = /^(io\.debezium\.(time|data)|org\.apache\.kafka\.connect\.data)\./
+
+const logicalTypeOf = memoized((type: AvroType) => ({
+  time: timeFormOf(type),
+  decimal: decimalOf(type),
+  isId: isFixedUuid(type) || (type.kind === 'string' && isUuid(type)),
+}))
 
 /** Returns undefined if the type has no known annotation. */
 export function annotatedValue(type: AvroType, place: Place, draw: Draw): Json | undefined {
   const { kind, properties } = type
   if (properties.size === 0) return undefined
   const logicalType = properties.get('logicalType')
-  const time = timeFormOf(type)
+  const { time, decimal, isId } = logicalTypeOf(type)
   if (time !== undefined)
     return time.text(compactInteger(timeCount(logicalType as string, place, draw)))
-  const decimal = decimalOf(type)
   if (decimal !== undefined)
     return decimalValue(decimal, type.kind === 'fixed' ? type.size : Infinity, place, draw)
-  if (isFixedUuid(type) || (kind === 'string' && isUuid(type))) return textFor('id', draw)
+  if (isId) return textFor('id', draw)
   if (logicalType === 'duration' && type.kind === 'fixed' && type.size === 12) {
     // Months, days and milliseconds, each as a little-endian integer.
     return Buffer.alloc(12).fill(draw.integer(1, 28), 4, 5).toString('base64')

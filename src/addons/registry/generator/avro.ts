@@ -7,6 +7,7 @@ import {
   type AvroType,
   type AvroUnion,
   branchName,
+  isNamed,
 } from '../formats/avro/schema.ts'
 import { branchesOf, jsonKindOfType } from '../formats/avro/unions.ts'
 import { datumOf } from '../formats/datum.ts'
@@ -16,9 +17,10 @@ import { annotatedValue } from './avro-annotations.ts'
 import { entriesFor, itemsFor } from './collections.ts'
 import type { Draw } from './draw.ts'
 import { Heights } from './heights.ts'
+import { memoized } from './memoized.ts'
 import { type Place, problemOf, UnmetConstraint } from './place.ts'
 import { bytesFor, fractionFor, integerFor, isFresh, isPlaceholder } from './scalars.ts'
-import { refreshed, textFor } from './scalars.ts'
+import { refreshed, textFor, variableBytesFor } from './scalars.ts'
 
 export class AvroGenerator {
   readonly #samples = new Map<AvroField, readonly Json[]>()
@@ -26,6 +28,10 @@ export class AvroGenerator {
     if (type.kind === 'union') return type.branches.some((branch) => fits(branch, height))
     if (type.kind !== 'record') return true
     return [...type.fields.values()].every((field) => fits(field.type, height - 1))
+  })
+  readonly #choicesOf = memoized((union: AvroUnion) => {
+    const filled = union.branches.filter(({ kind }) => kind !== 'null')
+    return { filled, finite: this.#heights.finite(filled), lowest: this.#heights.lowest(filled) }
   })
 
   value(type: AvroType, place: Place, draw: Draw): Json {
@@ -44,8 +50,8 @@ export class AvroGenerator {
       case 'record': {
         place.checkFixedNames(type.fields.keys())
         const record: JsonObject = new Map()
-        for (const [name, field] of type.fields)
-          record.set(name, this.#field(field, place.field(name), draw))
+        for (const field of type.fields.values())
+          record.set(field.name, this.#field(field, place.field(field.name, type.name), draw))
         return record
       }
       default:
@@ -55,8 +61,8 @@ export class AvroGenerator {
   }
 
   #field(field: AvroField, place: Place, draw: Draw): Json {
-    if (!this.#samples.has(field)) this.#samples.set(field, samplesOf(field, place))
-    const samples = this.#samples.get(field)!
+    let samples = this.#samples.get(field)
+    if (samples === undefined) this.#samples.set(field, (samples = samplesOf(field, place)))
     if (samples.length > 0 && !place.fixed?.readings && place.fixedNames.length === 0) {
       const sample = refreshed(draw.pick(samples), place, draw)
       const encode = () => draw.count(place, avroEncoder(field.type)(sample).length)
@@ -66,7 +72,7 @@ export class AvroGenerator {
   }
 
   #union(union: AvroUnion, place: Place, draw: Draw): Json {
-    const filled = union.branches.filter(({ kind }) => kind !== 'null')
+    const { filled, finite, lowest } = this.#choicesOf(union)
     const isNullable = filled.length < union.branches.length
     const fills = draw.fills(place)
     if (isNullable && !fills) return null
@@ -76,11 +82,12 @@ export class AvroGenerator {
       throw new UnmetConstraint(place, 'The union has no branches.')
     }
     const generate = (): Json => {
-      const branches = fills ? this.#heights.finite(filled) : this.#heights.lowest(filled)
-      const first = draw.integer(0, branches.length - 1)
+      const branches = fills ? finite : lowest
+      const first = branches.indexOf(draw.pick(place.depth === 0 ? mainTypes(branches) : branches))
       let failure: UnmetConstraint | undefined
       // Only some branches may have the fields that the user has fixed.
-      for (const branch of [...branches.slice(first), ...branches.slice(0, first)]) {
+      for (let i = 0; i < branches.length; i++) {
+        const branch = branches[(first + i) % branches.length]!
         try {
           return inUnion(union, branch, this.value(branch, place, draw))
         } catch (error) {
@@ -92,6 +99,29 @@ export class AvroGenerator {
     }
     return isNullable ? (draw.optional(place, generate) ?? null) : generate()
   }
+}
+
+/** A file often lists a record after its parts, which makes it a union. This omits the parts. */
+const mainTypes = memoized((branches: readonly AvroType[]) => {
+  const used = new Set<AvroType>()
+  const main: AvroType[] = []
+  // A type can only refer to the types before it.
+  for (const branch of branches.toReversed()) {
+    if (!used.has(branch) || !isNamed(branch)) main.push(branch)
+    const pending = [branch]
+    for (const type of pending) {
+      if (used.has(type)) continue
+      used.add(type)
+      for (const part of partsOf(type)) pending.push(part)
+    }
+  }
+  return main
+})
+
+function partsOf(type: AvroType): readonly AvroType[] {
+  if (type.kind === 'record') return Array.from(type.fields.values(), (field) => field.type)
+  if (type.kind === 'union') return type.branches
+  return type.kind === 'array' ? [type.items] : type.kind === 'map' ? [type.values] : []
 }
 
 function scalar(type: AvroType, place: Place, draw: Draw): Json {
@@ -107,7 +137,7 @@ function scalar(type: AvroType, place: Place, draw: Draw): Json {
     case 'string':
       return textFor(place.hint, draw)
     case 'bytes':
-      return bytesFor(draw)
+      return variableBytesFor(place.hint, draw)
     case 'fixed':
       return bytesFor(draw, type.size)
     case 'enum':
@@ -121,9 +151,11 @@ function scalar(type: AvroType, place: Place, draw: Draw): Json {
 /** Names the branch if the encoder could otherwise choose another one. */
 function inUnion(union: AvroUnion, branch: AvroType, value: Json): Json {
   const branches = branchesOf(union)
+  // Only an object with one member can be mistaken for the name of a branch.
+  const isSingle = value instanceof Map && value.size === 1
   const isClear =
     branches.isOnly(jsonKindOfType(branch), union.branches.indexOf(branch)) &&
-    branches.namedBy(datumOf(value)) === undefined
+    (!isSingle || branches.namedBy(datumOf(value)) === undefined)
   return isClear ? value : new Map([[branchName(branch), value]])
 }
 
@@ -133,7 +165,8 @@ function samplesOf({ type, properties, default: given }: AvroField, { hint }: Pl
   const varies = (each: AvroType) =>
     each.kind === 'enum' || each.kind === 'record' || timeFormOf(each) !== undefined
   if (branches.some(varies)) return []
-  const examples = properties.get('examples')
+  const datagen = type.properties.get('arg.properties')
+  const examples = properties.get('examples') ?? (datagen instanceof Map && datagen.get('options'))
   if (Array.isArray(examples)) return examples
   if (properties.has('example')) return [properties.get('example')!]
   if (given === undefined || isFresh(hint)) return []

@@ -1,5 +1,6 @@
 // The random choices for one record, and the limits that keep the record small.
 import { type Random, randomOf, seededRandom } from '../../../../base/random.ts'
+import { instantText } from '../formats/calendar.ts'
 import { type Place, UnmetConstraint } from './place.ts'
 
 /** The probability of filling an optional value, by depth. Recursion ends after the last. */
@@ -23,6 +24,7 @@ export class Draw {
   // One generator has only 32 bits of state, with which UUIDs would repeat within a large run.
   readonly #ofSeed: Random
   readonly #ofIndex: Random
+  #instant: string | undefined
   #values = 0
   #limit = MAX_VALUES
 
@@ -35,9 +37,18 @@ export class Draw {
     this.#ofIndex = seededRandom(index)
   }
 
+  /** The time of the record, in ISO 8601. */
+  get instant(): string {
+    return (this.#instant ??= `${instantText(this.timeMs, 3)}Z`)
+  }
+
+  uint32(): number {
+    return (this.#ofSeed.uint32() + this.#ofIndex.uint32()) >>> 0
+  }
+
   /** Returns a number in [0, 1). */
   float(): number {
-    return ((this.#ofSeed.uint32() + this.#ofIndex.uint32()) >>> 0) / 2 ** 32
+    return this.uint32() / 2 ** 32
   }
 
   /** Both bounds are inclusive. */

@@ -1,7 +1,7 @@
 // The position of a value in a generated record, and the values that the user has fixed there.
 import { InvalidRecord, quoted, shortened } from '../formats/errors.ts'
 import type { Json } from '../formats/json.ts'
-import { type Hint, hintOf } from './hints.ts'
+import { type Hint, hintOf, nameHintOf } from './hints.ts'
 
 /** A field that must be present. Its value is generated unless it has `readings`. */
 export interface FixedField {
@@ -38,6 +38,8 @@ export class UnmetConstraint extends Error {
   }
 }
 
+const NO_NAMES: readonly string[] = []
+
 export class Place {
   readonly parent: Place | undefined
   /** Undefined for the root and for the items of an array, which share the array's path. */
@@ -49,6 +51,8 @@ export class Place {
   readonly isRepeated: boolean
   /** The hints of the schema's field names, shared by all places below one root. */
   readonly #hints: Map<string, Hint>
+  /** The name of the nearest field of the schema. Unlike `name`, it is never the key of a map. */
+  readonly #fieldName: string
 
   private constructor(
     parent: Place | undefined,
@@ -63,15 +67,26 @@ export class Place {
     this.depth = parent === undefined ? 0 : parent.depth + 1
     this.isRepeated = ownHint === undefined || parent?.isRepeated === true
     this.#hints = parent === undefined ? new Map() : parent.#hints
+    this.#fieldName = ownHint === undefined ? parent!.#fieldName : (name ?? '')
   }
 
   static root(name: string, fixed: FixedField): Place {
     return new Place(undefined, undefined, fixed, hintOf(name))
   }
 
-  field(name: string): Place {
-    if (!this.#hints.has(name)) this.#hints.set(name, hintOf(name))
-    return new Place(this, name, this.fixed?.children.get(name), this.#hints.get(name))
+  /** `typeName` is the name of the record, message or object that has the field. */
+  field(name: string, typeName = ''): Place {
+    let hint = this.#hint(name, hintOf)
+    if (hint === 'name') hint = this.#hint(`${this.#fieldName} ${typeName} `, nameHintOf)
+    // In a list of pairs, the key is a label rather than an ID.
+    else if (name === 'key' && this.isRepeated) hint = 'word'
+    return new Place(this, name, this.fixed?.children.get(name), hint)
+  }
+
+  #hint(text: string, infer: (text: string) => Hint): Hint {
+    let hint = this.#hints.get(text)
+    if (hint === undefined) this.#hints.set(text, (hint = infer(text)))
+    return hint
   }
 
   item(): Place {
@@ -94,14 +109,15 @@ export class Place {
     return `${above}${above === '' ? '' : '.'}${this.name.replaceAll('.', '\\.')}`
   }
 
-  get fixedNames(): string[] {
-    return this.fixed === undefined ? [] : [...this.fixed.children.keys()]
+  get fixedNames(): readonly string[] {
+    return this.fixed?.children.size ? [...this.fixed.children.keys()] : NO_NAMES
   }
 
   /** Returns the user's value for this place, if any. `check` throws InvalidRecord. */
   fixedValue(check: (value: Json) => unknown): Json | undefined {
+    if (this.fixed?.readings === undefined) return undefined
     let first: string | undefined
-    for (const reading of this.fixed?.readings ?? []) {
+    for (const reading of this.fixed.readings) {
       const problem = problemOf(() => check(reading))
       if (problem === undefined) return reading
       first ??= problem

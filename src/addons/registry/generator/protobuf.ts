@@ -9,8 +9,10 @@ import { type Oneof, optionText } from '../formats/protobuf/syntax.ts'
 import { hasOwnForm, NULL_VALUE } from '../formats/protobuf/well-known-json.ts'
 import { entriesFor, itemsFor } from './collections.ts'
 import type { Draw } from './draw.ts'
+import { memoized } from './memoized.ts'
 import { type Place, problemOf, UnmetConstraint } from './place.ts'
-import { bytesFor, fractionFor, integerFor, isFresh, isPlaceholder, textFor } from './scalars.ts'
+import { fractionFor, integerFor, isFresh, isPlaceholder } from './scalars.ts'
+import { textFor, variableBytesFor } from './scalars.ts'
 import { wellKnownValue } from './protobuf-well-known.ts'
 
 export class ProtobufGenerator {
@@ -30,6 +32,7 @@ export class ProtobufGenerator {
       return known ?? this.#single(type.fields.get(1)!, place, draw)
     }
     place.checkFixedNames(type.names.keys())
+    const { name } = layoutOf(type)
     const chosen = chooseOneofs(type, place, draw)
     const message: JsonObject = new Map()
     for (const field of type.fields.values()) {
@@ -37,6 +40,7 @@ export class ProtobufGenerator {
       if (oneof !== undefined && chosen.get(oneof) !== field) continue
       const at = place.field(
         place.fixed?.children.has(field.jsonName) ? field.jsonName : field.name,
+        name,
       )
       const value =
         known instanceof Map && at.fixed === undefined
@@ -57,8 +61,7 @@ export class ProtobufGenerator {
     const given = isFresh(place.hint) || place.fixedNames.length > 0 ? null : defaultOf(field)
     if (!isPlaceholder(given) && !problemOf(() => this.#check(owner, field, given))) return given
     if (field.isRequired || !field.hasPresence) return generate()
-    // Applications usually expect a oneof to be set, so it is omitted only to end recursion.
-    const isWanted = field.declaration.oneof !== undefined && place.depth <= 3 && !place.isRepeated
+    const isWanted = field.declaration.oneof !== undefined
     return isWanted || draw.fills(place) ? draw.optional(place, generate) : undefined
   }
 
@@ -80,7 +83,7 @@ export class ProtobufGenerator {
     place.checkFixedNames()
     if (typeof type !== 'string') return enumValue(type, draw)
     if (type === 'string') return textFor(place.hint, draw)
-    if (type === 'bytes') return bytesFor(draw)
+    if (type === 'bytes') return variableBytesFor(place.hint, draw)
     if (type === 'bool') return draw.chance(0.5)
     if (type === 'float' || type === 'double') return fractionFor(place, draw)
     return integerFor(place, draw, type.endsWith('32') ? 32 : 64)
@@ -95,6 +98,18 @@ export class ProtobufGenerator {
   }
 }
 
+const layoutOf = memoized(({ fullName, fields }: MessageType) => {
+  const oneofs = new Map<Oneof, LinkedField[]>()
+  for (const field of fields.values()) {
+    const { oneof } = field.declaration
+    if (oneof === undefined) continue
+    if (!oneofs.has(oneof)) oneofs.set(oneof, [])
+    oneofs.get(oneof)!.push(field)
+  }
+  return { name: fullName.slice(fullName.lastIndexOf('.') + 1), oneofs }
+})
+
+/** Applications expect a oneof to be set, so it is omitted only if that must end recursion. */
 function chooseOneofs(type: MessageType, place: Place, draw: Draw): Map<Oneof, LinkedField> {
   const chosen = new Map<Oneof, LinkedField>()
   for (const name of place.fixedNames) {
@@ -108,18 +123,27 @@ function chooseOneofs(type: MessageType, place: Place, draw: Draw): Map<Oneof, L
     }
     chosen.set(oneof, field)
   }
-  for (const { declaration } of type.fields.values()) {
-    const { oneof } = declaration
-    if (oneof === undefined || chosen.has(oneof)) continue
-    const members = [...type.fields.values()].filter((each) => each.declaration.oneof === oneof)
-    chosen.set(oneof, draw.pick(members))
+  for (const [oneof, members] of layoutOf(type).oneofs) {
+    if (chosen.has(oneof)) continue
+    const canNest = place.depth <= 2 || draw.fills(place)
+    const allowed = canNest ? members : members.filter(isScalar)
+    if (allowed.length > 0) chosen.set(oneof, draw.pick(allowed))
   }
   return chosen
 }
 
-function enumValue({ fullName, names, first }: EnumType, draw: Draw): Json {
+function isScalar({ type }: LinkedField): boolean {
+  return typeof type === 'string' || type.kind !== 'message'
+}
+
+const meaningfulSymbols = memoized(({ names }: EnumType) =>
+  [...names.values()].filter((name) => !/UNSPECIFIED$|UNKNOWN$|^UNKNOWN_|(^|_)UNSET$/i.test(name)),
+)
+
+function enumValue(type: EnumType, draw: Draw): Json {
+  const { fullName, names, first } = type
   if (fullName === NULL_VALUE) return null
-  const meaningful = [...names.values()].filter((name) => !/UNSPECIFIED$|UNKNOWN$/i.test(name))
+  const meaningful = meaningfulSymbols(type)
   return meaningful.length > 0 ? draw.pick(meaningful) : (names.get(first) ?? integerJson(first))
 }
 

@@ -12,16 +12,18 @@ import * as words from './words.ts'
 export const DAY_MS = 86_400_000
 export const LETTERS = 'abcdefghijklmnopqrstuvwxyz'
 const HEX = '0123456789abcdef'
+const ID_BYTES = 16
 const MIN_ID_DIGITS = 9
 const MAX_INT32 = 2 ** 31 - 1
 
 const oneOf = (list: readonly string[]) => (draw: Draw) => draw.pick(list)
 
 const TEXTS: Partial<Record<Hint, (draw: Draw) => string>> = {
-  id: (draw) => {
-    const hex = (length: number) => draw.characters(HEX, length)
-    return `${hex(8)}-${hex(4)}-4${hex(3)}-${draw.pick('89ab')}${hex(3)}-${hex(12)}`
-  },
+  id: uuidFor,
+  hash: (draw) => draw.characters(HEX, 40),
+  mediaType: oneOf(words.MEDIA_TYPES),
+  file: (draw) => `${draw.pick(words.WORDS)}.${draw.pick(words.EXTENSIONS)}`,
+  epochMillis: (draw) => String(draw.timeMs),
   email: (draw) => `${textFor('userName', draw)}@example.com`,
   ip: (draw) => `${draw.pick(['192.0.2', '198.51.100', '203.0.113'])}.${draw.integer(1, 254)}`,
   url: (draw) => `https://example.com/${draw.pick(words.WORDS)}/${draw.integer(1, 9999)}`,
@@ -64,6 +66,8 @@ const RANGES: Partial<Record<Hint, Range>> = {
   latitude: [-90, 90],
   longitude: [-180, 180],
   percent: [0, 100],
+  ratio: [0, 1],
+  flag: [0, 1],
   rating: [1, 5],
   version: [1, 5],
   temperature: [-10, 35],
@@ -74,6 +78,7 @@ const RANGES: Partial<Record<Hint, Range>> = {
 /** The number of fractional digits of a second, in a 64-bit field that holds a time. */
 const TIME_DIGITS: Partial<Record<Hint, number>> = {
   epochSeconds: 0,
+  epochMillis: 3,
   time: 3,
   date: 3,
   birthDate: 3,
@@ -82,8 +87,26 @@ const TIME_DIGITS: Partial<Record<Hint, number>> = {
 }
 
 export function textFor(hint: Hint, draw: Draw): string {
+  const generate = TEXTS[hint]
+  if (generate !== undefined) return generate(draw)
   const range = RANGES[hint]
-  return TEXTS[hint]?.(draw) ?? (range ? String(draw.integer(...range)) : draw.pick(words.WORDS))
+  return range ? String(draw.integer(...range)) : draw.pick(words.WORDS)
+}
+
+/** Returns a version 4 UUID. Concatenating its characters would be several times slower. */
+function uuidFor(draw: Draw): string {
+  const text = Buffer.allocUnsafe(36)
+  for (let at = 0, bits = 0; at < text.length; at++, bits >>= 4) {
+    if (at % 8 === 0) bits = draw.uint32() | 0
+    text[at] = HEX.charCodeAt(at === 14 ? 4 : at === 19 ? 8 + (bits & 3) : bits & 15)
+  }
+  text[8] = text[13] = text[18] = text[23] = '-'.charCodeAt(0)
+  return text.toString('latin1')
+}
+
+/** Returns base64 for a field that allows any number of bytes. */
+export function variableBytesFor(hint: Hint, draw: Draw): string {
+  return bytesFor(draw, hint === 'id' || hint === 'hash' ? ID_BYTES : undefined)
 }
 
 /** Returns a word, or `size` letters, in base64. */
@@ -103,7 +126,7 @@ export function timeFor(hint: Hint, draw: Draw): number {
 }
 
 export function instantFor(hint: Hint, draw: Draw): string {
-  return `${instantText(timeFor(hint, draw), 3)}Z`
+  return hint === 'birthDate' ? `${instantText(timeFor(hint, draw), 3)}Z` : draw.instant
 }
 
 export function dateFor(hint: Hint, draw: Draw): string {
@@ -134,6 +157,8 @@ export function integerFor(place: Place, draw: Draw, bits: 32 | 64): JsonNumber 
 
 export function fractionFor(place: Place, draw: Draw): JsonNumber {
   const { hint } = place
+  // By convention, a floating-point time is in seconds.
+  if (hint === 'time') return new JsonNumber(String(draw.timeMs / 1000))
   if (isFresh(hint) || hint === 'year') return integerFor(place, draw, 64)
   const [min, max] = rangeFor(hint)
   return new JsonNumber(scaledText(BigInt(draw.integer(min * 100, max * 100)), 2))

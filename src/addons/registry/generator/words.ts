@@ -14,6 +14,8 @@ export const CURRENCIES = list('USD, EUR, GBP, JPY, CHF, CAD, INR')
 export const LANGUAGES = list('en, de, es, fr, ja, pt')
 export const TIME_ZONES = list('UTC, Europe/Berlin, America/New_York, Asia/Tokyo, Africa/Nairobi')
 export const COLORS = list('red, green, blue, yellow, black, white, orange, purple')
+export const MEDIA_TYPES = list('application/json, application/pdf, image/png, text/plain')
+export const EXTENSIONS = list('json, pdf, png, txt')
 export const STATUSES = list('new, pending, active, completed, cancelled')
 export const PRODUCTS = list(`backpack, blanket, camera, chair, desk, headphones, jacket, kettle,
   keyboard, lamp, monitor, mug, notebook, teapot, umbrella, watch`)

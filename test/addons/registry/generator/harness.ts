@@ -6,6 +6,7 @@ import { recordTypeOf } from '../../../../src/addons/registry/serde/index.ts'
 export const NOW = Date.UTC(2026, 2, 4, 5, 6, 7, 890)
 
 interface Options {
+  first?: number
   count?: number
   seed?: number
   set?: Record<string, string>
@@ -15,7 +16,7 @@ interface Options {
 }
 
 export function records(type: SchemaType, schema: unknown, options: Options = {}) {
-  const { count = 20, seed = 1, set = {}, keyField, key, references = [] } = options
+  const { first = 0, count = 20, seed = 1, set = {}, keyField, key, references = [] } = options
   const typeOf = (each: unknown) => {
     const text = type === 'PROTOBUF' ? String(each) : JSON.stringify(each)
     return recordTypeOf(parseSchema({ type, text, references }), undefined)
@@ -27,7 +28,7 @@ export function records(type: SchemaType, schema: unknown, options: Options = {}
     randomSeed: seed,
     advice: (_, path) => `Set ${path}.`,
   })
-  return Array.from({ length: count }, (_, index) => generate(index, NOW))
+  return Array.from({ length: count }, (_, index) => generate(first + index, NOW))
 }
 
 export function values(type: SchemaType, schema: unknown, options: Options = {}) {

@@ -224,6 +224,38 @@ test.each<object>([
   expect(() => values('JSON', object({ a }))).toThrow(/^Cannot generate the field "a"/)
 })
 
+test.each<object>([
+  { type: 'object', allOf: [false] },
+  { type: 'object', not: {} },
+  { type: 'object', oneOf: [{}, {}] },
+  { type: 'object', const: [] },
+  { type: 'object', enum: [[]] },
+  { type: 'object', minProperties: 1, additionalProperties: false },
+  object({ a: text() }, { maxProperties: 0 }),
+  object({ a: text() }, { propertyNames: false }),
+  object({ a: text() }, { allOf: [{ unevaluatedProperties: false }] }),
+  { type: 'array', minItems: 2, maxItems: 1 },
+  { type: 'array', contains: {}, maxItems: 0 },
+  { type: 'array', items: { const: 1 }, uniqueItems: true },
+  { type: 'array', items: text(), examples: [[1]] },
+  text({ not: { format: 'email' } }),
+])('checks the nested value %j as a whole', (part) => {
+  // With this many fields, retrying the whole record would not find a valid one.
+  const properties = Object.fromEntries(Array.from({ length: 8 }, (_, i) => [`p${i}`, part]))
+  const schema = { $schema: MODERN, properties }
+  check(schema, values('JSON', schema, { count: 2 }))
+})
+
+test('generates the same record whether or not it has generated earlier ones', () => {
+  const choice = { oneOf: [text(), { anyOf: [{ type: 'integer' }, object({ b: text() })] }] }
+  const schema = object(
+    { a: choice, on: { type: 'boolean' } },
+    { if: object({ on: { const: true } }), then: { anyOf: [object({ c: choice }), object({})] } },
+  )
+  for (const [first, record] of records('JSON', schema).entries())
+    expect(records('JSON', schema, { first, count: 1 })).toEqual([record])
+})
+
 test('omits an impossible optional field, and keeps wide recursive records small', () => {
   const properties = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`p${i}`, SELF]))
   const schema = { properties: { huge: text({ minLength: 1e9 }), ...properties } }

@@ -3,16 +3,14 @@ import { countBounds } from '../../formats/json-schema/assertions.ts'
 import { identityOf } from '../../formats/json-schema/values.ts'
 import type { Json, JsonObject } from '../../formats/json.ts'
 import type { Attempt } from './attempt.ts'
-import { listIn } from './constraints.ts'
+import { type Constraints, listIn } from './constraints.ts'
 
 /** How often a required item is regenerated if it is a duplicate, plus once per earlier item. */
 const MAX_DUPLICATES = 30
 
 export function arrayFor(attempt: Attempt): Json[] {
   const { constraints, place, draw, round } = attempt
-  const parts = [...constraints.parts]
-  const [minItems, max] = constraints.bounds('Items')
-  const tupleLength = parts.reduce((most, part) => Math.max(most, tupleOf(part).length), 0)
+  const { parts, minItems, max, tupleLength } = constraints.derived(layoutOf)
   // The items for `contains` start within or after the tuple, and are separate or combined.
   const first = draw.integer(0, tupleLength)
   let end = 0
@@ -42,14 +40,24 @@ export function arrayFor(attempt: Attempt): Json[] {
     let item = i < min ? generate() : draw.optional(at, generate)
     if (item === undefined) break
     if (isUnique) {
-      if (i >= min && seen.has(identityOf(item))) break
-      for (let tries = 0; tries < MAX_DUPLICATES + i && seen.has(identityOf(item)); tries++)
+      let identity = identityOf(item)
+      if (i >= min && seen.has(identity)) break
+      for (let tries = 0; tries < MAX_DUPLICATES + i && seen.has(identity); tries++) {
         item = attempt.generate({ schemas, place: at, isVaried: true })
-      seen.add(identityOf(item))
+        identity = identityOf(item)
+      }
+      seen.add(identity)
     }
     items.push(item)
   }
   return items
+}
+
+function layoutOf(constraints: Constraints) {
+  const parts = [...constraints.parts]
+  const [minItems, max] = constraints.bounds('Items')
+  const tupleLength = parts.reduce((most, part) => Math.max(most, tupleOf(part).length), 0)
+  return { parts, minItems, max, tupleLength }
 }
 
 function tupleOf(schema: JsonObject): readonly Json[] {

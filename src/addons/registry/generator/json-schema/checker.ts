@@ -3,18 +3,27 @@
 // therefore be valid in both readings.
 import { InvalidRecord } from '../../formats/errors.ts'
 import type { JsonSchema } from '../../formats/json-schema/document.ts'
-import { type Check, type Rule, ValidationRun } from '../../formats/json-schema/validation-run.ts'
+import {
+  type Check,
+  type Problem,
+  type Rule,
+  ValidationRun,
+} from '../../formats/json-schema/validation-run.ts'
 import { subschemaRules } from '../../formats/json-schema/validation.ts'
 import { datumOf, jsonOf } from '../../formats/datum.ts'
 import { type Json, JsonNumber, type JsonObject } from '../../formats/json.ts'
 import { STRING_FORMATS } from './string-formats.ts'
 
+type Reading = (schema: Json) => Rule
+
 export class Checker {
-  readonly #readings: readonly ((schema: Json) => Rule)[]
+  readonly #strict: Reading
+  readonly #lenient: Reading
   readonly #stringSchemas = new Map<string | undefined, JsonObject>()
 
   constructor(document: JsonSchema) {
-    this.#readings = [subschemaRules(document, formatCheck), subschemaRules(document)]
+    this.#strict = subschemaRules(document, formatCheck)
+    this.#lenient = subschemaRules(document)
   }
 
   /** Returns a schema for strings. It is reused, because the validator keeps every schema. */
@@ -28,20 +37,31 @@ export class Checker {
     return this.problem(schemas, value, false) === undefined
   }
 
+  /** Checks only the strict reading, which suffices if no subschema is negated. */
+  acceptsStrictly(schemas: readonly Json[], value: Json): boolean {
+    return this.#problem(this.#strict, schemas, value, false) === undefined
+  }
+
   /** Throws InvalidRecord. */
   validate(schemas: readonly Json[], value: Json): void {
     if (!this.accepts(schemas, value)) throw new InvalidRecord(this.problem(schemas, value))
   }
 
   problem(schemas: readonly Json[], value: Json, explains = true): string | undefined {
+    return (
+      this.#problem(this.#strict, schemas, value, explains) ??
+      this.#problem(this.#lenient, schemas, value, explains)
+    )
+  }
+
+  #problem(ruleOf: Reading, schemas: readonly Json[], value: Json, explains: boolean): Problem {
+    if (schemas.length === 0) return undefined
     const datum = datumOf(value)
     const run = new ValidationRun(explains)
     try {
-      for (const ruleOf of this.#readings) {
-        for (const schema of schemas) {
-          const problem = ruleOf(schema).check(datum, run, undefined)
-          if (problem !== undefined) return readable(problem)
-        }
+      for (const schema of schemas) {
+        const problem = ruleOf(schema).check(datum, run, undefined)
+        if (problem !== undefined) return explains ? readable(problem) : problem
       }
       return undefined
     } catch (error) {

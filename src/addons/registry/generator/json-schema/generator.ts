@@ -12,7 +12,9 @@ import { isFresh, isPlaceholder, refreshed } from '../scalars.ts'
 import { arrayFor } from './arrays.ts'
 import type { Attempt, ValueRequest } from './attempt.ts'
 import { Checker } from './checker.ts'
-import { Constraints, listIn, membersIn } from './constraints.ts'
+import { ConstraintsCache } from './constraints-cache.ts'
+import { allowedTypes, CONDITIONS, type Constraints, impliedTypes } from './constraints.ts'
+import { isConditional, listIn, membersIn } from './constraints.ts'
 import { dividesInFloatingPoint, numberFor } from './numbers.ts'
 import { objectFor } from './objects.ts'
 import { stringFor } from './strings.ts'
@@ -20,10 +22,20 @@ import { stringFor } from './strings.ts'
 /** The attempts for one value. Each branch of an `anyOf` or `oneOf` adds two more. */
 const MAX_ROUNDS = 32
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/[^#]*schema#?$/
+/** These keywords negate a subschema or can hide a negation, so both readings must be checked. */
+const NEGATIONS = ['not', 'oneOf', 'anyOf', 'if']
+/** Without these keywords, an object or an array is valid if it is built from valid members. */
+const WHOLE_VALUE_KEYWORDS = [
+  NEGATIONS,
+  CONDITIONS,
+  ['const', 'enum', 'contains', 'uniqueItems', 'minItems', 'unevaluatedItems'],
+  ['propertyNames', 'patternProperties', 'minProperties', 'maxProperties', 'unevaluatedProperties'],
+].flat()
 
 export class JsonGenerator {
   readonly #document: JsonSchema
   readonly #checker: Checker
+  readonly #cache: ConstraintsCache
   /** Validates under the declared draft, if that ignores some of the schema's keywords. */
   readonly #validateAsDeclared: ((value: Json) => void) | undefined
   readonly #heights = new Heights<Json | undefined>((schema, height, fits) => {
@@ -43,9 +55,11 @@ export class JsonGenerator {
   constructor(declared: JsonSchema) {
     this.#document = declared.withDraft7Keywords()
     this.#checker = new Checker(this.#document)
+    this.#cache = new ConstraintsCache(this.#document)
     this.#validateAsDeclared = this.#document === declared ? undefined : jsonValidator(declared)
   }
 
+  /** The caller must pass the result to `validate`. */
   generate(place: Place, draw: Draw): Json {
     return this.#value({ schemas: [this.#document.root], place }, draw)
   }
@@ -63,9 +77,6 @@ export class JsonGenerator {
     if (fixed !== undefined) return fixed
     if (schemas.includes(false))
       throw new UnmetConstraint(place, 'The schema allows no value here.')
-    const isValid = (value: Json) =>
-      checker.accepts(schemas, value) &&
-      (place.depth > 0 || !problemOf(() => this.#validateAsDeclared?.(value)))
     const uses = new Map<Json, number>()
     let failure: UnmetConstraint | undefined
     let rejected: Json | undefined
@@ -76,7 +87,7 @@ export class JsonGenerator {
       try {
         draw.count(place)
         const value = conditionalValue(attempt)
-        if (isValid(value)) return value
+        if (isAccepted(value, schemas, attempt) && this.#fitsDraft(value, place)) return value
         rejected ??= value
       } catch (error) {
         if (!(error instanceof UnmetConstraint)) throw error
@@ -85,6 +96,8 @@ export class JsonGenerator {
         if (draw.isExhausted || (uses.size === 0 && !hasChoices(attempt.constraints))) break
       }
     }
+    const isValid = (value: Json) =>
+      checker.accepts(schemas, value) && this.#fitsDraft(value, place)
     const sample = place.fixedNames.length > 0 ? undefined : samples.find(isValid)
     if (sample !== undefined) return sample
     if (failure !== undefined && (rejected === undefined || failure.kind !== 'unknown'))
@@ -93,10 +106,14 @@ export class JsonGenerator {
     throw new UnmetConstraint(place, problem!)
   }
 
+  #fitsDraft(value: Json, place: Place): boolean {
+    return place.depth > 0 || !problemOf(() => this.#validateAsDeclared?.(value))
+  }
+
   /** `uses` counts how often each branch was chosen, so that the retries reach all of them. */
   #attempt(request: ValueRequest, draw: Draw, round: number, uses: Map<Json, number>): Attempt {
     const { place } = request
-    const constraints = new Constraints(this.#document, (branches) => {
+    const constraints = this.#cache.get(request.schemas, (branches) => {
       for (const branch of branches) uses.set(branch, uses.get(branch) ?? 0)
       const least = branches.reduce<number>((min, each) => Math.min(min, uses.get(each)!), Infinity)
       // Strict rotation alone would miss some combinations of several choices.
@@ -109,9 +126,10 @@ export class JsonGenerator {
       uses.set(chosen, uses.get(chosen)! + 1)
       return chosen
     })
-    for (const schema of request.schemas) constraints.add(schema)
     // A random value rarely meets a condition, and the `else` branch may be impossible.
-    if (round > 0 && draw.chance(0.5)) constraints.add(draw.pick(constraints.all('if')))
+    const conditions = constraints.all('if')
+    if (round > 0 && conditions.length > 0 && draw.chance(0.5))
+      constraints.add(draw.pick(conditions))
     const isVaried = request.isVaried === true || (round > 3 && draw.chance(0.5))
     return {
       constraints,
@@ -121,30 +139,56 @@ export class JsonGenerator {
       round,
       isVaried,
       samples: samplesOf(constraints, request),
-      generate: (nested) => this.#value({ isVaried, ...nested }, draw),
+      generate: (nested) => this.#value(isVaried ? { isVaried, ...nested } : nested, draw),
     }
   }
 }
 
+/** Skips the checks that cannot fail, so that a value is not validated again at every level. */
+function isAccepted(value: Json, schemas: readonly Json[], attempt: Attempt): boolean {
+  const { constraints, checker, samples } = attempt
+  if (value instanceof Map || Array.isArray(value)) {
+    if (samples.length === 0 && constraints.derived(restrictsOnlyMembers)) return true
+  } else if (!constraints.derived(hasNegation)) return checker.acceptsStrictly(schemas, value)
+  return checker.accepts(schemas, value)
+}
+
+function hasNegation(constraints: Constraints): boolean {
+  return constraints.hasAny(NEGATIONS)
+}
+
+function restrictsOnlyMembers(constraints: Constraints): boolean {
+  const { isImpossible, unresolved } = constraints
+  return !isImpossible && unresolved === undefined && !constraints.hasAny(WHOLE_VALUE_KEYWORDS)
+}
+
 function hasChoices(constraints: Constraints): boolean {
-  const conditions = ['if', 'contains', 'dependencies', 'dependentSchemas', 'dependentRequired']
   return (
-    conditions.some((keyword) => constraints.all(keyword).length > 0) ||
-    (constraints.all('type').length > 0 && constraints.types().length > 1)
+    constraints.hasAny([...CONDITIONS, 'contains', 'dependentRequired']) ||
+    (constraints.all('type').length > 0 && constraints.derived(allowedTypes).length > 1)
   )
 }
 
-function samplesOf(constraints: Constraints, { place, samples = [] }: ValueRequest): Json[] {
-  const examples = constraints.all('examples').flat().concat(constraints.all('example'), samples)
-  if (examples.length > 0 || isFresh(place.hint)) return examples.filter((each) => each !== null)
-  return constraints.all('default').filter((each) => !isPlaceholder(each))
+function samplesOf(constraints: Constraints, { place, samples }: ValueRequest): readonly Json[] {
+  const { examples, defaults } = constraints.derived(declaredSamples)
+  if (samples?.length) return [...examples, ...samples].filter((each) => each !== null)
+  return examples.length > 0 || isFresh(place.hint) ? examples : defaults
+}
+
+function declaredSamples(constraints: Constraints) {
+  const examples = constraints.all('examples').flat().concat(constraints.all('example'))
+  return {
+    examples: examples.filter((each) => each !== null),
+    defaults: constraints.all('default').filter((each) => !isPlaceholder(each)),
+  }
 }
 
 /** Builds a value, then adds the subschemas that it triggers and repairs it, until none is new. */
 function conditionalValue(attempt: Attempt): Json {
   const { constraints, checker } = attempt
-  const decided = new Set<Json>()
   let value = plainValue(attempt, undefined)
+  if (!constraints.derived(isConditional)) return value
+  const decided = new Set<Json>()
   for (;;) {
     const parts = Array.from(constraints.parts)
     for (const part of parts) {
@@ -187,9 +231,9 @@ function plainValue(attempt: Attempt, previous: Json | undefined): Json {
 /** Returns a value that the schema spells out: a constant, a member of an enum, or a sample. */
 function givenValue(attempt: Attempt): Json | undefined {
   const { constraints, checker, place, draw, round, samples } = attempt
-  const [constant] = constraints.all('const')
+  const constant = constraints.all('const')[0]
   if (constant !== undefined) return constant
-  const [members] = constraints.all('enum') as Json[][]
+  const members = constraints.all('enum')[0] as Json[] | undefined
   if (members !== undefined) {
     const fits = (each: Json) =>
       round === 0 ? each !== null : checker.accepts([...constraints.parts], each)
@@ -206,12 +250,12 @@ function givenValue(attempt: Attempt): Json | undefined {
 }
 
 function typeFor({ constraints, place, draw, round }: Attempt): string {
-  const types = constraints.types()
+  const types = constraints.derived(allowedTypes)
   if (types.length === 0) throw new UnmetConstraint(place, 'The schema requires conflicting types.')
   if (types.length === 1) return types[0]!
   const isNested = (type: string) => type === 'object' || type === 'array'
   if (constraints.all('type').length === 0) {
-    const implied = constraints.impliedTypes()
+    const implied = constraints.derived(impliedTypes)
     if (implied.length > 0 && (place.depth === 0 || round < MAX_ROUNDS / 2))
       return draw.pick(implied)
     if (place.fixedNames.length > 0 || (place.depth === 0 && round === 0)) return 'object'

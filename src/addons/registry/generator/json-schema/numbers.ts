@@ -16,19 +16,15 @@ export function numberFor(attempt: Attempt, isIntegerType: boolean): JsonNumber 
   const { constraints, place, draw, round, isVaried } = attempt
   const formats = constraints.all('format')
   const isInteger = isIntegerType || formats.includes('int32') || formats.includes('int64')
-  const divisors = numbersOf(constraints, 'multipleOf').filter((each) => each > 0)
+  const { above, below, min, max, written, multiples } = constraints.derived(limitsOf)
+  const divisors = multiples.filter((each) => each > 0)
   if (round < 2 && !isVaried && divisors.length === 0) {
     // The second round offers a time in seconds, in case milliseconds exceed the maximum.
     return isInteger ? integerFor(place, draw, round === 0 ? 64 : 32) : fractionFor(place, draw)
   }
-  const written = [...constraints.all('minimum'), ...constraints.all('maximum')]
   // A double cannot hold every bound exactly.
   if (round % 8 === 7 && written.length > 0 && divisors.length === 0)
     return draw.pick(written) as JsonNumber
-  const above = maxOf(numbersOf(constraints, 'exclusiveMinimum'))
-  const below = minOf(numbersOf(constraints, 'exclusiveMaximum'))
-  const min = maxOf(numbersOf(constraints, 'minimum'), above)
-  const max = minOf(numbersOf(constraints, 'maximum'), below)
   if (isInteger || (isVaried && draw.chance(0.3))) divisors.push(1)
   const finest = Math.min(0.01, 10 ** Math.floor(Math.log10(max - min) - 1)) || 0.01
   const step = divisors.length > 0 ? divisors.reduce(commonMultiple) : finest
@@ -45,11 +41,24 @@ export function numberFor(attempt: Attempt, isIntegerType: boolean): JsonNumber 
   return value
 }
 
+function limitsOf(constraints: Constraints) {
+  const above = maxOf(numbersOf(constraints, 'exclusiveMinimum'))
+  const below = minOf(numbersOf(constraints, 'exclusiveMaximum'))
+  return {
+    above,
+    below,
+    min: maxOf(numbersOf(constraints, 'minimum'), above),
+    max: minOf(numbersOf(constraints, 'maximum'), below),
+    written: [...constraints.all('minimum'), ...constraints.all('maximum')],
+    multiples: numbersOf(constraints, 'multipleOf'),
+  }
+}
+
 /** Many validators divide doubles for `multipleOf`, and so reject 0.07 as a multiple of 0.01. */
 export function dividesInFloatingPoint(value: Json, constraints: Constraints): boolean {
   if (!(value instanceof JsonNumber)) return true
-  const divisors = numbersOf(constraints, 'multipleOf')
-  return divisors.every((divisor) => Number.isInteger(Number(value.text) / divisor))
+  const { multiples } = constraints.derived(limitsOf)
+  return multiples.every((divisor) => Number.isInteger(Number(value.text) / divisor))
 }
 
 /** Returns the part of the allowed range that is nearest to the usual one. */

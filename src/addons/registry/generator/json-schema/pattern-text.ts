@@ -5,6 +5,7 @@ import * as java from '../../../../../base/java-pattern-syntax.ts'
 import * as ecma from '../../formats/json-schema/pattern-syntax.ts'
 import type { Pattern } from '../../formats/json-schema/pattern.ts'
 import type { Attempt } from './attempt.ts'
+import { lengthBounds } from './constraints.ts'
 
 type Term = ecma.Term | java.Term
 
@@ -21,7 +22,7 @@ export function patternText(source: string, { constraints, place, draw, round }:
   if (pattern === undefined) return ''
   if (!terms.has(pattern)) terms.set(pattern, parsed(source))
   const root = terms.get(pattern)!
-  const [min, max] = constraints.bounds('Length')
+  const [min, max] = constraints.derived(lengthBounds)
   const shortest = minLengthOf(root)
   draw.count(place, shortest)
   const least = Math.max(min, shortest)
@@ -58,7 +59,9 @@ export function patternText(source: string, { constraints, place, draw, round }:
           : draw.integer(Number(most > 1 && round < 6), Math.min(most, 6))
         spare -= extra * size
         draw.count(place, term.min)
-        return Array.from({ length: term.min + extra }, () => write(term.body)).join('')
+        let text = ''
+        for (let i = 0; i < term.min + extra; i++) text += write(term.body)
+        return text
       }
       default:
         return ''

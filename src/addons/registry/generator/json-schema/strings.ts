@@ -1,18 +1,24 @@
 // Builds a candidate string for a JSON Schema.
 import { bytesFor, LETTERS, textFor } from '../scalars.ts'
 import type { Attempt } from './attempt.ts'
+import { lengthBounds } from './constraints.ts'
 import { patternText } from './pattern-text.ts'
 import { STRING_FORMATS } from './string-formats.ts'
 
+/** Matches a pattern such as `^urn:`, whose shortest match would be the same in every record. */
+const LITERAL_PREFIX = /^\^([\w:/-]|\\\W)+$/
+
 export function stringFor(attempt: Attempt): string {
   const { constraints, place, draw, round } = attempt
-  const [min, max] = constraints.bounds('Length')
+  const [min, max] = constraints.derived(lengthBounds)
   if (min > 0) draw.count(place, min)
   const patterns = constraints.all('pattern') as string[]
   const readable = readableText(attempt, min, max)
   if (patterns.length === 0 || round < 3) return readable
   const matches = patterns.map((source) => patternText(source, attempt))
   const match = draw.pick(matches)
+  if (round === 3 && LITERAL_PREFIX.test(patterns[0]!))
+    return match + readable.replace('https://', '')
   const filler = draw.characters(LETTERS, min - Array.from(match).length)
   if (round % 3 !== 2) return round % 2 === 0 ? filler + match : match + filler
   // A pattern without anchors may describe only the start or the end of the text.
