@@ -45,6 +45,8 @@ def test_supports_tombstones_messages_and_logical_types(kafka: Kafka) -> None:
 def test_explains_what_it_cannot_convert(kafka: Kafka) -> None:
     with pytest.raises(SamsaError, match="subject avro"):
         kafka.produce("t", {"id": 1}, value_schema="avro")
+    with pytest.raises(SamsaError, match="The subject does not exist"):
+        kafka.produce("t", {"id": 1}, value_schema="missing")
     with pytest.raises(TypeError, match="expected JSON values"):
         kafka.produce("t", object(), value_schema="avro")
     kafka.produce("t", b"\0\0\0\0\x63", key="7")

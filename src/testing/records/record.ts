@@ -83,7 +83,8 @@ export class KafkaRecord {
       return JSON.parse(this.value) as Type
     } catch (error) {
       const where = `${this.topic}-${this.partition} at offset ${this.offset}`
-      throw new Error(`The value of the record in ${where} is not valid JSON: ${this.value}`, {
+      const detail = this.#decode('value') ? 'it has a schema ID. Use decoded().' : this.value
+      throw new Error(`The value of the record in ${where} is not valid JSON: ${detail}`, {
         cause: error,
       })
     }

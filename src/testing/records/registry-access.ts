@@ -1,11 +1,12 @@
 // Reads the fixture's own schema registry without HTTP. The lookups need no user or certificate,
 // and a test's fake timers and HTTP mocks do not affect them.
+import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { RegistryClient } from '../../addons/registry/bundled-formats.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { memoryNetwork } from '../../net/memory-network.ts'
 import type { RestCall } from '../../net/rest/call.ts'
-import { partsOf, RestError } from '../../net/rest/exchange.ts'
+import { partsOf, type RestError } from '../../net/rest/exchange.ts'
 
 /** Returns a read-only client with an empty cache. The first call loads the schema formats. */
 export async function registryClientOf(
@@ -19,8 +20,9 @@ export async function registryClientOf(
       const { status = 200, body } = await serve({ ...request, user: { mayWrite: () => false } })
       return { status, body }
     } catch (error) {
-      if (!(error instanceof RestError)) throw error
-      const { status, errorCode, message } = error
+      // The registry's bundle has its own copy of the class.
+      if (!isError(error) || error.name !== 'RestError') throw error
+      const { status, errorCode, message } = error as RestError
       return { status, body: JSON.stringify({ error_code: errorCode, message }) }
     }
   }

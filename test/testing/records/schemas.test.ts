@@ -56,6 +56,7 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
       for (const record of [await waiting, (await kafka.records('orders'))[0]]) {
         expect([record.decodedKey(), record.decoded()]).toEqual([order, order])
         expect(Buffer.from(record.valueBytes()).toString('hex', 5)).toBe(hex)
+        expect(() => record.json()).toThrow('it has a schema ID. Use decoded().')
         expect(record.value).toBe(Buffer.from(record.valueBytes()).toString())
       }
       const json = `{"id":${id},"code":"/wA="}`
