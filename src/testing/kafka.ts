@@ -86,7 +86,7 @@ export class TestKafka {
   readonly #codecs = new Codecs()
   readonly #decoder = new SchemaDecoder(() => this.#running())
   readonly #reader = new TopicReader({
-    decoder: this.#decoder,
+    withSchemas: (topic, batch) => this.#decoder.records(topic, batch),
     codecs: this.#codecs,
     client: () => this.#ownClient(),
     connect: () => this.#connect(),

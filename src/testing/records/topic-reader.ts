@@ -2,11 +2,10 @@
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
-import { consume } from '../../client/consume.ts'
+import { consume, type ConsumedRecord } from '../../client/consume.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
 import type { KafkaRecord } from './record.ts'
-import type { SchemaDecoder } from './schema-decoder.ts'
 import { recordsReport } from '../waits/timeout-report.ts'
 import { WaitDeadline, type WaitLimits } from '../waits/waits.ts'
 
@@ -15,7 +14,8 @@ export type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => bool
 /** The parts of the fixture that the reader uses. */
 interface ReaderSource {
   readonly codecs: Codecs
-  readonly decoder: SchemaDecoder
+  /** Converts a batch to the fixture's records, which can decode themselves with their schemas. */
+  withSchemas(topic: string, batch: readonly ConsumedRecord[]): Promise<KafkaRecord[]>
   /** Returns the fixture's shared client. */
   client(): Client
   /** Creates another client, which the caller must close. */
@@ -40,7 +40,7 @@ export class TopicReader {
     const found: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true }
     for await (const batch of consume(client, topic, options)) {
-      for (const record of await this.#source.decoder.records(topic, batch)) found.push(record)
+      for (const record of await this.#source.withSchemas(topic, batch)) found.push(record)
     }
     return found.sort((a, b) => a.partition - b.partition || a.offset - b.offset)
   }
@@ -92,7 +92,7 @@ export class TopicReader {
     const seen: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true, follow: true }
     for await (const batch of consume(client, topic, options)) {
-      for (const record of await this.#source.decoder.records(topic, batch)) {
+      for (const record of await this.#source.withSchemas(topic, batch)) {
         seen.push(record)
         if (matches(record, seen)) return record
       }
