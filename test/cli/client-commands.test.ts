@@ -237,7 +237,7 @@ test.each([
   ['produce t --json -k :', 'Cannot use --key-separator'],
   ['topics alter t --partitions 4294967299', "Invalid value '4294967299' for --partitions"],
   ['topics alter t', 'requires --partitions'],
-  ['topics delete t --delete-config retention.ms', 'takes --delete-config'],
+  ['topics delete t --delete-config retention.ms', 'does not take --delete-config'],
 ])('rejects %s', async (line, message) => {
   expect(await run(harness, line)).toMatchObject({
     code: 2,

@@ -47,8 +47,7 @@ export const clusterDeclaration = {
       short: 'p',
       value: 'N',
       actions: ['start', 'hand-over'],
-      doc:
-        'Use port N for the first node and the following ports for the others ' + '(default: 9092)',
+      doc: 'Use port N for the first node and the following ports for the others (default: 9092)',
     },
     'data-dir': {
       type: 'string',
@@ -64,8 +63,7 @@ export const clusterDeclaration = {
       multiple: true,
       value: 'KEY=VALUE',
       actions: ['start', 'hand-over'],
-      doc:
-        'Set a configuration key on every node and remember it for later starts ' + '(repeatable)',
+      doc: 'Set a configuration key on every node and remember it for later starts (repeatable)',
     },
     like: {
       ...LIKE_OPTION,

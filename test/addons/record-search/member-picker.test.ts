@@ -1,6 +1,6 @@
 // Compares partial parsing with the full parser.
 import assert from 'node:assert/strict'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { parseExact } from '../../../base/exact-json.ts'
 import { recordMatcher } from '../../../src/addons/record-search/matcher.ts'

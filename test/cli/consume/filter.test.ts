@@ -1,5 +1,5 @@
 // Tests `samsa consume --filter`.
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { consume } from '../../../src/cli/consume/command.ts'
 import { parseFilter } from '../../../src/cli/consume/filter.ts'

@@ -44,7 +44,7 @@ test.each([
   ['copy ../src', "Unknown example '../src'"],
   ['activity', 'example run activity'],
   ['list activity', 'Unexpected argument'],
-  ['copy activity --json', 'only to the list'],
+  ['copy activity --json', '--json, which applies only to list'],
 ])('rejects `example %s`', async (line, message) => {
   const { code, error } = await example(line.split(' '))
   expect(error).toContain(message)

@@ -90,9 +90,9 @@ test('the control port resets to the seed, and export writes only to an empty fo
 test('export keeps a file that was created while the cluster was being read', async () => {
   const { context, ports, listener } = await startUnseeded()
   await ports.serve(listener)
-  const out = () => context.addFile('/out/seed.yaml', 'mine')
+  const log = () => context.addFile('/out/seed.yaml', 'mine')
   await expect(
-    runExport({ ...context, out }, ['/out', '-b', `127.0.0.1:${listener.port}`]),
+    runExport({ ...context, log }, ['/out', '-b', `127.0.0.1:${listener.port}`]),
   ).rejects.toThrow('expected a new or empty folder')
   expect(String(readFile(context.fs, '/out/seed.yaml'))).toBe('mine')
 })

@@ -80,7 +80,7 @@ test.each([
   ],
   [
     () => kafka.produce('orders', { paid: true }),
-    'Unknown field paid in a record: expected one of key, value, headers, partition, timestamp, partitioner. To send an object as JSON, pass it as { value: object }.',
+    'Unknown field paid in a record: expected one of key, value, headers, partition, timestamp, partitioner, keySchema, valueSchema. To send an object as JSON, pass it as { value: object }.',
   ],
   [
     () => kafka.produce('orders', { vlaue: 1 }),
