@@ -2,6 +2,7 @@
 import { createHash, randomInt } from 'node:crypto'
 import {
   appendFileSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -98,6 +99,16 @@ function writeInstrumented(folder: string): void {
   }
 }
 
+/** The hash also covers the scripts in a folder that has the name of the test file. */
+function hashOf(testFile: string): string {
+  const folder = testFile.replace(/\.test\.ts$/, '')
+  const names = existsSync(folder) ? readdirSync(folder).sort() : []
+  const scripts = names.filter((name) => name.endsWith('.txt')).map((name) => `${folder}/${name}`)
+  const hash = createHash('sha256')
+  for (const file of [testFile, ...scripts]) hash.update(readFileSync(file))
+  return hash.digest('hex')
+}
+
 async function search(folder: string): Promise<Verdict[]> {
   const sources = path.resolve(folder, 'sources')
   const resultsFile = `${folder}/results.jsonl`
@@ -120,7 +131,7 @@ async function search(folder: string): Promise<Verdict[]> {
   }
   const trials = new TrialProcess(sources)
   for (const [i, file] of files.entries()) {
-    const hash = createHash('sha256').update(readFileSync(file)).digest('hex')
+    const hash = hashOf(file)
     const tried = results.flatMap((one) =>
       'hash' in one && one.hash === hash ? one.survivors : [],
     )
