@@ -548,3 +548,12 @@ test('a move does not copy a partition whose log can no longer be trusted', asyn
   harness.advance(5000)
   expect(onDisk(harness, '/data')).toEqual(['t-0'])
 })
+
+test('a move is cancelled, and its copy removed, if the source directory fails', async () => {
+  const harness = await filled()
+  move(harness, '/c', 't', 1)
+  breakDisk(harness, '/b')
+  expect(write(harness, 1)).toBe('KAFKA_STORAGE_ERROR')
+  harness.advance(5000)
+  expect([layout(harness)['/c'], onDisk(harness, '/c')]).toEqual([['t-2'], ['t-2']])
+})

@@ -2,6 +2,8 @@
 import { describe, expect, test } from 'vitest'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { RECOVERY_POINT_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { WindowsFiles } from '../../support/memory-files.ts'
 import { append, createTopic, deleteTopic, readAll } from '../../support/requests.ts'
@@ -116,6 +118,8 @@ describe.each(['source', 'copy'])('a move while another program has the %s open'
     append(bench.link(), 't', ['new'])
     expect(readAll(bench.link(), 't')).toEqual(['old', 'new'])
     expect([onDisk(bench), onDisk(bench, '/b')]).toEqual([[], ['t-0']])
+    await bench.stop()
+    expect(String(readFile(bench.memory, `/b/${RECOVERY_POINT_CHECKPOINT}`))).toBe('0\n1\nt 0 2\n')
   })
 
   test.each(['stop', 'power loss'])('loses no record in a %s', async (end) => {

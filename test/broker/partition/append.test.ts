@@ -3,7 +3,12 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { BASE_TIMESTAMP_AT, BatchView, CRC_AT } from '../../../protocol/records/batch.ts'
+import {
+  BASE_TIMESTAMP_AT,
+  BatchView,
+  CRC_AT,
+  RECORD_BATCH_OVERHEAD,
+} from '../../../protocol/records/batch.ts'
 import { type BatchFields, buildBatch } from '../../../protocol/records/builder.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decodeRecords } from '../../../protocol/records/decode.ts'
@@ -426,4 +431,34 @@ test('reports a failed read during an append, and keeps the partition online', (
   expect(append(partition, batchOf(1)).errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
   expect(onError.mock.calls).toEqual([[failure]])
   expect(append(partition, batchOf(1)).errorCode).toBe(errors.NONE)
+})
+
+test.each([
+  [true, NOW + 1],
+  [false, NOW + 50],
+])(
+  'corrects the largest timestamp only if records are validated: %s',
+  (validateRecords, stored) => {
+    const partition = openPartition({ validateRecords })
+    const bytes = batchOf(2)
+    new BatchView(bytes).setMaxTimestamp(NOW + 50, false)
+    append(partition, bytes)
+    expect(written(partition)[0]!.maxTimestamp).toBe(stored)
+  },
+)
+
+test("does not recompress a batch that has the topic's codec", () => {
+  const partition = openPartition({ targetCodec: 1, targetLevel: 9 })
+  const bytes = batchOf(20, { codec: 1, level: 1 })
+  const compressed = Buffer.from(bytes.subarray(RECORD_BATCH_OVERHEAD))
+  append(partition, bytes)
+  expect(written(partition)[0]!.buffer.subarray(RECORD_BATCH_OVERHEAD)).toEqual(compressed)
+})
+
+test.each([true, false])('reports a failed read unless its disk went offline: %s', (isOffline) => {
+  const onError = vi.fn()
+  const partition = partitionOn(openPartition().log, { onError, diskFailed: () => isOffline })
+  const failure = new LogFailure('/data/t-0', 'read', new Error('EIO'))
+  expect(partition.reading(vi.fn().mockThrow(failure), Number)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(onError.mock.calls).toEqual(isOffline ? [] : [[failure]])
 })

@@ -5,6 +5,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { OffsetCheckpoints } from '../../../src/broker/partition/checkpoints.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
 import {
+  CLEANER_CHECKPOINT,
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
   RECOVERY_POINT_CHECKPOINT,
@@ -334,4 +335,13 @@ test('the entries of a partition that has moved to another directory are removed
   checkpoints.partitionLeft('t')
   clock.settle()
   expect(['t-0', 't-1'].map((name) => reopen().of(name).logStartOffset)).toEqual([5, 0])
+})
+
+test('an offline partition that was never compacted gets no cleaner checkpoint', () => {
+  checkpoints.write()
+  open.pop()
+  offline.add('t-1')
+  reopen().write()
+  expect(starts()).toContain('t 1 6')
+  expect(rows(CLEANER_CHECKPOINT)).toEqual([])
 })

@@ -46,6 +46,13 @@ test('a search that takes several ticks finds the dirty log', () => {
 test.each([
   ['the partition is deleted', ({ dirty }) => dirty.markDeleted()],
   ['the log is closed', ({ dirty }) => dirty.log.close()],
+  [
+    'the log is no longer due',
+    ({ dirty }) => {
+      const compaction = { ...SETTINGS.compaction, minCleanableDirtyRatio: 1 }
+      dirty.settings = { ...dirty.settings, compaction }
+    },
+  ],
   ['the cleaner stops', ({ cleaner }) => cleaner.stop()],
 ])('nothing is compacted if %s during the search', (_, interrupt) => {
   const fixture = cleaning()

@@ -1,6 +1,6 @@
 // Tests which replicas a broker reports to the controller because the metadata assigns them to
 // another directory.
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { RequestTo } from '../../../src/broker/controller/calls.ts'
 import type { PartitionImage } from '../../../src/broker/controller/image.ts'
@@ -45,7 +45,7 @@ function reports(directories: readonly string[], level = 21) {
     sent.map(({ directories: [named] }) =>
       named!.topics[0]!.partitions.map((one) => one.partitionIndex),
     )
-  return { sent, indexes, answer: (reply: object = TAKEN) => answers.shift()!(reply) }
+  return { made, placed, sent, indexes, answer: (reply: object = TAKEN) => answers.shift()!(reply) }
 }
 
 test('reports replicas assigned to a former disk or to an unknown directory', () => {
@@ -58,11 +58,23 @@ test('reports nothing if metadata.version has no directory assignments', () => {
   expect(reports([FORMER], 16).sent).toEqual([])
 })
 
-test('resends a report that no controller has accepted', () => {
-  const { indexes, answer } = reports([FORMER])
-  answer({ refused: 41 })
+test.each([{ refused: 41 }, { ...TAKEN, errorCode: 77 }])(
+  'resends a report that no controller has accepted: %j',
+  (response) => {
+    const { indexes, answer } = reports([FORMER])
+    answer(response)
+    answer()
+    expect(indexes()).toEqual([[0], [0]])
+  },
+)
+
+test('sends a forced report at once, and calls back when it is accepted', () => {
+  const { made, placed, indexes, answer } = reports([OWN])
+  const done = vi.fn()
+  made.forceReport(placed, done)
+  expect([indexes(), done.mock.calls.length]).toEqual([[[0]], 0])
   answer()
-  expect(indexes()).toEqual([[0], [0]])
+  expect(done).toHaveBeenCalledOnce()
 })
 
 test('splits thousands of replicas into sequential requests', () => {

@@ -3,6 +3,7 @@ import { expect, test, vi } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { BatchView, LAST_OFFSET_DELTA_AT } from '../../../protocol/records/batch.ts'
 import { ReplicaFetcher } from '../../../src/broker/partition/replica-fetcher.ts'
 import { LogKit, records, TOPIC_ID } from '../../storage/log/log-kit.ts'
 import { partitionOn, roleOf } from './partition-kit.ts'
@@ -74,6 +75,13 @@ function following(epochs: number[] = [], kit = new LogKit()) {
 const batchAt = (baseOffset: number, partitionLeaderEpoch = 5) =>
   records(2, { baseOffset, partitionLeaderEpoch })
 
+function withoutOffsets(bytes: Buffer): Buffer {
+  bytes.writeInt32BE(-1, LAST_OFFSET_DELTA_AT)
+  // This also recomputes the CRC.
+  new BatchView(bytes).setMaxTimestamp(1, false)
+  return bytes
+}
+
 test.each([
   ['its own', 3, 2],
   ["the leader's", 1, 1],
@@ -104,6 +112,7 @@ test.each([
 test.each([
   ['a wrong CRC', batchAt(0).fill(0, 17, 21)],
   ['an old magic byte', batchAt(0).fill(1, 16, 17)],
+  ['a last offset before the first', withoutOffsets(batchAt(0))],
   ['overlapping offsets', Buffer.concat([batchAt(0), batchAt(1)])],
 ])('rejects records with %s, and fetches again after a backoff', (_, bytes) => {
   const { respond, clock, calls, warnings } = following()
@@ -203,4 +212,11 @@ test('does not wait for the sync of a closed log', () => {
   clock.advance(500)
   respond({})
   expect(calls).toMatchObject([{ maxWaitMs: 500 }])
+})
+
+test('does not mistake a bug for a failure of the log', () => {
+  const { partition, respond } = following()
+  vi.spyOn(partition, 'replicate').mockThrowOnce(new TypeError('a bug'))
+  expect(() => respond({ records: batchAt(0) })).toThrow('a bug')
+  expect(partition.state).toBe('follower')
 })

@@ -17,6 +17,7 @@ import {
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
+import { LOG_START_OFFSET_CHECKPOINT } from '../../../storage/directory/checkpoint.ts'
 import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS, records } from '../../storage/log/log-kit.ts'
@@ -575,6 +576,28 @@ describe('with two log directories', () => {
     return open(fs, [], false, { logDirectories })
   }
 
+  test("a leftover copy in the partition's own directory does not replace its log", () => {
+    const { fs } = files()
+    const before = openBoth(fs)
+    publish(before, [], [topicOf(OLD_ID)])
+    append(before.get('t', 0)!, 3)
+    before.directories.all[0]!.names.makeFuture('t', 0, OLD_ID, SECOND)
+    before.close()
+    const after = openBoth(fs)
+    publish(after, [], [topicOf(OLD_ID)])
+    expect(after.get('t', 0)!.log.logEndOffset).toBe(3)
+  })
+
+  test('a new replica avoids its preferred directory if that has gone offline', () => {
+    const partitions = openBoth(files().fs)
+    const preferred = partitions.directories.all[1]!
+    partitions.directories.prefer({ topic: 't', index: 0 }, preferred)
+    preferred.goOffline()
+    partitions.settleDirectories(nobody)
+    publish(partitions, [], [topicOf(OLD_ID)])
+    expect(partitions.get('t', 0)?.log.directory).toBe('/data/t-0')
+  })
+
   test('an idle directory goes offline when its meta.properties disappears', () => {
     const { fs } = files()
     const { directories } = openBoth(fs)
@@ -654,4 +677,40 @@ test('does not open a waiting log after its directory has gone offline', () => {
   clock.settle()
   expect(partitions.held('t', 4)).toBeUndefined()
   expect(partitions.errorForMissing('t', 4)).toBe(errors.KAFKA_STORAGE_ERROR)
+})
+
+test('a log that cannot be opened keeps its start offset in the checkpoint', () => {
+  const { fs } = files()
+  const before = open(fs)
+  publish(before, [], [topicOf(OLD_ID)])
+  append(before.get('t', 0)!, 5)
+  before.close()
+  replaceFile(fs, `/data/${LOG_START_OFFSET_CHECKPOINT}`, '0\n1\nt 0 3\n')
+  fs.decide(({ path }) => (path.endsWith('.log') ? { kind: 'fail', code: 'EIO' } : undefined))
+  const failed = open(fs)
+  publish(failed, [], [topicOf(OLD_ID)])
+  failed.settleDirectories({ ...nobody, topicsByName: new Map([['t', topicOf(OLD_ID)]]) })
+  clock.settle()
+  expect(failed.get('t', 0)).toBeUndefined()
+  failed.close()
+  fs.decide(() => undefined)
+  const after = open(fs)
+  publish(after, [], [topicOf(OLD_ID)])
+  expect(after.get('t', 0)!.log.logStartOffset).toBe(3)
+})
+
+test('a deleted directory that cannot be listed is reported, and blocks no other removal', () => {
+  const { fs } = files()
+  const notes: string[] = []
+  const partitions = open(fs, notes)
+  const topic = topicOf(OLD_ID, 2)
+  publish(partitions, [], [topic])
+  for (const partition of partitions.all()) append(partition, 1)
+  fs.decide(({ kind, path }) =>
+    kind === 'readdir' && /t-1.*-delete$/.test(path) ? { kind: 'fail', code: 'EIO' } : undefined,
+  )
+  publish(partitions, [topic], [])
+  clock.settle()
+  expect(notes).toEqual([expect.stringMatching(/t-1.* could not be removed/)])
+  expect(fs.readdir('/data').filter((name) => name.startsWith('t-0'))).toEqual([])
 })

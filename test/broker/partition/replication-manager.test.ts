@@ -1,8 +1,10 @@
-// Tests when a leader re-evaluates its high watermark without any write or fetch.
+// Tests when a leader re-evaluates its high watermark and its ISR, and when a follower fetches.
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { ReplicaTracker } from '../../../src/broker/partition/replica-tracker.ts'
 import { ReplicationManager } from '../../../src/broker/partition/replication-manager.ts'
+import { LogKit } from '../../storage/log/log-kit.ts'
+import { partitionOn, roleOf } from './partition-kit.ts'
 
 const END = 10
 
@@ -103,4 +105,31 @@ test('proposes no ISR change for a partition that was fenced in the same tick', 
   partition.state = 'failed'
   replication.endTick()
   expect(answers).toEqual([])
+})
+
+test('a new epoch of the same leader is fetched without waiting for the old request', () => {
+  const { clock, log } = new LogKit()
+  const partition = partitionOn(log, { role: roleOf('follower', 5) })
+  const assignment = { index: 0, leader: 2, leaderEpoch: 5 }
+  const epochs = []
+  const call = ({ draft }) => epochs.push(draft().topics[0].partitions[0].currentLeaderEpoch)
+  const replication = new ReplicationManager({
+    clock,
+    maxWaitMs: 500,
+    throttle: { isSet: () => false },
+    partitions: { held: () => partition },
+    brokerEpoch: () => 1,
+    image: () => ({
+      topicsByName: new Map([['t', { partitions: [assignment] }]]),
+      brokers: new Map(),
+    }),
+    connect: () => ({ call, close: () => undefined }),
+  } as never)
+  for (const epoch of [5, 5, 6]) {
+    assignment.leaderEpoch = epoch
+    partition.takeRole(roleOf('follower', epoch))
+    replication.follow(['t'])
+    clock.settle()
+  }
+  expect(epochs).toEqual([5, 6])
 })

@@ -54,3 +54,9 @@ test.each(['ENOSPC', 'EMFILE'] as const)('retries a download that cannot start: 
   node.fs.decide(() => undefined)
   expectRetry(node, /failed to write/)
 })
+
+test('downloads a snapshot that ends at offset 0, and ignores the records beside it', () => {
+  const node = following()
+  node.fetched({ snapshotId: { epoch: 0, endOffset: 0 }, records: recordAt(0, 5) })
+  expect([node.pending('FetchSnapshot').length, node.raft.logEndOffset()]).toEqual([1, 0])
+})

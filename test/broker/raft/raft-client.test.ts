@@ -79,3 +79,13 @@ test('closing releases connections, files and waiting requests', () => {
   expect([events, fs.openPaths()]).toEqual([['closed 2', 'closed 3', 'woken'], []])
   expect(raft.append([Buffer.from('late')])).toEqual({ failure: 'the metadata log is closed' })
 })
+
+test.each([true, false])('waiting fetches wake up only if a write succeeds: %s', (succeeds) => {
+  const { fs, raft } = elected()
+  const wake = vi.fn()
+  raft.append([Buffer.from('value')])
+  raft.whenMoved(wake)
+  if (!succeeds) fs.decide(() => ({ kind: 'fail', code: 'ENOSPC' }))
+  raft.flush()
+  expect(wake).toHaveBeenCalledTimes(succeeds ? 1 : 0)
+})

@@ -34,6 +34,8 @@ test('a snapshot that fails at any operation reports it once and leaks no open f
       expect(outcomes).toEqual([undefined])
       return
     }
+    const hasFailed = fs.operations[begun + at]!.kind !== 'close'
+    expect(outcomes[0] !== undefined).toBe(hasFailed)
   }
 })
 

@@ -22,7 +22,13 @@ const BY_FILE: Record<string, Record<string, string>> = {
     'claim: always there !== undefined':
       'The set of released names never has undefined. The condition only narrows the type.',
   },
+  'src/broker/partition/log-directories.ts': {
+    'release: never this.#only !== undefined':
+      'With one directory, both maps are empty. The condition only saves the lookups.',
+  },
   'src/broker/partition/replica-manager.ts': {
+    '#openPartition: always error instanceof LogFailure':
+      'No other error has the field `damage`. The condition only narrows the type.',
     '#openPartition: never role === undefined':
       'A partition without a role ignores the checkpoint. The condition only saves the lookup.',
   },
@@ -35,6 +41,8 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'The lookup below finds the epoch of the last record too.',
   },
   'src/broker/raft/server.ts': {
+    '#serve: drop slice.release()':
+      'A fetch waits only with an empty slice, which holds no block or file.',
     'vote: never asked === undefined':
       'A missing partition also sets the error code. The condition only narrows the type.',
   },

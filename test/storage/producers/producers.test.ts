@@ -208,3 +208,12 @@ test('expires idle producers unless they have an open transaction', () => {
   producers.expire(NOW + 1000, 1000)
   expect([...producers.entries()].map((entry) => entry.producerId)).toEqual([10])
 })
+
+test('does not load the expired producers of a snapshot', () => {
+  const written = new Producers()
+  written.apply(batch(1))
+  written.apply(batch(2, { producerId: 10, baseOffset: 1 }))
+  const loaded = new Producers()
+  loaded.load([...written.entries()], NOW + 1000, 1000)
+  expect([...loaded.entries()].map((entry) => entry.producerId)).toEqual([10])
+})
