@@ -9,8 +9,8 @@ import {
   SEPARATORS,
   trimmedCell,
 } from './csv-rows.ts'
-import { checkIsComplete } from './downloads.ts'
-import type { Warn } from './entry.ts'
+import { checkIsComplete, downloadedHeadersIn, isDownload } from './downloads.ts'
+import { type Warn, warningOnce } from './entry.ts'
 import {
   bytesIn,
   type DateParser,
@@ -91,20 +91,29 @@ export function csvRecords(
   if (twice !== undefined) throw new ImportFormatError(`The file has two columns named ${twice}.`)
   const joined = new JoinedTables(head.titles, warn)
   const rows = new CsvRows(head.separator, head.line + 1)
+  const isDownloaded = isDownload(head.titles)
+  const warnOnce = warningOnce(warn)
   return function* (piece, isLast) {
     for (const row of rows.push(piece, isLast)) {
       if (row.cells.every(isEmptyCell)) continue
       const cells = joined.cellsOf({ ...row, cells: unpadded(row.cells, head) })
       if (cells === undefined) continue
-      yield { draft: inLine(row.line, () => draftOf(head, cells, parseDate)), line: row.line }
+      const { line } = row
+      const parseHeaders: HeaderParser = isDownloaded
+        ? (headers) => downloadedHeadersIn(headers, (message) => warnOnce(message, line))
+        : headersIn
+      yield { draft: inLine(line, () => draftOf(head, cells, parseDate, parseHeaders)), line }
     }
   }
 }
+
+type HeaderParser = (headers: unknown) => RecordDraft['headers']
 
 function draftOf(
   { names, separator }: CsvHead,
   cells: readonly Cell[],
   parseDate: DateParser,
+  parseHeaders: HeaderParser,
 ): RecordDraft {
   if (!cells.slice(names.length).every(isEmptyCell)) {
     const count = `the row has ${cells.length} cells, but the header has ${names.length} columns`
@@ -121,7 +130,7 @@ function draftOf(
   return {
     key: contentOf(cell('key')),
     value: contentOf(cell('value')),
-    headers: headers === '' ? [] : headersIn(jsonIn(headers, 'the headers are')),
+    headers: headers === '' ? [] : parseHeaders(jsonIn(headers, 'the headers are')),
     partition: partitionIn(cell('partition').text),
     timestamp: timeIn(cell('timestamp').text, parseDate),
   }

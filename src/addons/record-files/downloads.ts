@@ -1,8 +1,9 @@
 // Reads the downloads of Confluent Cloud and AKHQ. They have the fields of Samsa's own format, and
 // further metadata that differs between releases.
+import type { RecordDraft } from './content.ts'
 import { timestampOf } from './dumps.ts'
-import { type Entry, listOfNames, orError, type Warn } from './entry.ts'
-import { FIELDS, headersIn, ImportFormatError, partitionIn } from './fields.ts'
+import { type Entry, excerpt, listOfNames, orError, type Warn } from './entry.ts'
+import { FIELDS, headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
 import { EXACT_COPY, warnOfReplacedBytes } from './tool-exports.ts'
 import { fieldOf } from './values.ts'
 
@@ -39,7 +40,7 @@ export function downloadEntry(
       line,
       key: 'key' in item ? fieldOf(text, item, 'key') : null,
       value: 'value' in item ? fieldOf(text, item, 'value') : null,
-      headers: headersIn(item['headers']),
+      headers: downloadedHeadersIn(item['headers'], (message) => warn(message, line)),
       partition: partitionIn(item['partition']),
       timestamp: timestampIn(item),
     }
@@ -55,6 +56,33 @@ export function downloadEntry(
     warnOfReplacedBytes(entry, warn)
     return entry
   })
+}
+
+/**
+ * Confluent's tools can call a header's value `stringValue`, and AKHQ's download of a whole topic
+ * can have `{}` in place of each header. Throws ImportFormatError.
+ */
+export function downloadedHeadersIn(
+  headers: unknown,
+  warn: (message: string) => void,
+): RecordDraft['headers'] {
+  if (!Array.isArray(headers)) return headersIn(headers)
+  const filled = headers.filter((each) => !isObject(each) || Object.keys(each).length > 0)
+  if (filled.length < headers.length) {
+    warn(`The names and values of the headers are missing from the download. ${EXACT_COPY}`)
+  }
+  return headersIn(filled.map(withValueMember))
+}
+
+function withValueMember(header: unknown): unknown {
+  if (!isObject(header) || 'value' in header) return header
+  if ('stringValue' in header) return { ...header, value: header['stringValue'] }
+  // A null value can be omitted, but another member could be the value under an unknown name.
+  const name = header['key'] ?? header['name']
+  if (typeof name !== 'string' || Object.keys(header).length === 1) return header
+  throw new ImportFormatError(
+    `the header ${excerpt(name)} has no "value". It has ${listOfNames(Object.keys(header))}`,
+  )
 }
 
 /** AKHQ's download of a whole topic has epoch seconds, such as 1709634600.123000000. */

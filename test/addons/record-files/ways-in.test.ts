@@ -231,3 +231,29 @@ test.each([
   )
   expect(records).toMatchObject([{ timestamp }])
 })
+
+test("keeps the header values of Confluent's downloads, in JSON and in CSV", async () => {
+  const headers = [
+    { key: 'a', stringValue: '1' },
+    { key: 'b', stringValue: null },
+    { key: 'c', value: '3' },
+  ]
+  const item = { ...TOOLS.cloud(RECORD), headers, exceededFields: '' }
+  const row = Object.values({ ...item, headers: JSON.stringify(headers) })
+  for (const content of [lines([item]), csv([Object.keys(item), row])]) {
+    const { records } = await read(content)
+    expect(Object.fromEntries(records[0].headers)).toEqual({ a: '1', b: null, c: '3' })
+  }
+})
+
+test('rejects a header of a download whose value has an unknown name', async () => {
+  const item = { ...TOOLS.cloud(RECORD), headers: [{ key: 'a', bytes: 'MQ==' }] }
+  expect((await read(lines([item]))).error).toMatch(/^Line 1.*the header "a" has no "value"/)
+})
+
+test('warns once if a download has headers without names and values', async () => {
+  const item = { ...TOOLS.akhq(RECORD), headers: [{}, {}] }
+  const { records, notices } = await read(lines([item, item]))
+  expect(records).toMatchObject([{ value: RECORD.value, headers: [] }, { headers: [] }])
+  expect(notices.filter((notice) => notice.includes('headers are missing'))).toHaveLength(1)
+})
