@@ -123,19 +123,21 @@ class Compiler {
         this.hasPattern ||= 'regex' in node
         return literal(node)
       case 'TemplateLiteral':
-        return this.#template(node, locals)
+        return orUndefined(this.#template(node, locals))
       case 'Identifier':
         return this.#name(node, locals)
       case 'ChainExpression':
         return part(node.expression as SyntaxNode)
       case 'MemberExpression':
-        return this.#member(node, locals)
+        return node.computed ? orUndefined(this.#member(node, locals)) : this.#member(node, locals)
       case 'CallExpression':
         return this.#call(node, locals)
       case 'UnaryExpression':
-        return this.#unary(node, part(node.argument))
+        return orUndefined(this.#unary(node, part(node.argument)))
       case 'BinaryExpression':
-        return this.#ofTime(node, locals) ?? this.#binary(node, part(node.left), part(node.right))
+        return orUndefined(
+          this.#ofTime(node, locals) ?? this.#binary(node, part(node.left), part(node.right)),
+        )
       case 'LogicalExpression':
         return logical(node.operator, part(node.left), part(node.right))
       case 'ConditionalExpression': {
@@ -297,6 +299,21 @@ function fieldOf(of: unknown, name: unknown): unknown {
   }
   if (typeof of !== 'object' || !Object.hasOwn(of, String(name))) return undefined
   return (of as Record<string, unknown>)[String(name)]
+}
+
+/**
+ * Wraps an operation that converts its operands. The conversion throws for some records, such as
+ * {"toString": 1} or very deep arrays, and one such record must not end the search.
+ */
+function orUndefined(evaluate: Evaluate): Evaluate {
+  return (scope) => {
+    try {
+      return evaluate(scope)
+    } catch (error) {
+      if (!['TypeError', 'RangeError'].includes((error as Error).name)) throw error
+      return undefined
+    }
+  }
 }
 
 /** Large integer literals become bigint, like large integers in records (see exact-json.ts). */

@@ -83,3 +83,21 @@ test.each([
 ])('rejects the expression %s', (text, sentence) => {
   expect(() => compileExpression(text)).toThrow(sentence)
 })
+
+test.each([
+  'value.a > 1',
+  'value.a == "x"',
+  'value.a + 1 > 1',
+  '-value.a < 0',
+  '+value.a > 0',
+  'value[value.a]',
+  'time > value.a',
+  '`${value.a}` == "x"',
+])('%s is false if the field cannot be converted, and other conditions still count', (text) => {
+  const deep: unknown = JSON.parse('['.repeat(20_000) + ']'.repeat(20_000))
+  for (const a of [{ toString: 1 }, deep]) {
+    const subject = { ...SUBJECT, value: { a } }
+    expect(compileExpression(text).matches(subject)).toBe(false)
+    expect(compileExpression(`${text} || offset == 41`).matches(subject)).toBe(true)
+  }
+})
