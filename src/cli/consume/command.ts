@@ -142,6 +142,7 @@ export async function consume(context: CommandContext, words: readonly string[])
       await readTopics(reading, group)
     } finally {
       printer.cancelExplanation()
+      filter?.cancelExplanation()
     }
     filter?.finish()
     return reader.finish()

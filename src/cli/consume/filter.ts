@@ -104,7 +104,8 @@ export class Filter {
     const { clock, isErrorTerminal } = this.#context
     const { follow } = this.#options
     const nowMs = clock.monotonic()
-    if (follow) this.#hintTimer ??= clock.at(nowMs + PROGRESS_INTERVAL_MS, () => this.#showHint())
+    if (follow)
+      this.#hintTimer ??= clock.at(nowMs + PROGRESS_INTERVAL_MS, () => this.#explainWait())
     const { atMs, scanned } = this.#intervalStart
     if (!isErrorTerminal || nowMs - atMs < PROGRESS_INTERVAL_MS) return
     this.#intervalStart = { atMs: nowMs, scanned: this.#scanned }
@@ -112,8 +113,11 @@ export class Filter {
     this.#context.error(`${this.#counts()} so far\n`)
   }
 
-  finish(): void {
+  cancelExplanation(): void {
     this.#hintTimer?.cancel()
+  }
+
+  finish(): void {
     if (this.#context.isErrorTerminal) this.#context.error(`${this.#counts()}\n`)
     this.#showHint()
   }
@@ -121,6 +125,12 @@ export class Filter {
   #counts(): string {
     const records = this.#scanned === 1 ? 'record' : 'records'
     return `${grouped(this.#matched)} of ${grouped(this.#scanned)} ${records} matched`
+  }
+
+  #explainWait(): void {
+    this.#showHint()
+    if (this.#hasHinted || this.#matched > 0) return
+    this.#context.error(`${this.#counts()} so far. Waiting for a match until Ctrl-C.\n`)
   }
 
   #showHint(): void {

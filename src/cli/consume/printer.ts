@@ -46,14 +46,18 @@ export class Printer {
   /** Decodes and prints the records, up to --max. If it rejects, none of them has been printed. */
   async print(topic: string, records: readonly ConsumedRecord[]): Promise<void> {
     if (records.length === 0) return
-    this.#isSilent = false
+    // Records that a filter hides must not suppress the explanation of the silence.
+    if (this.#options.filter === undefined) this.#isSilent = false
     const shown = await this.#options.reader.read(topic, records, this.left)
-    if (shown.length > 0) printUntrusted(this.#context, this.#format(topic, shown))
+    if (shown.length > 0) {
+      this.#isSilent = false
+      printUntrusted(this.#context, this.#format(topic, shown))
+    }
     this.left -= shown.length
     this.#options.filter?.showProgress()
   }
 
-  /** Prints `message` to standard error if no record arrives within a second, at most once. */
+  /** Prints `message` to standard error if no record is printed within a second, at most once. */
   explainSilence(message: string): void {
     const { clock } = this.#context
     clock.at(clock.monotonic() + SILENCE_MS, () => {

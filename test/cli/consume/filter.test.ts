@@ -146,3 +146,33 @@ test.each([
   filter.finish()
   expect(context.printed.error).toBe(expected)
 })
+
+test('continues after a record whose field cannot be converted for a comparison', async () => {
+  const { filter } = await withRecords([{ value: { a: { toString: 1 } } }, { value: { a: 2 } }])
+  expect(await filter('value.a > 1')).toEqual({ code: 0, out: '{"a":2}\n', error: '' })
+})
+
+test('explains the wait if it follows a topic in which nothing has matched', async () => {
+  const { send, start, until } = await withRecords(ORDERS)
+  const words = ['t', '--from-beginning', '-f', '-n', '1', '--filter', 'refund']
+  const { context, result } = start(consume, words)
+  const giveUpMs = context.clock.monotonic() + 5000
+  await until(() => context.clock.monotonic() > giveUpMs)
+  await send('t', [{ value: 'refund' }])
+  expect(await result()).toEqual({
+    code: 0,
+    out: 'refund\n',
+    error: '0 of 5 records matched so far. Waiting for a match until Ctrl-C.\n',
+  })
+})
+
+test('points to --from-beginning although records arrive that do not match', async () => {
+  const { send, start, until } = await withRecords(ORDERS)
+  const { context, result } = start(consume, ['t', '-n', '1', '--filter', 'refund'])
+  const startMs = context.clock.monotonic()
+  await until(() => context.clock.monotonic() > startMs + 300)
+  await send('t', ORDERS)
+  await until(() => context.clock.monotonic() > startMs + 1500)
+  await send('t', [{ value: 'refund' }])
+  expect((await result()).error).toContain('Use --from-beginning')
+})
