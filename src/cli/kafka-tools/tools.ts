@@ -1,6 +1,5 @@
 // Implements `samsa kafka TOOL`, which bin/kafka-topics.sh and the other scripts call. It lets
 // scripts and health checks written for Apache Kafka work with Samsa.
-import { withEscapedErrors } from '../shared/untrusted-output.ts'
 import { ownValue } from '../../../base/own-value.ts'
 import { nameAndVersion } from '../shared/version.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
@@ -134,10 +133,9 @@ const INSTEAD_OF_ZOOKEEPER =
 
 /** Runs the named tool and resolves with its exit code. */
 export async function runKafkaTool(
-  unescaped: CommandContext,
+  context: CommandContext,
   [typed = '', ...words]: readonly string[],
 ): Promise<number> {
-  const context = withEscapedErrors(unescaped)
   // Accept the script's full name too, because users paste commands that contain it.
   const name = typed.replace(/^kafka-/, '').replace(/\.sh$/, '')
   const load = ownValue(TOOLS, name)

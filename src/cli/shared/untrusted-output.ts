@@ -10,17 +10,15 @@ export function printUntrusted(context: CommandContext, output: string | Buffer)
 
 /**
  * Escapes all text that a command prints to a terminal's standard output. Bytes pass unchanged, so
- * a command must write its own control sequences as bytes.
+ * a command must write its own control sequences as bytes. Standard error is always escaped,
+ * because it usually reaches a terminal even if the output is redirected.
  */
 export function withEscapedOutput(context: CommandContext): CommandContext {
-  if (context.isOutputTerminal !== true) return context
+  const error = (text: string): void => context.error(printableLines(text))
+  if (context.isOutputTerminal !== true) return { ...context, error }
   return {
     ...context,
+    error,
     out: (output) => context.out(typeof output === 'string' ? printableLines(output) : output),
   }
-}
-
-/** Escapes standard error, which usually reaches a terminal even if the output is redirected. */
-export function withEscapedErrors(context: CommandContext): CommandContext {
-  return { ...context, error: (text) => context.error(printableLines(text)) }
 }

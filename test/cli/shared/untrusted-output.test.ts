@@ -33,6 +33,7 @@ test.each([
   'groups --json',
   'groups reset GROUP2 --topic t --to-earliest --dry-run',
   'groups describe GROUP --json',
+  'produce GROUP',
   'kafka groups --list',
   'kafka consumer-groups --list',
   'kafka consumer-groups --describe --all-groups',
