@@ -33,16 +33,15 @@ const SPRING = {
   isSpring: true,
 } as const
 
+/** Spring Cloud Stream. An application's own header, such as x-original-url, must not match. */
+const CLOUD_STREAM_HEADER =
+  /^x-(original-(topic|partition|offset|timestamp(-type)?)|exception-(fqcn|message|stacktrace))$/
+
 const CONVENTIONS: readonly Convention[] = [
   { prefix: 'kafka_dlt-', ...SPRING },
   // Spring's retry topics use the same names without "dlt-".
   { prefix: 'kafka_', ...SPRING },
-  // Spring Cloud Stream. An application's own header, such as x-original-url, must not match.
-  {
-    prefix: 'x-',
-    ...SPRING,
-    added: /^x-(original-(topic|partition|offset|timestamp(-type)?)$|exception-)/,
-  },
+  { prefix: 'x-', ...SPRING, added: CLOUD_STREAM_HEADER },
   {
     prefix: '__connect.errors.',
     exception: ['exception.class.name'],

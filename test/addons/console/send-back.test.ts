@@ -77,7 +77,7 @@ test.each([
     ),
   ],
 ])('sends a dead letter of %s to its partition, with only its own headers', async (_, headers) => {
-  const own = texts(['kafka_correlationId', '7'], ['x-original-url', '/'])
+  const own = texts(['kafka_correlationId', '7'], ['x-original-url', '/'], ['x-exception-id', '7'])
   expect(deadLetterOf(headers)?.exception).toBe('Bad')
   const { sendBack, copy } = await withLetters([...own, ...headers])
   expect(await sendBack()).toMatchObject({ left: [], failure: null })
