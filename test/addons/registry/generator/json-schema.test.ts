@@ -261,3 +261,12 @@ test('omits an impossible optional field, and keeps wide recursive records small
   const schema = { properties: { huge: text({ minLength: 1e9 }), ...properties } }
   for (const { value } of records('JSON', schema)) expect(value.length).toBeLessThan(10_000)
 })
+
+test('does not drop a fixed field by choosing an array that must be empty', () => {
+  const empty = { type: 'array', maxItems: 0 }
+  const stock = { type: 'object', properties: { count: { type: 'integer' } } }
+  const set = { 'stock.count': '7' }
+  for (const value of values('JSON', { properties: { stock: { oneOf: [empty, stock] } } }, { set }))
+    expect(value).toEqual({ stock: { count: 7 } })
+  expect(() => values('JSON', { properties: { stock: empty } }, { set })).toThrow('"stock.count"')
+})

@@ -26,6 +26,8 @@ export function arrayFor(attempt: Attempt): Json[] {
   draw.reserve(place, min)
   const usual = round % 3 === 2 && place.fixed === undefined ? 0 : draw.size(place)
   const length = Math.min(max, Math.max(min, usual && (tupleLength || usual)))
+  // An empty array would drop the fields that the user has fixed in its items.
+  if (length === 0) place.checkFixedNames()
   const isUnique = constraints.all('uniqueItems').includes(true)
   const inner = attempt.samples.filter((each) => Array.isArray(each))
   const at = place.item()
