@@ -132,12 +132,31 @@ export class Place {
     const names = [...known]
     const unknown = this.fixedNames.find((name) => !names.includes(name))
     if (unknown === undefined) return
-    const reason =
-      names.length === 0
-        ? `${this.path === '' ? 'Its type' : quoted(this.path)} has no fields.`
-        : `Expected one of: ${shortened(names.join(', '))}.`
-    throw new UnmetConstraint(this.entry(unknown), reason, 'unknown')
+    throw new UnmetConstraint(this.entry(unknown), this.#adviceOn(unknown, names), 'unknown')
   }
+
+  #adviceOn(unknown: string, names: readonly string[]): string {
+    const isItem = this.name === undefined && this.parent !== undefined
+    if (/\[(\d*|\*)]$/.test(unknown) || (isItem && /^(\d+|\*)$/.test(unknown)))
+      return 'Write the path without an index to set every item, or set the whole array as JSON.'
+    if (names.length === 0)
+      return `${this.path === '' ? 'Its type' : quoted(this.path)} has no fields.`
+    const all = names.join(', ')
+    const listed = shortened(all) === all ? all : shortened(similarFirst(names, unknown).join(', '))
+    return `Expected one of: ${listed}.`
+  }
+}
+
+/** Sorts names by the length of the prefix that they share with `text`, ignoring case. */
+function similarFirst(names: readonly string[], text: string): string[] {
+  const wanted = text.toLowerCase()
+  const shared = (name: string): number => {
+    const lower = name.toLowerCase()
+    let length = 0
+    while (length < wanted.length && lower[length] === wanted[length]) length++
+    return length
+  }
+  return names.toSorted((first, second) => shared(second) - shared(first))
 }
 
 /** Returns the message of the InvalidRecord that `check` throws, or undefined. */

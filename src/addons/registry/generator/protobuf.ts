@@ -1,4 +1,5 @@
 // Generates Protobuf messages, in Protobuf's JSON mapping.
+import { quoted } from '../formats/errors.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../formats/json.ts'
 import { integerJson } from '../formats/numbers.ts'
 import { ProtobufEncoder } from '../formats/protobuf/encoder.ts'
@@ -27,11 +28,12 @@ export class ProtobufGenerator {
   message(type: MessageType, place: Place, draw: Draw): Json {
     const known = wellKnownValue(type.fullName, place, draw)
     if (hasOwnForm(type.fullName)) {
-      place.checkFixedNames()
+      checkNotEntered(type, place)
       // The remaining types are wrappers, such as StringValue.
       return known ?? this.#single(type.fields.get(1)!, place, draw)
     }
     place.checkFixedNames(type.names.keys())
+    checkSpellings(type, place)
     const { name } = layoutOf(type)
     const chosen = chooseOneofs(type, place, draw)
     const message: JsonObject = new Map()
@@ -108,6 +110,25 @@ const layoutOf = memoized(({ fullName, fields }: MessageType) => {
   }
   return { name: fullName.slice(fullName.lastIndexOf('.') + 1), oneofs }
 })
+
+/** The JSON form of a well-known type, such as Struct or Timestamp, hides its declared fields. */
+function checkNotEntered({ fullName }: MessageType, place: Place): void {
+  const [name] = place.fixedNames
+  if (name === undefined) return
+  const advice = place.path === '' ? '' : ` Set ${quoted(place.path)} as a whole, in its JSON form.`
+  const reason = `A path cannot continue inside a ${fullName}.${advice}`
+  throw new UnmetConstraint(place.entry(name), reason, 'unknown')
+}
+
+/** A field is generated under one name, so values fixed under its other name would be lost. */
+function checkSpellings(type: MessageType, place: Place): void {
+  for (const name of place.fixedNames) {
+    const { jsonName } = type.names.get(name)!
+    if (name === jsonName || !place.fixed?.children.has(jsonName)) continue
+    const reason = `The field is also named as ${quoted(jsonName)}. Use one spelling in all paths.`
+    throw new UnmetConstraint(place.field(name), reason, 'fixed')
+  }
+}
 
 /** Applications expect a oneof to be set, so it is omitted only if that must end recursion. */
 function chooseOneofs(type: MessageType, place: Place, draw: Draw): Map<Oneof, LinkedField> {

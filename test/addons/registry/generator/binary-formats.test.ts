@@ -167,3 +167,30 @@ test('reports endless recursion and oversized values', () => {
   const huge = { type: 'fixed', name: 'Huge', size: 1e8 }
   expect(() => values('AVRO', record('A', { huge }))).toThrow(/"huge".*1 MB/)
 })
+
+test('rejects two spellings of one Protobuf field instead of ignoring one', () => {
+  const proto = 'syntax = "proto3"; message A { string order_id = 1; A next_order = 2; }'
+  const set = { 'next_order.order_id': 'a', 'nextOrder.nextOrder': '{}' }
+  expect(() => values('PROTOBUF', proto, { set })).toThrow('also named as "nextOrder"')
+  expect(() => values('PROTOBUF', proto, { set: { order_id: 'a' }, keyField: 'orderId' })).toThrow(
+    'also named as "orderId"',
+  )
+})
+
+test.each(['items[0].sku', 'items[].sku', 'items.0.sku'])('explains the index in %s', (path) => {
+  expect(() => values('AVRO', ORDER, { set: { [path]: 'A' } })).toThrow('without an index')
+})
+
+test('lists similar names first if the list of fields is shortened', () => {
+  const fields = Object.fromEntries(Array.from({ length: 99 }, (_, i) => [`column${i}`, 'int']))
+  const wide = record('Wide', { ...fields, status: 'string' })
+  expect(() => values('AVRO', wide, { set: { staus: 'A' } })).toThrow('Expected one of: status,')
+})
+
+test('explains that a Struct can only be set as a whole', () => {
+  const proto = `syntax = "proto3"; import "google/protobuf/struct.proto";
+    message A { google.protobuf.Struct labels = 1; }`
+  expect(() => values('PROTOBUF', proto, { set: { 'labels.team': 'a' } })).toThrow(
+    'Set "labels" as a whole',
+  )
+})
