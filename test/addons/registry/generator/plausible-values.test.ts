@@ -93,3 +93,21 @@ test('continues a pattern that is only a prefix', () => {
   for (const value of values('JSON', { type: 'string', pattern: '^urn:' }))
     expect(value).toMatch(/^urn:[a-z]+$/)
 })
+
+test.each([
+  [String.raw`^\d{2}:\d{2}:\d{2}$`, '05:06:07'],
+  [String.raw`^\d\d:\d\d$`, '05:06'],
+  [String.raw`^\d{4}-\d{2}-\d{2}$`, '2026-03-04'],
+  [String.raw`^\d{4}/\d{2}/\d{2} \d{2}:\d{2}$`, '2026/03/04 05:06'],
+  [String.raw`^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d\.\d{6}\+\d{4}$`, '2026-03-04T05:06:07.890000+0000'],
+])("uses the record's time for the pattern %s", (pattern, expected) => {
+  expect(new Set(values('JSON', { type: 'string', pattern }))).toEqual(new Set([expected]))
+})
+
+test("satisfies a date pattern that excludes the record's time, or needs unique items", () => {
+  for (const value of values('JSON', { type: 'string', pattern: String.raw`^19\d\d-01-01$` }))
+    expect(value).toMatch(/^19\d\d-01-01$/)
+  const items = { type: 'string', pattern: String.raw`^\d\d:\d\d$` }
+  for (const value of values('JSON', { type: 'array', items, minItems: 3, uniqueItems: true }))
+    expect(new Set(value).size).toBe(3)
+})

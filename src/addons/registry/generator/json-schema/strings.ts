@@ -1,5 +1,5 @@
 // Builds a candidate string for a JSON Schema.
-import { bytesFor, LETTERS, textFor } from '../scalars.ts'
+import { bytesFor, instantFor, LETTERS, textFor } from '../scalars.ts'
 import type { Attempt } from './attempt.ts'
 import { lengthBounds } from './constraints.ts'
 import { patternText } from './pattern-text.ts'
@@ -7,6 +7,9 @@ import { STRING_FORMATS } from './string-formats.ts'
 
 /** Matches a pattern such as `^urn:`, whose shortest match would be the same in every record. */
 const LITERAL_PREFIX = /^\^([\w:/-]|\\\W)+$/
+const CLOCK_SHAPE = String.raw`\d\d:\d\d(:\d\d([.,]\d+)?)?(Z|[+-]\d\d:?\d\d)?`
+const TIME_SHAPE = new RegExp(`^${CLOCK_SHAPE}$`)
+const DATE_SHAPE = new RegExp(String.raw`^\d{4}([./-])\d\d\1\d\d([T ]${CLOCK_SHAPE})?$`)
 
 export function stringFor(attempt: Attempt): string {
   const { constraints, place, draw, round } = attempt
@@ -19,6 +22,8 @@ export function stringFor(attempt: Attempt): string {
   const match = draw.pick(matches)
   if (round === 3 && LITERAL_PREFIX.test(patterns[0]!))
     return match + readable.replace('https://', '')
+  const time = round === 3 && !attempt.isVaried ? timeShapedLike(match, attempt) : undefined
+  if (time !== undefined) return time
   const filler = draw.characters(LETTERS, min - Array.from(match).length)
   if (round % 3 !== 2) return round % 2 === 0 ? filler + match : match + filler
   // A pattern without anchors may describe only the start or the end of the text.
@@ -29,6 +34,24 @@ export function stringFor(attempt: Attempt): string {
     matches.join(''),
     matches.toReversed().join(''),
   ])
+}
+
+/**
+ * Returns the record's time in the form of `match`, or undefined if that does not look like a date
+ * or a time. Random digits would satisfy the pattern, but applications cannot parse "52:62:24".
+ */
+function timeShapedLike(match: string, { place, draw }: Attempt): string | undefined {
+  const hasDate = DATE_SHAPE.test(match)
+  if (!hasDate && !TIME_SHAPE.test(match)) return undefined
+  const parts = instantFor(place.hint, draw)
+    .split(/\D/)
+    .slice(hasDate ? 0 : 3)
+  // The time is in UTC, so the digits of a zone offset are zeros.
+  const zoneAt = match.search(/(?<=:\d\d([.,]\d+)?)[+-]/)
+  return match.replaceAll(/\d+/g, ({ length }, at: number) => {
+    const part = zoneAt >= 0 && at > zoneAt ? '' : parts.shift()!
+    return part.padEnd(length, '0').slice(0, length)
+  })
 }
 
 function readableText(attempt: Attempt, min: number, max: number): string {
