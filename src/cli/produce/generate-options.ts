@@ -1,4 +1,5 @@
 // The options of `samsa produce --generate`.
+import { printableLines } from '../../../base/printable.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -54,6 +55,8 @@ type Options = Arguments<{
 const MAX_RANDOM_SEED = 2 ** 32 - 1
 const MAX_START_MS = Date.UTC(9000, 0)
 const MIN_RATE = 0.001
+/** Matches the value in `a=1,b=2`, which other tools read as two fields, unless it is JSON. */
+const SEVERAL_PAIRS = /^(?!["[{]).*?, ?[\w.]+=/
 
 /** Returns undefined without --generate. Throws StartFailure. */
 export function generationOf(context: CommandContext, options: Options): Generation | undefined {
@@ -80,6 +83,13 @@ export function generationOf(context: CommandContext, options: Options): Generat
   if ((startMs ?? 0) >= MAX_START_MS) throw invalid('start-time', 'a time before the year 9000')
   const fixedBy = (option: 'set' | 'set-key') => {
     const pairs = options[option].map((text) => pairOption(`--${option}`, text, 'FIELD=VALUE'))
+    for (const { name, value } of pairs) {
+      if (!SEVERAL_PAIRS.test(value)) continue
+      const warning =
+        `The field ${name} gets the whole text '${value}'. ` +
+        `To set several fields, repeat --${option}.`
+      context.error(`samsa: ${printableLines(warning)}\n`)
+    }
     return new Map(pairs.map(({ name, value }) => [name, value]))
   }
   const fixed = { key: fixedBy('set-key'), value: fixedBy('set') }

@@ -70,6 +70,13 @@ test('keeps to the rate, and catches up on at most one second after a stall', as
   expect(sent).toEqual(['1 at 0', '1 at 500', '3 at 60000', '1 at 60500'])
 })
 
+test('warns if one --set seems to list several fields', async () => {
+  const line = 'commas --value-schema /a.proto --generate 1 --set'
+  expect((await run(produce, `${line} city=Rome,id=7`)).error).toContain('repeat --set')
+  for (const pair of ['city=Rome,Italy', 'city="Rome,id=7"'])
+    expect((await run(produce, `${line} ${pair}`)).error).toBe('1 record sent to commas\n')
+})
+
 test('stops after the first batch that the broker rejects', async () => {
   const line = `large --value-schema /a.proto --generate 5 --set city=${'x'.repeat(2_000_000)}`
   expect(await run(produce, line)).toMatchObject({
