@@ -7,6 +7,7 @@ import { type AnyRecordToSend, NO_REGISTRY, partsWithSchema, type SchemaChoice }
 import { registryClientOf } from './registry-access.ts'
 
 const SUBJECT_NOT_FOUND = 40_401
+const MAX_LISTED_SUBJECTS = 20
 
 /** A key or value as the caller of the control port wrote it. Parsing would round its numbers. */
 export class JsonSource {
@@ -41,9 +42,8 @@ export async function encodeRecords(
       } catch (error) {
         if (!isError(error)) throw error
         const which = records.length === 1 ? part : `${part} of record ${i + 1}`
-        throw usageFailure(
-          `Cannot encode the ${which} with subject ${choice.subject}. ${reasonOf(error)}`,
-        )
+        const reason = await reasonOf(error, started)
+        throw usageFailure(`Cannot encode the ${which} with subject ${choice.subject}. ${reason}`)
       }
     }
   }
@@ -64,10 +64,19 @@ async function writerOf(
   return new SchemaRecords(client).writer(found, message)
 }
 
-function reasonOf(error: Error): string {
-  if (!('code' in error) || error.code !== SUBJECT_NOT_FOUND) return error.message
+async function reasonOf(error: Error, { registry, instruments }: Started): Promise<string> {
+  const isMissing = 'code' in error && error.code === SUBJECT_NOT_FOUND
+  if (!isMissing || registry === undefined) return error.message
+  const client = await registryClientOf(registry, instruments.machineClock)
+  const subjects = (await client.subjects()).toSorted()
+  const listed = subjects.slice(0, MAX_LISTED_SUBJECTS).join(', ')
+  const rest = subjects.length - MAX_LISTED_SUBJECTS
+  const existing =
+    subjects.length === 0
+      ? 'The registry has no subjects.'
+      : `The registry has these subjects: ${listed}${rest > 0 ? `, and ${rest} more` : ''}.`
   return (
-    'The subject does not exist. A reset deletes subjects, so add the schema to a seed folder, ' +
-    'or register it in each test.'
+    `The subject does not exist. ${existing} A reset deletes subjects, so add a new schema to a ` +
+    'seed folder, or register it in each test.'
   )
 }

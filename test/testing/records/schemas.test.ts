@@ -88,6 +88,7 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
   test.each([
     ['avro', /value of record 2 with subject avro\. .*\bid\b/],
     ['missing', /subject does not exist.*seed/],
+    ['order.avsc', /The registry has these subjects: avro, json, payment, protobuf\./],
     [{ subject: 'protobuf', message: 'X' }, /Order, Refund/],
     [{ subject: 'avro', message: 'X' }, /Only a Protobuf schema/],
     [{ subjekt: 'avro' }, /did you mean subject/],
