@@ -56,3 +56,19 @@ def test_explains_what_it_cannot_convert(kafka: Kafka) -> None:
         kafka.wait_for("t").decoded_key()
     with pytest.raises(TypeError, match="bytes"):
         kafka.wait_for("t", decoded={"code": b"x"})
+
+
+def test_points_to_decoded_when_bytes_are_compared(kafka: Kafka) -> None:
+    order = {"id": 1, "code": b""}
+    kafka.produce("t", order, key=order, key_schema="avro", value_schema="avro")
+    with pytest.raises(ValueError, match=r"it has a schema ID\. Use decoded\(\)"):
+        kafka.wait_for("t").json()
+    with pytest.raises(WaitTimeout, match="Use decoded= instead of json="):
+        kafka.wait_for("t", json={"id": 1}, timeout=0.01)
+    with pytest.raises(WaitTimeout, match="Use decoded_key= instead of key="):
+        kafka.wait_for("t", key="1", timeout=0.01)
+    kafka.produce("plain", order, key="1", value_schema="avro")
+    for topic in ("plain", "missing"):
+        with pytest.raises(WaitTimeout) as timeout:
+            kafka.wait_for(topic, key="2", timeout=0.01)
+        assert "instead of" not in str(timeout.value)

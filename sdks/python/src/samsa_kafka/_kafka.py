@@ -12,7 +12,7 @@ from ._clock import Clock
 from ._clusters import Lease, open_lease, release_lease
 from ._control import segment, without_none
 from ._duration import DEFAULT_TIMEOUT, Timeout, timeout_to_ms
-from ._errors import SamsaError
+from ._errors import SamsaError, WaitTimeout
 from ._faults import Faults
 from ._findings import Finding, finding_from_json
 from ._hazards import Hazards
@@ -24,6 +24,7 @@ from ._records import (
     Partitioner,
     Record,
     SchemaChoice,
+    has_schema_id,
     record_from_json,
     record_to_json,
 )
@@ -248,9 +249,27 @@ class Kafka:
             return wait_for_match(self._lease, path, matches, count, timeout_ms)
         check_fields(fields)
         body = {**fields, "count": count, "timeoutMs": timeout_ms}
-        return record_from_json(
-            self._lease.call("POST", f"{path}/wait", body, query=DECODE, wait_ms=timeout_ms)
-        )
+        try:
+            found = self._lease.call("POST", f"{path}/wait", body, query=DECODE, wait_ms=timeout_ms)
+        except WaitTimeout as error:
+            error.args = (f"{error}{self._schema_advice(topic, fields)}",)
+            raise
+        return record_from_json(found)
+
+    def _schema_advice(self, topic: str, fields: Mapping[str, object]) -> str:
+        """Explains a timeout whose report shows decoded records that appear to match."""
+        undecoded = [name for name in ("key", "value", "json") if fields.get(name) is not None]
+        try:
+            records = self.records(topic) if undecoded else []
+        except SamsaError:
+            return ""
+        for name in undecoded:
+            part, decoded = ("key", "decoded_key") if name == "key" else ("value", "decoded")
+            if any(has_schema_id(record, part) for record in records):
+                return (
+                    f"\nThe topic has {part}s with a schema ID. Use {decoded}= instead of {name}=."
+                )
+        return ""
 
     def wait_for_group(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
         """Waits until the group's consumers read from all their partitions, and miss no record."""

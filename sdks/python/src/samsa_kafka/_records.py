@@ -47,9 +47,12 @@ class Record:
         try:
             return json.loads(self.value)
         except ValueError:
+            detail = repr(self.value[:200])
+            if has_schema_id(self, "value"):
+                detail = "it has a schema ID. Use decoded()."
             raise ValueError(
                 f"The value of the record in {self.topic}-{self.partition} at offset "
-                f"{self.offset} is not valid JSON: {self.value[:200]!r}"
+                f"{self.offset} is not valid JSON: {detail}"
             ) from None
 
     def decoded(self) -> Any:
@@ -110,6 +113,11 @@ def record_from_json(fields: Mapping[str, Any]) -> Record:
         # This is not a field, so that dataclasses.asdict() returns only what Kafka stores.
         object.__setattr__(record, "_decodings", decodings)
     return record
+
+
+def has_schema_id(record: Record, part: str) -> bool:
+    """Returns whether the record's "key" or "value" starts with a schema ID."""
+    return bool(getattr(record, "_decodings", {}).get(part))
 
 
 def record_to_json(record: NewRecord) -> dict[str, object]:
