@@ -18,6 +18,15 @@ const logicalTypeOf = memoized((type: AvroType) => ({
   isId: isFixedUuid(type) || (type.kind === 'string' && isUuid(type)),
 }))
 
+/** Whether the type is a date or a time, as a logical type or as one of Connect or Debezium. */
+export function isTime(type: AvroType): boolean {
+  const name = type.properties.get('connect.name')
+  const isOfConnect = typeof name === 'string' && CONNECT_PACKAGE.test(name)
+  return (
+    logicalTypeOf(type).time !== undefined || (isOfConnect && /(Date|Time(stamp)?)$/.test(name))
+  )
+}
+
 /** Returns undefined if the type has no known annotation. */
 export function annotatedValue(type: AvroType, place: Place, draw: Draw): Json | undefined {
   const { kind, properties } = type

@@ -1,7 +1,6 @@
 // Generates values of an Avro type, in the JSON form that the Avro encoder reads.
 import { avroDecoder } from '../formats/avro/decoder.ts'
 import { avroEncoder } from '../formats/avro/encoder.ts'
-import { timeFormOf } from '../formats/avro/logical.ts'
 import {
   type AvroField,
   type AvroType,
@@ -13,7 +12,7 @@ import { branchesOf, jsonKindOfType } from '../formats/avro/unions.ts'
 import { datumOf } from '../formats/datum.ts'
 import type { Json, JsonObject } from '../formats/json.ts'
 import { LOSSLESS } from '../formats/representation.ts'
-import { annotatedValue } from './avro-annotations.ts'
+import { annotatedValue, isTime } from './avro-annotations.ts'
 import { entriesFor, itemsFor } from './collections.ts'
 import type { Draw } from './draw.ts'
 import { Heights } from './heights.ts'
@@ -162,8 +161,7 @@ function inUnion(union: AvroUnion, branch: AvroType, value: Json): Json {
 /** Returns the field's examples, or else its default if that makes a useful sample. */
 function samplesOf({ type, properties, default: given }: AvroField, { hint }: Place): Json[] {
   const branches = type.kind === 'union' ? type.branches : [type]
-  const varies = (each: AvroType) =>
-    each.kind === 'enum' || each.kind === 'record' || timeFormOf(each) !== undefined
+  const varies = (each: AvroType) => each.kind === 'enum' || each.kind === 'record' || isTime(each)
   if (branches.some(varies)) return []
   const datagen = type.properties.get('arg.properties')
   const examples = properties.get('examples') ?? (datagen instanceof Map && datagen.get('options'))

@@ -6,7 +6,7 @@ import { ProtobufEncoder } from '../formats/protobuf/encoder.ts'
 import { type EnumType, type LinkedField, mapEntryOf } from '../formats/protobuf/link.ts'
 import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import { bytesOfLiteral } from '../formats/protobuf/string-literals.ts'
-import { type Oneof, optionText } from '../formats/protobuf/syntax.ts'
+import { integerOf, type Oneof, optionText } from '../formats/protobuf/syntax.ts'
 import { hasOwnForm, NULL_VALUE } from '../formats/protobuf/well-known-json.ts'
 import { entriesFor, itemsFor } from './collections.ts'
 import type { Draw } from './draw.ts'
@@ -174,5 +174,7 @@ function defaultOf({ type, declaration }: LinkedField): Json {
   if (text === undefined) return null
   if (type === 'string' || type === 'bytes')
     return bytesOfLiteral(text).toString(type === 'bytes' ? 'base64' : 'utf8')
+  const integer = integerOf(text)
+  if (integer !== undefined) return integerJson(integer)
   return /^-?(0|[1-9]\d*)(\.\d+)?(e[+-]?\d+)?$/i.test(text) ? new JsonNumber(text) : null
 }

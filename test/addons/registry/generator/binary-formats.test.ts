@@ -90,7 +90,11 @@ test("follows Avro's defaults and logical types, and those of Connect and Debezi
     e: debezium('string', 'data.Enum', { 'connect.parameters': { allowed: 'on,off' } }),
     ts_ms: 'long',
   })
-  const fields = [...schema.fields, { name: 'raw', type: 'bytes', default: 'ÿ' }]
+  const fields = [
+    ...schema.fields,
+    { name: 'raw', type: 'bytes', default: 'ÿ' },
+    { name: 'f', type: debezium('long', 'time.Timestamp'), default: 5 },
+  ]
   expect(values('AVRO', { ...schema, fields })[0]).toEqual({
     a: '2026-03-04T05:06:07.890000000Z',
     b: NOW * 1000,
@@ -99,6 +103,7 @@ test("follows Avro's defaults and logical types, and those of Connect and Debezi
     e: expect.stringMatching(/^(on|off)$/),
     ts_ms: NOW,
     raw: '/w==',
+    f: NOW,
   })
 })
 
@@ -111,11 +116,15 @@ test("follows Protobuf's defaults and well-known types", () => {
       ${types.map((type, i) => `required google.protobuf.${type} f${i} = ${i + 1};`).join('')}
       required google.type.Date due = 20;
       optional string unit = 21 [default = "µg"];
+      optional int32 hex = 22 [default = 0x1F];
+      optional int32 octal = 23 [default = -017];
     }`
   expect(values('PROTOBUF', schema, { set: { 'due.day': '9' } })[0]).toMatchObject({
     f0: '2026-03-04T05:06:07.890Z',
     due: { year: 2026, month: 3, day: 9 },
     unit: 'µg',
+    hex: 31,
+    octal: -15,
   })
 })
 
