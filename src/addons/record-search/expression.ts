@@ -53,11 +53,8 @@ export function compileExpression(text: string): Expression {
     statements = parse(whole, { ecmaVersion: 2023 }).body as SyntaxNode[]
   } catch (error) {
     const { pos = 0 } = error as { readonly pos?: number }
-    throw expressionError(
-      whole,
-      pos,
-      text.trim() === '' ? 'the expression is empty' : 'syntax error',
-    )
+    const why = text.trim() === '' ? 'the expression is empty' : syntaxAdvice(whole.slice(pos))
+    throw expressionError(whole, pos, why)
   }
   const tree = statements[0]!
   if (statements.length > 1) throw expressionError(whole, tree.end - 1, 'syntax error')
@@ -70,6 +67,13 @@ export function compileExpression(text: string): Expression {
     matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
   }
+}
+
+/** Explains the operators of SQL and jq. `rest` starts at the syntax error. */
+function syntaxAdvice(rest: string): string {
+  const word = /^(and|or)\b/i.exec(rest)?.[0]
+  if (word === undefined) return 'syntax error'
+  return `write ${word.toLowerCase() === 'and' ? '&&' : '||'} instead of ${word}`
 }
 
 function expressionError(text: string, at: number, why: string): InvalidSearch {
@@ -168,7 +172,9 @@ class Compiler {
     this.readsKey ||= known === 'key'
     if (known === 'value') this.valueMembers = undefined
     if (known !== undefined) return ({ subject }) => subject[known]
-    const meant = NAMES.find((each) => isTypoOf(name, each)) ?? `value.${name}`
+    const isCompared = /[=!]=\s*$/.test(this.#text.slice(0, start))
+    const field = NAMES.find((each) => isTypoOf(name, each)) ?? `value.${name}`
+    const meant = isCompared ? `'${name}' in quotes, or ${field}` : field
     return this.#fail(
       start,
       `unknown name ${name}; try ${meant} (available names: ${NAMES.join(', ')})`,

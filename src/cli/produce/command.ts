@@ -96,10 +96,12 @@ export async function produce(context: CommandContext, words: readonly string[])
   const { options, operands } = parseArguments(WITH_FILES, words)
   const topic = operands[0]!
   if (operands[1] !== undefined) {
-    throw usageFailure(
-      `Unexpected argument '${operands[1]}'. The command reads standard input, as in ` +
-        `'samsa produce ${topic} < ${shellWord(operands[1])}'.`,
-    )
+    const redirected = `samsa produce ${topic} < ${shellWord(operands[1])}`
+    const advice =
+      options.generate === undefined
+        ? `The command reads standard input, as in '${redirected}'.`
+        : 'Put a value with spaces in quotes, and repeat --set for each field.'
+    throw usageFailure(`Unexpected argument '${operands[1]}'. ${advice}`)
   }
   const { json, 'key-separator': separator } = options
   if (json && separator !== undefined) {

@@ -143,6 +143,11 @@ export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderLis
     )
   }
   const { key, value, headers = {}, partition, timestamp, partitioner } = record
+  if (value === undefined && Object.keys(record).join() === 'valueSchema') {
+    throw usageFailure(
+      'A record needs a value. Put valueSchema in each record, as in { value, valueSchema }.',
+    )
+  }
   if (value === undefined)
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   checkPart('value', value, record['valueSchema'])

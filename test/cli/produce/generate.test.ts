@@ -89,6 +89,7 @@ test.each([
   ['--generate 1', 'needs a schema'],
   ['--set a=1', '--set requires --generate'],
   ['@ --generate 1 --json', 'Cannot use --json with --generate'],
+  ['@ --generate 1 --set city=New York', "'York'. Put a value with spaces in quotes"],
   ['@ --generate 1 --rate 0', "Invalid value '0' for --rate"],
   ['@ --generate 1 --random-seed 4294967296', 'from 0 to 4294967295'],
   ['@ --generate 1 --set-key a=1', 'requires --key-schema'],

@@ -95,6 +95,10 @@ test.each([
     'A record needs a value. Pass null to send a tombstone.',
   ],
   [
+    () => kafka.produce('orders', { value: 1 }, { valueSchema: 'orders-value' } as never),
+    'Put valueSchema in each record, as in { value, valueSchema }.',
+  ],
+  [
     () => kafka.produce('orders', { value: promise }),
     'Invalid record value: expected a string, bytes or a JSON value, got a promise.',
   ],

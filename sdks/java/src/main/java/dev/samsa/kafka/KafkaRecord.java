@@ -84,9 +84,11 @@ public final class KafkaRecord {
     try {
       return value() == null ? null : JsonReader.parse(value());
     } catch (IllegalArgumentException error) {
+      boolean hasSchemaId = valueDecoding.has("json") || valueDecoding.has("error");
+      String detail = hasSchemaId ? "it has a schema ID. Use decoded()." : value();
       throw new SamsaException(
           "The value of the record in " + topic() + "-" + partition() + " at offset " + offset()
-              + " is not valid JSON: " + value(),
+              + " is not valid JSON: " + detail,
           error);
     }
   }
