@@ -339,6 +339,8 @@ export class Partition implements AppendTarget {
 
   /** Records a follower's fetch. Its progress moves the high watermark at the end of the tick. */
   fetchedBy(fetch: FollowerFetch, now: number): void {
+    // A throttled fetch reads nothing, so it succeeds even if the log is permanently damaged.
+    if (this.#state === 'failed') return
     assert(this.#state === 'leader', 'only a leader records the progress of followers')
     assert(
       fetch.offset <= this.log.logEndOffset,
