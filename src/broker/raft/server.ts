@@ -15,6 +15,7 @@ import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { VoterEndpoint } from './control-records.ts'
 import type { KafkaRaftClient } from './raft-client.ts'
 import * as rules from './quorum.ts'
+import type { Replica } from './quorum-rules.ts'
 import { METADATA_TOPIC } from './requests.ts'
 import { VoterChanges } from './voter-changes.ts'
 import { orUnknown } from './voter-set.ts'
@@ -169,8 +170,7 @@ export class RaftServer {
     const isInside = bytes !== undefined && position >= 0 && position < bytes.length
     if (isInside) {
       const directoryId = orUnknown(asked.replicaDirectoryId)
-      const by = { nodeId: request.replicaId, directoryId, offset: 0 }
-      raft.step((quorum, context) => rules.handleFetchRequest(raft.rules, quorum, by, context))
+      this.#recordProgress({ nodeId: request.replicaId, directoryId, offset: 0 })
     }
     const missing = bytes === undefined ? errors.SNAPSHOT_NOT_FOUND : errors.POSITION_OUT_OF_RANGE
     const partition = {
@@ -205,9 +205,10 @@ export class RaftServer {
     if (comparison.kind === 'snapshot') {
       return wait.answer(this.#fetched({ snapshotId: comparison.id }))
     }
-    const { replicaId: nodeId } = request.replicaState
-    const by = { nodeId, directoryId: orUnknown(asked.replicaDirectoryId), offset }
-    raft.step((quorum, context) => rules.handleFetchRequest(raft.rules, quorum, by, context))
+    // Version 15 moved the replica ID into replicaState.
+    const { replicaId, replicaState } = request
+    const nodeId = replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId
+    this.#recordProgress({ nodeId, directoryId: orUnknown(asked.replicaDirectoryId), offset })
     const slice = raft.log.read(offset, request.maxBytes)
     const { highWatermark } = raft.quorum
     const isNews = slice.byteLength > 0 || highWatermark > asked.highWatermark
@@ -216,6 +217,13 @@ export class RaftServer {
     }
     slice.release()
     this.#wait(wait.until, () => this.#serve(request, asked, wait))
+  }
+
+  /** A fetch without a replica ID comes from a client, which is not an observer of the quorum. */
+  #recordProgress(by: Replica & { readonly offset: number }): void {
+    const { raft } = this.#options
+    if (by.nodeId < 0) return
+    raft.step((quorum, context) => rules.handleFetchRequest(raft.rules, quorum, by, context))
   }
 
   #wait(until: number, again: () => void): void {
