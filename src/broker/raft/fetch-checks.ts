@@ -13,7 +13,7 @@ export type FetchPartitionResponse = ResponseOf<
 /** Returns the reason why a response cannot be applied to a log that ends at `end`, if there is one. */
 export function checkFetchResponse(
   { divergingEpoch, snapshotId, records }: FetchPartitionResponse,
-  { epoch, highWatermark }: Quorum,
+  { epoch, highWatermark }: Pick<Quorum, 'epoch' | 'highWatermark'>,
   end: LogEnd,
 ): string | undefined {
   if (divergingEpoch.epoch >= 0) {

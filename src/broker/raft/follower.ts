@@ -131,10 +131,20 @@ export class RaftFollower {
       // Back off if the local log has failed. Otherwise the leader would immediately return the
       // same records again.
       if (answer.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#later()
-      const problem = checkFetchResponse(answer, this.#raft.quorum, this.#raft.log.end)
+      const local = { epoch, highWatermark: this.#committedEnd() }
+      const problem = checkFetchResponse(answer, local, this.#raft.log.end)
       if (problem === undefined) this.#take(source, answer)
       else this.#ignore(source, problem)
     })
+  }
+
+  /**
+   * Returns the offset below which records are known to be committed. After a restart the high
+   * watermark is unknown, but a snapshot contains only committed records.
+   */
+  #committedEnd(): number {
+    const { quorum, log } = this.#raft
+    return Math.max(quorum.highWatermark, log.newestSnapshot?.endOffset ?? -1)
   }
 
   #isStill(leaderId: number, epoch: number): boolean {
@@ -183,7 +193,7 @@ export class RaftFollower {
     readonly epoch: number
     readonly endOffset: number
   }): LogFailure | undefined {
-    const { highWatermark } = this.#raft.quorum
+    const highWatermark = this.#committedEnd()
     const offset = this.#raft.log.truncationOffset(diverging)
     if (offset < highWatermark) {
       const cause = new UnreadableMetadata(

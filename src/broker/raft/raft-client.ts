@@ -255,8 +255,11 @@ export class KafkaRaftClient {
   ): void {
     assert(id.endOffset <= this.highWatermark(), 'a snapshot may contain only committed records')
     const { kraftVersion, voters } = this.voters.before(id.endOffset)
-    const info = { id, lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
-    this.log.writeSnapshot(info, values)
+    // The caller sees only data records. If the last record is a control record, `id` may have a
+    // later epoch, and a replica with that snapshot would reject the batches that follow it.
+    const epoch = this.log.epochAt(id.endOffset - 1) ?? id.epoch
+    const info = { lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
+    this.log.writeSnapshot({ ...info, id: { ...id, epoch } }, values)
     this.voters.forgetBefore(id.endOffset)
   }
 

@@ -162,10 +162,12 @@ export class KafkaRaftLog {
     if (syncedOffset >= end.offset) return end
     const { epoch, endOffset } = this.#start()
     if (syncedOffset <= endOffset) return { epoch, offset: endOffset }
-    return {
-      epoch: this.#log.leaderEpochs.epochFor(syncedOffset - 1) ?? epoch,
-      offset: syncedOffset,
-    }
+    return { epoch: this.epochAt(syncedOffset - 1) ?? epoch, offset: syncedOffset }
+  }
+
+  /** Returns the epoch of the record at `offset`, or undefined if the log starts after it. */
+  epochAt(offset: number): number | undefined {
+    return this.#log.leaderEpochs.epochFor(offset)
   }
 
   get isOpen(): boolean {
@@ -353,11 +355,19 @@ export class KafkaRaftLog {
     this.#options.report({ directory, file, what: 'snapshot not written', cause })
   }
 
-  /** Aligns the log with the snapshots. A snapshot that is ahead of the log replaces it. */
+  /**
+   * Aligns the log with the snapshots, because the previous process may have exited in the middle
+   * of `takeSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it. A
+   * snapshot that ends before the log starts is ignored until `#keep` deletes it.
+   */
   #alignWithSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return
-    const isAhead = this.#log.logEndOffset < newest.endOffset
-    if (isAhead) this.#snapshots = [newest]
+    const { logStartOffset, logEndOffset, leaderEpochs } = this.#log
+    const lastEpoch = leaderEpochs.latest()?.epoch ?? newest.epoch
+    const isAhead = logEndOffset < newest.endOffset || lastEpoch < newest.epoch
+    this.#snapshots = isAhead
+      ? [newest]
+      : this.#snapshots.filter(({ endOffset }) => endOffset >= logStartOffset)
     const failure = isAhead
       ? this.#log.truncateFullyAndStartAt(newest.endOffset)
       : this.#log.deleteRecordsBefore(this.#start().endOffset)

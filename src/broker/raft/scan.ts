@@ -63,7 +63,7 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
   const content = snapshot && readSnapshot(fs, join(directory, snapshotFile(snapshot)), snapshot)
   const ofFirst = first?.voters ?? STATIC_VOTERS
   const ofNewest = content?.voters ?? ofFirst
-  const found = {
+  const ofSnapshot = {
     records: (content?.records ?? []).map((each) => ({ ...each, offset: snapshot!.endOffset - 1 })),
     voters: [{ ...ofNewest, voters: ofNewest.voters ?? ofFirst.voters }],
     endOffset: snapshot?.endOffset ?? 0,
@@ -71,7 +71,10 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
     lastTimestampMs: -1,
     bytesAfterSnapshot: 0,
   }
-  scanSegments(fs, directory, found)
+  const withLog = { ...ofSnapshot, records: [...ofSnapshot.records] }
+  scanSegments(fs, directory, withLog)
+  // A log that ends in an epoch before the snapshot's has diverged, and the snapshot replaces it.
+  const found = withLog.lastEpoch < ofSnapshot.lastEpoch ? ofSnapshot : withLog
   const hasBootstrap = first !== undefined
   return { quorumState, snapshot, bootstrap: first?.records ?? [], hasBootstrap, ...found }
 }
