@@ -114,8 +114,8 @@ export interface DurableQuorum extends Pick<
 }
 
 /**
- * Returns the state to persist. As in Apache Kafka, the vote is dropped once the epoch has a
- * leader.
+ * Returns the state to persist. The vote is dropped once the epoch has a leader, and a restarted
+ * node acts as if it had voted for that leader (raft-client.ts).
  */
 export function durable(quorum: Quorum): DurableQuorum {
   const { epoch, leaderId, votedId, votedDirectoryId, isNew } = quorum

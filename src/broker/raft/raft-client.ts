@@ -115,7 +115,10 @@ export class KafkaRaftClient {
     }
     const { epoch, offset } = this.log.end
     const end = { epoch: Math.max(epoch, lastEpoch), offset }
-    const opened = rules.openQuorum(this.rules, stored, end, this.#stepContext())
+    // The file has no vote once the epoch has a leader. That leader counts as the vote, so that
+    // this node cannot vote twice if it forgets the leader or does not know its address.
+    const votedId = stored.votedId >= 0 ? stored.votedId : (quorumState?.leaderId ?? -1)
+    const opened = rules.openQuorum(this.rules, { ...stored, votedId }, end, this.#stepContext())
     if (network !== undefined) {
       this.#follower = new RaftFollower(this, { ...this.#options, network })
       const periodMs = this.rules.fetchTimeoutMs

@@ -1,13 +1,17 @@
 // Tests a quorum node that restarts with a snapshot or a vote from its previous process.
 import { expect, test } from 'vitest'
+import { errors } from '../../../protocol/errors.ts'
 import { snapshotBytes, snapshotFile } from '../../../src/broker/raft/snapshot.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import {
+  about,
   DIRECTORY,
+  diskOf,
   following,
   recordAt,
   type ScriptedNode,
   scriptedNode,
+  voter,
 } from './scripted-node.ts'
 
 const infoOf = (epoch: number, endOffset: number) => ({
@@ -94,4 +98,24 @@ test('does not download a snapshot that is older than its own', () => {
   const { fetched, events, pending } = restartedWithSnapshot()
   fetched({ snapshotId: { epoch: 4, endOffset: 2 } })
   expect([events, pending('FetchSnapshot')]).toEqual([[expect.stringMatching(/ignoring/)], []])
+})
+
+function isVoteGranted({ server }: ScriptedNode, replicaId: number): boolean {
+  const candidate = { replicaId, replicaDirectoryId: diskOf(replicaId), replicaEpoch: 5 }
+  const ends = { lastOffset: 9, lastOffsetEpoch: 4, voterDirectoryId: diskOf(1), preVote: false }
+  const request = { clusterId: 'c', voterId: 1, ...about({ ...candidate, ...ends }) }
+  const [response] = server.vote(request as never).topics[0].partitions
+  expect(response.errorCode).toBe(errors.NONE)
+  return response.voteGranted
+}
+
+test('a new voter that still sees itself as an observer does not vote twice in an epoch', () => {
+  const voters = [2, 3].map(voter)
+  const node = scriptedNode({ voters })
+  expect(isVoteGranted(node, 2)).toBe(true)
+  node.raft.observeLeader({ leaderId: 2, leaderEpoch: 5 })
+  const again = restarted(node, { voters })
+  // An observer forgets a leader that does not respond.
+  again.clock.advance(3000)
+  expect(isVoteGranted(again, 3)).toBe(false)
 })
