@@ -61,6 +61,7 @@ const length = integerOption('length', values.length)
 const most = integerOption('most', values.most)
 const steps = integerOption('steps', values.steps, 1)
 const shrinkMs = integerOption('shrink-seconds', values['shrink-seconds']) * 1000
+rejectUnknownNames(only?.split(',') ?? [])
 const run = (Date.now() % 1_679_616).toString(36)
 
 const started = performance.now()
@@ -99,6 +100,22 @@ if (stateful.length > 0) {
   if (!isEqual) process.exitCode = 1
 }
 print(`${((performance.now() - started) / 1000).toFixed(1)} s`)
+
+/** A misspelled name in a list would otherwise be skipped, and the run could still pass. */
+function rejectUnknownNames(parts: readonly string[]): void {
+  const all = [
+    scenarios,
+    securityScenarios,
+    unlistedScenarios,
+    [fixedVoters, settingsAtController, changingVoters],
+    twoNodeScenarios,
+    families,
+  ].flat()
+  const unknown = parts.filter((part) => !all.some(({ name }) => name.includes(part)))
+  if (unknown.length > 0 && unknown.length < parts.length) {
+    exitWithUsageError(`No scenario has '${unknown[0]}' in its name.`)
+  }
+}
 
 function showAll({ api, version, label, by, request, result }: Entry): string {
   return `${api} v${version} [${label}${by === '' ? '' : `, ${by}`}] ${show(request, Infinity)}\n    ${show(result, Infinity)}`
