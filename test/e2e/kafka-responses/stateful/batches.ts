@@ -32,7 +32,8 @@ export function producedBatch(request: Message) {
   const batch = new BatchView(pick(request, 'topicData.0.partitionData.0.records') as Uint8Array)
   const partition = numberAt(request, 'topicData.0.partitionData.0.index')
   const { transactionalId } = request
-  return { transactionalId, partition, ...producerOf(batch), recordCount: batch.recordCount }
+  const { recordCount, maxTimestamp } = batch
+  return { transactionalId, partition, ...producerOf(batch), recordCount, maxTimestamp }
 }
 
 function producerOf({ producerId, producerEpoch, baseSequence }: BatchView) {

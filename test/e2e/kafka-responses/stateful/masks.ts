@@ -68,7 +68,10 @@ function isExtraAbortedTransaction(seen: Case): boolean {
   return isDeepStrictEqual(left, right)
 }
 
-/** After DeleteRecords in an open transaction, Samsa raises the last stable offset to the log start. */
+/**
+ * After DeleteRecords in an open transaction, both brokers raise the last stable offset to the log
+ * start. If that is inside a batch, Apache Kafka then rounds it down to the batch's base offset.
+ */
 function isStableOffsetBelowStart(seen: Case): boolean {
   const { field, left, right, reference } = seen
   const isStableOffset =
@@ -76,8 +79,9 @@ function isStableOffsetBelowStart(seen: Case): boolean {
     (field === 'ListOffsets.topics.partitions.offset' &&
       searchedTime(seen) === -1 &&
       reference.request['isolationLevel'] === 1)
-  return (
-    isStableOffset && right === logStartOffset(seen) && Number(left) >= 0 && Number(left) < right
+  if (!isStableOffset || right !== logStartOffset(seen)) return false
+  return appendedBatches(seen).some(
+    ({ baseOffset, endOffset }) => baseOffset === left && baseOffset < right && right < endOffset,
   )
 }
 
@@ -87,7 +91,9 @@ function isStableOffsetBelowStart(seen: Case): boolean {
  */
 function isTimeSearchBelowStart(seen: Case): boolean {
   const found = offsetFoundOnlyBySamsa(seen)
-  return found !== undefined && logStartOffset(seen) > 0 && found >= logStartOffset(seen)
+  if (found === undefined) return false
+  const start = logStartOffset(seen)
+  return found >= start && Array.from({ length: start }).some((_, at) => wasMatch(seen, at))
 }
 
 /** The same happens if compaction has emptied a batch, which keeps its largest timestamp. */
@@ -101,7 +107,20 @@ function isTimeSearchInEmptyBatch(seen: Case): boolean {
     .flatMap((topic) => listAt(topic, 'partitions'))
     .filter((partition) => partition['partitionIndex'] === partitionIndex)
     .flatMap((partition) => listAt(partition, 'batches'))
-    .some((batch) => listAt(batch, 'records').length === 0 && numberAt(batch, 'lastOffset') < found)
+    .filter((batch) => listAt(batch, 'records').length === 0)
+    .map((batch) => numberAt(batch, 'lastOffset'))
+    .some((offset) => offset < found && wasMatch(seen, offset))
+}
+
+/**
+ * Returns whether the batch that was written at `offset` was late enough for the search. An offset
+ * that no producer wrote is a marker, which has the broker's time and matches every search.
+ */
+function wasMatch(seen: Case, offset: number): boolean {
+  const batch = appendedBatches(seen).find(
+    ({ baseOffset, endOffset }) => baseOffset <= offset && offset < endOffset,
+  )
+  return batch === undefined || batch.maxTimestamp >= searchedTime(seen)
 }
 
 /** Returns Samsa's result of a search by time, if it is late enough and Apache Kafka has none. */
@@ -140,7 +159,7 @@ function isRetryAfterRestart(seen: Case): boolean {
 function isDeletedTransactionStart(seen: Case): boolean {
   if (!seen.field.endsWith('.currentTxnStartOffset') || !followsRestart(seen)) return false
   const start = logStartOffset(seen)
-  const batches = appendedBatches(seen, partitionsOf(seen)[0]['partitionIndex'])
+  const batches = appendedBatches(seen)
   const first = batches.find(({ baseOffset }) => baseOffset === seen.left)
   if (first === undefined || first.baseOffset >= start) return false
   const remaining = batches.find(
@@ -153,7 +172,7 @@ function isDeletedTransactionStart(seen: Case): boolean {
 function isProducerOfEmptiedLog(seen: Case): boolean {
   if (!seen.field.endsWith('.activeProducers.length') || !followsRestart(seen)) return false
   const start = logStartOffset(seen)
-  const batches = appendedBatches(seen, partitionsOf(seen)[0]['partitionIndex'])
+  const batches = appendedBatches(seen)
   return seen.left === 0 && start > 0 && batches.every(({ endOffset }) => endOffset <= start)
 }
 
@@ -254,8 +273,9 @@ function isAppended(produce: Exchange): boolean {
   return errorCode === errors.NONE && logAppendTimeMs === -1
 }
 
-function appendedBatches({ history }: Case, partition: unknown) {
-  return history
+/** Returns the batches written to a partition, by default to the one that has the mismatch. */
+function appendedBatches(seen: Case, partition = partitionsOf(seen)[0]['partitionIndex']) {
+  return seen.history
     .filter((one) => one.api === 'Produce' && isAppended(one))
     .map((one) => {
       const batch = producedBatch(one.request)
