@@ -12,6 +12,8 @@
 // stateful-transactions, stateful-compaction, stateful-groups or stateful-uniform one family.
 //
 //   --sequences N       Run N short random sequences (default: 30, or 0 with --only)
+//   --length N          Send N requests in each short sequence (default: 40)
+//   --most N            Print at most N kinds of difference for each scenario (default: 8)
 //   --steps N           Run whole stateful sequences for at least N steps (default: 20000)
 //   --shrink-seconds N  Shrink the differences for N seconds at the end (default: 120)
 //   --no-restart        Do not restart the brokers during a stateful sequence
