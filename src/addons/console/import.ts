@@ -70,8 +70,9 @@ function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkPa
       count < MAX_RESPONSE_RECORDS && bytes < MAX_RESPONSE_BYTES;
       count++
     ) {
-      const { done, value: entry } = entries!.next()
-      if (done) return void (entries = undefined)
+      const step = entries!.next()
+      if (step.done === true) return void (entries = undefined)
+      const entry = step.value
       if (entry instanceof ImportFormatError) throw entry
       bytes += entry.value.bytes?.length ?? 0
       yield importedRecord(entry, nowMs, warnOnce)

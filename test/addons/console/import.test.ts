@@ -220,7 +220,8 @@ test('recognizes a file with relative timestamps when the import is resumed late
 })
 
 test('rejects a chunk that is repeated, or whose upload was abandoned', async () => {
-  const send = async (file = { topic: 't', name: '', form: {} }) =>
+  const newFile = { topic: 't', name: '', form: {} }
+  const send = async (file: typeof newFile | string = newFile) =>
     (await harness.ask('parseImport', { file, base64: btoa('{'), isLast: false })).next
   const tokens = []
   for (let i = 0; i <= MAX_UPLOADS; i++) tokens.push(await send())

@@ -292,7 +292,7 @@ test.each([
       createTopic(harness.link(), topic)
       let close: () => void
       const input = async function* () {
-        yield Buffer.from(text, encoding)
+        yield Buffer.from(text, encoding as BufferEncoding)
         await new Promise<void>((resolve) => (close = resolve))
       }
       const exit = vi.fn()
