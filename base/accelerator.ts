@@ -41,7 +41,7 @@ export const SEEN = {
   offsetGaps: 4,
 } as const
 
-const NONE: Accelerator = {
+const NO_ACCELERATOR: Accelerator = {
   isNative: false,
   seen: new Float64Array(5),
   checkBatch: () => false,
@@ -56,17 +56,17 @@ export function accelerator(): Accelerator {
 }
 
 function load(): Accelerator {
-  if (/^(0|false|no|off)$/i.test(process.env['SAMSA_NATIVE'] ?? '')) return NONE
+  if (/^(0|false|no|off)$/i.test(process.env['SAMSA_NATIVE'] ?? '')) return NO_ACCELERATOR
   try {
     // Resolved through package.json, because the source and the two bundles are at different
     // depths.
     const name = `#native/${process.platform}-${process.arch}`
     const module = createRequire(import.meta.url)(name) as Omit<Accelerator, 'isNative'>
     // The module is empty on a processor without the CRC-32C instruction.
-    if (typeof module.sendFile !== 'function') return NONE
+    if (typeof module.sendFile !== 'function') return NO_ACCELERATOR
     const { seen, checkBatch, sendFile } = module
     return { isNative: true, seen, checkBatch, sendFile }
   } catch {
-    return NONE
+    return NO_ACCELERATOR
   }
 }

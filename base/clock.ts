@@ -32,13 +32,13 @@ export interface Clock {
 /** Node treats a longer timeout as 1 ms. */
 const MAX_TIMER_MS = 2 ** 31 - 1
 
-const setTimeout = real(timers, 'setTimeout')
-const clearTimeout = real(timers, 'clearTimeout')
-const WallTime = real(globalThis, 'Date')
-const MACHINE = {
-  now: WallTime.now,
+const setTimeout = unfaked(timers, 'setTimeout')
+const clearTimeout = unfaked(timers, 'clearTimeout')
+const RealDate = unfaked(globalThis, 'Date')
+const SYSTEM_TIME_SOURCE = {
+  now: RealDate.now,
   monotonic: monotonicOf(performance),
-  setImmediate: real(timers, 'setImmediate') as (run: () => void) => void,
+  setImmediate: unfaked(timers, 'setImmediate') as (run: () => void) => void,
 }
 
 /** Returns the bound `now` method of a Performance object. The prototype's method is preferred,
@@ -52,7 +52,7 @@ export function monotonicOf(source: { readonly now: () => number }): () => numbe
  * Returns the real version of a timer function or of Date. If a setup file has already installed
  * Sinon's fake timers, which Vitest and Jest use, the original is stored on their clock.
  */
-function real<Owner extends object, Name extends keyof Owner & string>(
+function unfaked<Owner extends object, Name extends keyof Owner & string>(
   owner: Owner,
   name: Name,
 ): Owner[Name] {
@@ -87,12 +87,12 @@ export async function keepProcessAlive<Result>(run: () => Promise<Result>): Prom
 }
 
 /** Returns the real clock. Its alarms do not keep the process alive. */
-export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
-  let turn: (() => void)[] = []
+export function systemClock({ now, monotonic, setImmediate } = SYSTEM_TIME_SOURCE): Clock {
+  let tickTasks: (() => void)[] = []
   let running: (() => void)[] = []
   function drain(): void {
-    const due = turn
-    turn = running
+    const due = tickTasks
+    tickTasks = running
     running = due
     let next = 0
     try {
@@ -102,8 +102,8 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
       const left = due.splice(next)
       due.length = 0
       if (left.length > 0) {
-        if (turn.length === 0) setImmediate(drain)
-        replaceRange(turn, 0, 0, left)
+        if (tickTasks.length === 0) setImmediate(drain)
+        replaceRange(tickTasks, 0, 0, left)
       }
     }
   }
@@ -117,20 +117,20 @@ export function systemClock({ now, monotonic, setImmediate } = MACHINE): Clock {
       return { cancel: () => clearTimeout(timer) }
     },
     endOfTurn(run) {
-      if (turn.length === 0) setImmediate(drain)
-      turn.push(run)
+      if (tickTasks.length === 0) setImmediate(drain)
+      tickTasks.push(run)
     },
   }
 }
 
 /** Formats a wall-clock time as ISO 8601 in UTC, with milliseconds. */
 export function isoTime(time: number): string {
-  return new WallTime(time).toISOString()
+  return new RealDate(time).toISOString()
 }
 
 /** Parses an ISO 8601 time that includes a time zone. Returns NaN if the text is invalid. */
 export function timeOfIso(text: string): number {
-  return WallTime.parse(text)
+  return RealDate.parse(text)
 }
 
 /** Converts a wall-clock time to a Date, for libraries that need one. */
@@ -140,5 +140,5 @@ export function dateOf(time: number): Date {
 
 /** Parses a date such as `Dec 21 16:30:00 2026 GMT`. Returns NaN if the text is invalid. */
 export function parsedTime(text: string): number {
-  return WallTime.parse(text)
+  return RealDate.parse(text)
 }

@@ -40,7 +40,7 @@ export class Deadlines {
   #cursor = 0
   #size = 0
   #alarm: Alarm | null = null
-  #armedTick = Number.POSITIVE_INFINITY
+  #alarmTick = Number.POSITIVE_INFINITY
   #firing = false
   #isStopped = false
 
@@ -61,7 +61,7 @@ export class Deadlines {
     const tick = Math.min(Math.max(wanted, this.#cursor + 1), Number.MAX_SAFE_INTEGER)
     const deadline = new Deadline(run, tick)
     this.#link(deadline)
-    if (tick < this.#armedTick && !this.#firing) this.#arm(tick)
+    if (tick < this.#alarmTick && !this.#firing) this.#scheduleAlarm(tick)
     return deadline
   }
 
@@ -113,16 +113,16 @@ export class Deadlines {
     if (head.next === head) this.#occupied[index >>> 5]! &= ~(1 << (index & 31))
   }
 
-  #arm(tick: number): void {
+  #scheduleAlarm(tick: number): void {
     if (this.#isStopped) return
     this.#alarm?.cancel()
-    this.#armedTick = tick
+    this.#alarmTick = tick
     this.#alarm = this.#clock.at(this.#origin + tick * SLOT_MS, () => this.#fire())
   }
 
   #fire(): void {
     this.#alarm = null
-    this.#armedTick = Number.POSITIVE_INFINITY
+    this.#alarmTick = Number.POSITIVE_INFINITY
     const now = this.#clock.monotonic()
     let nowTick = Math.floor((now - this.#origin) / SLOT_MS)
     // The subtraction may round down. With a clock that does not advance, the wheel would then
@@ -139,7 +139,7 @@ export class Deadlines {
       this.#cursor = Math.max(this.#cursor, nowTick)
     } finally {
       this.#firing = false
-      if (this.#size > 0) this.#arm(this.#nextOccupied())
+      if (this.#size > 0) this.#scheduleAlarm(this.#nextOccupied())
     }
   }
 

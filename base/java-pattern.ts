@@ -133,7 +133,7 @@ class Search {
   #matchKind(term: Term, at: number, rest: Rest): boolean {
     switch (term.kind) {
       case 'character':
-        return this.#holds(term.set, at) && rest(at + 1)
+        return this.#matchesSet(term.set, at) && rest(at + 1)
       case 'place':
         return term.holds(this.text, at) && rest(at)
       case 'sequence':
@@ -154,12 +154,12 @@ class Search {
         for (let i = span[0]; i < span[1]; i++) {
           const wanted = folded(this.text[i]!, term.letterCase)
           const isSame = (code: number): boolean => folded(code, term.letterCase) === wanted
-          if (!this.#holds(isSame, at + i - span[0])) return false
+          if (!this.#matchesSet(isSame, at + i - span[0])) return false
         }
         return rest(at + span[1] - span[0])
       }
       case 'repeat':
-        if (term.mode === 'possessive') return this.#possess(term, at, rest)
+        if (term.mode === 'possessive') return this.#repeatPossessive(term, at, rest)
         if (term.body.kind === 'character') return this.#run(term, term.body.set, at, rest)
         return this.#repeat(term, 0, at, rest)
     }
@@ -172,7 +172,7 @@ class Search {
       if (term.kind !== 'character') {
         return this.match(term, at, (end) => this.#sequence(terms, i + 1, end, rest))
       }
-      if (!this.#holds(term.set, at++)) return false
+      if (!this.#matchesSet(term.set, at++)) return false
     }
     return rest(at)
   }
@@ -196,7 +196,7 @@ class Search {
   /** Matches a repeated single character in a loop, so the stack does not grow with the text. */
   #run({ min, max, mode }: Repeat, set: CharacterSet, at: number, rest: Rest): boolean {
     let count = 0
-    const takesMore = (): boolean => count < max && this.#holds(set, at + count)
+    const takesMore = (): boolean => count < max && this.#matchesSet(set, at + count)
     const first = mode === 'greedy' ? max : min
     while (count < first && takesMore()) count++
     while (count >= min) {
@@ -220,7 +220,7 @@ class Search {
     return term.mode === 'greedy' ? again() || rest(at) : rest(at) || again()
   }
 
-  #possess({ body, min, max }: Repeat, start: number, rest: Rest): boolean {
+  #repeatPossessive({ body, min, max }: Repeat, start: number, rest: Rest): boolean {
     let at = start
     for (let count = 0; count < max; count++) {
       const end = this.#firstEnd(body, at)
@@ -240,7 +240,7 @@ class Search {
     return found
   }
 
-  #holds(set: CharacterSet, at: number): boolean {
+  #matchesSet(set: CharacterSet, at: number): boolean {
     this.#step()
     return at < this.text.length && set(this.text[at]!)
   }

@@ -7,7 +7,7 @@ import { printable } from './printable.ts'
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error'
 
 /** Details of an event. Printed as name=value, or as JSON properties. */
-export type Facts = Readonly<Record<string, string | number | boolean | null | undefined>>
+export type LogFields = Readonly<Record<string, string | number | boolean | null | undefined>>
 
 /** Receives a broker's log lines. Use `createLogger`, or pass any object of this shape. */
 export interface Logger {
@@ -17,10 +17,10 @@ export interface Logger {
   readonly level?: LogLevel
   /** Called when an administrator changes the level of a running broker. */
   setLevel?(level: LogLevel): void
-  debug(message: string, facts?: Facts): void
-  info(message: string, facts?: Facts): void
-  warn(message: string, facts?: Facts): void
-  error(message: string, facts?: Facts): void
+  debug(message: string, facts?: LogFields): void
+  info(message: string, facts?: LogFields): void
+  warn(message: string, facts?: LogFields): void
+  error(message: string, facts?: LogFields): void
 }
 
 /** Options of createLogger. */
@@ -84,22 +84,22 @@ function toStderr(line: string): void {
   process.stderr.write(line)
 }
 
-function textLine(time: number, level: LogLevel, message: string, facts?: Facts): string {
+function textLine(time: number, level: LogLevel, message: string, facts?: LogFields): string {
   const stamp = isoTime(time).slice(11, 23)
   let line = `${stamp} ${level.toUpperCase().padEnd(5)} ${printable(message)}`
   for (const [name, value] of Object.entries(facts ?? {})) {
-    if (value !== undefined) line += ` ${name}=${factText(value)}`
+    if (value !== undefined) line += ` ${name}=${fieldText(value)}`
   }
   return `${line}\n`
 }
 
-function factText(value: string | number | boolean | null): string {
+function fieldText(value: string | number | boolean | null): string {
   if (typeof value !== 'string') return String(value)
   const text = printable(value)
   return /^[^\s"=]+$/.test(text) ? text : JSON.stringify(text)
 }
 
-function jsonLine(time: number, level: LogLevel, message: string, facts?: Facts): string {
+function jsonLine(time: number, level: LogLevel, message: string, facts?: LogFields): string {
   // JSON.stringify leaves some control characters unescaped. Their \u escapes are valid JSON.
   return `${printable(JSON.stringify({ time: isoTime(time), level, message, ...facts }))}\n`
 }

@@ -42,7 +42,7 @@ export function seededRandom(seed: number): Random {
 }
 
 /** Uniform integer in [0, bound). */
-export function below(random: Random, bound: number): number {
+export function randomBelow(random: Random, bound: number): number {
   return Math.floor(random.float() * bound)
 }
 
@@ -57,7 +57,7 @@ export function randomOf(seed: number, actor: string): Random {
 export function shuffled<Item>(random: Random, items: readonly Item[]): Item[] {
   const order = [...items]
   for (let i = order.length - 1; i > 0; i--) {
-    const other = below(random, i + 1)
+    const other = randomBelow(random, i + 1)
     const item = order[i]!
     order[i] = order[other]!
     order[other] = item

@@ -36,7 +36,7 @@ const NO_STEPS: Iterator<unknown> = { next: () => ({ done: true, value: undefine
 /** Runs sliced tasks one at a time, in the order in which they were added. */
 export class SliceQueue {
   readonly #clock: Clock
-  readonly #failed: (error: unknown) => void
+  readonly #onError: (error: unknown) => void
   readonly #tasks: Iterator<unknown>[] = []
   readonly #waiting: (() => void)[] = []
   #running = false
@@ -44,7 +44,7 @@ export class SliceQueue {
   /** `failed` receives errors that a step throws. Later tasks still run. */
   constructor(clock: Clock, failed: (error: unknown) => void) {
     this.#clock = clock
-    this.#failed = failed
+    this.#onError = failed
   }
 
   get isIdle(): boolean {
@@ -55,7 +55,7 @@ export class SliceQueue {
     this.#tasks.push(steps)
     if (this.#running) return
     this.#running = true
-    this.#next()
+    this.#runNextTask()
   }
 
   /** Calls `done` when the queue is empty, or immediately if it is already idle. */
@@ -64,7 +64,7 @@ export class SliceQueue {
     else done()
   }
 
-  #next(): void {
+  #runNextTask(): void {
     const work = this.#tasks.shift()
     if (work === undefined) {
       this.#running = false
@@ -72,8 +72,8 @@ export class SliceQueue {
       return
     }
     inSlices(this.#clock, work, (error) => {
-      if (error !== undefined) this.#failed(error)
-      this.#next()
+      if (error !== undefined) this.#onError(error)
+      this.#runNextTask()
     })
   }
 }

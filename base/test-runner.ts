@@ -2,14 +2,14 @@
 // the runner alive, but any other application that starts a broker is a server and must keep
 // running. Environment variables cannot be used, because a server that a test spawns inherits them.
 
-interface Traces {
+interface RunnerGlobals {
   readonly describe?: unknown
   readonly it?: unknown
   readonly __vitest_worker__?: unknown
 }
 
 export function isTestRunner(
-  traces: Traces = globalThis as Traces,
+  traces: RunnerGlobals = globalThis as RunnerGlobals,
   builtins: readonly string[] = builtinsInUse(),
 ): boolean {
   // Jest, Mocha and Jasmine make their functions global.

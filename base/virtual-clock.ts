@@ -17,7 +17,7 @@ export class VirtualClock implements Clock {
   #elapsed = 0
   #order = 0
   #alarms: Pending[] = []
-  #turn: (() => void)[] = []
+  #tickTasks: (() => void)[] = []
 
   /** `epoch` is the initial wall-clock time in milliseconds. */
   constructor(epoch = 1_700_000_000_000) {
@@ -46,7 +46,7 @@ export class VirtualClock implements Clock {
   }
 
   endOfTurn(run: () => void): void {
-    this.#turn.push(run)
+    this.#tickTasks.push(run)
   }
 
   /**
@@ -54,8 +54,8 @@ export class VirtualClock implements Clock {
    * none.
    */
   runTick(): boolean {
-    const due = this.#turn
-    this.#turn = []
+    const due = this.#tickTasks
+    this.#tickTasks = []
     for (const run of due) run()
     return due.length > 0
   }

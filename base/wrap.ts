@@ -3,7 +3,7 @@
 export const TERMINAL_COLUMNS = 80
 
 /** Wraps `text` at spaces into lines of at most `width` columns. A longer word is not split. */
-export function wrapped(text: string, width = TERMINAL_COLUMNS): string[] {
+export function wrapText(text: string, width = TERMINAL_COLUMNS): string[] {
   const lines: string[] = []
   for (const word of text.split(' ')) {
     const last = lines.at(-1)

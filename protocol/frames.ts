@@ -48,7 +48,7 @@ export function encodeRequest<A extends Api>(
   request: RequestDraft<A>,
 ): Buffer {
   const { correlationId, clientId = null } = header
-  return framed((target) => {
+  return encodeFrame((target) => {
     writeRequestHeader(target, { apiKey: api.key, apiVersion: version, correlationId, clientId })
     writer<A['request']['fields']>(api.request, version)(target, request)
   })
@@ -61,7 +61,7 @@ export function encodeResponse<A extends Api>(
   correlationId: number,
   response: ResponseDraft<A>,
 ): Buffer {
-  return framed((target) => {
+  return encodeFrame((target) => {
     writeResponseHeader(target, responseHeaderVersion(api.key, version), correlationId)
     writer<A['response']['fields']>(api.response, version)(target, response)
   })
@@ -80,7 +80,7 @@ export function decodeResponse<A extends Api>(
   return { correlationId, response }
 }
 
-function framed(write: (target: Writer) => void): Buffer {
+function encodeFrame(write: (target: Writer) => void): Buffer {
   const target = new Writer(1024)
   const mark = beginFrame(target)
   write(target)

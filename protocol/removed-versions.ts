@@ -74,7 +74,7 @@ export function isRemovedVersion({ name, versions }: Api, version: number): bool
 export function removedVersionsOf(api: Api): Api {
   const versions = { min: 0, max: api.versions.min - 1 }
   const older = (message: Message, differences: Differences = {}): Message => {
-    const kind = changed(message.kind, differences)
+    const kind = applyDifferences(message.kind, differences)
     return { ...message, versions, kind, made: { readers: [], writers: [] } }
   }
   const { request, response } = DIFFERENCES[api.name]!
@@ -86,12 +86,12 @@ export function removedVersionsOf(api: Api): Api {
   }
 }
 
-function changed(kind: Kind, differences: Differences): Kind {
+function applyDifferences(kind: Kind, differences: Differences): Kind {
   const members = kind.members()?.flatMap((member) => {
     const since = differences.since?.[member.name]
     const facts = since === undefined ? {} : { since, optional: true, ignorable: true }
     const added = kindOf(differences.after?.[member.name] ?? {}).members()!
-    return [{ ...member, ...facts, kind: changed(member.kind, differences) }, ...added]
+    return [{ ...member, ...facts, kind: applyDifferences(member.kind, differences) }, ...added]
   })
   if (members === undefined) return kind
   const struct = new StructKind(() => members)

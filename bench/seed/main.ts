@@ -7,7 +7,7 @@ import assert from 'node:assert/strict'
 import { appendFileSync, mkdirSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { grouped } from '../../base/number-text.ts'
+import { formatCount } from '../../base/number-text.ts'
 import { runProgram } from '../../test/support/program.ts'
 import { report, reportMemory, type Run, startCommandBroker } from '../method/commands.ts'
 import { publishTask } from '../report/report.ts'
@@ -44,7 +44,7 @@ async function measureLoads(): Promise<void> {
       appendFileSync(file, Array.from({ length: SMALL }, (_, i) => row(from + i)).join(''))
     }
     runs.seed.push(await samsa(['seed', path.dirname(file)]))
-    assert.match(runs.seed.at(-1)!.output, new RegExp(`wrote ${grouped(rows)} records`))
+    assert.match(runs.seed.at(-1)!.output, new RegExp(`wrote ${formatCount(rows)} records`))
     runs.produce.push(await samsa(['produce', `produced-${rows}`, ...TABLE], file))
     assert.match(runs.produce.at(-1)!.output, new RegExp(`^${rows} records sent to`, 'm'))
   }

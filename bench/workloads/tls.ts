@@ -101,7 +101,7 @@ async function certificateFiles(): Promise<{ listener: TlsListener; authority: s
   const made = ownCertificates(['localhost'], systemClock().now())
   const at = (name: string): string => path.join(tmpdir(), `bench-tls-${port}-${name}.pem`)
   writeFileSync(at('broker'), made.broker)
-  writeFileSync(at('authority'), made.authority)
+  writeFileSync(at('authority'), made.caCertificate)
   return { listener: { port, keystore: at('broker') }, authority: at('authority') }
 }
 

@@ -37,12 +37,12 @@ export function buildControlBatch(
   timestampMs: number,
   fields: Omit<BatchFields, 'control' | 'codec'>,
 ): Buffer {
-  const made = records.map(({ type, value }) => ({
+  const encoded = records.map(({ type, value }) => ({
     timestamp: timestampMs,
     key: controlKey(type),
     value,
   }))
-  return buildBatch(made, { ...fields, control: true })
+  return buildBatch(encoded, { ...fields, control: true })
 }
 
 /**

@@ -46,20 +46,23 @@ const ATTRIBUTES_AT = 17
 const TIMESTAMP_AT = 18
 const MAX_CODEC = 3
 
-const TRUNCATED: BatchFault = { error: 'CORRUPT_MESSAGE', reason: 'A legacy message is truncated.' }
-const FIELDS: BatchFault = {
+const TRUNCATED_FAULT: BatchFault = {
+  error: 'CORRUPT_MESSAGE',
+  reason: 'A legacy message is truncated.',
+}
+const FIELDS_FAULT: BatchFault = {
   error: 'CORRUPT_MESSAGE',
   reason: 'A legacy message has invalid field lengths.',
 }
-const CHECKSUM: BatchFault = {
+const CHECKSUM_FAULT: BatchFault = {
   error: 'CORRUPT_MESSAGE',
   reason: 'The CRC of a legacy message does not match its contents.',
 }
-const NESTED: BatchFault = {
+const NESTED_FAULT: BatchFault = {
   error: 'INVALID_RECORD',
   reason: 'A compressed legacy message contains another compressed message.',
 }
-const MAGIC: BatchFault = {
+const MAGIC_FAULT: BatchFault = {
   error: 'CORRUPT_MESSAGE',
   reason: 'A legacy message does not have magic value 0 or 1.',
 }
@@ -76,7 +79,7 @@ export function readMessageSet(
   const messages: LegacyMessage[] = []
   for (let at = 0; at < bytes.length;) {
     const size = nextBatch(bytes, at, bytes.length)
-    if (size === 0) return TRUNCATED
+    if (size === 0) return TRUNCATED_FAULT
     const fault = checkMessage(bytes, at, at + size)
     if (fault !== undefined) return fault
     const outer = readMessage(bytes, at)
@@ -125,15 +128,15 @@ export function buildMessageSet(
 
 function checkMessage(bytes: Uint8Array, start: number, end: number): BatchFault | undefined {
   const magic = bytes[start + MAGIC_AT]!
-  if (magic >= MAGIC_V2) return MAGIC
+  if (magic >= MAGIC_V2) return MAGIC_FAULT
   const keyAt = start + (magic === 0 ? TIMESTAMP_AT : TIMESTAMP_AT + 8)
-  if (keyAt + 8 > end) return FIELDS
+  if (keyAt + 8 > end) return FIELDS_FAULT
   const valueAt = keyAt + 4 + Math.max(0, int32At(bytes, keyAt))
-  if (valueAt + 4 > end) return FIELDS
-  if (valueAt + 4 + Math.max(0, int32At(bytes, valueAt)) !== end) return FIELDS
+  if (valueAt + 4 > end) return FIELDS_FAULT
+  if (valueAt + 4 + Math.max(0, int32At(bytes, valueAt)) !== end) return FIELDS_FAULT
   return crc32(bytes, start + MAGIC_AT, end) === uint32At(bytes, start + CRC_AT)
     ? undefined
-    : CHECKSUM
+    : CHECKSUM_FAULT
 }
 
 function readMessage(bytes: Uint8Array, start: number): LegacyMessage {
@@ -160,7 +163,7 @@ function readCompressed(
   maxBytes: number,
 ): LegacyMessage[] | BatchFault {
   const codec = attributes & CODEC_MASK
-  if (codec > MAX_CODEC || outer.value === null) return FIELDS
+  if (codec > MAX_CODEC || outer.value === null) return FIELDS_FAULT
   const plain = codecs.decompress(codec, outer.value, maxBytes)
   if (typeof plain === 'string') {
     return { error: plain, reason: 'A compressed legacy message cannot be decompressed.' }
@@ -169,14 +172,14 @@ function readCompressed(
   const inner: LegacyMessage[] = []
   for (let at = 0; at < bytes.length;) {
     const size = nextBatch(bytes, at, bytes.length)
-    if (size === 0) return TRUNCATED
+    if (size === 0) return TRUNCATED_FAULT
     const fault = checkMessage(bytes, at, at + size)
     if (fault !== undefined) return fault
-    if ((bytes[at + ATTRIBUTES_AT]! & CODEC_MASK) !== 0) return NESTED
+    if ((bytes[at + ATTRIBUTES_AT]! & CODEC_MASK) !== 0) return NESTED_FAULT
     inner.push(readMessage(bytes, at))
     at += size
   }
-  return inner.length === 0 ? TRUNCATED : inner
+  return inner.length === 0 ? TRUNCATED_FAULT : inner
 }
 
 function putMessage(message: LegacyMessage, fields: LegacyFields, codec: number): Buffer {

@@ -55,7 +55,7 @@ export class RecordCursor {
   #end = 0
   #count = 0
   /** True if more input will follow, so that an incomplete record is not an error. */
-  #isPart = false
+  #isPartialInput = false
   #hasTaken = false
   #takenKey: Uint8Array = new Uint8Array(0)
   /**
@@ -72,7 +72,7 @@ export class RecordCursor {
     this.#at = start
     this.#end = end
     this.#count = count
-    this.#isPart = this.#hasTaken = false
+    this.#isPartialInput = this.#hasTaken = false
     this.fault = count < 0 ? 'The number of records is negative.' : undefined
     if (count === 0 && start !== end) this.fault = 'There are extra bytes after the last record.'
     return this
@@ -88,7 +88,7 @@ export class RecordCursor {
     this.#savedInput = undefined
     this.#at = start
     this.#end = end
-    this.#isPart = isPart
+    this.#isPartialInput = isPart
     const isDone = this.index + 1 === this.#count && !this.#hasTaken
     if (isDone && start !== end) this.#fail('There are extra bytes after the last record.')
   }
@@ -137,7 +137,7 @@ export class RecordCursor {
       this.#leaveTaken()
       return false
     }
-    if (this.#isPart) {
+    if (this.#isPartialInput) {
       if (this.#hasTaken) {
         this.#hasTaken = false
         this.index++

@@ -72,9 +72,9 @@ type RequiredNames<S> = {
   [Name in keyof S]: S[Name] extends { readonly $optional: false } ? Name : never
 }[keyof S]
 
-type Facts = Omit<Member, 'name' | 'kind'>
+type FieldProperties = Omit<Member, 'name' | 'kind'>
 
-const PLAIN: Facts = {
+const PLAIN: FieldProperties = {
   since: 0,
   until: Infinity,
   nullableFrom: Infinity,
@@ -91,9 +91,9 @@ export class Field<T extends Slot, Optional extends boolean = false> {
   declare readonly $slot: T
   declare readonly $optional: Optional
   readonly kind: Kind
-  readonly facts: Facts
+  readonly facts: FieldProperties
 
-  constructor(kind: Kind, facts: Facts = PLAIN) {
+  constructor(kind: Kind, facts: FieldProperties = PLAIN) {
     this.kind = kind
     this.facts = facts
   }

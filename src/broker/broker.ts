@@ -115,7 +115,7 @@ function runningBroker(
     partitions,
     maintenance,
     isRunning: () => components.state === 'running',
-    touched: (partition) => env.scheduler.dirty(partition),
+    wakeWaiters: (partition) => env.scheduler.dirty(partition),
     cleared: (topics) => {
       dispatch.interceptor?.topicsCleared?.(topics.map(({ name }) => name))
       groups.topicsCleared(topics)
@@ -190,12 +190,12 @@ function createBroker(
     isRegistered: () => metadata.self.isKnown,
     fenced(partition) {
       coordinators.fenced(partition)
-      if (partition.isReplicated) member.fitnessChanged()
+      if (partition.isReplicated) member.healthChanged()
     },
     reopened(partition) {
       coordinators.reopened(partition)
-      replicas?.follow([partition.topic])
-      if (partition.isReplicated) member.fitnessChanged()
+      replicas?.updateFetchers([partition.topic])
+      if (partition.isReplicated) member.healthChanged()
     },
   })
   const fatal = new FatalFailure(env, components, options)
@@ -213,21 +213,25 @@ function createBroker(
     replaced: () => fail(new Error(replacedLine(nodeId))),
   })
   const coordinators = new CoordinatorShards(env, partitions)
-  const note = (line: string): void => env.notices.once(line)
+  const note = (line: string): void => env.notices.logOnce(line)
   const toBrokers = { ...nodeEnv, network: claimed.toBrokers, note }
   const replicas = replication({ ...toBrokers, metadata, partitions })
   const directories = directoryWatch({
     ...nodeEnv,
     metadata,
     partitions,
-    beatNow: () => member.fitnessChanged(),
+    sendHeartbeatNow: () => member.healthChanged(),
     fail: (why) => fatal.report(new Error(why), 'a log directory'),
   })
   const maintenance = createLogMaintenance({ ...nodeEnv, partitions })
   const links = new BrokerLinks(toBrokers)
-  const made = { partitions, metadata, replicas, maintenance, links }
-  const { node, shareCalls } = nodeWithCoordinators(nodeEnv, { claimed, coordinators, made })
-  return { ...made, env, node, listeners, shareCalls, member, coordinators, directories, fatal }
+  const created = { partitions, metadata, replicas, maintenance, links }
+  const { node, shareCalls } = nodeWithCoordinators(nodeEnv, {
+    claimed,
+    coordinators,
+    made: created,
+  })
+  return { ...created, env, node, listeners, shareCalls, member, coordinators, directories, fatal }
 }
 
 interface NodeContext {
@@ -238,21 +242,21 @@ interface NodeContext {
 
 function nodeWithCoordinators(
   nodeEnv: BrokerEnvironment & Pick<GroupDeps, 'image' | 'layers'>,
-  { claimed, coordinators, made }: NodeContext,
+  { claimed, coordinators, made: created }: NodeContext,
 ): Pick<Broker, 'node' | 'shareCalls'> {
   const groups = groupCoordinator({
     ...nodeEnv,
-    partitions: made.partitions,
-    failed: coordinators.failedIn(GROUP_METADATA_TOPIC),
+    partitions: created.partitions,
+    failed: coordinators.failureHandlerFor(GROUP_METADATA_TOPIC),
   })
   const shareStates = shareCoordinator({
     ...nodeEnv,
-    partitions: made.partitions,
-    retention: made.maintenance.retention,
-    failed: coordinators.failedIn(SHARE_GROUP_STATE_TOPIC),
+    partitions: created.partitions,
+    retention: created.maintenance.retention,
+    failed: coordinators.failureHandlerFor(SHARE_GROUP_STATE_TOPIC),
   })
   const node = nodeOf(nodeEnv, claimed, {
-    ...made,
+    ...created,
     groups,
     shareStates,
     transactions: () => transactions,
@@ -262,7 +266,7 @@ function nodeWithCoordinators(
   const transactions = transactionCoordinator({
     node,
     codecs: nodeEnv.codecs,
-    failed: coordinators.failedIn(TRANSACTION_STATE_TOPIC),
+    failed: coordinators.failureHandlerFor(TRANSACTION_STATE_TOPIC),
   })
   coordinators.add(GROUP_METADATA_TOPIC, groups)
   coordinators.add(TRANSACTION_STATE_TOPIC, transactions)
@@ -373,7 +377,7 @@ function brokerComponents(broker: Broker): Component[] {
       async stop({ withAll }) {
         // A failed broker does not keep serving while it waits for a controller that may be down.
         if (member.leavesFirst && fatal.error === undefined)
-          await (withAll ? metadata.handOver() : member.leave())
+          await (withAll ? metadata.transferLeadership() : member.leave())
         await close()
       },
     },
@@ -397,19 +401,19 @@ function brokerRoleComponents({
       name: 'the log directories',
       start() {
         partitions.registered()
-        partitions.settleDirectories(metadata.image())
+        partitions.reconcileDirectories(metadata.image())
         repairInternalTopics({ ...env, metadata })
         warnIfMinIsrOverridden(env.config, metadata.image(), (line) => env.log.warn(line))
-        return partitions.settled()
+        return partitions.allApplied()
       },
     },
     {
       name: 'replication',
       start: () => replicas?.start(),
       published: (_image, { topics, brokers }) =>
-        partitions.whenSettled(() => {
-          replicas?.follow(topics.map(({ name }) => name))
-          if (brokers.length > 0) replicas?.settleWaiting()
+        partitions.whenApplied(() => {
+          replicas?.updateFetchers(topics.map(({ name }) => name))
+          if (brokers.length > 0) replicas?.updateHighWatermarks()
         }),
       stop: () => replicas?.stop(),
     },
@@ -419,7 +423,9 @@ function brokerRoleComponents({
       start: () => coordinators.start(),
       published(image, delta) {
         const { removed } = topicsChange(image, delta)
-        partitions.whenSettled(() => coordinators.follow(delta.topics.map(({ name }) => name)))
+        partitions.whenApplied(() =>
+          coordinators.updateShards(delta.topics.map(({ name }) => name)),
+        )
         for (const { name } of removed) env.notices.topicDeleted(name)
         if (removed.length === 0) return
         groups.topicsDeleted(removed)
@@ -437,7 +443,7 @@ function brokerRoleComponents({
  */
 function certificatesOf(node: Node): Component {
   const follow = (): void => {
-    if (node.metadata.image().offset >= 0) node.certificates?.follow(node.configLayers())
+    if (node.metadata.image().offset >= 0) node.certificates?.applyConfig(node.configLayers())
   }
   return { name: 'the certificates', start: follow, published: follow }
 }

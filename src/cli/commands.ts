@@ -6,7 +6,7 @@ import { codeOf } from '../../storage/fs/fs-error.ts'
 import { columns, type CommandDeclaration, helpOf } from './shared/arguments.ts'
 import type { CommandContext } from './shared/context.ts'
 import { withProgramName } from './shared/hints.ts'
-import { nearest } from '../config/nearest.ts'
+import { closestMatch } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
 import { RUN_SERVERS, withRunDefaults } from './shared/enclosing-run.ts'
 import { nameAndVersion } from './shared/version.ts'
@@ -312,7 +312,7 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
 function commandNamed(name: string): Command {
   const command = COMMANDS.find((one) => one.name === name)
   if (command) return command
-  const near = nearest(
+  const near = closestMatch(
     name,
     COMMANDS.map((one) => one.name),
   )

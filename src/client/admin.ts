@@ -24,7 +24,7 @@ const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
 /** The first version of FindCoordinator that accepts a list of keys. */
 const FIRST_BATCHED_VERSION = 4
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
-const FIRST_WITH_DEFAULTS = 4
+const BROKER_DEFAULTS_VERSION = 4
 
 /** Errors that mean the coordinator has moved, is unavailable or is still loading its partition. */
 const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
@@ -90,7 +90,7 @@ export class Coordinator {
   }
 
   /** Clears the cached coordinator, so that the next request looks it up again. */
-  forget(): void {
+  invalidate(): void {
     this.#nodeId = undefined
   }
 
@@ -111,11 +111,11 @@ export class Coordinator {
       try {
         const response = await send(to)
         const code = errorOf(response) ?? errors.NONE
-        if (COORDINATOR_ERRORS.has(code)) this.forget()
+        if (COORDINATOR_ERRORS.has(code)) this.invalidate()
         const isRetriable = COORDINATOR_ERRORS.has(code) || retries.includes(code)
         if (!isRetriable || !(await backoff.wait())) return response
       } catch (error) {
-        this.forget()
+        this.invalidate()
         if (!this.#isRetriableFailure(error, 'coordinator') || !(await backoff.wait())) throw error
       }
     }
@@ -140,7 +140,7 @@ export class Coordinator {
     const response = await link.call({ api: FindCoordinator, draft })
     const { errorCode, nodeId, host, port } = response.coordinators[0] ?? response
     if (errorCode === errors.NONE) {
-      this.#client.relocate(nodeId, { host, port })
+      this.#client.updateAddress(nodeId, { host, port })
       return nodeId
     }
     const what =
@@ -307,7 +307,10 @@ export function createTopics(
       (one) =>
         one.assignments.length === 0 && Math.min(one.numPartitions, one.replicationFactor) < 0,
     )
-    if (lacking !== undefined && (link.version(CreateTopics) ?? Infinity) < FIRST_WITH_DEFAULTS) {
+    if (
+      lacking !== undefined &&
+      (link.version(CreateTopics) ?? Infinity) < BROKER_DEFAULTS_VERSION
+    ) {
       const why =
         `Cannot create topic ${lacking.name} with the broker's default partition count or ` +
         'replication factor, because the broker is older than Apache Kafka 2.4. Create the ' +
@@ -356,7 +359,7 @@ async function sendToController<Result extends TopicResult>(
     await client.metadata([])
     outcomes = await send('controller')
   }
-  for (const { name } of outcomes) client.forget(name)
+  for (const { name } of outcomes) client.invalidateTopic(name)
   return outcomes
 }
 

@@ -227,7 +227,7 @@ export class Client {
       return await this.#link(address)
     } catch (error) {
       this.#forgetLeader(nodeId)
-      throw this.#unreachable(address, error)
+      throw this.#toUnreachableError(address, error)
     }
   }
 
@@ -236,7 +236,7 @@ export class Client {
    * triggers a metadata refresh if a broker that leads none of this client's partitions changes its
    * address.
    */
-  relocate(nodeId: number, address: Address): void {
+  updateAddress(nodeId: number, address: Address): void {
     if (this.#cache.brokers.has(nodeId)) this.#cache.brokers.set(nodeId, address)
   }
 
@@ -250,12 +250,12 @@ export class Client {
    * Returns whether the bootstrap address belongs to a controller, which does not serve Metadata
    * requests (KIP-919).
    */
-  async isAtControllers(): Promise<boolean> {
+  async isControllerBootstrap(): Promise<boolean> {
     return (await this.bootstrap()).range(Metadata) === undefined
   }
 
   async #findNodes(): Promise<void> {
-    if (!(await this.isAtControllers())) return void (await this.metadata([]))
+    if (!(await this.isControllerBootstrap())) return void (await this.metadata([]))
     const draft = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS }
     const { errorCode, brokers, controllerId } = await this.send(DescribeCluster, draft)
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeCluster')
@@ -271,7 +271,7 @@ export class Client {
    */
   #forgetLeader(nodeId: number): void {
     for (const [name, { partitions }] of this.#cache.topics) {
-      if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.forget(name)
+      if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.invalidateTopic(name)
     }
   }
 
@@ -279,7 +279,7 @@ export class Client {
    * Turns a connection failure into an UNREACHABLE error if the cluster was reached but this
    * advertised address never was. Returns other errors unchanged.
    */
-  #unreachable(address: Address, error: unknown): unknown {
+  #toUnreachableError(address: Address, error: unknown): unknown {
     const lastResponder = this.#cache.lastResponder
     const isConnecting = error instanceof PeerError && error.code === 'CONNECT_FAILED'
     if (
@@ -346,7 +346,7 @@ export class Client {
       const found = response.topics.find((topic) => topic.name === name)
       const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errorCodeOf(found, led)
       if (found !== undefined && code === errors.NONE) return found
-      this.forget(name)
+      this.invalidateTopic(name)
       const error = new KafkaError(code, `topic ${name}`)
       const isFatal = !error.isRetriable || (isUnknown(code) && !allowAutoTopicCreation)
       if (isFatal || !(await backoff.wait())) throw error
@@ -363,12 +363,12 @@ export class Client {
   }
 
   /** Drops a topic's cached metadata, so that the next use fetches it again. */
-  forget(topic: string): void {
+  invalidateTopic(topic: string): void {
     this.#cache.topics.delete(topic)
   }
 
   /** Yields to the event loop. Call it during long computations so that other work can run. */
-  pause(): Promise<void> {
+  yieldToEventLoop(): Promise<void> {
     return new Promise((resolve) => this.clock.endOfTurn(resolve))
   }
 

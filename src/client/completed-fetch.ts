@@ -54,9 +54,9 @@ export class CompletedFetch {
   readonly #partition: number
   readonly #parts: Generator<RecordsPart, void>
   readonly #isAborted: (offset: number) => boolean
-  #part: RecordsPart | undefined
+  #currentPart: RecordsPart | undefined
   /** Whether the cursor of the current part is on a record that did not fit into the last poll. */
-  #isHeld = false
+  #hasDeferredRecord = false
 
   constructor(response: FetchedPartition, from: OffsetAndMetadata, codecs: Codecs) {
     this.highWatermark = response.highWatermark
@@ -76,16 +76,20 @@ export class CompletedFetch {
    */
   take(budget: PollBudget, taken: ConsumedRecord[]): void {
     for (;;) {
-      if (this.#part === undefined) {
+      if (this.#currentPart === undefined) {
         const next = this.#parts.next()
         this.isDrained = next.done === true
         if (next.done === true) return
-        this.#part = next.value
+        this.#currentPart = next.value
       }
-      const { batch, hasMore } = this.#part
-      if (!this.#isAborted(batch.baseOffset) && !this.#takeOf(this.#part, budget, taken)) return
+      const { batch, hasMore } = this.#currentPart
+      if (
+        !this.#isAborted(batch.baseOffset) &&
+        !this.#takeFromPart(this.#currentPart, budget, taken)
+      )
+        return
       if (!hasMore) this.#moveTo(batch.nextOffset, batch.partitionLeaderEpoch)
-      this.#part = undefined
+      this.#currentPart = undefined
       if (hasMore && budget.isStepwise === true) {
         budget.isEmpty = false
         budget.records = 0
@@ -97,11 +101,11 @@ export class CompletedFetch {
   /**
    * Takes records from one decoded part. Returns false if it stopped because a record did not fit.
    */
-  #takeOf(part: RecordsPart, budget: PollBudget, taken: ConsumedRecord[]): boolean {
+  #takeFromPart(part: RecordsPart, budget: PollBudget, taken: ConsumedRecord[]): boolean {
     const { records } = part
     const header = headerOf(part, this.#partition)
     let next = this.position.offset
-    let isHeld = this.#isHeld
+    let isHeld = this.#hasDeferredRecord
     while (isHeld || records.next()) {
       isHeld = false
       const offset = header.baseOffset + records.offsetDelta
@@ -117,7 +121,7 @@ export class CompletedFetch {
       taken.push(record)
       next = offset + 1
     }
-    this.#isHeld = isHeld
+    this.#hasDeferredRecord = isHeld
     this.#moveTo(next, part.batch.partitionLeaderEpoch)
     throwIfInvalid(part)
     return !isHeld

@@ -54,7 +54,7 @@ export interface ConsumeOptions {
    * after a lost connection, and retries a retriable error code only for the client's request
    * timeout.
    */
-  readonly trouble?: (error: Error | null) => void
+  readonly onRetriableError?: (error: Error | null) => void
 }
 
 const METADATA_MAX_AGE_MS = 60_000
@@ -102,7 +102,7 @@ async function queryLeaders(
     for (const { partitionIndex, errorCode, offset } of response.topics[0]?.partitions ?? []) {
       if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
       else {
-        client.forget(topic)
+        client.invalidateTopic(topic)
         throw new KafkaError(errorCode, `Failed to list offsets of ${topic}-${partitionIndex}`)
       }
     }
@@ -191,9 +191,12 @@ class TopicReader {
       notifier: new Notifier(client.clock),
       isFatal: (error: Error, failingMs: number) => {
         const isWithinTimeout = 'errorCode' in error && failingMs < client.requestTimeoutMs
-        return !isRetriableError(error) || (options.trouble === undefined && !isWithinTimeout)
+        return (
+          !isRetriableError(error) || (options.onRetriableError === undefined && !isWithinTimeout)
+        )
       },
-      described: (found: TopicMetadata, isRecreated: boolean) => this.#update(found, isRecreated),
+      onTopicMetadata: (found: TopicMetadata, isRecreated: boolean) =>
+        this.#update(found, isRecreated),
     }
     this.#fetcher = new Fetcher(owner, {
       codecs: options.codecs,
@@ -202,7 +205,7 @@ class TopicReader {
       fetchMaxWaitMs: options.maxWaitMs,
       fetchMaxBytes: options.maxBytes,
       metadataMaxAgeMs: options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS,
-      trouble: (error) => this.#report(error),
+      onRetriableError: (error) => this.#report(error),
     })
   }
 
@@ -222,7 +225,7 @@ class TopicReader {
       for (;;) {
         if (signal?.aborted === true) return
         const polled = fetcher.step()
-        if (polled.length === 0) fetcher.check()
+        if (polled.length === 0) fetcher.throwIfFailed()
         if (this.#isReported && !fetcher.isFailing()) this.#report(null)
         const records: ConsumedRecord[] = []
         for (const one of polled) pushAll(records, one.records)
@@ -231,7 +234,7 @@ class TopicReader {
         await fetcher.ready(signal)
       }
     } catch (error) {
-      this.#client.forget(topic)
+      this.#client.invalidateTopic(topic)
       throw error
     } finally {
       fetcher.clear()
@@ -241,7 +244,7 @@ class TopicReader {
   #report(error: Error | null): void {
     if (this.#isReported === (error !== null) && error?.name !== 'StaleMetadata') return
     this.#isReported = error !== null
-    this.#options.trouble?.(error)
+    this.#options.onRetriableError?.(error)
   }
 
   /** Applies new metadata: the topic may be deleted or recreated, or have more partitions. */

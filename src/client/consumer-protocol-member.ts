@@ -98,7 +98,7 @@ export class ConsumerProtocolMember {
       }
       await this.#sendHeartbeat()
     } while (this.#epoch === JOINING || this.#target !== undefined)
-    return this.#named()
+    return this.#assignmentByName()
   }
 
   #covers(topics: readonly OwnedTopic[], assignment: Assignment): boolean {
@@ -116,14 +116,14 @@ export class ConsumerProtocolMember {
   async heartbeat(): Promise<boolean> {
     await this.#sendHeartbeat()
     if (this.#epoch === JOINING || this.#target !== undefined) return false
-    return !(await this.#learnNames())
+    return !(await this.#resolveTopicNames())
   }
 
   /**
    * Returns the partitions that the member may keep reading while it rejoins. Call it after
    * `heartbeat` has returned false.
    */
-  kept(): Assignment {
+  retainedPartitions(): Assignment {
     const kept: Assignment = new Map()
     const next = this.#target ?? this.#owned
     for (const { topicId, partitions } of this.#owned) {
@@ -229,8 +229,8 @@ export class ConsumerProtocolMember {
     return error
   }
 
-  async #named(): Promise<Assignment> {
-    await this.#learnNames()
+  async #assignmentByName(): Promise<Assignment> {
+    await this.#resolveTopicNames()
     const named: Assignment = new Map()
     for (const { topicId, partitions } of this.#owned) {
       const name = this.#topicNames.get(topicId)
@@ -244,7 +244,7 @@ export class ConsumerProtocolMember {
   /**
    * Looks up the names of assigned topics that are known only by id. Returns true if it found any.
    */
-  async #learnNames(): Promise<boolean> {
+  async #resolveTopicNames(): Promise<boolean> {
     const unnamed = this.#owned.filter(({ topicId }) => !this.#topicNames.has(topicId))
     if (unnamed.length === 0) return false
     const { topics } = this.#options

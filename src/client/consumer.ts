@@ -10,7 +10,7 @@ import type { Client } from './client.ts'
 import type { PollBudget } from './completed-fetch.ts'
 import { asError, ClientError, hasCode, KafkaError } from './errors.ts'
 import type { FetchStatus, Position } from './fetch-state.ts'
-import { Fetcher, type FetcherOptions, type Polled } from './fetcher.ts'
+import { Fetcher, type FetcherOptions, type PolledPartition } from './fetcher.ts'
 import {
   commitOffsetsAndMetadata,
   type ConsumerGroupMetadata,
@@ -28,7 +28,8 @@ import {
 import type { StartingPoint } from './topic-offsets.ts'
 import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
 
-export interface ConsumerOptions extends Omit<FetcherOptions, 'trouble'>, MembershipOptions {
+export interface ConsumerOptions
+  extends Omit<FetcherOptions, 'onRetriableError'>, MembershipOptions {
   /**
    * The client to use. It can be shared, and it stays open when the consumer is closed. The
    * consumer opens its own connections for long-running requests.
@@ -108,7 +109,7 @@ export class Consumer {
   readonly #options: ConsumerOptions
   readonly #group: GroupWithCoordinator | undefined
   /** The fetcher's own connections, because a Fetch that waits blocks the requests after it. */
-  readonly #fetching: Client
+  readonly #fetchClient: Client
   readonly #fetcher: Fetcher
   readonly #notifier: Notifier
   #membership: Membership | undefined
@@ -117,10 +118,10 @@ export class Consumer {
    * The positions of the partitions that were revoked for the current rebalance, keyed by partition
    * name.
    */
-  #earlier = new Map<string, Position | undefined>()
+  #revokedPositions = new Map<string, Position | undefined>()
   #state: 'idle' | 'polling' | 'closed' = 'idle'
   /** Commits run one at a time, so that a retried commit never overwrites a later one. */
-  #commits: Promise<unknown> = Promise.resolve()
+  #commitQueue: Promise<unknown> = Promise.resolve()
   #commitAt: number
   /**
    * Whether newly assigned partitions still need their first auto-commit. It happens as soon as
@@ -138,10 +139,10 @@ export class Consumer {
     }
     this.#notifier = new Notifier(client.clock)
     this.#commitAt = client.clock.monotonic() + (options.autoCommitIntervalMs ?? Infinity)
-    this.#fetching = client.fork()
+    this.#fetchClient = client.fork()
     const owner = {
       client,
-      fetching: this.#fetching,
+      fetching: this.#fetchClient,
       notifier: this.#notifier,
       committed: async (partitions: readonly TopicPartition[]) =>
         this.#group
@@ -170,7 +171,7 @@ export class Consumer {
   assign(partitions: readonly TopicPartition[]): void {
     this.#ensureOpen()
     if (this.#membership !== undefined) throw mixedAssignmentError()
-    this.#own(partitions)
+    this.#replaceAssignment(partitions)
     this.#notifier.notify()
   }
 
@@ -179,8 +180,8 @@ export class Consumer {
     const membership = this.#membership
     const committing = this.#autoCommit()
     this.#membership = undefined
-    this.#earlier.clear()
-    this.#own([])
+    this.#revokedPositions.clear()
+    this.#replaceAssignment([])
     await committing
     await membership?.close()
   }
@@ -206,8 +207,8 @@ export class Consumer {
    * Leaves the group as if `maxPollIntervalMs` had expired. Commits fail until the next poll has
    * rejoined.
    */
-  async stepOut(): Promise<void> {
-    await this.#membership?.stepOut()
+  async leaveUntilNextPoll(): Promise<void> {
+    await this.#membership?.leaveUntilRejoin()
   }
 
   /**
@@ -224,8 +225,8 @@ export class Consumer {
    * non-retriable errors (KafkaError, ClientError, NoOffset). No records are lost in that case, and
    * the next poll tries again.
    */
-  poll(options: PollOptions): Promise<Polled[]> {
-    return this.#exclusively(() => this.#poll(options))
+  poll(options: PollOptions): Promise<PolledPartition[]> {
+    return this.#pollExclusively(() => this.#poll(options))
   }
 
   /**
@@ -251,10 +252,10 @@ export class Consumer {
    * in a rebalance, so the caller may call it with uncommitted work. Resolves with an empty array
    * if a rebalance or an error is pending, and leaves these to the next `poll`.
    */
-  pollBacklog(options: PollOptions): Promise<Polled[]> {
+  pollBacklog(options: PollOptions): Promise<PolledPartition[]> {
     const { clock } = this.#client
     const deadline = clock.monotonic() + options.timeoutMs
-    return this.#exclusively(async () => {
+    return this.#pollExclusively(async () => {
       while (this.#mayPoll(options) && this.isSettled() && this.#fetcher.hasBacklog()) {
         const polled = this.#fetcher.take(budgetOf(options))
         this.#fetcher.fetch()
@@ -269,7 +270,7 @@ export class Consumer {
     return this.#state === 'polling' && signal?.aborted !== true
   }
 
-  async #exclusively(poll: () => Promise<Polled[]>): Promise<Polled[]> {
+  async #pollExclusively(poll: () => Promise<PolledPartition[]>): Promise<PolledPartition[]> {
     this.#ensureOpen()
     if (this.#state === 'polling')
       throw new RangeError('Another poll is already in progress on this consumer')
@@ -278,25 +279,25 @@ export class Consumer {
       return await poll()
     } finally {
       if (this.#state === 'polling') this.#state = 'idle'
-      this.#membership?.polling(false)
+      this.#membership?.setPolling(false)
     }
   }
 
-  async #poll(options: PollOptions): Promise<Polled[]> {
+  async #poll(options: PollOptions): Promise<PolledPartition[]> {
     const { clock } = this.#client
     const deadline = clock.monotonic() + options.timeoutMs
     while (this.#mayPoll(options)) {
-      this.#membership?.polling(true)
+      this.#membership?.setPolling(true)
       const event = this.#membership?.nextEvent()
       if (event !== undefined) {
         await this.#handleEvent(this.#membership!, event)
         continue
       }
-      this.#fetcher.check()
+      this.#fetcher.throwIfFailed()
       this.#commitIfDue()
       const polled = this.#fetcher.take(budgetOf(options))
-      if (polled.length === 0) this.#fetcher.check()
-      this.#fetcher.locate()
+      if (polled.length === 0) this.#fetcher.throwIfFailed()
+      this.#fetcher.startLookups()
       // Prefetch the next records while the caller processes these.
       this.#fetcher.fetch()
       if (polled.length > 0 || clock.monotonic() >= deadline) return polled
@@ -308,8 +309,8 @@ export class Consumer {
   async #handleEvent(membership: Membership, event: MembershipEvent): Promise<void> {
     if (event.kind === 'fail') throw event.error
     if (event.kind === 'assign') {
-      const added = this.#own(listOf(event.assignment))
-      this.#earlier.clear()
+      const added = this.#replaceAssignment(listOf(event.assignment))
+      this.#revokedPositions.clear()
       await this.#listener.assigned?.(added)
       return
     }
@@ -321,7 +322,7 @@ export class Consumer {
       await this.#listener.revoked?.(revoked)
     } finally {
       for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        this.#earlier.set(nameOf(one), this.#fetcher.position(one))
+        this.#revokedPositions.set(nameOf(one), this.#fetcher.position(one))
         this.#fetcher.remove(one)
       }
       membership.join(numbersByTopic(this.assignment()))
@@ -329,13 +330,13 @@ export class Consumer {
   }
 
   /** Replaces the assignment and returns the partitions that were added. */
-  #own(partitions: readonly TopicPartition[]): TopicPartition[] {
+  #replaceAssignment(partitions: readonly TopicPartition[]): TopicPartition[] {
     const names = new Set(partitions.map(nameOf))
     for (const one of this.assignment()) if (!names.has(nameOf(one))) this.#fetcher.remove(one)
     const added = partitions.filter((one) => !this.#fetcher.has(one))
     // Pass the position that the partition had before the rebalance. That position is ahead of the
     // committed offset if the member does not commit or its commit failed.
-    for (const one of added) this.#fetcher.add(one, this.#earlier.get(nameOf(one)))
+    for (const one of added) this.#fetcher.add(one, this.#revokedPositions.get(nameOf(one)))
     this.#hasNewPartitions ||= added.length > 0
     return added
   }
@@ -362,16 +363,16 @@ export class Consumer {
     const deadline = clock.monotonic() + requestTimeoutMs
     for (;;) {
       this.#ensureOpen()
-      const place = this.#fetcher.place(partition)
+      const place = this.#fetcher.offsetAndEpochOf(partition)
       if (place !== undefined) return place.offset
-      this.#fetcher.check()
+      this.#fetcher.throwIfFailed()
       if (clock.monotonic() >= deadline) {
         throw new KafkaError(
           errors.REQUEST_TIMED_OUT,
           `Failed to look up the position of ${nameOf(partition)}`,
         )
       }
-      this.#fetcher.locate()
+      this.#fetcher.startLookups()
       await this.#notifier.wait(deadline)
     }
   }
@@ -422,12 +423,12 @@ export class Consumer {
     if (this.#state === 'closed') return
     this.#state = 'closed'
     this.#notifier.notify()
-    await Promise.all([this.unsubscribe(), this.#fetching.close()])
+    await Promise.all([this.unsubscribe(), this.#fetchClient.close()])
   }
 
   #positions(): TopicPartitionOffset[] {
     return this.assignment().flatMap((one) => {
-      const place = this.#fetcher.place(one)
+      const place = this.#fetcher.offsetAndEpochOf(one)
       return place === undefined
         ? []
         : [{ ...one, ...place, topicId: this.#fetcher.position(one)?.topicId }]
@@ -447,7 +448,7 @@ export class Consumer {
     const membership = this.#membership
     // Capture the generation now, so that a queued commit is not sent under a later generation.
     let committer = this.committer()
-    const commit = this.#commits.then(async () => {
+    const commit = this.#commitQueue.then(async () => {
       for (let attempt = 1; ; attempt++) {
         try {
           return await commitOffsetsAndMetadata(
@@ -467,7 +468,7 @@ export class Consumer {
         }
       }
     })
-    this.#commits = commit.catch(() => undefined)
+    this.#commitQueue = commit.catch(() => undefined)
     return commit
   }
 

@@ -80,7 +80,7 @@ export async function describeGroups(
     case 'consumer': {
       const { groups } = await client.send(ConsumerGroupDescribe, request, { to })
       return groups.map((group) => ({
-        ...common(group),
+        ...commonFields(group),
         type,
         members: group.members.map((member) => ({
           ...memberOf(member),
@@ -92,7 +92,7 @@ export async function describeGroups(
     case 'share': {
       const { groups } = await client.send(ShareGroupDescribe, request, { to })
       return groups.map((group) => ({
-        ...common(group),
+        ...commonFields(group),
         type,
         members: group.members.map((member) => {
           return { ...memberOf(member), target: null, isUpgraded: null }
@@ -242,7 +242,7 @@ interface ModernGroup {
   readonly assignorName: string | null
 }
 
-function common(group: ModernGroup): Omit<DescribedGroup, 'type' | 'members'> {
+function commonFields(group: ModernGroup): Omit<DescribedGroup, 'type' | 'members'> {
   const { groupId, errorCode, errorMessage, groupState, groupEpoch, assignorName } = group
   return {
     groupId,
@@ -310,7 +310,7 @@ function streamsGroup(group: StreamsGroup): DescribedGroup {
       })),
     )
   return {
-    ...common(group),
+    ...commonFields(group),
     type: 'streams',
     members: group.members.map((member) => ({
       memberId: member.memberId,

@@ -21,7 +21,7 @@ export interface LookupOptions {
    * Called once for each outage that lasts about a second or longer, and again if stale metadata
    * prolongs it.
    */
-  readonly trouble?: ((error: Error) => void) | undefined
+  readonly onRetriableError?: ((error: Error) => void) | undefined
 }
 
 export interface LookupOwner {
@@ -35,7 +35,7 @@ export interface LookupOwner {
    * Called with a topic's newest metadata or its error code, before the fetcher applies it. The
    * owner may add and remove partitions.
    */
-  described?(topic: TopicMetadata, isRecreated: boolean): void
+  onTopicMetadata?(topic: TopicMetadata, isRecreated: boolean): void
 }
 
 /** The parts of the fetcher that lookups use. */
@@ -58,7 +58,7 @@ export class FetchLookups {
     this.#owner = owner
     this.#options = options
     this.#fetcher = fetcher
-    this.#topics = new KnownTopics(owner.client.clock, options.trouble)
+    this.#topics = new KnownTopics(owner.client.clock, options.onRetriableError)
   }
 
   /** Discards the metadata of a topic that is no longer read. */
@@ -106,12 +106,12 @@ export class FetchLookups {
       const { topicId, partitions } = topic
       const led = isFound ? partitions.filter(({ leaderId }) => leaderId >= 0) : []
       // Other users of the client expect a cached topic to be current and to have all its leaders.
-      if (topic !== found || led.length < partitions.length) this.#client.forget(name)
+      if (topic !== found || led.length < partitions.length) this.#client.invalidateTopic(name)
       const entries = led.map(({ partitionIndex, leaderId: nodeId, leaderEpoch: epoch }) => {
         return [partitionIndex, { nodeId, epoch, topicId }] as const
       })
       leaders.set(name, new Map(entries))
-      this.#owner.described?.(topic, isFound && topicId !== (knownId ?? topicId))
+      this.#owner.onTopicMetadata?.(topic, isFound && topicId !== (knownId ?? topicId))
       // If the owner removed the topic and added it again, the new partitions need a new lookup.
       if (isFound && this.#topics.get(name) === undefined) leaders.delete(name)
     }
@@ -171,7 +171,7 @@ export class FetchLookups {
    * Looks up the start offsets of the partitions that have the same starting point as the first
    * one.
    */
-  async findStarts(all: readonly PartitionState[]): Promise<void> {
+  async findStartOffsets(all: readonly PartitionState[]): Promise<void> {
     const start = all[0]!.start as StartingPoint
     const states = all.filter((one) => timeOf(one.start) === timeOf(start))
     const topics = Array.from(byTopic(states), ([name, group]) => {

@@ -46,7 +46,7 @@ export interface FetcherOptions extends LookupOptions {
 }
 
 /** The result of a poll for one partition. */
-export interface Polled extends TopicPartition {
+export interface PolledPartition extends TopicPartition {
   /** The topic id, which changes if the topic is recreated. */
   readonly topicId: string
   /**
@@ -71,7 +71,7 @@ export interface FetcherOwner extends LookupOwner {
   /** Notified when records, positions or an error have arrived, or when a retry is due. */
   readonly notifier: Notifier
   /**
-   * Returns true if `check` should throw the error, and false if the fetcher should retry. By
+   * Returns true if `throwIfFailed` should throw the error, and false if the fetcher should retry. By
    * default, an error is fatal if it is not retriable.
    */
   isFatal?(error: Error, failingMs: number): boolean
@@ -83,7 +83,7 @@ const FETCH_WAIT_MS = 500
 /** The wait of a Fetch that would otherwise delay a merge. */
 const MERGE_WAIT_MS = 5
 /** While a merge is stuck, that wait grows to this share of the time without progress. */
-const STUCK_MERGE_SHARE = 1 / 8
+const STALLED_WAIT_FRACTION = 1 / 8
 const FETCH_BYTES = 50 * 1024 * 1024
 const PARTITION_BYTES = 1024 * 1024
 /**
@@ -112,7 +112,7 @@ export class Fetcher {
   readonly #jobs = new Set<string | number>()
   #failure: Error | undefined
   /** The partitions that caused `#failure`. */
-  #failed: readonly PartitionState[] = []
+  #failedPartitions: readonly PartitionState[] = []
   #leadersAt: number
   /** When `take` last returned something, in monotonic time. */
   #takenAt: number
@@ -188,14 +188,14 @@ export class Fetcher {
     if (!this.#some(({ topic }) => topic === partition.topic)) this.#lookups.forget(partition.topic)
   }
 
-  /** Removes all partitions, and ignores responses in flight. `check` then throws any `failure`. */
+  /** Removes all partitions, and ignores responses in flight. `throwIfFailed` then throws any `failure`. */
   clear(failure?: Error): void {
     this.#failure ??= failure
     this.#states.clear()
   }
 
   /** Returns the partition's position, or undefined while it is being looked up. */
-  place(partition: TopicPartition): OffsetAndMetadata | undefined {
+  offsetAndEpochOf(partition: TopicPartition): OffsetAndMetadata | undefined {
     return this.#stateOf(partition).place
   }
 
@@ -246,14 +246,14 @@ export class Fetcher {
 
   /** Discards the pending error of an abandoned position. Other partitions will fail again. */
   #dropFailureOf(state: PartitionState | undefined): void {
-    if (state !== undefined && this.#failed.includes(state)) this.#failure = undefined
+    if (state !== undefined && this.#failedPartitions.includes(state)) this.#failure = undefined
   }
 
   /** Throws the pending fatal error, if there is one, and clears it. */
-  check(): void {
+  throwIfFailed(): void {
     const failure = this.#failure
     this.#failure = undefined
-    this.#failed = []
+    this.#failedPartitions = []
     if (failure !== undefined) throw failure
   }
 
@@ -286,7 +286,7 @@ export class Fetcher {
    * Returns the buffered records of one leader, for a loop that alternates `step` and `ready`. A
    * large compressed batch takes several steps.
    */
-  step(): Polled[] {
+  step(): PolledPartition[] {
     const first = [...this.#states.values()].find(hasBuffered)
     const budget = { records: Infinity, bytes: STEP_BYTES, isEmpty: true, isStepwise: true }
     const polled = first === undefined ? [] : this.take(budget, first.leader!.nodeId)
@@ -299,16 +299,16 @@ export class Fetcher {
   ready(signal?: AbortSignal): Promise<void> {
     const isOver = this.#failure !== undefined || (this.#states.size > 0 && this.isAtEnd())
     if (!isOver && signal?.aborted !== true) {
-      this.locate()
+      this.startLookups()
       this.fetch()
     }
-    if (this.#some(hasBuffered)) return this.#client.pause()
+    if (this.#some(hasBuffered)) return this.#client.yieldToEventLoop()
     return isOver ? Promise.resolve() : this.#owner.notifier.wait(Infinity, signal)
   }
 
   /** Returns buffered records, of all leaders by default, and advances the positions. */
-  take(room: PollBudget, leaderId?: number): Polled[] {
-    const polled: Polled[] = []
+  take(room: PollBudget, leaderId?: number): PolledPartition[] {
+    const polled: PolledPartition[] = []
     for (const state of [...this.#states.values()].filter(hasBuffered)) {
       if (!room.isEmpty && (room.records <= 0 || room.bytes <= 0)) break
       const { topic, partition, leader, hasJumped, readableEnd } = state
@@ -316,7 +316,7 @@ export class Fetcher {
       const fromOffset = state.place!.offset
       const records: ConsumedRecord[] = []
       const { highWatermark } = state.buffered.at(-1)!
-      this.#takeOf(state, room, records)
+      this.#takeFromPartition(state, room, records)
       const nextOffset = state.place!.offset
       if (nextOffset === fromOffset && !hasJumped) continue
       state.hasJumped = false
@@ -328,7 +328,7 @@ export class Fetcher {
     return polled
   }
 
-  #takeOf(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {
+  #takeFromPartition(state: PartitionState, room: PollBudget, records: ConsumedRecord[]): void {
     for (let fetched = state.buffered[0]; fetched !== undefined; fetched = state.buffered[0]) {
       try {
         takeFrom(state, fetched, room, records)
@@ -344,12 +344,12 @@ export class Fetcher {
   }
 
   /** Starts looking up any leaders and positions that are unknown. */
-  locate(): void {
+  startLookups(): void {
     const all = [...this.#states.values()].filter((one) => !one.isWaiting && !isAtEnd(one))
     const now = this.#client.clock.monotonic()
     const isOld = now - this.#leadersAt > (this.#options.metadataMaxAgeMs ?? Infinity)
     const leaderless = isOld ? all : all.filter(({ hasLeader }) => !hasLeader)
-    this.#run('leaders', leaderless, () => {
+    this.#startJob('leaders', leaderless, () => {
       if (isOld) this.#leadersAt = now
       if (isOld) this.#client.rotateBroker()
       return this.#lookups.findLeaders(leaderless)
@@ -360,9 +360,9 @@ export class Fetcher {
       ({ start, earlier, hasLeader }) =>
         start === 'committed' && (hasLeader || earlier === undefined),
     )
-    this.#run('committed', committed, () => this.#lookups.findCommitted(committed))
+    this.#startJob('committed', committed, () => this.#lookups.findCommitted(committed))
     const others = unplaced.filter(({ start, hasLeader }) => start !== 'committed' && hasLeader)
-    this.#run('starts', others, () => this.#lookups.findStarts(others))
+    this.#startJob('starts', others, () => this.#lookups.findStartOffsets(others))
   }
 
   /** Applies metadata that the owner has fetched. Stale metadata is ignored. */
@@ -398,7 +398,7 @@ export class Fetcher {
       if (!isDue) continue
       // The other partitions need no Fetch now, but their buffered records count towards the limit.
       const fetchable = states.filter(isFetchable)
-      this.#run(nodeId, fetchable, () => this.#fetchFrom(nodeId, fetchable))
+      this.#startJob(nodeId, fetchable, () => this.#fetchFrom(nodeId, fetchable))
     }
   }
 
@@ -413,7 +413,11 @@ export class Fetcher {
   }
 
   /** Starts the job unless it has no partitions or is already running. */
-  #run(name: string | number, states: readonly PartitionState[], work: () => Promise<void>): void {
+  #startJob(
+    name: string | number,
+    states: readonly PartitionState[],
+    work: () => Promise<void>,
+  ): void {
     if (states.length === 0 || this.#jobs.has(name)) return
     this.#jobs.add(name)
     const end = (): void => {
@@ -430,15 +434,16 @@ export class Fetcher {
       .then(end)
   }
 
-  /** Keeps a fatal error for `check`, or else delays the next attempt for these partitions. */
+  /** Keeps a fatal error for `throwIfFailed`, or else delays the next attempt for these partitions. */
   #fail(failed: readonly PartitionState[], cause: unknown): void {
     const states = failed.filter((one) => this.#isCurrent(one))
     if (states.length === 0) return
     const error = asError(cause)
     const backoff =
-      states.find((one) => one.backoff)?.backoff ?? this.#client.backoff(this.#options.trouble)
+      states.find((one) => one.backoff)?.backoff ??
+      this.#client.backoff(this.#options.onRetriableError)
     if (this.#owner.isFatal?.(error, backoff.failingMs) ?? !isRetriableError(error)) {
-      if (this.#failure === undefined) [this.#failure, this.#failed] = [error, states]
+      if (this.#failure === undefined) [this.#failure, this.#failedPartitions] = [error, states]
       return
     }
     if (states.every(({ isWaiting }) => isWaiting)) return
@@ -491,7 +496,7 @@ export class Fetcher {
     const stuckMs = this.#client.clock.monotonic() - this.#takenAt
     return Math.max(
       MERGE_WAIT_MS,
-      Math.min(fetchMaxWaitMs, Math.floor(stuckMs * STUCK_MERGE_SHARE)),
+      Math.min(fetchMaxWaitMs, Math.floor(stuckMs * STALLED_WAIT_FRACTION)),
     )
   }
 

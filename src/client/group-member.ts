@@ -32,7 +32,7 @@ const REBALANCE_TIMEOUT_MS = 300_000
  */
 const JOIN_LAPSE_MS = 5000
 /** The first version of LeaveGroup that accepts a list of members. */
-const FIRST_MANY_MEMBERS = 3
+const BATCHED_LEAVE_VERSION = 3
 
 /** Error codes that mean the group is rebalancing or has rebalanced, so the member must rejoin. */
 export const REBALANCE_ERRORS: readonly number[] = [
@@ -169,7 +169,7 @@ export class GroupMember {
   ): Promise<{ memberId: string; assignment: Uint8Array }[]> {
     const members = joined.map(({ memberId, metadata }) => subscriberOf(memberId, metadata))
     const topics = [...new Set(members.flatMap((member) => member.topics))]
-    const counts = await this.#count(topics)
+    const counts = await this.#partitionCounts(topics)
     this.#assignedFrom = { topics, counts }
     const shares = await this.#assignor.assign(members, counts)
     return Array.from(shares, ([memberId, share]) => {
@@ -178,7 +178,7 @@ export class GroupMember {
     })
   }
 
-  async #count(names: readonly string[]): Promise<Map<string, number>> {
+  async #partitionCounts(names: readonly string[]): Promise<Map<string, number>> {
     const { topics } = await this.#client.metadata(names)
     const found = topics.filter(({ errorCode }) => errorCode === errors.NONE)
     return new Map(found.map(({ name, partitions }) => [name!, partitions.length]))
@@ -188,7 +188,7 @@ export class GroupMember {
    * Returns true if this member is the leader and a subscribed topic did not exist when it computed
    * the assignment.
    */
-  missesTopics(): boolean {
+  hasMissingTopics(): boolean {
     return (
       this.#assignedFrom !== undefined &&
       this.#assignedFrom.counts.size < this.#assignedFrom.topics.length
@@ -202,7 +202,7 @@ export class GroupMember {
   async isOutdated(): Promise<boolean> {
     if (this.#assignedFrom === undefined) return false
     const { topics, counts } = this.#assignedFrom
-    const now = await this.#count(topics)
+    const now = await this.#partitionCounts(topics)
     return topics.some((topic) => now.get(topic) !== counts.get(topic))
   }
 
@@ -257,7 +257,7 @@ export class GroupMember {
   }
 
   #resetCoordinator(): void {
-    this.#coordinator.forget()
+    this.#coordinator.invalidate()
     this.#client.rotateBroker()
   }
 
@@ -283,7 +283,7 @@ export async function leaveGroup(
   { groupId, memberId }: { readonly groupId: string; readonly memberId: string },
 ): Promise<void> {
   const link = await client.link(to)
-  const takesMany = (link.version(LeaveGroup) ?? 0) >= FIRST_MANY_MEMBERS
+  const takesMany = (link.version(LeaveGroup) ?? 0) >= BATCHED_LEAVE_VERSION
   const draft = takesMany ? { groupId, members: [{ memberId }] } : { groupId, memberId }
   await link.call({ api: LeaveGroup, draft })
 }

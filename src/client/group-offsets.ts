@@ -14,8 +14,8 @@ import { KafkaError } from './errors.ts'
  */
 const COMMIT_VERSIONS = { classic: 8, withEpoch: 9, byId: 10 } as const
 /** The first versions of OffsetFetch with `requireStable` and with a list of groups. */
-const FIRST_STABLE = 7
-const FIRST_MANY_GROUPS = 8
+const REQUIRE_STABLE_VERSION = 7
+const BATCHED_GROUPS_VERSION = 8
 
 /** Offsets by topic and partition. */
 export type GroupOffsets = Map<string, Map<number, number>>
@@ -134,12 +134,12 @@ async function fetchOffsets(
 ): Promise<Pick<ResponseOf<typeof OffsetFetch>, 'errorCode' | 'topics'>> {
   const link = await client.link(to)
   const version = link.version(OffsetFetch) ?? 0
-  const requireStable = wantsStable && version >= FIRST_STABLE
+  const requireStable = wantsStable && version >= REQUIRE_STABLE_VERSION
   const draft =
-    version >= FIRST_MANY_GROUPS
+    version >= BATCHED_GROUPS_VERSION
       ? { groups: [{ groupId, topics }], requireStable }
       : { groupId, topics, requireStable }
-  const response = await link.call({ api: OffsetFetch, draft, maxVersion: FIRST_MANY_GROUPS })
+  const response = await link.call({ api: OffsetFetch, draft, maxVersion: BATCHED_GROUPS_VERSION })
   return response.groups[0] ?? response
 }
 

@@ -19,11 +19,11 @@ interface KnownTopic {
 export class KnownTopics {
   readonly #topics = new Map<string, KnownTopic>()
   readonly #clock: Clock
-  readonly #trouble: ((error: Error) => void) | undefined
+  readonly #onRetriableError: ((error: Error) => void) | undefined
 
-  constructor(clock: Clock, trouble?: (error: Error) => void) {
+  constructor(clock: Clock, onRetriableError?: (error: Error) => void) {
     this.#clock = clock
-    this.#trouble = trouble
+    this.#onRetriableError = onRetriableError
   }
 
   get(name: string): TopicMetadata | undefined {
@@ -42,7 +42,7 @@ export class KnownTopics {
       const stalledMs = Math.min(known.staleness.observe(true), failingMs)
       if (stalledMs >= REPORT_AFTER_MS && !known.isReported) {
         known.isReported = true
-        this.#trouble?.(new StaleMetadata(name))
+        this.#onRetriableError?.(new StaleMetadata(name))
       }
       if (stalledMs < MAX_STALE_METADATA_MS) return known.metadata
     }

@@ -17,7 +17,7 @@ import { ClientError, KafkaError } from './errors.ts'
  * arrives. Only Produce (0) and Fetch (1) are listed, because only they are throttled for long. For
  * other APIs, the client assumes in every version that the throttle time is still to come.
  */
-const FIRST_CLIENT_THROTTLED: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
+const CLIENT_THROTTLE_VERSIONS: Readonly<Record<number, number>> = { 0: 6, 1: 8 }
 
 type ApiDescriptor = Pick<Api, 'key' | 'name' | 'versions'>
 
@@ -196,7 +196,7 @@ export class Link {
         deadlines.cancel(deadline)
         if (!('response' in result)) return reject(this.#timeout ?? result)
         const { throttleTimeMs = 0 } = result.response as { readonly throttleTimeMs?: number }
-        if (throttleTimeMs > 0 && call.version >= (FIRST_CLIENT_THROTTLED[call.api.key] ?? 0)) {
+        if (throttleTimeMs > 0 && call.version >= (CLIENT_THROTTLE_VERSIONS[call.api.key] ?? 0)) {
           this.#throttledUntil = Math.max(this.#throttledUntil, clock.monotonic() + throttleTimeMs)
         }
         resolve(result.response)

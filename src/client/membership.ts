@@ -70,17 +70,17 @@ export interface MembershipOptions {
    * Called when a retriable error persists, or when a subscribed topic is missing. The consumer
    * keeps retrying.
    */
-  readonly trouble?: (error: Error) => void
+  readonly onRetriableError?: (error: Error) => void
   /**
    * Called when the coordinator has renewed the session, with the monotonic time at which the
    * request was sent.
    */
-  readonly heard?: (sentAt: number, coordinator: number) => void
+  readonly onSessionRenewed?: (sentAt: number, coordinator: number) => void
 }
 
 /** A membership event that the consumer must handle in its next poll. */
 export type MembershipEvent =
-  /** The consumer must release all partitions except `keeps` and then call `join`. */
+  /** The consumer must release all partitions except `retainedPartitions` and then call `join`. */
   | { readonly kind: 'revoke'; readonly keeps: Assignment }
   | { readonly kind: 'assign'; readonly assignment: Assignment }
   | { readonly kind: 'fail'; readonly error: Error }
@@ -92,8 +92,8 @@ const MAX_POLL_INTERVAL_MS = 300_000
  * How many times the member waits for a topic to be auto-created before it joins without that
  * topic.
  */
-const CREATION_WAITS = 20
-const CREATION_MS = 50
+const MAX_AUTO_CREATE_WAITS = 20
+const AUTO_CREATE_WAIT_MS = 50
 
 export class Membership {
   readonly #client: Client
@@ -104,7 +104,7 @@ export class Membership {
   readonly #own: Client
   readonly #options: MembershipOptions
   readonly #member: GroupMember | ConsumerProtocolMember | StreamsGroupMember
-  readonly #changed: () => void
+  readonly #onChange: () => void
   readonly #notifier: Notifier
   readonly #backoff: Backoff
   #topics: Topics
@@ -115,7 +115,7 @@ export class Membership {
    */
   #state: 'outside' | 'joining' | 'stable' | 'due' | 'closed' = 'outside'
   /** The partitions that the consumer keeps reading during the join. */
-  #keeps: Assignment = new Map()
+  #retainedPartitions: Assignment = new Map()
   /**
    * Whether all partitions must be revoked before the next join, even if the protocol allows
    * keeping some.
@@ -136,14 +136,14 @@ export class Membership {
     },
     options: MembershipOptions,
   ) {
-    const { protocol = { name: 'classic' }, rebalanceTimeoutMs, trouble } = options
+    const { protocol = { name: 'classic' }, rebalanceTimeoutMs, onRetriableError } = options
     this.#client = client
     this.#own = client.fork()
     this.#options = options
     this.#topics = subscription.topics
-    this.#changed = subscription.changed
+    this.#onChange = subscription.changed
     this.#notifier = new Notifier(client.clock)
-    this.#backoff = client.backoff(trouble)
+    this.#backoff = client.backoff(onRetriableError)
     const timed = { ...protocol, rebalanceTimeoutMs, topics: [] }
     this.#member =
       timed.name === 'classic'
@@ -180,14 +180,14 @@ export class Membership {
     // If another rebalance is already due, the pending assignment is outdated and is skipped.
     if (!needsRejoin) return event
     const member = this.#member
-    const keepsSome = 'kept' in member && state === 'due' && !this.#revokesAll
-    return { kind: 'revoke', keeps: keepsSome ? member.kept() : new Map() }
+    const keepsSome = 'retainedPartitions' in member && state === 'due' && !this.#revokesAll
+    return { kind: 'revoke', keeps: keepsSome ? member.retainedPartitions() : new Map() }
   }
 
-  /** Starts joining. The consumer must have stopped reading all partitions except `keeps`. */
+  /** Starts joining. The consumer must have stopped reading all partitions except `retainedPartitions`. */
   join(keeps: Assignment): void {
     if (this.#state === 'closed') return
-    this.#keeps = keeps
+    this.#retainedPartitions = keeps
     if (keeps.size === 0) this.#revokesAll = false
     this.#state = 'joining'
     this.#notifier.notify()
@@ -199,15 +199,15 @@ export class Membership {
   rejoin(topics = this.#topics): void {
     this.#topics = topics
     this.#revokesAll = true
-    this.#changed()
+    this.#onChange()
   }
 
-  polling(isPolling: boolean): void {
+  setPolling(isPolling: boolean): void {
     this.#polledAt = isPolling ? Infinity : this.#client.clock.monotonic()
   }
 
   /** Leaves the group until the consumer calls `join` again. */
-  stepOut(): Promise<void> {
+  leaveUntilRejoin(): Promise<void> {
     this.#transitionTo('outside')
     return this.#leave()
   }
@@ -229,14 +229,14 @@ export class Membership {
     const { clock } = this.#client
     let dueAt = Infinity
     for (;;) {
-      if (this.#state !== 'joining' && !this.#is('closed')) await this.#notifier.wait(dueAt)
-      if (this.#is('closed')) return
+      if (this.#state !== 'joining' && !this.#isInState('closed')) await this.#notifier.wait(dueAt)
+      if (this.#isInState('closed')) return
       try {
-        await (this.#is('joining') ? this.#join() : this.#sendHeartbeat())
+        await (this.#isInState('joining') ? this.#join() : this.#sendHeartbeat())
         this.#backoff.succeeded()
-        dueAt = this.#is('outside') ? Infinity : clock.monotonic() + this.#intervalMs()
+        dueAt = this.#isInState('outside') ? Infinity : clock.monotonic() + this.#intervalMs()
       } catch (error) {
-        if (this.#is('closed')) return
+        if (this.#isInState('closed')) return
         if (isRetriableError(error)) {
           await this.#notifier.wait(clock.monotonic() + this.#backoff.failed(error))
           dueAt = 0
@@ -249,15 +249,15 @@ export class Membership {
     }
   }
 
-  #is(state: 'outside' | 'joining' | 'stable' | 'closed'): boolean {
+  #isInState(state: 'outside' | 'joining' | 'stable' | 'closed'): boolean {
     return this.#state === state
   }
 
   #transitionTo(state: 'outside' | 'stable' | 'due', event?: MembershipEvent): void {
-    if (this.#is('closed')) return
+    if (this.#isInState('closed')) return
     this.#state = state
     this.#event = event ?? this.#event
-    this.#changed()
+    this.#onChange()
   }
 
   #intervalMs(): number {
@@ -272,32 +272,32 @@ export class Membership {
     if (isNew && 'subscribe' in this.#member) this.#member.subscribe(names)
     this.#names = names
     const sentAt = this.#client.clock.monotonic()
-    const given = await this.#member.join(this.#keeps)
+    const given = await this.#member.join(this.#retainedPartitions)
     // In the consumer protocol, topics of an earlier subscription are revoked a heartbeat later.
     const assignment = new Map([...given].filter(([topic]) => names.includes(topic)))
-    this.#options.heard?.(sentAt, this.#member.coordinator)
+    this.#options.onSessionRenewed?.(sentAt, this.#member.coordinator)
     this.#metadataCheckAt = sentAt + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
     this.#transitionTo('stable', { kind: 'assign', assignment })
   }
 
   async #sendHeartbeat(): Promise<void> {
-    if (this.#is('outside')) return
+    if (this.#isInState('outside')) return
     const sentAt = this.#client.clock.monotonic()
     if (sentAt - this.#polledAt > (this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS)) {
-      return this.stepOut()
+      return this.leaveUntilRejoin()
     }
     // Heartbeats continue during a rebalance, because the session must stay alive until the next
     // poll.
     const isCurrent = await this.#member.heartbeat()
-    if (isCurrent) this.#options.heard?.(sentAt, this.#member.coordinator)
-    if (!this.#is('stable')) return
+    if (isCurrent) this.#options.onSessionRenewed?.(sentAt, this.#member.coordinator)
+    if (!this.#isInState('stable')) return
     const needsRejoin = !isCurrent || (await this.#haveTopicsChanged(sentAt))
-    if (needsRejoin && this.#is('stable')) this.#transitionTo('due')
+    if (needsRejoin && this.#isInState('stable')) this.#transitionTo('due')
   }
 
   async #haveTopicsChanged(now: number): Promise<boolean> {
     const leader = this.#member instanceof GroupMember ? this.#member : undefined
-    if (now < this.#metadataCheckAt && leader?.missesTopics() !== true) return false
+    if (now < this.#metadataCheckAt && leader?.hasMissingTopics() !== true) return false
     this.#metadataCheckAt = now + (this.#options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS)
     if ('isOutdated' in this.#member && (await this.#member.isOutdated())) return true
     if (typeof this.#topics !== 'function') return false
@@ -317,7 +317,7 @@ export class Membership {
       const found = topics.filter(({ name, isInternal }) => wanted(name!, isInternal))
       return found.map(({ name }) => name!).sort()
     }
-    const { createsTopics = false, trouble } = this.#options
+    const { createsTopics = false, onRetriableError } = this.#options
     for (let waits = 0; ; waits++) {
       const { topics } = await this.#own.metadata(wanted, createsTopics)
       const problems = topics
@@ -325,11 +325,11 @@ export class Membership {
         .map(({ errorCode, name }) => new KafkaError(errorCode, `topic ${name}`))
       const rejection = problems.find(({ isRetriable }) => !isRetriable)
       if (rejection !== undefined) throw rejection
-      if (problems.length === 0 || !createsTopics || waits === CREATION_WAITS) {
-        for (const problem of problems) trouble?.(problem)
+      if (problems.length === 0 || !createsTopics || waits === MAX_AUTO_CREATE_WAITS) {
+        for (const problem of problems) onRetriableError?.(problem)
         return wanted
       }
-      await this.#client.sleep(CREATION_MS)
+      await this.#client.sleep(AUTO_CREATE_WAIT_MS)
     }
   }
 }

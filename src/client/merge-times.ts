@@ -47,7 +47,7 @@ export function forwardSortTimestamp(
 
 /** Asks ListOffsets for the record with the largest timestamp (KIP-734). Requires version 7. */
 const MAX_TIMESTAMP = -3
-const WITH_MAX_TIMESTAMP = 7
+const MAX_TIMESTAMP_VERSION = 7
 
 /**
  * Returns the offset and timestamp of the record with the largest timestamp in each partition.
@@ -61,7 +61,7 @@ export async function latestRecords(
   const latest = new Map<number, OffsetAndTimestamp>()
   for (const [to, group] of byLeader(await client.topic(topic), partitions)) {
     const link = await client.link(to)
-    if ((link.version(ListOffsets) ?? 0) < WITH_MAX_TIMESTAMP) continue
+    if ((link.version(ListOffsets) ?? 0) < MAX_TIMESTAMP_VERSION) continue
     const requested = group.map((partitionIndex) => ({ partitionIndex, timestamp: MAX_TIMESTAMP }))
     const topics = [{ name: topic, partitions: requested }]
     const draft = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: client.requestTimeoutMs }

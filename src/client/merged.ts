@@ -56,7 +56,7 @@ export interface MergeOptions<Row> {
   readonly signal?: AbortSignal
 }
 
-export interface Merged<Row> {
+export interface MergeResult<Row> {
   readonly rows: Row[]
   /** The offsets to pass as `from` to read the next page. */
   readonly next: Map<number, number>
@@ -102,7 +102,7 @@ export async function readMerged<Row>(
   client: Client,
   topic: string,
   options: MergeOptions<Row>,
-): Promise<Merged<Row>> {
+): Promise<MergeResult<Row>> {
   const isOlder = options.towards === 'older'
   const maxSpan = Math.min(MAX_SPAN, 2 * options.count)
   const span = Math.max(SMALL_SPAN, Math.ceil(maxSpan / options.from.size))
@@ -276,7 +276,7 @@ async function take<Row>(
   for (const { batch, records, hasMore: goesOn } of decodedParts(bytes, options.codecs)) {
     isEmpty = false
     const { producerId, isTransactional, nextOffset } = batch
-    if (!batch.isControl) first ??= firstWanted(window, batch.baseOffset, options)
+    if (!batch.isControl) first ??= firstOffsetToKeep(window, batch.baseOffset, options)
     const decided = isAborted(batch.baseOffset) ? 'aborted' : 'committed'
     const outcome: TransactionOutcome = isUndecided ? 'undecided' : decided
     const transaction = isTransactional ? outcome : null
@@ -288,7 +288,7 @@ async function take<Row>(
       cursor.kept.push({ offset, timestamp, row: rowOf(placed, options.row) })
     }
     if (goesOn) {
-      await client.pause()
+      await client.yieldToEventLoop()
       continue
     }
     first = undefined
@@ -308,15 +308,15 @@ async function take<Row>(
  */
 function rowOf<Row>(record: PlacedRecord, row: (record: PlacedRecord) => Row): () => Row {
   if ((record.value?.length ?? 0) < LARGE_BYTES) return () => row(record)
-  const made = row(record)
-  return () => made
+  const created = row(record)
+  return () => created
 }
 
 /**
  * Returns the first offset to keep. When reading backwards, the window is extended to the start of
  * its first batch, because those records are decoded anyway.
  */
-function firstWanted<Row>(
+function firstOffsetToKeep<Row>(
   { cursor, at }: Window<Row>,
   baseOffset: number,
   { towards }: MergeOptions<Row>,
@@ -347,7 +347,7 @@ async function recover<Row>(
   }
   const error = new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
   if (!error.isRetriable) throw error
-  client.forget(topic)
+  client.invalidateTopic(topic)
   window.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
   if (!(await window.backoff.wait())) throw error
 }

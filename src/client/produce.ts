@@ -33,7 +33,7 @@ export interface ProduceOptions {
   readonly codecs?: Codecs
 }
 
-export interface Produced {
+export interface ProduceResult {
   readonly partition: number
   /** The offset of the batch's first record, or -1 with acks=0. */
   readonly baseOffset: number
@@ -58,10 +58,10 @@ export async function produce(
   topic: string,
   records: readonly OutgoingRecord[],
   options: ProduceOptions = {},
-): Promise<Produced[]> {
+): Promise<ProduceResult[]> {
   const { partitions } = await client.topic(topic, true)
   const queues = split(records, partitions.length, client.clock.now())
-  const done: Produced[] = []
+  const done: ProduceResult[] = []
   while (queues.size > 0) {
     const batches: Batch[] = []
     for (const [partition, queue] of queues) {
@@ -124,9 +124,9 @@ export async function produceBatches(
   topic: string,
   batches: readonly Batch[],
   options: ProduceOptions,
-): Promise<Produced[]> {
+): Promise<ProduceResult[]> {
   const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
-  const done: Produced[] = []
+  const done: ProduceResult[] = []
   let left = batches
   for (;;) {
     const found = await client.topic(topic, true)
@@ -136,10 +136,10 @@ export async function produceBatches(
     )
     const rounds = await Promise.all(requests.map((request) => sendTo(client, request, options)))
     const results = rounds.flat()
-    pushAll(done, results.filter((result) => !(result instanceof Retry)) as Produced[])
+    pushAll(done, results.filter((result) => !(result instanceof Retry)) as ProduceResult[])
     const again = results.filter((result) => result instanceof Retry)
     if (again.length === 0) return done
-    client.forget(topic)
+    client.invalidateTopic(topic)
     if (!(await backoff.wait())) throw again[0]!.error
     left = again.map(({ batch }) => batch)
   }
@@ -174,7 +174,7 @@ async function sendTo(
   client: Client,
   to: { leader: number; topic: TopicMetadata; group: readonly Batch[] },
   options: ProduceOptions,
-): Promise<(Produced | Retry)[]> {
+): Promise<(ProduceResult | Retry)[]> {
   const { topic, group } = to
   const acks = options.acks ?? -1
   const draft = {

@@ -15,7 +15,7 @@ const INITIAL_TAGS = 512
  * failed. The offset is -1 or undefined if the broker did not report one. `rejectedTag` is the
  * record's `tag` if the broker has rejected this very record for its size, timestamp or validity.
  */
-export interface Delivered {
+export interface DeliveryCallback {
   (error: Error | null, offset?: number, partition?: number, rejectedTag?: number): void
   /** If present, one call of this replaces the calls for consecutive accepted records. */
   readonly accepted?: (count: number, lastOffset: number, partition: number) => void
@@ -43,7 +43,7 @@ export interface ProducerRecord extends NewRecord, Routing {}
 /** A record that is not in a batch. */
 export interface QueuedRecord {
   readonly record: ProducerRecord
-  readonly delivered: Delivered
+  readonly delivered: DeliveryCallback
 }
 
 /** Consecutive records of a batch that have the same callback and routing. */
@@ -52,7 +52,7 @@ interface Run extends Required<Omit<Routing, 'tag'>> {
   readonly firstTag: number | undefined
   /** The tag of each record, followed by spare room. Null as long as the tags are consecutive. */
   tags: Int32Array | null
-  readonly delivered: Delivered
+  readonly delivered: DeliveryCallback
   count: number
 }
 
@@ -71,7 +71,7 @@ export class ProducerBatch {
     return this.builder.count
   }
 
-  append(record: BinaryRecord & Routing, delivered: Delivered): void {
+  append(record: BinaryRecord & Routing, delivered: DeliveryCallback): void {
     const { partition = null, keySuffixBytes = 0, mayCreate, tag } = record
     this.builder.append(record)
     const last = this.runs.at(-1)
@@ -88,7 +88,7 @@ export class ProducerBatch {
     last.count++
   }
 
-  #startRun(routing: Routing, delivered: Delivered): void {
+  #startRun(routing: Routing, delivered: DeliveryCallback): void {
     const { partition = null, keySuffixBytes = 0, mayCreate, tag: firstTag } = routing
     this.runs.push({
       delivered,
@@ -178,7 +178,7 @@ function grownTags({ firstTag = 0, tags, count }: Run): Int32Array {
 export function appendTo(
   queue: ProducerBatch[],
   record: BinaryRecord & Routing,
-  delivered: Delivered,
+  delivered: DeliveryCallback,
   placement = 0,
 ): void {
   const last = queue.at(-1)

@@ -142,7 +142,7 @@ export function pendingBytesOf(topics: Iterable<TopicState>): number {
   return bytes
 }
 
-export function takeUnplaced(topic: TopicState): (QueuedRecord | RecordBuffer)[] {
+export function takeUnpartitioned(topic: TopicState): (QueuedRecord | RecordBuffer)[] {
   topic.unplacedBytes = 0
   return topic.unplaced.splice(0)
 }
@@ -215,7 +215,7 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
 }
 
 /** Moves the records of a batch that was not appended back to the front of the queue. */
-export function unbatch(partitionQueue: PartitionQueue): void {
+export function requeueBatch(partitionQueue: PartitionQueue): void {
   // Copy the records, because a connection may still refer to the bytes of an earlier attempt.
   const { records } = partitionQueue.batch!
   const copy = new ProducerBatch(records.placement)
@@ -232,7 +232,7 @@ export function recordsOf(
 }
 
 /** Returns the distinct `mayCreate` callbacks of the topic's pending records. */
-export function creatorsOf({
+export function mayCreateCallbacksOf({
   unplaced,
   partitionQueues,
 }: TopicState): Set<ProducerRecord['mayCreate']> {
@@ -254,7 +254,9 @@ export async function mayBeCreated(topic: TopicState): Promise<boolean> {
   const rejecting = new Set<ProducerRecord['mayCreate']>()
   // Loop, because records with other callbacks may arrive while a callback is being awaited.
   for (;;) {
-    const untried = [...creatorsOf(topic)].filter((mayCreate) => !rejecting.has(mayCreate))
+    const untried = [...mayCreateCallbacksOf(topic)].filter(
+      (mayCreate) => !rejecting.has(mayCreate),
+    )
     if (untried.length === 0) return false
     for (const mayCreate of untried) {
       if (mayCreate === undefined || (await mayCreate(topic.name))) return true

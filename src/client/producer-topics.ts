@@ -6,7 +6,7 @@ import { errors } from '../../protocol/errors.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { asError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
 import type { Partitioner } from './partitioner.ts'
-import { creatorsOf, mayBeCreated, type TopicState } from './producer-queues.ts'
+import { mayCreateCallbacksOf, mayBeCreated, type TopicState } from './producer-queues.ts'
 import { MAX_STALE_METADATA_MS, Staleness } from './stale-metadata.ts'
 
 export interface TopicLookupOptions {
@@ -79,7 +79,7 @@ export class ProducerTopics {
 
   forget(topic: TopicState): void {
     topic.found = null
-    this.#client.forget(topic.name)
+    this.#client.invalidateTopic(topic.name)
   }
 
   /** Fetches the topic's metadata, retrying until it succeeds or fails permanently. */
@@ -109,7 +109,7 @@ export class ProducerTopics {
         if (needsRepartitioning(topic, found) && isInFlight(topic)) await backoff.wait()
         else topic.found = found
       } catch (error) {
-        if (isFinal(error)) {
+        if (isPermanentFailure(error)) {
           this.#events.failed(topic, asError(error))
           // The callbacks of the failed records may have sent new ones.
           if (topic.unplaced.length === 0) break
@@ -157,7 +157,7 @@ export class ProducerTopics {
    */
   async #findOrCreate(topic: TopicState): Promise<TopicMetadata> {
     const { name } = topic
-    if (creatorsOf(topic).has(undefined)) return this.#client.availableTopic(name, true)
+    if (mayCreateCallbacksOf(topic).has(undefined)) return this.#client.availableTopic(name, true)
     try {
       return await this.#client.availableTopic(name)
     } catch (error) {
@@ -208,7 +208,7 @@ function outdatedIdError(topic: string): KafkaError {
  * Returns whether a topic lookup has failed permanently, because the error is not retriable, the
  * client is unusable or the topic is still missing.
  */
-function isFinal(error: unknown): boolean {
+function isPermanentFailure(error: unknown): boolean {
   if (!(error instanceof KafkaError)) return isClientUnusable(error)
   return !error.isRetriable || error.errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION
 }

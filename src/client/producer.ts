@@ -16,16 +16,21 @@ import { asError, ClientError, hasCode, isClientUnusable, KafkaError } from './e
 import type { Link } from './link.ts'
 import { partitionFor } from './partitioner.ts'
 import { appendTo, BATCH_BYTES } from './producer-batch.ts'
-import type { Delivered, ProducerBatch, ProducerRecord, QueuedRecord } from './producer-batch.ts'
-import { memoryOf, NO_PRODUCER_ID, pendingBytesOf, takeUnplaced } from './producer-queues.ts'
-import { assertInSequence, nextBatch, queueOf, recordsOf, unbatch } from './producer-queues.ts'
+import type {
+  DeliveryCallback,
+  ProducerBatch,
+  ProducerRecord,
+  QueuedRecord,
+} from './producer-batch.ts'
+import { memoryOf, NO_PRODUCER_ID, pendingBytesOf, takeUnpartitioned } from './producer-queues.ts'
+import { assertInSequence, nextBatch, queueOf, recordsOf, requeueBatch } from './producer-queues.ts'
 import type { ProducerIdAndEpoch, PartitionQueue, TopicState } from './producer-queues.ts'
 import { needsRepartitioning, ProducerTopics, type TopicLookupOptions } from './producer-topics.ts'
 import { RecordBuffer } from './record-buffer.ts'
 import { recordsField, splitIntoRequests } from './request-size.ts'
 import type { TopicPartition } from './topic-partition.ts'
 
-export type { Delivered, ProducerIdAndEpoch, ProducerRecord }
+export type { DeliveryCallback, ProducerIdAndEpoch, ProducerRecord }
 
 export interface ProducerOptions extends TopicLookupOptions {
   /**
@@ -42,7 +47,7 @@ export interface ProducerOptions extends TopicLookupOptions {
    * recovers. Retries have no deadline, so the caller has to report this or give up with `close`. A
    * long throttle is reported as THROTTLING_QUOTA_EXCEEDED.
    */
-  readonly trouble?: (error: Error | null) => void
+  readonly onRetriableError?: (error: Error | null) => void
   /** `send` fails while records of this total size are pending (buffer.memory). Default: 256 MB. */
   readonly maxPendingBytes?: number
 }
@@ -64,24 +69,24 @@ export interface Transactions {
    * Adds the partitions to the transaction and resolves when they can be written to. If it rejects,
    * their batches fail.
    */
-  enlist(partitions: readonly TopicPartition[]): Promise<void>
+  addToTransaction(partitions: readonly TopicPartition[]): Promise<void>
 }
 
 /** Far above the limits at which the commands and add-ons stop reading their input. */
 const MAX_PENDING_BYTES = 256 * 1024 * 1024
 /** The first version of Produce that addresses topics by id. */
-const FIRST_BY_ID = 13
-/** A throttle of at least this duration is reported to the `trouble` callback. */
+const TOPIC_ID_VERSION = 13
+/** A throttle of at least this duration is reported to the `onRetriableError` callback. */
 const LONG_THROTTLE_MS = 5000
 /**
  * A batch gets its own request once the broker has dropped the connection this many times for it.
  */
-const SUSPECT_DROPS = 2
+const ISOLATE_AFTER_DISCONNECTS = 2
 /**
  * After this many closed connections, a batch with a single large record fails with
  * MESSAGE_TOO_LARGE.
  */
-const MAX_DROPS = 10
+const MAX_DISCONNECTS = 10
 const THROTTLE_STEP_MS = 1000
 
 /** The result for one partition in a Produce response. */
@@ -132,9 +137,9 @@ export class Producer {
   readonly #acks: -1 | 0 | 1
   readonly #topics: ProducerTopics
   /** Partitions that have records to send and no request in flight. */
-  readonly #ready = new Set<PartitionQueue>()
+  readonly #readyQueues = new Set<PartitionQueue>()
   /** Partitions whose last attempt failed. */
-  readonly #failing = new Set<PartitionQueue>()
+  readonly #failingQueues = new Set<PartitionQueue>()
   /** An upper bound for the size of the pending records. It is corrected only at the limit. */
   #pendingBytes = 0
   /** Whether records have completed since that correction. */
@@ -144,8 +149,8 @@ export class Producer {
   #isScheduled = false
   #isClosed = false
   /** The failed assertion that closed the producer. */
-  #brokenBy: Error | undefined
-  #isTroubled = false
+  #fatalError: Error | undefined
+  #hasReportedError = false
 
   constructor(options: ProducerOptions, transactions?: Transactions) {
     this.#transactions = transactions
@@ -154,7 +159,7 @@ export class Producer {
     this.#acks = options.acks ?? -1
     this.#identity = this.#acks === -1 ? null : NO_PRODUCER_ID
     this.#topics = new ProducerTopics(options, {
-      found: (topic, found) => this.#place(topic, found),
+      found: (topic, found) => this.#partitionRecords(topic, found),
       retrying: (error) => this.#reportError(error),
       failed: (topic, error) => this.#failTopic(topic, error),
     })
@@ -165,7 +170,7 @@ export class Producer {
    * among records sent to the same explicit `partition`, and among records with the same key as
    * long as the partition count does not change. Fails with BUFFER_FULL at `maxPendingBytes`.
    */
-  send(topic: string, record: ProducerRecord, delivered: Delivered): void {
+  send(topic: string, record: ProducerRecord, delivered: DeliveryCallback): void {
     if (this.#isClosed) return delivered(this.#closedError())
     if (this.#isFull()) return delivered(this.#fullError(topic))
     const bytes = memoryOf(record)
@@ -195,7 +200,7 @@ export class Producer {
    * `maxPendingBytes` does not apply, because the records are in memory already. The caller must
    * wait for `delivered` before it fills more buffers.
    */
-  sendAll(buffer: RecordBuffer, delivered: Delivered): void {
+  sendAll(buffer: RecordBuffer, delivered: DeliveryCallback): void {
     if (this.#isClosed) return delivered(this.#closedError())
     buffer.whenDelivered(delivered)
     const known = this.#topics.get(buffer.topic)
@@ -214,11 +219,11 @@ export class Producer {
     this.#topics.close()
     const error = this.#closedError('The producer was closed before the record was acknowledged')
     for (const topic of this.#topics.all()) this.#failTopic(topic, error)
-    this.#ready.clear()
+    this.#readyQueues.clear()
   }
 
   #closedError(message = 'The producer is closed'): Error {
-    return this.#brokenBy ?? new ClientError('CLOSED', message)
+    return this.#fatalError ?? new ClientError('CLOSED', message)
   }
 
   #isFull(): boolean {
@@ -242,7 +247,7 @@ export class Producer {
     topic: TopicState,
     found: TopicMetadata,
     record: ProducerRecord,
-    delivered: Delivered,
+    delivered: DeliveryCallback,
   ): void {
     // The callback of a preceding record may have closed the producer.
     if (this.#isClosed) return delivered(this.#closedError())
@@ -252,7 +257,7 @@ export class Producer {
     }
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
     appendTo(partitionQueue.queue, record, delivered, topic.placement)
-    if (partitionQueue.batch === null) this.#wake(partitionQueue)
+    if (partitionQueue.batch === null) this.#markReady(partitionQueue)
   }
 
   #enqueueAll(topic: TopicState, found: TopicMetadata, buffer: RecordBuffer): void {
@@ -266,21 +271,21 @@ export class Producer {
       const partitionQueue = queueOf(topic, partition, this.#client.clock)
       for (const batch of batches) batch.placement = topic.placement
       pushAll(partitionQueue.queue, batches)
-      if (partitionQueue.batch === null) this.#wake(partitionQueue)
+      if (partitionQueue.batch === null) this.#markReady(partitionQueue)
     }
   }
 
-  #wake(partitionQueue: PartitionQueue): void {
+  #markReady(partitionQueue: PartitionQueue): void {
     if (
       partitionQueue.isSent ||
       (partitionQueue.batch === null && partitionQueue.queue.length === 0)
     )
       return
-    this.#ready.add(partitionQueue)
-    this.#flushLater()
+    this.#readyQueues.add(partitionQueue)
+    this.#scheduleFlush()
   }
 
-  #flushLater(): void {
+  #scheduleFlush(): void {
     if (this.#isScheduled || this.#isClosed) return
     this.#isScheduled = true
     this.#client.clock.endOfTurn(() => {
@@ -296,11 +301,11 @@ export class Producer {
   #flush(): void {
     const identity = this.#transactions?.identity() ?? this.#identity
     if (identity === null) {
-      if (this.#ready.size > 0) void this.#initProducerId()
+      if (this.#readyQueues.size > 0) void this.#initProducerId()
       return
     }
     const groups = new Map<number, PartitionQueue[]>()
-    for (const partitionQueue of this.#ready) {
+    for (const partitionQueue of this.#readyQueues) {
       // With acks=0, a closed connection is the only sign that the leader has moved.
       if (partitionQueue.link?.isOpen() === false) {
         partitionQueue.link = null
@@ -311,7 +316,7 @@ export class Producer {
         void this.#topics.lookUp(partitionQueue.topic)
         continue
       }
-      this.#ready.delete(partitionQueue)
+      this.#readyQueues.delete(partitionQueue)
       partitionQueue.batch ??= nextBatch(
         partitionQueue,
         identity,
@@ -328,7 +333,7 @@ export class Producer {
       else group.push(partitionQueue)
     }
     const sizeOf = ({ batch, topic }: PartitionQueue): number =>
-      batch!.drops >= SUSPECT_DROPS ? Infinity : batch!.bytes.length + topic.name.length
+      batch!.drops >= ISOLATE_AFTER_DISCONNECTS ? Infinity : batch!.bytes.length + topic.name.length
     const requests = Array.from(groups, ([leaderId, partitionQueues]) => {
       return { leaderId, parts: splitIntoRequests(partitionQueues, sizeOf) }
     })
@@ -346,8 +351,12 @@ export class Producer {
     // socket.request.max.bytes. It gets its own connection, so that the broker does not close the
     // shared one.
     const { drops, bytes } = all[0]!.batch!
-    const isIsolated = drops >= SUSPECT_DROPS && bytes.length > BATCH_BYTES
-    if (this.#transactions !== undefined && !(await this.#enlist(this.#transactions, all))) return
+    const isIsolated = drops >= ISOLATE_AFTER_DISCONNECTS && bytes.length > BATCH_BYTES
+    if (
+      this.#transactions !== undefined &&
+      !(await this.#addToTransaction(this.#transactions, all))
+    )
+      return
     const client = isIsolated ? this.#client.fork() : this.#client
     let partitionQueues = all
     let link: Link | undefined
@@ -361,7 +370,7 @@ export class Producer {
       if (partitionQueues.length > 0) await this.#request(link, partitionQueues)
     } catch (error) {
       if (asError(error).name === 'BrokenInvariant') {
-        this.#brokenBy = asError(error)
+        this.#fatalError = asError(error)
         this.close()
       }
       for (const partitionQueue of partitionQueues)
@@ -417,7 +426,7 @@ export class Producer {
         this.#handleResponse(partitionQueue, { errorCode: errors.NONE })
       return
     }
-    const isByName = (link.version(Produce, produceVersion) ?? 0) < FIRST_BY_ID
+    const isByName = (link.version(Produce, produceVersion) ?? 0) < TOPIC_ID_VERSION
     for (const { batch } of partitionQueues) batch!.wasSentByName ||= isByName
     const { responses } = await link.call({ api: Produce, draft, maxVersion: produceVersion })
     for (const [{ name, placedBy }, group] of requested) {
@@ -437,7 +446,7 @@ export class Producer {
   /** Ends an attempt whose records were failed while it was in progress. */
   #release(partitionQueue: PartitionQueue): void {
     partitionQueue.isSent = false
-    this.#wake(partitionQueue)
+    this.#markReady(partitionQueue)
   }
 
   /** Handles an attempt without a response. `wasSent` is false if there was no connection. */
@@ -449,7 +458,7 @@ export class Producer {
     const isDropped = wasSent && (error as { code?: unknown }).code === 'CONNECTION_LOST'
     batch.drops = isDropped ? batch.drops + 1 : 0
     if (isClientUnusable(error)) return this.#failTopic(partitionQueue.topic, error)
-    if (batch.drops <= SUSPECT_DROPS) return this.#scheduleRetry(partitionQueue, error)
+    if (batch.drops <= ISOLATE_AFTER_DISCONNECTS) return this.#scheduleRetry(partitionQueue, error)
     const what =
       `The broker closed the connection ${batch.drops} times while the producer was sending ` +
       `a batch of ${batch.bytes.length} bytes for ` +
@@ -457,7 +466,11 @@ export class Producer {
       'socket.request.max.bytes on the broker'
     // A batch of several records is retried unchanged. An earlier attempt may have been appended,
     // so splitting the batch could duplicate its records.
-    if (batch.drops < MAX_DROPS || batch.records.count > 1 || batch.bytes.length <= BATCH_BYTES) {
+    if (
+      batch.drops < MAX_DISCONNECTS ||
+      batch.records.count > 1 ||
+      batch.bytes.length <= BATCH_BYTES
+    ) {
       return this.#scheduleRetry(partitionQueue, new KafkaError(errors.NETWORK_EXCEPTION, what))
     }
     this.#resetProducerId(partitionQueue)
@@ -465,12 +478,12 @@ export class Producer {
   }
 
   /** Adds the partitions to the transaction. Returns false if the batches must not be sent. */
-  async #enlist(
+  async #addToTransaction(
     transactions: Transactions,
     partitionQueues: readonly PartitionQueue[],
   ): Promise<boolean> {
     try {
-      await transactions.enlist(
+      await transactions.addToTransaction(
         partitionQueues.map(({ topic, partition }) => ({ topic: topic.name, partition })),
       )
       return !this.#isClosed
@@ -508,7 +521,7 @@ export class Producer {
     // A transaction cannot change its producer id, so it must be aborted after such an error.
     if (PRODUCER_STATE_ERRORS.includes(errorCode) && this.#transactions === undefined) {
       this.#resetProducerId(partitionQueue)
-      unbatch(partitionQueue)
+      requeueBatch(partitionQueue)
       this.#scheduleRetry(partitionQueue, error)
       return
     }
@@ -526,7 +539,7 @@ export class Producer {
       return this.#finish(partitionQueue, new KafkaError(errors.TRANSACTION_ABORTABLE, why))
     }
     const named = records.count === 1 ? [0] : recordErrors.map(({ batchIndex }) => batchIndex)
-    this.#isolate(
+    this.#isolateBadRecords(
       partitionQueue,
       error,
       named.filter((i) => i >= 0 && i < records.count),
@@ -534,7 +547,7 @@ export class Producer {
   }
 
   /** Fails the `named` records of a rejected batch, or halves the batch to find them. */
-  #isolate(partitionQueue: PartitionQueue, error: Error, named: readonly number[]): void {
+  #isolateBadRecords(partitionQueue: PartitionQueue, error: Error, named: readonly number[]): void {
     const { records } = partitionQueue.batch!
     if (records.isTagged && named.length > 0) {
       const { removed, rest } = records.without(new Set(named))
@@ -544,8 +557,8 @@ export class Producer {
         delivered(error, -1, partitionQueue.partition, record.tag)
     } else if (records.count > 1) {
       partitionQueue.most = Math.ceil(records.count / 2)
-      unbatch(partitionQueue)
-      this.#wake(partitionQueue)
+      requeueBatch(partitionQueue)
+      this.#markReady(partitionQueue)
     } else this.#finish(partitionQueue, error)
   }
 
@@ -568,36 +581,38 @@ export class Producer {
   #endBatch(partitionQueue: PartitionQueue, error: Error | null): void {
     partitionQueue.batch = null
     this.#hasShrunk = true
-    this.#failing.delete(partitionQueue)
+    this.#failingQueues.delete(partitionQueue)
     const isFinal = error === null || isRecordError(error)
-    if (isFinal && this.#failing.size === 0 && !this.#topics.isFailing) this.#recovered()
-    if (partitionQueue.queue.length > 0) this.#wake(partitionQueue)
+    if (isFinal && this.#failingQueues.size === 0 && !this.#topics.isFailing) this.#reportRecovery()
+    if (partitionQueue.queue.length > 0) this.#markReady(partitionQueue)
   }
 
   /** Schedules a retry after a backoff, to whichever broker leads the partition by then. */
   #scheduleRetry(partitionQueue: PartitionQueue, error: Error): void {
     if (this.#isClosed || (partitionQueue.batch === null && partitionQueue.queue.length === 0))
       return
-    this.#failing.add(partitionQueue)
+    this.#failingQueues.add(partitionQueue)
     this.#reportError(error)
     this.#topics.forget(partitionQueue.topic)
     const { clock } = this.#client
-    clock.at(clock.monotonic() + partitionQueue.backoff.failed(), () => this.#wake(partitionQueue))
+    clock.at(clock.monotonic() + partitionQueue.backoff.failed(), () =>
+      this.#markReady(partitionQueue),
+    )
   }
 
   /** Queues the records that were waiting for the topic's metadata. */
-  #place(topic: TopicState, found: TopicMetadata): void {
+  #partitionRecords(topic: TopicState, found: TopicMetadata): void {
     const displaced = needsRepartitioning(topic, found)
       ? this.#takeForRepartitioning(topic, found)
       : []
     if (found.partitions.length !== topic.placedBy?.count) topic.placement++
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
-    for (const item of [...displaced, ...takeUnplaced(topic)]) {
+    for (const item of [...displaced, ...takeUnpartitioned(topic)]) {
       if ('record' in item) this.#enqueue(topic, found, item.record, item.delivered)
       else this.#enqueueAll(topic, found, item)
     }
     this.#hasShrunk = true
-    this.#flushLater()
+    this.#scheduleFlush()
   }
 
   /** Removes and returns the records that have to be partitioned again. */
@@ -617,13 +632,13 @@ export class Producer {
       const isKept = mayBeThere && partitionQueue.partition < partitions.length
       if (batch !== null && !isKept) {
         if (batch.isInDoubt) this.#resetProducerId(partitionQueue)
-        unbatch(partitionQueue)
+        requeueBatch(partitionQueue)
       }
       pushAll(batches, partitionQueue.queue.splice(0))
       if (isKept) continue
       partitionQueue.backoff.succeeded()
-      this.#ready.delete(partitionQueue)
-      this.#failing.delete(partitionQueue)
+      this.#readyQueues.delete(partitionQueue)
+      this.#failingQueues.delete(partitionQueue)
     }
     return recordsOf(batches.sort((a, b) => a.placement - b.placement))
   }
@@ -648,12 +663,12 @@ export class Producer {
       onRetry: (error) => this.#reportError(error),
     }).catch(() => NO_PRODUCER_ID)
     this.#isIdentityRequested = false
-    this.#flushLater()
+    this.#scheduleFlush()
   }
 
   /** Fails all pending records of a topic. */
   #failTopic(topic: TopicState, error: Error): void {
-    const lost: (QueuedRecord | ProducerBatch | RecordBuffer)[] = takeUnplaced(topic)
+    const lost: (QueuedRecord | ProducerBatch | RecordBuffer)[] = takeUnpartitioned(topic)
     for (const partitionQueue of topic.partitionQueues.values()) {
       if (partitionQueue.batch !== null) {
         this.#resetProducerId(partitionQueue)
@@ -662,8 +677,8 @@ export class Producer {
       pushAll(lost, partitionQueue.queue)
       partitionQueue.batch = null
       partitionQueue.queue = []
-      this.#ready.delete(partitionQueue)
-      this.#failing.delete(partitionQueue)
+      this.#readyQueues.delete(partitionQueue)
+      this.#failingQueues.delete(partitionQueue)
     }
     this.#hasShrunk = true
     for (const { delivered } of recordsOf(lost)) delivered(error)
@@ -671,13 +686,13 @@ export class Producer {
 
   #reportError(error: Error): void {
     if (this.#isClosed) return
-    this.#isTroubled = true
-    this.#options.trouble?.(error)
+    this.#hasReportedError = true
+    this.#options.onRetriableError?.(error)
   }
 
-  #recovered(): void {
-    if (!this.#isTroubled) return
-    this.#isTroubled = false
-    this.#options.trouble?.(null)
+  #reportRecovery(): void {
+    if (!this.#hasReportedError) return
+    this.#hasReportedError = false
+    this.#options.onRetriableError?.(null)
   }
 }

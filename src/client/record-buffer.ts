@@ -5,7 +5,7 @@ import type { BinaryRecord } from '../../protocol/records/builder.ts'
 import type { TopicMetadata } from './client.ts'
 import {
   appendTo,
-  type Delivered,
+  type DeliveryCallback,
   type ProducerBatch,
   type QueuedRecord,
   type Routing,
@@ -17,7 +17,7 @@ export class RecordBuffer {
   /** The batches, by partition. */
   readonly queues = new Map<number, ProducerBatch[]>()
   /** The same queues, indexed by partition, which is faster to look up for each record. */
-  readonly #indexed: (ProducerBatch[] | undefined)[] = []
+  readonly #queuesByPartition: (ProducerBatch[] | undefined)[] = []
   readonly #metadata: TopicMetadata | null
   readonly #partitioning: Partitioning
   /** The offset of the last acknowledged record, indexed by partition. */
@@ -25,9 +25,9 @@ export class RecordBuffer {
   #highestPartition = 0
   #pending = 0
   #failure: Error | null = null
-  #done: Delivered = () => undefined
-  #failed: (error: Error) => void = () => undefined
-  #rejected: (error: Error, tag: number) => Error | null = (error) => error
+  #onDelivered: DeliveryCallback = () => undefined
+  #onFailed: (error: Error) => void = () => undefined
+  #onRejected: (error: Error, tag: number) => Error | null = (error) => error
 
   /** Internal: use `createBuffer` of a producer. `metadata` is null if it is not known yet. */
   constructor(topic: string, metadata: TopicMetadata | null, partitioning: Partitioning) {
@@ -62,10 +62,11 @@ export class RecordBuffer {
   add(record: BinaryRecord & Routing): void {
     const metadata = this.#metadata
     const partition = metadata === null ? 0 : partitionFor(record, metadata, this.#partitioning)
-    const known = this.#indexed[partition]
+    const known = this.#queuesByPartition[partition]
     const queue = known ?? []
     appendTo(queue, record, this.#delivered)
-    if (known === undefined) this.queues.set(partition, (this.#indexed[partition] = queue))
+    if (known === undefined)
+      this.queues.set(partition, (this.#queuesByPartition[partition] = queue))
     this.#highestPartition = Math.max(this.#highestPartition, record.partition ?? 0)
     this.#pending++
   }
@@ -85,13 +86,13 @@ export class RecordBuffer {
    * Sets the function to call when every record has been delivered or has failed. It receives the
    * first error, and the offset of the record that was acknowledged last.
    */
-  whenDelivered(done: Delivered): void {
-    this.#done = done
+  whenDelivered(done: DeliveryCallback): void {
+    this.#onDelivered = done
   }
 
   /** Sets a function to call as soon as the first record has failed. */
   whenFailed(failed: (error: Error) => void): void {
-    this.#failed = failed
+    this.#onFailed = failed
   }
 
   /**
@@ -100,7 +101,7 @@ export class RecordBuffer {
    * record. A transaction then stays open.
    */
   whenRejected(rejected: (error: Error, tag: number) => Error | null): void {
-    this.#rejected = rejected
+    this.#onRejected = rejected
   }
 
   /** Returns the offset after a partition's last acknowledged record, or NaN if it is unknown. */
@@ -109,19 +110,19 @@ export class RecordBuffer {
     return offset < 0 ? NaN : offset + 1
   }
 
-  readonly #delivered: Delivered = Object.assign(this.#completeOne.bind(this), {
+  readonly #delivered: DeliveryCallback = Object.assign(this.#completeOne.bind(this), {
     accepted: this.#accept.bind(this),
   })
 
   #accept(count: number, lastOffset?: number, partition?: number): void {
     if (partition !== undefined) this.#lastOffsets[partition] = lastOffset
-    if ((this.#pending -= count) === 0) this.#done(this.#failure, lastOffset)
+    if ((this.#pending -= count) === 0) this.#onDelivered(this.#failure, lastOffset)
   }
 
   #completeOne(cause: Error | null, offset?: number, partition?: number, tag?: number): void {
     if (cause === null) return this.#accept(1, offset, partition)
-    const error = tag === undefined ? cause : this.#rejected(cause, tag)
-    if (error !== null && this.#failure === null) this.#failed((this.#failure = error))
-    if (--this.#pending === 0) this.#done(this.#failure, offset)
+    const error = tag === undefined ? cause : this.#onRejected(cause, tag)
+    if (error !== null && this.#failure === null) this.#onFailed((this.#failure = error))
+    if (--this.#pending === 0) this.#onDelivered(this.#failure, offset)
   }
 }

@@ -63,7 +63,7 @@ export class StreamsGroupMember {
   /** The latest assignment received from the coordinator. */
   #target = NONE
   /** The active tasks of the last join, with their topics. */
-  #read: readonly (StreamsTask & { readonly topics: readonly string[] })[] = []
+  #activeTasks: readonly (StreamsTask & { readonly topics: readonly string[] })[] = []
   #status: NonNullable<Response['status']> = []
   #intervalMs = 0
 
@@ -99,7 +99,7 @@ export class StreamsGroupMember {
   async join(keeps: Assignment): Promise<Assignment> {
     const backoff = new Backoff(this.#client.clock, { maxMs: 100 })
     for (;;) {
-      const kept = this.kept()
+      const kept = this.retainedPartitions()
       const isGivenUp = [...keeps].every(([topic, partitions]) =>
         partitions.every((partition) => kept.get(topic)?.includes(partition)),
       )
@@ -116,7 +116,7 @@ export class StreamsGroupMember {
     const { activeTasks, standbyTasks, warmupTasks } = this.#owned
     const tasks = listOf(activeTasks)
     const topics = await this.#options.topicsOf(tasks)
-    this.#read = tasks.map((task, i) => ({ ...task, topics: topics[i]! }))
+    this.#activeTasks = tasks.map((task, i) => ({ ...task, topics: topics[i]! }))
     this.#options.standby(listOf([...standbyTasks, ...warmupTasks]))
     return this.#partitionsOf(activeTasks)
   }
@@ -135,7 +135,7 @@ export class StreamsGroupMember {
    * Returns the partitions that the member may keep reading while it rejoins. Call it after
    * `heartbeat` has returned false.
    */
-  kept(): Assignment {
+  retainedPartitions(): Assignment {
     return this.#partitionsOf(this.#target.activeTasks)
   }
 
@@ -144,7 +144,7 @@ export class StreamsGroupMember {
    * topic gained partitions. The member must then rejoin.
    */
   async isOutdated(): Promise<boolean> {
-    const read = this.#read
+    const read = this.#activeTasks
     const topics = await this.#options.topicsOf(read)
     return read.some((task, i) => task.topics.join() !== topics[i]!.join())
   }
@@ -167,7 +167,7 @@ export class StreamsGroupMember {
 
   /** Returns the partitions that the member currently reads for the given tasks. */
   #partitionsOf(ids: TaskIds): Assignment {
-    const tasks = this.#read.filter(({ subtopologyId, partition }) =>
+    const tasks = this.#activeTasks.filter(({ subtopologyId, partition }) =>
       ids.some((one) => one.subtopologyId === subtopologyId && one.partitions.includes(partition)),
     )
     return numbersByTopic(
@@ -178,7 +178,7 @@ export class StreamsGroupMember {
   #resetState(): void {
     this.#epoch = JOINING
     this.#owned = this.#target = NONE
-    this.#read = []
+    this.#activeTasks = []
   }
 
   /**
@@ -200,14 +200,14 @@ export class StreamsGroupMember {
         throw new KafkaError(response.errorCode, response.errorMessage ?? `group ${this.#groupId}`)
       }
     } catch (error) {
-      this.#coordinator.forget()
+      this.#coordinator.invalidate()
       this.#client.rotateBroker()
       throw error
     }
-    this.#take(response)
+    this.#applyResponse(response)
   }
 
-  #take({ memberEpoch, heartbeatIntervalMs, status, ...tasks }: Response): void {
+  #applyResponse({ memberEpoch, heartbeatIntervalMs, status, ...tasks }: Response): void {
     this.#epoch = memberEpoch
     this.#intervalMs = heartbeatIntervalMs
     const { activeTasks, standbyTasks, warmupTasks } = tasks

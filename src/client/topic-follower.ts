@@ -23,7 +23,7 @@ export interface TopicFollowerOptions {
   /** Called when a topic has been deleted or recreated. The follower stops reading that topic. */
   readonly gone: (topic: string) => void
   /** Called once for each failure that persists. The follower keeps retrying. */
-  readonly trouble?: ((error: Error) => void) | undefined
+  readonly onRetriableError?: ((error: Error) => void) | undefined
 }
 
 const FETCH_OPTIONS = {
@@ -45,7 +45,7 @@ export class TopicFollower {
   #isClosed = false
 
   constructor(options: TopicFollowerOptions) {
-    const { client, codecs, trouble } = options
+    const { client, codecs, onRetriableError } = options
     this.#options = options
     this.#metadataClient = client.fork()
     this.#notifier = new Notifier(client.clock)
@@ -54,16 +54,16 @@ export class TopicFollower {
       fetching: client,
       notifier: this.#notifier,
       isFatal: () => false,
-      described: (topic: TopicMetadata, isRecreated: boolean) => {
+      onTopicMetadata: (topic: TopicMetadata, isRecreated: boolean) => {
         const name = topic.name!
         if (!isRecreated && topic.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) {
-          return this.grow(name, topic.partitions.length)
+          return this.addNewPartitions(name, topic.partitions.length)
         }
         this.remove(name)
         options.gone(name)
       },
     }
-    this.#fetcher = new Fetcher(owner, { ...FETCH_OPTIONS, codecs, trouble })
+    this.#fetcher = new Fetcher(owner, { ...FETCH_OPTIONS, codecs, onRetriableError })
     void this.#run()
   }
 
@@ -76,11 +76,11 @@ export class TopicFollower {
     this.#topics.set(topic, new Set())
     for (const [partition, offset] of from) this.#addPartition(topic, partition, offset)
     // Every topic has a partition 0. The lookup of its leader finds the other partitions.
-    this.grow(topic, 1)
+    this.addNewPartitions(topic, 1)
   }
 
   /** Starts reading the new partitions of a topic that now has `partitionCount` partitions. */
-  grow(topic: string, partitionCount: number): void {
+  addNewPartitions(topic: string, partitionCount: number): void {
     for (let partition = 0; partition < partitionCount; partition++) {
       if (this.#topics.get(topic)?.has(partition) === false) this.#addPartition(topic, partition, 0)
     }
@@ -107,7 +107,7 @@ export class TopicFollower {
   }
 
   async #run(): Promise<void> {
-    const { take, trouble } = this.#options
+    const { take, onRetriableError } = this.#options
     while (!this.#isClosed) {
       const polled = this.#fetcher.step()
       const sets = polled.map(({ topic }) => this.#topics.get(topic))
@@ -117,7 +117,7 @@ export class TopicFollower {
         try {
           await take({ topic, partition }, records)
         } catch (error) {
-          trouble?.(asError(error))
+          onRetriableError?.(asError(error))
         }
       }
       await this.#fetcher.ready()

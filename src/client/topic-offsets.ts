@@ -19,7 +19,7 @@ export const LAST_STABLE = 'last stable'
 export type StartingPoint = 'earliest' | 'latest' | { readonly timestamp: number }
 
 /** The part of a topic's metadata that identifies its partition leaders. */
-interface LedTopic {
+interface TopicLeaders {
   readonly name: string | null
   readonly partitions: readonly { readonly partitionIndex: number; readonly leaderId: number }[]
 }
@@ -30,7 +30,7 @@ interface LedTopic {
  */
 export async function topicOffsets(
   client: Client,
-  topics: readonly LedTopic[],
+  topics: readonly TopicLeaders[],
   place: number | typeof LAST_STABLE,
 ): Promise<GroupOffsets> {
   const timestamp = place === LAST_STABLE ? LATEST : place

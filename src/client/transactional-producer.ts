@@ -15,7 +15,7 @@ import type { TopicPartitionOffset } from './consumer.ts'
 import { asError, ClientError, hasCode, isRetriableError, KafkaError } from './errors.ts'
 import { type ConsumerGroupMetadata, NO_EPOCH } from './group-offsets.ts'
 import {
-  type Delivered,
+  type DeliveryCallback,
   type ProducerIdAndEpoch,
   Producer,
   type ProducerOptions,
@@ -51,7 +51,7 @@ const TIMEOUT_MS = 60_000
  * The retry delay after CONCURRENT_TRANSACTIONS, while the previous transaction's markers are being
  * written.
  */
-const CONCURRENT_MS = 20
+const CONCURRENT_TXN_RETRY_MS = 20
 const NO_PRODUCER_ID: ProducerIdAndEpoch = { producerId: -1, producerEpoch: -1 }
 
 interface Request<Q extends Shape, R extends Shape> {
@@ -78,12 +78,12 @@ export class TransactionalProducer {
   /** The first failure in the open transaction, which can then only be aborted. */
   #failure: Error | undefined
   #pending = 0
-  #flushed: (() => void)[] = []
+  #flushWaiters: (() => void)[] = []
   /**
    * The partitions and groups that have been added to the transaction. Used only in protocol
    * version 1.
    */
-  readonly #enlisted = new Set<string>()
+  readonly #addedToTransaction = new Set<string>()
   #enlisting: Promise<unknown> = Promise.resolve()
 
   private constructor(options: TransactionalProducerOptions) {
@@ -111,11 +111,11 @@ export class TransactionalProducer {
    * Queues a record like `Producer.send`, and begins a transaction if none is open. If a record
    * fails, all later records in the transaction fail too and `commit` rejects.
    */
-  send(topic: string, record: ProducerRecord, delivered?: Delivered): void {
+  send(topic: string, record: ProducerRecord, delivered?: DeliveryCallback): void {
     this.#begin()
     if (this.#failure !== undefined) return delivered?.(this.#failure)
     this.#producer ??= this.#newProducer()
-    this.#producer.send(topic, record, this.#tracked(delivered))
+    this.#producer.send(topic, record, this.#trackDelivery(delivered))
   }
 
   /** Returns an empty buffer for `sendAll`. */
@@ -124,22 +124,22 @@ export class TransactionalProducer {
   }
 
   /** Like `send`, for the records of a buffer. See `Producer.sendAll`. */
-  sendAll(buffer: RecordBuffer, delivered: Delivered): void {
+  sendAll(buffer: RecordBuffer, delivered: DeliveryCallback): void {
     this.#begin()
     if (this.#failure !== undefined) return delivered(this.#failure)
     this.#producer ??= this.#newProducer()
     // The first failure must stop the other records at once, not when they have been delivered.
     buffer.whenFailed((error) => this.#fail(error))
-    this.#producer.sendAll(buffer, this.#tracked(delivered))
+    this.#producer.sendAll(buffer, this.#trackDelivery(delivered))
   }
 
   /** Wraps a callback, so that the transaction waits for its call and fails if it gets an error. */
-  #tracked(delivered: Delivered | undefined): Delivered {
+  #trackDelivery(delivered: DeliveryCallback | undefined): DeliveryCallback {
     this.#pending++
     return (error, offset) => {
       if (error !== null) this.#fail(error)
       delivered?.(error === null ? null : this.#failure!, offset)
-      if (--this.#pending === 0) for (const resolve of this.#flushed.splice(0)) resolve()
+      if (--this.#pending === 0) for (const resolve of this.#flushWaiters.splice(0)) resolve()
     }
   }
 
@@ -217,7 +217,7 @@ export class TransactionalProducer {
   }
 
   async #flush(): Promise<void> {
-    if (this.#pending > 0) await new Promise<void>((resolve) => this.#flushed.push(resolve))
+    if (this.#pending > 0) await new Promise<void>((resolve) => this.#flushWaiters.push(resolve))
     if (this.#failure !== undefined) throw this.#failure
   }
 
@@ -228,7 +228,7 @@ export class TransactionalProducer {
         transactionalId: this.#options.transactionalId,
         produceVersion: VERSIONS[this.#protocol].produce,
         identity: () => this.#identity,
-        enlist: (partitions) => {
+        addToTransaction: (partitions) => {
           // Add partitions one request at a time, because the coordinator rejects concurrent
           // additions.
           const enlisted = this.#enlisting.then(() => this.#addPartitions(partitions))
@@ -258,7 +258,7 @@ export class TransactionalProducer {
 
   async #addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#protocol === 2 || this.#failure !== undefined) return
-    const fresh = partitions.filter((one) => !this.#enlisted.has(nameOf(one)))
+    const fresh = partitions.filter((one) => !this.#addedToTransaction.has(nameOf(one)))
     if (fresh.length === 0) return
     const { transactionalId, producerId, producerEpoch } = this.#producerFields()
     await this.#send(this.#coordinator, {
@@ -278,7 +278,7 @@ export class TransactionalProducer {
           .map(({ partitionErrorCode }) => partitionErrorCode)
           .filter((code) => code !== errors.OPERATION_NOT_ATTEMPTED),
     })
-    for (const one of fresh) this.#enlisted.add(nameOf(one))
+    for (const one of fresh) this.#addedToTransaction.add(nameOf(one))
   }
 
   async #addGroup(groupId: string): Promise<void> {
@@ -288,7 +288,7 @@ export class TransactionalProducer {
       draft: { ...this.#producerFields(), groupId },
       codesOf: ({ errorCode }) => [errorCode],
     })
-    this.#enlisted.add(`group ${groupId}`)
+    this.#addedToTransaction.add(`group ${groupId}`)
   }
 
   async #commitOffsets(
@@ -327,7 +327,7 @@ export class TransactionalProducer {
     this.#state = 'ending'
     // With transaction version 1, the coordinator rejects EndTxn if nothing was added to the
     // transaction.
-    if (this.#protocol === 2 || this.#enlisted.size > 0) {
+    if (this.#protocol === 2 || this.#addedToTransaction.size > 0) {
       const { producerId, producerEpoch } = await this.#send(this.#coordinator, {
         api: EndTxn,
         maxVersion: VERSIONS[this.#protocol].end,
@@ -336,7 +336,7 @@ export class TransactionalProducer {
       })
       if (producerId >= 0) this.#identity = { producerId, producerEpoch }
     }
-    this.#enlisted.clear()
+    this.#addedToTransaction.clear()
     if (this.#state === 'ending') this.#state = 'ready'
   }
 
@@ -353,10 +353,10 @@ export class TransactionalProducer {
     coordinator: Coordinator,
     { api, maxVersion, draft, codesOf }: Request<Q, R>,
   ): Promise<Read<R>> {
-    const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, trouble } = this.#options
+    const { transactionalId, transactionTimeoutMs = TIMEOUT_MS, onRetriableError } = this.#options
     const client = this.#client
     const deadline = client.clock.monotonic() + transactionTimeoutMs
-    const backoff = client.backoff(trouble)
+    const backoff = client.backoff(onRetriableError)
     const errorOf = (response: Read<R>): number | undefined =>
       codesOf(response).find((code) => code !== errors.NONE)
     const send = (to: number): Promise<Read<R>> => client.send(api, draft, { to, maxVersion })
@@ -372,8 +372,8 @@ export class TransactionalProducer {
       } catch (error) {
         if (!isRetriableError(error) || client.clock.monotonic() >= deadline) throw error
         const isConcurrent = hasCode(error, errors.CONCURRENT_TRANSACTIONS)
-        if (!isConcurrent) coordinator.forget()
-        await client.sleep(isConcurrent ? CONCURRENT_MS : backoff.failed(error))
+        if (!isConcurrent) coordinator.invalidate()
+        await client.sleep(isConcurrent ? CONCURRENT_TXN_RETRY_MS : backoff.failed(error))
       }
     }
   }

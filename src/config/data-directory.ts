@@ -1,6 +1,6 @@
 // Creates and locks a broker's data directory, and turns failures (locked by another process, not
 // writable) into clear error messages. Formatting the directory is done elsewhere.
-import { makeDirectory } from '../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../storage/fs/durable-directory.ts'
 import type { DirectoryLock, FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { join } from '../../storage/fs/path.ts'
@@ -26,7 +26,7 @@ export async function claimDataDirectory(
 ): Promise<DirectoryLock> {
   try {
     const existed = fs.stat(directory) !== undefined
-    makeDirectory(fs, directory)
+    createDirectory(fs, directory)
     probeWrite(fs, directory)
     // Keep a data directory that is inside a Git checkout from being committed.
     if (!existed) writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))

@@ -184,7 +184,9 @@ function brokerEntry(layers: ConfigLayers, name: string): DescribedConfig {
   const isSensitive = key === undefined || key.kind === 'password'
   const synonyms = brokerSynonyms(layers, name)
   const isOwnKey = brokerKey(name) !== undefined
-  const text = isOwnKey ? effectiveText(layers, name as BrokerKeyName) : firstText(layers, name)
+  const text = isOwnKey
+    ? effectiveText(layers, name as BrokerKeyName)
+    : configuredText(layers, name)
   return {
     name,
     value: isSensitive ? null : text,
@@ -204,7 +206,7 @@ function clusterEntry(layers: ConfigLayers, name: string): DescribedConfig {
   return { ...entry, value, source: synonyms[0]?.source ?? CONFIG_SOURCE.default, synonyms }
 }
 
-function firstText(layers: ConfigLayers, name: string): string | null {
+function configuredText(layers: ConfigLayers, name: string): string | null {
   const { brokerOverrides, clusterOverrides, broker } = layers
   return (
     brokerOverrides.get(name) ?? clusterOverrides.get(name) ?? broker.explicit.get(name) ?? null
@@ -214,15 +216,15 @@ function firstText(layers: ConfigLayers, name: string): string | null {
 /**
  * Keys that Kafka treats as one setting in different units. Each list is in order of precedence.
  */
-const FAMILIES: readonly (readonly string[])[] = [
+const UNIT_SYNONYMS: readonly (readonly string[])[] = [
   ['log.roll.ms', 'log.roll.hours'],
   ['log.roll.jitter.ms', 'log.roll.jitter.hours'],
   ['log.retention.ms', 'log.retention.minutes', 'log.retention.hours'],
 ]
 
-function familyOf(name: string): readonly string[] {
+function unitSynonymsOf(name: string): readonly string[] {
   if (name === 'log.flush.interval.ms') return [name, 'log.flush.scheduler.interval.ms']
-  const family = FAMILIES.find((one) => one.includes(name))
+  const family = UNIT_SYNONYMS.find((one) => one.includes(name))
   if (family) return family
   const base = withoutListenerPrefix(name)
   return base === name ? [name] : [name, base]
@@ -234,7 +236,7 @@ function familyOf(name: string): readonly string[] {
  * dropped.
  */
 function brokerSynonyms(layers: ConfigLayers, name: string): DescribedSynonym[] {
-  const family = familyOf(name)
+  const family = unitSynonymsOf(name)
   const isSensitive = isSecret(name)
   const found: DescribedSynonym[] = []
   function add(layer: Overrides, source: ConfigSource): void {

@@ -7,7 +7,7 @@ import { type ConfigLayers, effectiveText, effectiveValue, type Overrides } from
 import { validateBrokerRules, type Settings } from './rules.ts'
 import { validateValue } from './topic.ts'
 
-const CORDONED = 'cordoned.log.dirs'
+const CORDONED_DIRS_KEY = 'cordoned.log.dirs'
 
 /** Keys that can be set cluster-wide even with a listener prefix. */
 const CLUSTER_WIDE_WITH_PREFIX = new Set([
@@ -31,7 +31,7 @@ const THREAD_POOLS: readonly BrokerKeyName[] = [
 ]
 
 /** Keys that cannot be updated to 0, because no client could then connect to undo the change. */
-const NOT_ZERO: readonly BrokerKeyName[] = ['max.connections', 'max.connection.creation.rate']
+const NONZERO_KEYS: readonly BrokerKeyName[] = ['max.connections', 'max.connection.creation.rate']
 
 /**
  * Keys that cannot be updated because they are part of the broker's registration with the
@@ -67,9 +67,12 @@ export function validateBrokerConfigs(
     : { ...layers, clusterOverrides: overrides }
   // A directory that was cordoned and then removed from log.dirs must not block unrelated updates.
   const isCordonKept =
-    effectiveValue(layers, CORDONED).join() === effectiveValue(after, CORDONED).join()
+    effectiveValue(layers, CORDONED_DIRS_KEY).join() ===
+    effectiveValue(after, CORDONED_DIRS_KEY).join()
   const get: Settings = (name) =>
-    name === CORDONED && isCordonKept ? layers.broker.get(name) : effectiveValue(after, name)
+    name === CORDONED_DIRS_KEY && isCordonKept
+      ? layers.broker.get(name)
+      : effectiveValue(after, name)
   return validateTransition(layers, after, overrides) ?? validateBrokerRules(layers.broker, get)
 }
 
@@ -128,7 +131,7 @@ function validateTransition(
       return `${name} can be at most doubled in one update (the current value is ${now}).`
   }
   for (const [name, text] of overrides) {
-    const isLimit = NOT_ZERO.some((key) => key === withoutListenerPrefix(name))
+    const isLimit = NONZERO_KEYS.some((key) => key === withoutListenerPrefix(name))
     if (isLimit && Number(text) === 0) return `${name} cannot be 0.`
   }
   for (const name of LISTENER_KEYS) {

@@ -128,10 +128,13 @@ function keyOf(variable: string): string | undefined {
   if (variable.startsWith(BITNAMI_PREFIX)) {
     // Restore the underscore in the listener names SASL_SSL and SASL_PLAINTEXT. Bitnami's image has
     // no escape for an underscore.
-    return dotted(variable.slice(BITNAMI_PREFIX.length)).replace(/sasl\.(ssl|plaintext)/, 'sasl_$1')
+    return toDottedKey(variable.slice(BITNAMI_PREFIX.length)).replace(
+      /sasl\.(ssl|plaintext)/,
+      'sasl_$1',
+    )
   }
-  if (variable.startsWith('KAFKA_')) return dotted(variable.slice('KAFKA_'.length))
-  if (variable.startsWith('SAMSA_')) return dotted(variable)
+  if (variable.startsWith('KAFKA_')) return toDottedKey(variable.slice('KAFKA_'.length))
+  if (variable.startsWith('SAMSA_')) return toDottedKey(variable)
   return undefined
 }
 
@@ -139,7 +142,7 @@ function keyOf(variable: string): string | undefined {
  * Converts a variable name to a key: one underscore becomes a dot, two become an underscore, and
  * three become a dash.
  */
-export function dotted(text: string): string {
+export function toDottedKey(text: string): string {
   return text
     .toLowerCase()
     .replace(/___|__|_/g, (run) => (run.length === 3 ? '-' : run.length === 2 ? '_' : '.'))

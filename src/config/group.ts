@@ -24,7 +24,7 @@ export function groupConfig(layers: ConfigLayers, overrides: Overrides): GroupCo
   const config = effectiveConfig(layers, overrides, groupKeys)
   for (const name of overrides.keys()) {
     const value = config[name]
-    if (typeof value === 'number') config[name] = clamped(layers, name, value)
+    if (typeof value === 'number') config[name] = clampToBrokerBounds(layers, name, value)
   }
   return config as GroupConfig
 }
@@ -109,7 +109,7 @@ function validateSessionTimeout(
   return `${session} must be greater than ${heartbeat}.`
 }
 
-function clamped(layers: ConfigLayers, name: string, value: number): number {
+function clampToBrokerBounds(layers: ConfigLayers, name: string, value: number): number {
   const { min, max } = brokerBounds(layers, name)
   return Math.min(Math.max(value, min), max)
 }

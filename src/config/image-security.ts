@@ -35,7 +35,7 @@ type Variables = Record<string, string | undefined>
  * whose message contains no secrets.
  */
 export function withImageSecurity(environment: Environment, readText: ReadText): Environment {
-  const read = withRemedies(readText)
+  const read = withMountErrorHints(readText)
   const variables: Variables = { ...withoutIgnored(environment) }
   takeSecrets(variables, read)
   if (isBitnami(environment)) new BitnamiVariables(variables, read).take()
@@ -51,7 +51,7 @@ function usesSasl({ name, value }: EnvironmentEntry): boolean {
 }
 
 /** Turns the file system's errors into a StartFailure that says how to correct the mount. */
-function withRemedies(read: ReadText): ReadText {
+function withMountErrorHints(read: ReadText): ReadText {
   return (path) => {
     try {
       return read(path)
@@ -78,7 +78,7 @@ function isBitnami(environment: Environment): boolean {
 
 /** Marks the client properties files that ship with this package and may be regenerated. */
 const GENERATED_MARKER = '# In a container the broker writes this file anew at its start'
-const FROM_VARIABLES = '# From the variables of the container:\n'
+const VARIABLES_HEADER = '# From the variables of the container:\n'
 
 /**
  * Returns the new contents of producer.properties and consumer.properties, by path. Each consists
@@ -91,22 +91,25 @@ export function bitnamiClientFiles(environment: Environment, read: ReadText): Ma
   const variables: Variables = { ...withoutIgnored(environment) }
   takeSecrets(variables, read)
   const properties = new BitnamiVariables(variables, read).take()
-  const lines = Array.from(properties, ([name, value]) => `${name}=${escaped(value)}\n`).join('')
+  const lines = Array.from(
+    properties,
+    ([name, value]) => `${name}=${escapePropertyValue(value)}\n`,
+  ).join('')
   for (const name of ['producer.properties', 'consumer.properties']) {
     const path = FOLDERS[0] + name
     const old = read(path) ?? ''
     if (!old.includes(GENERATED_MARKER)) continue
-    const mounted = read(MOUNTED + name)
+    const mounted = read(MOUNT_DIRECTORY + name)
     const own =
-      mounted === undefined ? old.split(FROM_VARIABLES)[0]! : `${GENERATED_MARKER}.\n${mounted}\n`
-    const text = lines === '' ? own : own + FROM_VARIABLES + lines
+      mounted === undefined ? old.split(VARIABLES_HEADER)[0]! : `${GENERATED_MARKER}.\n${mounted}\n`
+    const text = lines === '' ? own : own + VARIABLES_HEADER + lines
     if (text !== old) files.set(path, text)
   }
   return files
 }
 
 /** Escapes a value for a properties file, which Java reads as Latin-1. */
-function escaped(value: string): string {
+function escapePropertyValue(value: string): string {
   return value.replace(/^ |\\|[^ -~]/g, (character) => {
     if (character === ' ' || character === '\\') return `\\${character}`
     if (character === '\n') return '\\n'
@@ -161,8 +164,8 @@ const SCRAM = 'org.apache.kafka.common.security.scram.ScramLoginModule required'
  * The directory into which users of Bitnami's image mount their files. FOLDERS lists all
  * directories that the image searches, in order.
  */
-const MOUNTED = '/bitnami/kafka/config/'
-const FOLDERS = ['/opt/bitnami/kafka/config/', MOUNTED]
+const MOUNT_DIRECTORY = '/bitnami/kafka/config/'
+const FOLDERS = ['/opt/bitnami/kafka/config/', MOUNT_DIRECTORY]
 
 /** SASL mechanisms, strongest first. */
 const MECHANISMS = ['SCRAM-SHA-512', 'SCRAM-SHA-256', 'PLAIN']
@@ -214,7 +217,7 @@ class BitnamiVariables {
     // Bitnami's image ignores all of these variables if the user mounts a server.properties. Only
     // MOUNTED is checked, because /opt/bitnami/kafka/config always contains this package's own
     // server.properties.
-    if (this.#read(`${MOUNTED}server.properties`) !== undefined) return new Map()
+    if (this.#read(`${MOUNT_DIRECTORY}server.properties`) !== undefined) return new Map()
     const protocols = this.#protocols()
     const listeners = [...protocols].filter(([, protocol]) => protocol.startsWith('SASL_'))
     if ([...protocols.values()].some((protocol) => protocol.endsWith('SSL'))) this.#takeStores(tls)

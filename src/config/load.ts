@@ -33,7 +33,7 @@ import {
   parseListeners,
   type SecurityProtocol,
 } from './listeners.ts'
-import { nearest } from './nearest.ts'
+import { closestMatch } from './nearest.ts'
 import { nodeRoleEntries } from './node-role.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
 import { parseProperties } from './properties.ts'
@@ -182,7 +182,7 @@ function gatherProperty(
     state.settings.set(name, { text: value, source })
     return
   }
-  if (namesZooKeeper(name, value)) state.zooKeeperSetting = name
+  if (isZooKeeperConnect(name, value)) state.zooKeeperSetting = name
   const advice = removedAdvice(name)
   if (advice !== undefined) {
     state.warnings.push(`Ignoring ${name} (from ${origin}): ${advice}.`)
@@ -193,7 +193,7 @@ function gatherProperty(
   state.warnings.push(message)
 }
 
-function namesZooKeeper(name: string, value: string): boolean {
+function isZooKeeperConnect(name: string, value: string): boolean {
   return name === 'zookeeper.connect' && value.trim() !== ''
 }
 
@@ -209,11 +209,11 @@ function gatherEnvironment(state: LoadState, input: ConfigInput): void {
       state.debugMessages.push(
         `Ignoring environment variable ${variable}, which is not a configuration key.`,
       )
-    } else if (namesZooKeeper(name, value)) {
+    } else if (isZooKeeperConnect(name, value)) {
       state.zooKeeperSetting = variable
-      state.warnings.push(`Ignoring ${variable}${ignoredBecause(name)}.`)
+      state.warnings.push(`Ignoring ${variable}${ignoredKeyHint(name)}.`)
     } else {
-      ignored.push(`${variable}${ignoredBecause(name)}`)
+      ignored.push(`${variable}${ignoredKeyHint(name)}`)
     }
   }
   if (ignored.length === 0) return
@@ -245,7 +245,7 @@ function gatherVariable(
   )
 }
 
-function ignoredBecause(name: string): string {
+function ignoredKeyHint(name: string): string {
   const advice = removedAdvice(name)
   if (advice !== undefined) return ` (${advice})`
   const near = intendedKey(name)
@@ -254,7 +254,7 @@ function ignoredBecause(name: string): string {
 
 /** Confluent Platform's own keys resemble Apache Kafka's, but are not misspellings of them. */
 function intendedKey(name: string): string | undefined {
-  return name.startsWith('confluent.') ? undefined : nearest(name, brokerKeyNames())
+  return name.startsWith('confluent.') ? undefined : closestMatch(name, brokerKeyNames())
 }
 
 function splitAssignment(assignment: string, option: string): { name: string; value: string } {
@@ -312,10 +312,10 @@ function valueProblem(name: string, text: string, origin: string): string | unde
   if (key === undefined) return undefined
   const parsed = parseLenient(key, text)
   if (typeof parsed !== 'string') return undefined
-  return `Invalid value ${shown(key, text)} for ${name} (from ${origin}): expected ${parsed}.`
+  return `Invalid value ${displayValue(key, text)} for ${name} (from ${origin}): expected ${parsed}.`
 }
 
-function shown(key: Key, text: string): string {
+function displayValue(key: Key, text: string): string {
   return key.kind === 'password' ? '(hidden)' : `'${text.trim()}'`
 }
 

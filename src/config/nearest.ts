@@ -1,7 +1,7 @@
 // Finds the known name closest to a misspelled one, for "did you mean" hints.
 
 /** Returns the closest known name, or undefined if none is close enough to be a likely typo. */
-export function nearest(text: string, known: Iterable<string>): string | undefined {
+export function closestMatch(text: string, known: Iterable<string>): string | undefined {
   let best: string | undefined
   let bestDistance = Math.max(2, Math.floor(text.length / 3)) + 1
   for (const name of known) {

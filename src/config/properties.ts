@@ -15,8 +15,8 @@ export function parseProperties(text: string): Property[] {
     const end = keyEnd(logical.text)
     const rest = logical.text.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '')
     entries.push({
-      name: unescaped(logical.text.slice(0, end)),
-      value: unescaped(rest),
+      name: resolveEscapes(logical.text.slice(0, end)),
+      value: resolveEscapes(rest),
       line: logical.line,
     })
   }
@@ -53,18 +53,18 @@ function logicalLines(text: string): LogicalLine[] {
     let joined = natural[i]!.replace(/^[ \t\f]+/, '')
     // A comment line is never continued, even if it ends with a backslash.
     if (joined === '' || joined.startsWith('#') || joined.startsWith('!')) continue
-    while (endsOpen(joined) && i + 1 < natural.length) {
+    while (hasContinuation(joined) && i + 1 < natural.length) {
       i++
       joined = joined.slice(0, -1) + natural[i]!.replace(/^[ \t\f]+/, '')
     }
-    if (endsOpen(joined)) joined = joined.slice(0, -1)
+    if (hasContinuation(joined)) joined = joined.slice(0, -1)
     lines.push({ text: joined, line })
   }
   return lines
 }
 
 /** An odd number of backslashes at the end continues the line. */
-function endsOpen(text: string): boolean {
+function hasContinuation(text: string): boolean {
   return /\\*$/.exec(text)![0].length % 2 === 1
 }
 
@@ -83,7 +83,7 @@ const ESCAPES: Readonly<Record<string, string>> = { t: '\t', n: '\n', r: '\r', f
  * Resolves escapes. An unknown escape, including a malformed \u, yields the character after the
  * backslash.
  */
-function unescaped(text: string): string {
+function resolveEscapes(text: string): string {
   return text.replace(/\\(?:u([0-9a-fA-F]{4})|([^]))/g, (_, code?: string, char?: string) => {
     if (code !== undefined) return String.fromCharCode(Number.parseInt(code, 16))
     return ESCAPES[char!] ?? char!

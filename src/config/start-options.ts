@@ -1,7 +1,7 @@
 // Validates the options of startBroker at run time, for JavaScript callers. Also rewrites error
 // messages to name these options instead of command-line flags.
 import type { Logger } from '../../base/logger.ts'
-import { nearest } from './nearest.ts'
+import { closestMatch } from './nearest.ts'
 import { usageFailure } from './start-failure.ts'
 
 /** Options of startBroker. */
@@ -58,7 +58,7 @@ export function checkedOptions<Options extends object>(
   const given = Object.entries(options).filter(([, value]) => value !== undefined && value !== null)
   for (const [name, value] of given) {
     if (!Object.hasOwn(types, name)) {
-      const near = nearest(name, Object.keys(types))
+      const near = closestMatch(name, Object.keys(types))
       const hint =
         near === undefined
           ? `Valid options are ${Object.keys(types).join(', ')}.`
@@ -71,13 +71,13 @@ export function checkedOptions<Options extends object>(
     if (isValid && (name !== 'log' || isLogger(value))) continue
     throw usageFailure(
       `Invalid value ${JSON.stringify(value)} for option ${name}: expected ` +
-        `${allowedFor(name, type)}.`,
+        `${describeExpected(name, type)}.`,
     )
   }
   return Object.fromEntries(given) as Options
 }
 
-function allowedFor(name: string, type: string | undefined): string {
+function describeExpected(name: string, type: string | undefined): string {
   if (name === 'port') return 'an integer from 0 to 65535'
   if (name === 'log') return 'a logger, such as the result of createLogger()'
   if (type === 'string[]') return 'an array of strings'

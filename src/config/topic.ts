@@ -11,7 +11,7 @@ import {
   topicKeys,
 } from './keys/index.ts'
 import type { ConfigValue, Key } from './keys/key.ts'
-import { nearest } from './nearest.ts'
+import { closestMatch } from './nearest.ts'
 import { initialValue, parseLenient, parseValue } from './value.ts'
 
 /**
@@ -84,17 +84,19 @@ export function effectiveConfig(
     const text = overrides.get(name)
     const parsed = text === undefined ? undefined : parseLenient(key, text)
     config[name] =
-      parsed === undefined || typeof parsed === 'string' ? inherited(layers, key) : parsed.value
+      parsed === undefined || typeof parsed === 'string'
+        ? inheritedValue(layers, key)
+        : parsed.value
   }
   return config
 }
 
-function inherited(layers: ConfigLayers, key: Key): ConfigValue {
+function inheritedValue(layers: ConfigLayers, key: Key): ConfigValue {
   for (const { name, times } of key.from ?? []) {
     const value: ConfigValue = effectiveValue(layers, name as BrokerKeyName)
     // If the broker key is a list of assignors and this key holds one name, use the first.
     if (Array.isArray(value) && key.kind !== 'list') return value[0] ?? null
-    if (value !== null) return typeof value === 'number' ? inUnit(value, times) : value
+    if (value !== null) return typeof value === 'number' ? convertUnit(value, times) : value
     if (isSet(layers, name as BrokerKeyName)) return value
   }
   return initialValue(key)
@@ -104,7 +106,7 @@ function inherited(layers: ConfigLayers, key: Key): ConfigValue {
  * Converts to a smaller unit by multiplying by `times`. A negative value means no limit in every
  * unit, and is left unchanged.
  */
-function inUnit(value: number, times: number): number {
+function convertUnit(value: number, times: number): number {
   return value < 0 ? value : value * times
 }
 
@@ -124,6 +126,6 @@ export function invalidValueMessage(name: string, value: string, allowed: string
 }
 
 export function unknownKey(kind: string, name: string, known: Iterable<string>): string {
-  const near = nearest(name, known)
+  const near = closestMatch(name, known)
   return `Unknown ${kind} config name: ${name}${near === undefined ? '' : ` (did you mean ${near}?)`}`
 }

@@ -88,11 +88,11 @@ function parseInteger(
   text: string,
 ): ParsedValue | string {
   const { bits, noun } = INTEGERS[kind]
-  const allowed = `${noun} ${range(key, bits)}`
+  const allowed = `${noun} ${describeRange(key, bits)}`
   if (!/^[+-]?\d+$/.test(text)) return allowed
   const exact = BigInt(text.replace(/^\+/, ''))
   if (BigInt.asIntN(bits, exact) !== exact) return allowed
-  const value = saturated(exact)
+  const value = toNumberOrInfinity(exact)
   if (!withinBounds(key, value)) return allowed
   return { value, text: String(exact) }
 }
@@ -101,7 +101,7 @@ function parseInteger(
  * Converts to a number. A value beyond 2^53 would silently lose digits, so it becomes infinite ("no
  * limit").
  */
-function saturated(exact: bigint): number {
+function toNumberOrInfinity(exact: bigint): number {
   const value = Number(exact)
   if (Number.isSafeInteger(value)) return value
   return value > 0 ? Infinity : -Infinity
@@ -113,7 +113,7 @@ function withinBounds(key: Key, value: number): boolean {
   return value >= (key.min ?? -Infinity) && value <= (key.max ?? Infinity)
 }
 
-function range(key: Key, bits: number): string {
+function describeRange(key: Key, bits: number): string {
   const or = key.or === undefined ? '' : ` or ${key.or}`
   if (key.max !== undefined) return `from ${key.min ?? 0} to ${key.max}${or}`
   const top = BigInt.asIntN(bits, (1n << BigInt(bits - 1)) - 1n)
@@ -161,7 +161,7 @@ function parseList(key: Key, text: string): ParsedValue | string {
 }
 
 function allowedList(key: Key): string {
-  if (key.oneOf) return `a comma-separated list of ${alternatives(key.oneOf)}`
+  if (key.oneOf) return `a comma-separated list of ${joinWithOr(key.oneOf)}`
   if (key.shape) return `a comma-separated list of ${key.shape}`
   return key.notEmpty ? 'a comma-separated list with at least one entry' : 'a comma-separated list'
 }
@@ -169,7 +169,7 @@ function allowedList(key: Key): string {
 function parseText(key: Key, text: string): ParsedValue | string {
   if (!isInvalidText(key, text)) return { value: text, text }
   const among = key.oneOf ?? key.anyCaseOf
-  return among ? alternatives(among) : (key.shape ?? 'a non-empty string')
+  return among ? joinWithOr(among) : (key.shape ?? 'a non-empty string')
 }
 
 function isInvalidText(key: Key, text: string): boolean {
@@ -180,7 +180,7 @@ function isInvalidText(key: Key, text: string): boolean {
   return key.pattern !== undefined && !key.pattern.test(text)
 }
 
-function alternatives(values: readonly string[]): string {
+function joinWithOr(values: readonly string[]): string {
   if (values.length < 2) return values.join('')
   return `${values.slice(0, -1).join(', ')} or ${values.at(-1)}`
 }

@@ -1,5 +1,5 @@
 // The list of exercises. Each has a folder with the same name in exercises/.
-import { nearest } from '../config/nearest.ts'
+import { closestMatch } from '../config/nearest.ts'
 import { usageFailure } from '../config/start-failure.ts'
 import { type Stage, STAGES } from './course/stages.ts'
 import { atLeastOnce } from './scenarios/at-least-once.ts'
@@ -76,7 +76,7 @@ export function exerciseNamed(name: string | undefined): Exercise | Stage {
   if (found !== undefined) return found
   const list = "Run 'samsa exercise' for a list of exercises."
   if (name === undefined) throw usageFailure(`Missing argument NAME. ${list}`)
-  const near = nearest(
+  const near = closestMatch(
     name,
     CATALOG.map((one) => one.name),
   )

@@ -78,7 +78,7 @@ async function saveTimeline(
   trial: Trial,
   { name }: Exercise,
   { message: summary, record }: Failure,
-  { timeline: file, say }: CheckOptions,
+  { timeline: file, report }: CheckOptions,
 ): Promise<string | null> {
   if (!trial.hasHadRequests) return null
   try {
@@ -86,7 +86,7 @@ async function saveTimeline(
     return await trial.broker.kafka.trace.save({ title, summary, file, ...(record && { record }) })
   } catch (error) {
     if (!isError(error)) throw error
-    say(`The timeline was not saved: ${error.message}`)
+    report(`The timeline was not saved: ${error.message}`)
     return null
   }
 }

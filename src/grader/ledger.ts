@@ -214,10 +214,10 @@ const MAX_SHOWN_LENGTH = 120
 
 /** Describes the key and the value of a record for a message. */
 export function contentOf({ key, value }: SentRecord): string {
-  const cut = (text: string): string =>
+  const truncate = (text: string): string =>
     text.length > MAX_SHOWN_LENGTH ? `${text.slice(0, MAX_SHOWN_LENGTH)}...` : text
-  const shownKey = key === null ? 'no key' : `the key ${cut(key)}`
-  return `${shownKey} and ${value === null ? 'no value' : `the value ${cut(value.toString())}`}`
+  const shownKey = key === null ? 'no key' : `the key ${truncate(key)}`
+  return `${shownKey} and ${value === null ? 'no value' : `the value ${truncate(value.toString())}`}`
 }
 
 /** Names a record by its value if that is a short JSON object, and otherwise by its key. */

@@ -1,7 +1,7 @@
 // The result of a check, as JSON for autograders and as text for learners.
 import { maxOf } from '../../base/arrays.ts'
 import { printable } from '../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../base/wrap.ts'
 import { CATALOG } from './catalog.ts'
 import type { ReplicaLog } from './course/log-files.ts'
 import type { Failure, Reason, RecordPlace } from './failure.ts'
@@ -119,5 +119,5 @@ export function logsSideBySide(logs: readonly ReplicaLog[]): string {
 
 /** Wraps a text that may quote the program's records. `margin` precedes all lines but the first. */
 export function indented(text: string, margin = '  '): string {
-  return `  ${wrapped(printable(text), TERMINAL_COLUMNS - margin.length).join(`\n${margin}`)}\n`
+  return `  ${wrapText(printable(text), TERMINAL_COLUMNS - margin.length).join(`\n${margin}`)}\n`
 }

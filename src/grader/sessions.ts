@@ -20,7 +20,7 @@ interface Session {
   expiryMs: number
   transactionTimeoutMs: number
   /** The broker's monotonic time at the last heartbeat or join. */
-  heardAt: number
+  lastHeartbeatAt: number
   /** Whether a classic member has sent JoinGroup, but not yet SyncGroup. */
   isRebalancing: boolean
   /** The partitions of the tasks that a member of a streams group runs for its input topic. */
@@ -61,7 +61,8 @@ export class Sessions {
     }
     const epoch = api.name.endsWith('GroupHeartbeat') ? memberEpoch : undefined
     const joins = api.name === 'JoinGroup' || epoch === 0
-    if (joins || api.name === 'Heartbeat' || epoch !== undefined) session.heardAt = this.#now()
+    if (joins || api.name === 'Heartbeat' || epoch !== undefined)
+      session.lastHeartbeatAt = this.#now()
     if (api.name === 'JoinGroup') session.isRebalancing = true
     if (api.name === 'SyncGroup') session.isRebalancing = false
     if (api.name === 'LeaveGroup' || epoch === -1) {
@@ -108,9 +109,9 @@ export class Sessions {
   slackMs(living: readonly Instance[]): number {
     return living
       .map((instance) => this.#of(instance))
-      .map(({ heardAt, timeoutMs }) => {
+      .map(({ lastHeartbeatAt, timeoutMs }) => {
         const usableMs = timeoutMs * (1 - HEARTBEAT_MARGIN_SHARE)
-        return heardAt + Math.min(usableMs, timeoutMs - HEARTBEAT_MARGIN_MS) - this.#now()
+        return lastHeartbeatAt + Math.min(usableMs, timeoutMs - HEARTBEAT_MARGIN_MS) - this.#now()
       })
       .reduce((least, one) => Math.min(least, one), Infinity)
   }
@@ -122,7 +123,7 @@ export class Sessions {
       timeoutMs: Infinity,
       expiryMs: 0,
       transactionTimeoutMs: 0,
-      heardAt: 0,
+      lastHeartbeatAt: 0,
       isRebalancing: false,
     }
     this.#sessions.set(instance, session)

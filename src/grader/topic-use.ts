@@ -1,7 +1,7 @@
 // Recognizes a wrong topic name. The broker creates any topic on first use, so the program sees no
 // error, and the check sees only that results are missing.
 import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
-import { nearest } from '../config/nearest.ts'
+import { closestMatch } from '../config/nearest.ts'
 import { topicsIn } from '../testing/faults/topic-fields.ts'
 import type { Failure } from './failure.ts'
 
@@ -37,7 +37,7 @@ export class TopicUse {
     if (reason !== 'lost' && reason !== 'hung') return failure
     if (this.#others.size === 0 || this.#unused.size === 0) return failure
     for (const other of this.#others) {
-      const meant = nearest(other, this.#unused)
+      const meant = closestMatch(other, this.#unused)
       if (meant === undefined) continue
       const [symptom] = message.split(/(?<=\.) /)
       return {

@@ -29,7 +29,7 @@ export interface TrialOptions {
   readonly command: readonly string[]
   readonly timeoutMs: number
   /** Receives the steps of the scenario. */
-  readonly say: (text: string) => void
+  readonly report: (text: string) => void
   /** Receives each line that the program prints, after the number of its instance. */
   readonly print: (line: string) => void
 }
@@ -110,7 +110,7 @@ export class Trial {
   announce(text: string): void {
     this.note(text)
     this.broker.kafka.trace.note(text)
-    this.#options.say(text)
+    this.#options.report(text)
   }
 
   /** Starts another instance, and resolves when it has sent a request. */
@@ -178,7 +178,7 @@ export class Trial {
   /** Rejects with CheckFailure if the program fails, exits or hangs before `isDone` is true. */
   async until(isDone: () => boolean, wait: Wait, limitMs = this.#options.timeoutMs): Promise<void> {
     if (await this.within(Math.min(NOTICE_MS, limitMs), isDone)) return
-    if (limitMs > NOTICE_MS) this.#options.say(`Waiting for ${wait.what}`)
+    if (limitMs > NOTICE_MS) this.#options.report(`Waiting for ${wait.what}`)
     if (await this.within(limitMs - NOTICE_MS, isDone)) return
     const failure = wait.hang(`Samsa waited ${limitMs / 1000} seconds for ${wait.what}.`)
     throw new CheckFailure(this.#topicUse.explain(failure))

@@ -2,8 +2,8 @@
 // times as much as copying into memory that was already used.
 import { assert } from '../../base/assert.ts'
 
-const SMALLEST = 1024
-const LARGEST = 8 * 1024 * 1024
+const MIN_POOLED_BYTES = 1024
+const MAX_POOLED_BYTES = 8 * 1024 * 1024
 
 export class BufferPool {
   /**
@@ -20,7 +20,7 @@ export class BufferPool {
    */
   constructor(maxFreeBytes = 32 * 1024 * 1024) {
     this.#maxFreeBytes = maxFreeBytes
-    for (let size = SMALLEST; size <= LARGEST; size *= 2) this.#free.push([])
+    for (let size = MIN_POOLED_BYTES; size <= MAX_POOLED_BYTES; size *= 2) this.#free.push([])
   }
 
   /**
@@ -28,19 +28,22 @@ export class BufferPool {
    * larger sizes are exact.
    */
   take(bytes: number): Buffer {
-    if (bytes > LARGEST) return Buffer.allocUnsafeSlow(bytes)
+    if (bytes > MAX_POOLED_BYTES) return Buffer.allocUnsafeSlow(bytes)
     const index = classOf(bytes)
     const found = this.#free[index]!.pop()
-    if (found === undefined) return Buffer.allocUnsafeSlow(SMALLEST << index)
+    if (found === undefined) return Buffer.allocUnsafeSlow(MIN_POOLED_BYTES << index)
     this.#freeBytes -= found.length
     return found
   }
 
   /** Returns a buffer from take() to the pool. The caller must no longer use it. */
-  give(buffer: Buffer): void {
-    if (buffer.length > LARGEST) return
+  release(buffer: Buffer): void {
+    if (buffer.length > MAX_POOLED_BYTES) return
     const index = classOf(buffer.length)
-    assert(buffer.length === SMALLEST << index, 'the returned buffer must come from this pool')
+    assert(
+      buffer.length === MIN_POOLED_BYTES << index,
+      'the returned buffer must come from this pool',
+    )
     if (this.#freeBytes + buffer.length > this.#maxFreeBytes) return
     this.#free[index]!.push(buffer)
     this.#freeBytes += buffer.length
@@ -53,5 +56,5 @@ export class BufferPool {
 
 /** Returns the index of the smallest size class that holds `bytes`. */
 function classOf(bytes: number): number {
-  return bytes <= SMALLEST ? 0 : 32 - Math.clz32((bytes - 1) >>> 10)
+  return bytes <= MIN_POOLED_BYTES ? 0 : 32 - Math.clz32((bytes - 1) >>> 10)
 }

@@ -46,7 +46,7 @@ export interface WaitingClient {
   readonly host: string
   readonly listener: string
   /** Called with undefined when the client gets a slot, or with the reason why it is rejected. */
-  called(rejection: string | undefined): void
+  onDecision(rejection: string | undefined): void
 }
 
 export class ConnectionLimiter {
@@ -72,17 +72,17 @@ export class ConnectionLimiter {
   }
 
   /** Registers a listener's live set of connections. */
-  watch(listener: string, connections: ReadonlySet<CountedConnection>): void {
+  registerListener(listener: string, connections: ReadonlySet<CountedConnection>): void {
     this.#connections.set(listener, connections)
   }
 
   /** Resolves the host names in max.connections.per.ip.overrides. */
-  async prepare(): Promise<void> {
+  async resolveHostNames(): Promise<void> {
     await this.#names?.prepare(this.#limits().exceptions)
   }
 
   /** Takes a connection slot, or returns the reason why none is available. */
-  enter(host: string, listener: string): Denial | undefined {
+  acquireSlot(host: string, listener: string): Denial | undefined {
     const limits = this.#limits()
     const denial = this.#denial(host, listener, limits)
     if (denial === undefined) {
@@ -102,11 +102,11 @@ export class ConnectionLimiter {
   }
 
   /** Removes a client from the wait queue. */
-  forget(client: WaitingClient): void {
+  cancelWait(client: WaitingClient): void {
     this.#waiting.delete(client)
   }
 
-  leave(host: string, listener: string): void {
+  releaseSlot(host: string, listener: string): void {
     const count = this.#byHost.get(host) ?? 0
     if (count > 1) this.#byHost.set(host, count - 1)
     else this.#byHost.delete(host)
@@ -121,9 +121,9 @@ export class ConnectionLimiter {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const client of waiting) {
-      const denial = this.enter(client.host, client.listener)
+      const denial = this.acquireSlot(client.host, client.listener)
       if (denial?.isTemporary === true) this.#waiting.add(client)
-      else client.called(denial?.reason)
+      else client.onDecision(denial?.reason)
     }
   }
 

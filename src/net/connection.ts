@@ -44,7 +44,7 @@ const MAX_STARTS_PER_TICK = 256
  * and nothing is left to wait for. 'pending' means that the response comes later.
  * 'pending-order-fixed' is like 'pending', but a following Produce request may start now.
  */
-export type Started = 'responded' | 'pending' | 'pending-order-fixed'
+export type StartResult = 'responded' | 'pending' | 'pending-order-fixed'
 
 /**
  * Starts the request in frame[start..end), whose bytes are valid only during the call. The
@@ -55,7 +55,7 @@ export type OnRequest = (
   frame: Buffer,
   start: number,
   end: number,
-) => Started
+) => StartResult
 
 export interface ConnectionLimits {
   /** socket.request.max.bytes */
@@ -131,11 +131,11 @@ export class Connection implements SocketEvents, BudgetHolder {
   readonly #responses = new ResponseQueue<Connection>()
   #startsInTick = 0
   /** The number of pending requests that were started as 'pending-order-fixed'. */
-  #fixedPending = 0
+  #orderFixedCount = 0
   /** The pending request that blocks all later requests. */
   #blockedBy: ResponseSlot<Connection> | null = null
-  #isPumping = false
-  #isEnlisted = false
+  #isStartingRequests = false
+  #isFlushQueued = false
   #isReading = true
   /**
    * True if the next request cannot start yet because of request ordering, unsent responses or
@@ -145,7 +145,7 @@ export class Connection implements SocketEvents, BudgetHolder {
   #heldBytes = 0
   #mutedUntilMs = 0
   #unmute: Deadline | null = null
-  #idle: Deadline | null = null
+  #idleTimeout: Deadline | null = null
   #linger: Deadline | null = null
   /** The deadline for parked requests after the peer has half-closed the connection. */
   #halfCloseTimeout: Deadline | null = null
@@ -158,7 +158,7 @@ export class Connection implements SocketEvents, BudgetHolder {
     this.#context = context
     this.#splitter = new FrameSplitter(context.pool, context.limits.maxFrameBytes)
     this.lastActiveMs = context.clock.monotonic()
-    this.#armIdle()
+    this.#scheduleIdleTimeout()
   }
 
   /**
@@ -180,7 +180,7 @@ export class Connection implements SocketEvents, BudgetHolder {
    * connection.
    */
   heartbeatFrom(brokerId: number): boolean {
-    return this.#context.heartbeats.heard(brokerId, this)
+    return this.#context.heartbeats.record(brokerId, this)
   }
 
   /** Calls `run` when the connection closes, or immediately if it is already closed. */
@@ -195,10 +195,10 @@ export class Connection implements SocketEvents, BudgetHolder {
    * instead.
    */
   keepMemory(view: Uint8Array): { readonly byteLength: number; release(): void } | undefined {
-    const buffer = this.#splitter.giveAway(view)
+    const buffer = this.#splitter.transferBuffer(view)
     if (buffer === undefined) return undefined
     const { pool } = this.#context
-    return { byteLength: buffer.length, release: () => pool.give(buffer) }
+    return { byteLength: buffer.length, release: () => pool.release(buffer) }
   }
 
   /** Sets the maximum request size, which is lower before authentication than after it. */
@@ -216,14 +216,14 @@ export class Connection implements SocketEvents, BudgetHolder {
     if (until <= this.#mutedUntilMs || !this.isServing()) return
     this.#mutedUntilMs = until
     if (this.#unmute !== null) deadlines.cancel(this.#unmute)
-    this.#unmute = deadlines.set(until, () => this.#enlist())
+    this.#unmute = deadlines.set(until, () => this.#queueFlush())
   }
 
   /** Starts no further requests, and closes the connection once the pending responses are sent. */
   stop(): void {
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return
     this.#state = 'stopping'
-    this.#enlist()
+    this.#queueFlush()
   }
 
   /** Closes the connection immediately and logs the reason. */
@@ -241,7 +241,7 @@ export class Connection implements SocketEvents, BudgetHolder {
     this.lastActiveMs = this.#context.clock.monotonic()
     try {
       this.#splitter.offer(chunk)
-      this.#pump()
+      this.#startRequests()
     } catch (error) {
       this.#failed(error)
     }
@@ -249,7 +249,7 @@ export class Connection implements SocketEvents, BudgetHolder {
 
   drained(): void {
     try {
-      this.#pump()
+      this.#startRequests()
     } catch (error) {
       this.#failed(error)
     }
@@ -258,8 +258,8 @@ export class Connection implements SocketEvents, BudgetHolder {
   ended(): void {
     if (this.#state !== 'open') return
     this.#state = 'peer-ended'
-    if (this.#responses.hasParked()) this.#armHalfCloseTimeout()
-    this.#enlist()
+    if (this.#responses.hasParked()) this.#scheduleHalfCloseTimeout()
+    this.#queueFlush()
   }
 
   closed(error: Error | null): void {
@@ -283,15 +283,15 @@ export class Connection implements SocketEvents, BudgetHolder {
     if (slot.state === 'rejected') this.#rejectAfter(slot)
     this.#responses.responded(slot)
     if (slot === this.#blockedBy) this.#blockedBy = null
-    if (slot.isOrderFixed) this.#fixedPending--
-    this.#enlist()
+    if (slot.isOrderFixed) this.#orderFixedCount--
+    this.#queueFlush()
   }
 
   mayReadAgain(): void {
     this.#updateReading()
   }
 
-  tooSlow(): void {
+  onReadTimeout(): void {
     this.reject(
       `the client was too slow to complete its requests (${this.#heldBytes} bytes buffered)`,
     )
@@ -301,12 +301,12 @@ export class Connection implements SocketEvents, BudgetHolder {
    * Sends the responses that are ready, in order, and starts the requests that they were blocking.
    */
   flush(): void {
-    this.#isEnlisted = false
+    this.#isFlushQueued = false
     this.#startsInTick = 0
     if (!this.isServing()) return
     try {
       this.#sendReady()
-      this.#pump()
+      this.#startRequests()
     } catch (error) {
       this.#failed(error)
     }
@@ -317,18 +317,18 @@ export class Connection implements SocketEvents, BudgetHolder {
     this.reject(this.#reasonOf(error))
   }
 
-  #pump(): void {
-    if (this.#isPumping || !this.isServing()) return
-    this.#isPumping = true
+  #startRequests(): void {
+    if (this.#isStartingRequests || !this.isServing()) return
+    this.#isStartingRequests = true
     try {
       while (this.#startNext());
     } finally {
-      this.#isPumping = false
+      this.#isStartingRequests = false
     }
     if (!this.isServing()) return
     if (this.#state === 'stopping') this.#splitter.drop()
-    else this.#splitter.keep()
-    this.#countHeld(this.#splitter.heldBytes())
+    else this.#splitter.copyRemainder()
+    this.#setBufferedBytes(this.#splitter.heldBytes())
     this.#updateReading()
     this.#endWhenServed()
   }
@@ -340,14 +340,14 @@ export class Connection implements SocketEvents, BudgetHolder {
   #startNext(): boolean {
     this.#isStalled = !this.#mayStart()
     if (this.#isStalled) return false
-    const cut = this.#splitter.next()
-    if (cut === 'more') return false
-    if (cut === 'rejected') {
-      this.#rejectBytes()
+    const nextFrame = this.#splitter.next()
+    if (nextFrame === 'more') return false
+    if (nextFrame === 'rejected') {
+      this.#rejectInvalidFrame()
       return false
     }
     const { buffer, start, end } = this.#splitter
-    if (this.#fixedPending > 0 && !isProduce(buffer, start, end)) {
+    if (this.#orderFixedCount > 0 && !isProduce(buffer, start, end)) {
       this.#isStalled = true
       return false
     }
@@ -360,10 +360,10 @@ export class Connection implements SocketEvents, BudgetHolder {
     const { limits, clock } = this.#context
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return false
     if (this.#blockedBy !== null) return false
-    if (this.#fixedPending >= limits.maxPendingRequests) return false
+    if (this.#orderFixedCount >= limits.maxPendingRequests) return false
     if (this.socket.unsent + this.#responses.readyBytes() > limits.maxUnsentBytes) return false
     if (this.#startsInTick >= MAX_STARTS_PER_TICK) {
-      this.#enlist()
+      this.#queueFlush()
       return false
     }
     return this.#mutedUntilMs === 0 || clock.monotonic() >= this.#mutedUntilMs
@@ -378,14 +378,14 @@ export class Connection implements SocketEvents, BudgetHolder {
     assert(started !== 'responded', 'a request that is reported as answered must have a response')
     if (started === 'pending-order-fixed') {
       slot.isOrderFixed = true
-      this.#fixedPending++
+      this.#orderFixedCount++
     } else {
       this.#blockedBy = slot
-      if (this.#state === 'peer-ended') this.#armHalfCloseTimeout()
+      if (this.#state === 'peer-ended') this.#scheduleHalfCloseTimeout()
     }
   }
 
-  #run(slot: ResponseSlot<Connection>, buffer: Buffer, start: number, end: number): Started {
+  #run(slot: ResponseSlot<Connection>, buffer: Buffer, start: number, end: number): StartResult {
     try {
       return this.#context.onRequest(slot, buffer, start, end)
     } catch (error) {
@@ -411,7 +411,7 @@ export class Connection implements SocketEvents, BudgetHolder {
     return 'an unexpected error occurred while handling the request'
   }
 
-  #rejectBytes(): void {
+  #rejectInvalidFrame(): void {
     const first = this.#splitter.firstBytes()
     const known = describeProtocol(first)
     const { maxFrameBytes } = this.#context.limits
@@ -422,7 +422,7 @@ export class Connection implements SocketEvents, BudgetHolder {
     this.#logClosing(`the client sent ${what}`)
     this.#splitter.drop()
     this.#state = 'stopping'
-    this.#enlist()
+    this.#queueFlush()
   }
 
   #rejectAfter(slot: ResponseSlot<Connection>): void {
@@ -469,11 +469,11 @@ export class Connection implements SocketEvents, BudgetHolder {
     return budget.mayRead(this, this.#heldBytes)
   }
 
-  #countHeld(bytes: number): void {
+  #setBufferedBytes(bytes: number): void {
     if (bytes === this.#heldBytes) return
     const before = this.#heldBytes
     this.#heldBytes = bytes
-    this.#context.budget.changed(this, before, bytes)
+    this.#context.budget.update(this, before, bytes)
   }
 
   /**
@@ -481,7 +481,7 @@ export class Connection implements SocketEvents, BudgetHolder {
    * sending, it can still receive prompt responses. If it is gone, its parked requests must be
    * dropped.
    */
-  #armHalfCloseTimeout(): void {
+  #scheduleHalfCloseTimeout(): void {
     if (this.#halfCloseTimeout !== null) return
     const { clock, deadlines } = this.#context
     this.#halfCloseTimeout = deadlines.set(clock.monotonic() + HALF_CLOSED_MS, () => {
@@ -489,21 +489,21 @@ export class Connection implements SocketEvents, BudgetHolder {
       if (!this.isServing()) return
       this.#blockedBy = null
       this.#responses.abandonParked()
-      this.#enlist()
+      this.#queueFlush()
     })
   }
 
-  #enlist(): void {
-    if (this.#isEnlisted || !this.isServing()) return
-    this.#isEnlisted = true
-    this.#context.flushQueue.enlist(this)
+  #queueFlush(): void {
+    if (this.#isFlushQueued || !this.isServing()) return
+    this.#isFlushQueued = true
+    this.#context.flushQueue.enqueue(this)
   }
 
-  #armIdle(): void {
+  #scheduleIdleTimeout(): void {
     const { clock, deadlines, limits } = this.#context
     if (limits.maxIdleMs < 0 || limits.maxIdleMs === Number.POSITIVE_INFINITY) return
-    this.#idle = deadlines.set(this.lastActiveMs + limits.maxIdleMs, () => {
-      if (clock.monotonic() - this.lastActiveMs < limits.maxIdleMs) this.#armIdle()
+    this.#idleTimeout = deadlines.set(this.lastActiveMs + limits.maxIdleMs, () => {
+      if (clock.monotonic() - this.lastActiveMs < limits.maxIdleMs) this.#scheduleIdleTimeout()
       else if (this.isServing()) {
         this.#releaseResources()
         this.socket.destroy()
@@ -514,11 +514,11 @@ export class Connection implements SocketEvents, BudgetHolder {
   /** Releases the connection's timers and buffers, and abandons its pending requests. */
   #releaseResources(): void {
     this.#state = 'ending'
-    if (this.#idle !== null) this.#context.deadlines.cancel(this.#idle)
+    if (this.#idleTimeout !== null) this.#context.deadlines.cancel(this.#idleTimeout)
     if (this.#halfCloseTimeout !== null) this.#context.deadlines.cancel(this.#halfCloseTimeout)
     if (this.#unmute !== null) this.#context.deadlines.cancel(this.#unmute)
     this.#splitter.drop()
-    this.#countHeld(0)
+    this.#setBufferedBytes(0)
     this.#blockedBy = null
     this.#responses.abandonAll()
   }
@@ -528,7 +528,7 @@ export class Connection implements SocketEvents, BudgetHolder {
     const { clientId, softwareName, softwareVersion } = this
     const who = clientId === null ? '' : ` (${printable(clientId.slice(0, 100))})`
     const software = softwareName === 'unknown' ? null : `${softwareName} ${softwareVersion}`
-    this.#context.log.turnedAway(
+    this.#context.log.reportRejected(
       { host, clientId, software, reason },
       `connection from ${host}:${port}${who} closed: ${reason}`,
     )

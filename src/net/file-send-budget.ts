@@ -15,7 +15,7 @@ export class FileSendBudget {
   #left = FILE_BYTES_PER_TICK
   #waiting: (() => void)[] = []
   /** True if the renewal of the budget is already scheduled. */
-  #isRenewed = false
+  #isRenewalScheduled = false
 
   constructor(clock: Pick<Clock, 'endOfTurn'>) {
     this.#clock = clock
@@ -28,8 +28,8 @@ export class FileSendBudget {
 
   spend(bytes: number): void {
     this.#left = Math.max(0, this.#left - bytes)
-    if (this.#isRenewed) return
-    this.#isRenewed = true
+    if (this.#isRenewalScheduled) return
+    this.#isRenewalScheduled = true
     this.#clock.endOfTurn(() => this.#renewAfterResponses())
   }
 
@@ -49,7 +49,7 @@ export class FileSendBudget {
   }
 
   #renew(): void {
-    this.#isRenewed = false
+    this.#isRenewalScheduled = false
     this.#left = FILE_BYTES_PER_TICK
     const waiting = this.#waiting
     this.#waiting = []

@@ -21,7 +21,7 @@ export class FlushQueue {
    * Adds an entry. An entry that is added twice is flushed twice, so callers must track whether
    * they are queued.
    */
-  enlist(flushable: Flushable): void {
+  enqueue(flushable: Flushable): void {
     this.#waiting.push(flushable)
     if (this.#waiting.length === 1) this.#wake()
   }

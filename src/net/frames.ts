@@ -35,13 +35,13 @@ export class FrameSplitter {
   #heldFrom = 0
   #heldTo = 0
   /** The size of the largest frame so far, up to MAX_PREALLOCATED_BYTES. */
-  #trustedBytes = 0
+  #largestFrameBytes = 0
   /** The end position of the frame that next() found, or -1 if there is none. */
   #foundEnd = -1
 
   /**
    * Without a pool, each receive buffer is allocated once at the announced length. That suits a
-   * client, which trusts the broker and keeps the buffer with `giveAway`.
+   * client, which trusts the broker and keeps the buffer with `transferBuffer`.
    */
   constructor(pool: BufferPool | null, maxFrameBytes: number) {
     this.#pool = pool
@@ -85,7 +85,7 @@ export class FrameSplitter {
    * Returns undefined if the view is not in that buffer, if the buffer has unconsumed bytes, or if
    * the view is less than half of it.
    */
-  giveAway(view: Uint8Array): Buffer | undefined {
+  transferBuffer(view: Uint8Array): Buffer | undefined {
     const held = this.#held
     if (held === null || held.buffer !== view.buffer || this.#heldFrom !== this.#heldTo) {
       return undefined
@@ -97,7 +97,7 @@ export class FrameSplitter {
   }
 
   /** Copies the rest of the borrowed chunk, so that the caller can reuse it. */
-  keep(): void {
+  copyRemainder(): void {
     const left = this.#chunk.length - this.#chunkFrom
     if (left > 0) {
       // If these bytes start a frame and include its length, use that length to size the buffer.
@@ -145,7 +145,7 @@ export class FrameSplitter {
     const length = this.#chunk.readInt32BE(this.#chunkFrom)
     if (length < 0 || length > this.maxFrameBytes) return 'rejected'
     if (left < PREFIX + length) return 'more'
-    return this.#found(this.#chunk, this.#chunkFrom, length)
+    return this.#setFrame(this.#chunk, this.#chunkFrom, length)
   }
 
   #nextInHeld(): SplitResult {
@@ -153,15 +153,16 @@ export class FrameSplitter {
     if (this.heldBytes() < PREFIX) return 'more'
     const length = this.#held!.readInt32BE(this.#heldFrom)
     if (length < 0 || length > this.maxFrameBytes) return 'rejected'
-    const whole = PREFIX + length
-    if (this.heldBytes() < whole) this.#appendToHeld(whole - this.heldBytes(), whole)
-    if (this.heldBytes() < whole) return 'more'
-    return this.#found(this.#held!, this.#heldFrom, length)
+    const frameSize = PREFIX + length
+    if (this.heldBytes() < frameSize) this.#appendToHeld(frameSize - this.heldBytes(), frameSize)
+    if (this.heldBytes() < frameSize) return 'more'
+    return this.#setFrame(this.#held!, this.#heldFrom, length)
   }
 
-  #found(buffer: Buffer, from: number, length: number): SplitResult {
-    const whole = PREFIX + length
-    if (whole > this.#trustedBytes) this.#trustedBytes = Math.min(whole, MAX_PREALLOCATED_BYTES)
+  #setFrame(buffer: Buffer, from: number, length: number): SplitResult {
+    const frameSize = PREFIX + length
+    if (frameSize > this.#largestFrameBytes)
+      this.#largestFrameBytes = Math.min(frameSize, MAX_PREALLOCATED_BYTES)
     this.buffer = buffer
     this.start = from + PREFIX
     this.end = this.start + length
@@ -194,14 +195,14 @@ export class FrameSplitter {
       this.#heldTo = bytes
       return held
     }
-    const likely = Math.max(2 * bytes, this.#trustedBytes)
+    const likely = Math.max(2 * bytes, this.#largestFrameBytes)
     const wanted = Math.min(likely, Math.max(frameBytes, bytes + count))
     const grown =
       this.#pool?.take(Math.max(bytes + count, wanted)) ??
       Buffer.allocUnsafeSlow(Math.max(bytes + count, frameBytes))
     if (held !== null) {
       held.copy(grown, 0, this.#heldFrom, this.#heldTo)
-      this.#pool?.give(held)
+      this.#pool?.release(held)
     }
     this.#held = grown
     this.#heldFrom = 0
@@ -210,7 +211,7 @@ export class FrameSplitter {
   }
 
   #releaseHeld(): void {
-    if (this.#held !== null) this.#pool?.give(this.#held)
+    if (this.#held !== null) this.#pool?.release(this.#held)
     this.#held = null
     this.#heldFrom = 0
     this.#heldTo = 0

@@ -28,18 +28,18 @@ export interface GateOptions {
 /** Takes over an admitted connection. It must call `left` once, when the connection has closed. */
 export type Serve = (socket: Socket, left: () => void) => SocketEvents
 
-export class Gate {
+export class ConnectionGate {
   readonly #options: GateOptions
   readonly #serve: Serve
   /** Sockets that are waiting for a connection slot or for the end of a rate limit delay. */
-  readonly #held = new Set<Socket>()
+  readonly #waitingSockets = new Set<Socket>()
   #isClosed = false
 
   /** `occupants` is the live set of connections that are being served. */
   constructor(options: GateOptions, occupants: ReadonlySet<CountedConnection>, serve: Serve) {
     this.#options = options
     this.#serve = serve
-    options.count.watch(options.name, occupants)
+    options.count.registerListener(options.name, occupants)
   }
 
   /** The accept callback for Network.listen. */
@@ -49,8 +49,8 @@ export class Gate {
     // slot.
     if (socket.principal !== undefined) return this.#serve(socket, () => undefined)
     const { count, name } = this.#options
-    const denial = count.enter(socket.remote.host, name)
-    if (denial === undefined) return this.#enter(socket)
+    const denial = count.acquireSlot(socket.remote.host, name)
+    if (denial === undefined) return this.#admit(socket)
     const waiting = denial.isTemporary ? this.#awaitSlot(socket) : undefined
     if (waiting === undefined) this.#logRejection(socket, denial.reason)
     return waiting
@@ -59,14 +59,14 @@ export class Gate {
   /** Closes the waiting connections and accepts no new ones. */
   close(): void {
     this.#isClosed = true
-    for (const socket of this.#held) socket.destroy()
+    for (const socket of this.#waitingSockets) socket.destroy()
   }
 
   /** Applies the rate limits to a connection that has a slot, and then serves it. */
-  #enter(socket: Socket): SocketEvents {
+  #admit(socket: Socket): SocketEvents {
     const { count, name, pace, context } = this.#options
     const { host } = socket.remote
-    const left = (): void => count.leave(host, name)
+    const left = (): void => count.releaseSlot(host, name)
     const { waitMs = 0, rejection } = pace?.(host) ?? {}
     if (waitMs === 0 && rejection === undefined) return this.#serve(socket, left)
     const events = this.#hold(socket, () => {
@@ -86,29 +86,29 @@ export class Gate {
     const client: WaitingClient = {
       host,
       listener: name,
-      called: (rejection) => {
-        if (this.#endWait(socket, rejection)) events.receiver = this.#enter(socket)
-        else if (rejection === undefined) count.leave(host, name)
+      onDecision: (rejection) => {
+        if (this.#endWait(socket, rejection)) events.receiver = this.#admit(socket)
+        else if (rejection === undefined) count.releaseSlot(host, name)
       },
     }
     if (!count.wait(client)) return undefined
-    const events = this.#hold(socket, () => count.forget(client))
+    const events = this.#hold(socket, () => count.cancelWait(client))
     return events
   }
 
   /** Pauses the socket. `gone` is called if it closes before it has a receiver. */
   #hold(socket: Socket, gone: () => void): DeferredEvents {
-    this.#held.add(socket)
+    this.#waitingSockets.add(socket)
     socket.pause()
     return new DeferredEvents(socket, () => {
-      this.#held.delete(socket)
+      this.#waitingSockets.delete(socket)
       gone()
     })
   }
 
   /** Ends a socket's wait. Returns false if the socket was closed instead of resumed. */
   #endWait(socket: Socket, rejection: string | undefined): boolean {
-    this.#held.delete(socket)
+    this.#waitingSockets.delete(socket)
     if (rejection !== undefined) this.#logRejection(socket, rejection)
     const isAdmitted = rejection === undefined && !this.#isClosed
     // Resume before the receiver gets the socket, because the receiver may pause it again.
@@ -119,7 +119,7 @@ export class Gate {
 
   #logRejection({ remote: { host } }: Socket, reason: string): void {
     const { context, name } = this.#options
-    context.log.turnedAway(
+    context.log.reportRejected(
       { host, clientId: null, software: null, reason },
       `connection from ${host} on ${name} rejected: ${reason}`,
     )
@@ -130,11 +130,11 @@ export class Gate {
 class DeferredEvents implements SocketEvents {
   receiver: SocketEvents | undefined
   readonly #socket: Socket
-  readonly #goneBefore: () => void
+  readonly #onEarlyClose: () => void
 
   constructor(socket: Socket, goneBefore: () => void) {
     this.#socket = socket
-    this.#goneBefore = goneBefore
+    this.#onEarlyClose = goneBefore
   }
 
   bytes(chunk: Buffer): void {
@@ -151,7 +151,7 @@ class DeferredEvents implements SocketEvents {
   }
 
   closed(error: Error | null): void {
-    if (this.receiver === undefined) this.#goneBefore()
+    if (this.receiver === undefined) this.#onEarlyClose()
     else this.receiver.closed(error)
   }
 }

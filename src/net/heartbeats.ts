@@ -16,7 +16,7 @@ export class Heartbeats {
    * Records a heartbeat from `brokerId` over `source`. Returns false if a newer connection has
    * replaced `source`.
    */
-  heard(brokerId: number, source: HeartbeatSource): boolean {
+  record(brokerId: number, source: HeartbeatSource): boolean {
     if (source.heartbeatsOf === brokerId) return true
     const before = this.#newest.get(brokerId)
     if (before !== undefined && before.id > source.id) return false

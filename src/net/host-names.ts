@@ -22,7 +22,7 @@ export interface HostNamesOptions {
 /** A limit for each IP address or host name, spelled as the user wrote it. */
 export type HostLimits = ReadonlyMap<string, number>
 
-interface Name {
+interface HostEntry {
   /** The last known addresses, or undefined until the first lookup completes. */
   addresses: readonly string[] | undefined
   requestedAt: number
@@ -30,15 +30,15 @@ interface Name {
   waiting: ((isFound: boolean) => void)[] | undefined
 }
 
-interface Sorted {
+interface LimitsByKind {
   readonly addresses: ReadonlyMap<string, number>
   readonly names: HostLimits
 }
 
 export class HostNames {
   readonly #options: HostNamesOptions
-  readonly #names = new Map<string, Name>()
-  readonly #sorted = new WeakMap<HostLimits, Sorted>()
+  readonly #names = new Map<string, HostEntry>()
+  readonly #limitsByKind = new WeakMap<HostLimits, LimitsByKind>()
 
   constructor(options: HostNamesOptions) {
     this.#options = options
@@ -51,11 +51,11 @@ export class HostNames {
   limitOf(host: string, limits: HostLimits): number | undefined {
     if (limits.size === 0) return undefined
     const address = literalAddress(host) ?? host
-    const { addresses, names } = this.#sort(limits)
+    const { addresses, names } = this.#splitByKind(limits)
     let lowest = addresses.get(address)
     if (lowest !== undefined) return lowest
     for (const [name, limit] of names) {
-      const isMeant = this.#fresh(name).addresses?.includes(address) === true
+      const isMeant = this.#refreshedEntry(name).addresses?.includes(address) === true
       if (isMeant) lowest = Math.min(limit, lowest ?? limit)
     }
     return lowest
@@ -66,7 +66,9 @@ export class HostNames {
    * after STARTUP_TIMEOUT_MS.
    */
   async prepare(limits: HostLimits): Promise<void> {
-    const names = Array.from(this.#sort(limits).names.keys(), (name) => this.#fresh(name))
+    const names = Array.from(this.#splitByKind(limits).names.keys(), (name) =>
+      this.#refreshedEntry(name),
+    )
     const responses = names
       .filter(({ addresses }) => addresses === undefined)
       .map(({ waiting }) => new Promise((resolve) => waiting!.push(resolve)))
@@ -83,13 +85,13 @@ export class HostNames {
 
   /** Checks whether a name currently resolves. The callback is called once, never synchronously. */
   exists(name: string, onResult: (isFound: boolean) => void): void {
-    const known = this.#remembered(name)
-    if (known.waiting === undefined) this.#send(name, known)
+    const known = this.#cachedEntry(name)
+    if (known.waiting === undefined) this.#lookUp(name, known)
     known.waiting!.push(onResult)
   }
 
-  #sort(limits: HostLimits): Sorted {
-    const known = this.#sorted.get(limits)
+  #splitByKind(limits: HostLimits): LimitsByKind {
+    const known = this.#limitsByKind.get(limits)
     if (known !== undefined) return known
     const sorted = { addresses: new Map<string, number>(), names: new Map<string, number>() }
     for (const [text, limit] of limits) {
@@ -97,16 +99,16 @@ export class HostNames {
       if (address === undefined) sorted.names.set(text, limit)
       else sorted.addresses.set(address, Math.min(limit, sorted.addresses.get(address) ?? limit))
     }
-    this.#sorted.set(limits, sorted)
+    this.#limitsByKind.set(limits, sorted)
     return sorted
   }
 
-  #fresh(name: string): Name {
-    const known = this.#remembered(name)
+  #refreshedEntry(name: string): HostEntry {
+    const known = this.#cachedEntry(name)
     const isOld = this.#options.clock.monotonic() - known.requestedAt >= REFRESH_MS
     if (!isOld || known.waiting !== undefined) return known
     const isFirst = known.addresses === undefined
-    this.#send(name, known)
+    this.#lookUp(name, known)
     known.waiting!.push((isFound) => {
       if (isFound || !isFirst) return
       this.#options.warn(
@@ -117,7 +119,7 @@ export class HostNames {
     return known
   }
 
-  #remembered(name: string): Name {
+  #cachedEntry(name: string): HostEntry {
     let known = this.#names.get(name)
     if (known !== undefined) return known
     if (this.#names.size >= MAX_NAMES) this.#names.delete(this.#names.keys().next().value!)
@@ -126,9 +128,9 @@ export class HostNames {
     return known
   }
 
-  #send(name: string, known: Name): void {
+  #lookUp(name: string, known: HostEntry): void {
     const { clock, network } = this.#options
-    const waiting: NonNullable<Name['waiting']> = []
+    const waiting: NonNullable<HostEntry['waiting']> = []
     known.waiting = waiting
     const onResponse = (found: readonly string[]): void => {
       known.waiting = undefined

@@ -1,7 +1,7 @@
 // Request bodies and responses of an `httpServer`: size limits, 100 Continue and half-close.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 
-/** The error message for a request that `goneSignal` has cancelled. */
+/** The error message for a request that `disconnectSignal` has cancelled. */
 export const HALF_CLOSED =
   'The request was cancelled because the client closed its side of the connection. ' +
   'Keep the connection open until the response is complete.'
@@ -58,7 +58,10 @@ export function endResponse(response: ServerResponse, body: string): void {
  * Returns a signal that is aborted when the client disconnects or closes its sending side. The two
  * cannot be distinguished, so use it for open-ended work only, and still end the response.
  */
-export function goneSignal({ socket }: IncomingMessage, response: ServerResponse): AbortSignal {
+export function disconnectSignal(
+  { socket }: IncomingMessage,
+  response: ServerResponse,
+): AbortSignal {
   if (response.destroyed || socket.readableEnded) return AbortSignal.abort()
   const controller = new AbortController()
   const abort = (): void => {

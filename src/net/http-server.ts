@@ -85,7 +85,7 @@ class HttpConnections {
   /** The number of pending requests on each connection. */
   readonly #open = new Map<Socket, number>()
   /** The idle connections, oldest first, each with its timeout if it has one. */
-  readonly #waiting = new Map<Socket, Alarm | undefined>()
+  readonly #idleSockets = new Map<Socket, Alarm | undefined>()
 
   constructor(options: HttpOptions) {
     this.#options = options
@@ -100,7 +100,7 @@ class HttpConnections {
     this.#open.set(socket, 0)
     this.#awaitRequest(socket, true)
     if (this.#open.size <= (this.#options.maxConnections ?? MAX_HTTP_CONNECTIONS)) return
-    const oldest = this.#waiting.keys().next().value!
+    const oldest = this.#idleSockets.keys().next().value!
     this.#forget(oldest)
     oldest.destroy()
   }
@@ -114,13 +114,13 @@ class HttpConnections {
     const { clock, keepsIdle = false } = this.#options
     this.#endWaiting(socket)
     this.#count(socket, 1)
-    const beganAt = clock.monotonic()
+    const startedAt = clock.monotonic()
     let body: Alarm
     const watch = (bytesBefore: number): void => {
       body = clock.at(clock.monotonic() + READ_TIMEOUT_MS, () => {
         if (request.complete || this.#options.isStream?.(request) === true) return
         const isLate =
-          socket.bytesRead === bytesBefore || clock.monotonic() - beganAt >= BODY_TIMEOUT_MS
+          socket.bytesRead === bytesBefore || clock.monotonic() - startedAt >= BODY_TIMEOUT_MS
         if (isLate) socket.destroy()
         else watch(socket.bytesRead)
       })
@@ -147,12 +147,12 @@ class HttpConnections {
     const { clock } = this.#options
     const close = (): void => void socket.destroy()
     const end = isLimited ? clock.at(clock.monotonic() + READ_TIMEOUT_MS, close) : undefined
-    this.#waiting.set(socket, end)
+    this.#idleSockets.set(socket, end)
   }
 
   #endWaiting(socket: Socket): void {
-    this.#waiting.get(socket)?.cancel()
-    this.#waiting.delete(socket)
+    this.#idleSockets.get(socket)?.cancel()
+    this.#idleSockets.delete(socket)
   }
 
   #forget(socket: Socket): void {

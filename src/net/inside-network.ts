@@ -4,7 +4,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { memoryNetwork } from './memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from './network.ts'
-import { HOST_PROGRAM } from './session.ts'
+import { HOST_APPLICATION } from './session.ts'
 import type { TlsListening } from './tls-server.ts'
 
 /**
@@ -35,7 +35,7 @@ export class InsideNetwork {
   constructor(tcp: Network, clock: Clock, firstOutsidePort = FIRST_OUTSIDE_PORT) {
     this.#firstOutsidePort = firstOutsidePort
     this.#tcp = tcp
-    this.#memory = memoryNetwork(clock, { principal: HOST_PROGRAM })
+    this.#memory = memoryNetwork(clock, { principal: HOST_APPLICATION })
     this.outer = {
       ...(tcp.hostName !== undefined && { hostName: tcp.hostName }),
       ...(tcp.resolve !== undefined && { resolve: tcp.resolve.bind(tcp) }),

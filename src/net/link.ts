@@ -53,14 +53,14 @@ export class Link {
   readonly #options: LinkOptions
   #peer: Peer | undefined
   /** The peer's API versions, or undefined until it has responded to ApiVersions. */
-  #ranges: ReadonlyMap<number, VersionRange> | undefined
+  #peerVersions: ReadonlyMap<number, VersionRange> | undefined
   /** Calls that are waiting for the ApiVersions response. */
   #waiting: { readonly send: (peer: Peer) => void; readonly fail: (error: Error) => void }[] = []
   /**
    * The APIs and versions already reported to `note`. Each is reported once, because callers retry
    * indefinitely.
    */
-  readonly #noted = new Set<string>()
+  readonly #loggedRequests = new Set<string>()
   #isClosed = false
 
   constructor(options: LinkOptions) {
@@ -74,7 +74,7 @@ export class Link {
   ): void {
     const { clock, maxInFlight } = this.#options
     const peer = this.#peer ?? this.#connect()
-    if (this.#ranges !== undefined) this.#send(peer, call, done)
+    if (this.#peerVersions !== undefined) this.#send(peer, call, done)
     else if (this.#waiting.length < maxInFlight) {
       this.#waiting.push({ send: (open) => this.#send(open, call, done), fail: done })
     } else {
@@ -99,19 +99,19 @@ export class Link {
     done: (result: CallResult<Read<R>>) => void,
   ): void {
     const { api, newest = api.versions.max } = call
-    const theirs = this.#ranges?.get(api.key)
+    const theirs = this.#peerVersions?.get(api.key)
     const version = Math.min(theirs?.max ?? -1, newest)
     if (version < Math.max(theirs?.min ?? 0, api.versions.min)) {
       const { host, port } = peer.address
       const error = new UnsupportedApi(`${host}:${port} has no version of ${api.name} in common`)
-      this.#noteOnce(api.name, `${error.message} with this node, so these requests will fail`)
+      this.#logOnce(api.name, `${error.message} with this node, so these requests will fail`)
       this.#options.clock.endOfTurn(() => done(error))
       return
     }
     const { timeoutMs, isKept = false } = call
     let draft
     try {
-      draft = call.draft(version, this.#ranges!)
+      draft = call.draft(version, this.#peerVersions!)
       const limit = timeoutMs !== undefined && { timeoutMs }
       peer.call({ api, version, draft, isKept, ...limit }, done)
     } catch (error) {
@@ -123,15 +123,15 @@ export class Link {
         const { host, port } = peer.address
         const older = `${host}:${port} supports ${api.name} only up to version ${version}`
         const line = `${older}, so these requests will fail until it is upgraded: ${error.message}`
-        this.#noteOnce(`${api.name} ${version}`, line)
+        this.#logOnce(`${api.name} ${version}`, line)
       }
       this.#options.clock.endOfTurn(() => done(error))
     }
   }
 
-  #noteOnce(request: string, line: string): void {
-    if (this.#noted.has(request)) return
-    this.#noted.add(request)
+  #logOnce(request: string, line: string): void {
+    if (this.#loggedRequests.has(request)) return
+    this.#loggedRequests.add(request)
     this.#options.note?.(line)
   }
 
@@ -147,7 +147,7 @@ export class Link {
   #closed(peer: Peer, reason: PeerError): void {
     if (this.#peer !== peer) return
     this.#peer = undefined
-    this.#ranges = undefined
+    this.#peerVersions = undefined
     const waiting = this.#waiting
     this.#waiting = []
     for (const { fail } of waiting) fail(reason)
@@ -169,7 +169,7 @@ export class Link {
 
   #opened(peer: Peer, apiKeys: ResponseOf<typeof ApiVersions>['apiKeys']): void {
     if (this.#peer !== peer) return
-    this.#ranges = new Map(
+    this.#peerVersions = new Map(
       apiKeys.map(({ apiKey, minVersion: min, maxVersion: max }) => [apiKey, { min, max }]),
     )
     const waiting = this.#waiting

@@ -4,7 +4,7 @@
 import type { Alarm } from '../../base/clock.ts'
 import { Connection } from './connection.ts'
 import type { ConnectionContext } from './connection.ts'
-import { Gate, type GateOptions } from './gate.ts'
+import { ConnectionGate, type GateOptions } from './gate.ts'
 import type { Address, Listening, Network, Socket } from './network.ts'
 import type { ServerTls, TlsListening } from './tls-server.ts'
 
@@ -32,7 +32,7 @@ export class Listener {
   readonly name: string
   readonly connections = new Set<Connection>()
   readonly #options: ListenerOptions
-  readonly #gate: Gate
+  readonly #gate: ConnectionGate
   #state: State = 'bound'
   #listening: Listening | null = null
   #emptied: (() => void) | null = null
@@ -40,7 +40,9 @@ export class Listener {
   private constructor(options: ListenerOptions) {
     this.name = options.name
     this.#options = options
-    this.#gate = new Gate(options, this.connections, (socket, left) => this.#serve(socket, left))
+    this.#gate = new ConnectionGate(options, this.connections, (socket, left) =>
+      this.#serve(socket, left),
+    )
   }
 
   /** Binds the port. Rejects with an error that has Node's `code`, such as EADDRINUSE. */

@@ -109,7 +109,7 @@ class MemoryNetwork implements Network {
   }
 }
 
-interface Sending {
+interface QueuedSend {
   readonly parts: readonly Part[]
   readonly sent: (() => void) | undefined
 }
@@ -125,18 +125,18 @@ class MemorySocket implements Socket {
   #options: Flow | null = null
   #peer: MemorySocket | null = null
   #events: SocketEvents | null = null
-  #queue: Sending[] = []
+  #queue: QueuedSend[] = []
   #partIndex = 0
   #partFrom = 0
   /** The chunks that the peer has sent but that are not delivered yet, and their total size. */
-  #arriving: Buffer[] = []
-  #arrivingBytes = 0
+  #inboundChunks: Buffer[] = []
+  #inboundBytes = 0
   #isPaused = false
   /**
    * True until the first byte arrives. Until then, the peer's close is reported even if the socket
    * is paused.
    */
-  #isSilent = true
+  #awaitsFirstByte = true
   #isScheduled = false
   #isDrainEventPending = false
   /** This side will send no more. */
@@ -198,8 +198,8 @@ class MemorySocket implements Socket {
   #fail(error: Error | null): void {
     if (this.#isClosed) return
     this.#isClosed = true
-    this.#arriving = []
-    this.#arrivingBytes = 0
+    this.#inboundChunks = []
+    this.#inboundBytes = 0
     this.unsent = 0
     const queue = this.#queue
     this.#queue = []
@@ -217,11 +217,11 @@ class MemorySocket implements Socket {
     while (this.#queue.length > 0) {
       const { parts, sent } = this.#queue[0]!
       while (this.#partIndex < parts.length) {
-        const room = this.#options!.windowBytes - peer.#arrivingBytes
+        const room = this.#options!.windowBytes - peer.#inboundBytes
         const part = parts[this.#partIndex]!
         const length = Math.min(room, part.byteLength - this.#partFrom)
         if (length <= 0 && part.byteLength > 0) return
-        if (!this.#handOver(part, length)) return
+        if (!this.#transferToPeer(part, length)) return
         if (this.#partFrom < part.byteLength) continue
         this.#partIndex++
         this.#partFrom = 0
@@ -232,7 +232,7 @@ class MemorySocket implements Socket {
     }
   }
 
-  #handOver(part: Part, length: number): boolean {
+  #transferToPeer(part: Part, length: number): boolean {
     if (length === 0) return true
     let piece: Buffer
     if (isBytes(part)) {
@@ -249,8 +249,8 @@ class MemorySocket implements Socket {
     this.#partFrom += piece.length
     this.unsent -= piece.length
     const peer = this.#peer!
-    peer.#arriving.push(piece)
-    peer.#arrivingBytes += piece.length
+    peer.#inboundChunks.push(piece)
+    peer.#inboundBytes += piece.length
     peer.#schedule()
     return true
   }
@@ -269,12 +269,12 @@ class MemorySocket implements Socket {
     this.#deliver()
     if (this.#isClosed) return
     const peer = this.#peer!
-    if (this.#arrivingBytes === 0 && !this.#sawEnd && (!this.#isPaused || this.#isSilent)) {
-      if (peer.#isClosed || (peer.#isEnding && peer.unsent === 0)) this.#seeEnd()
+    if (this.#inboundBytes === 0 && !this.#sawEnd && (!this.#isPaused || this.#awaitsFirstByte)) {
+      if (peer.#isClosed || (peer.#isEnding && peer.unsent === 0)) this.#emitEnded()
     }
     if (this.#isClosed) return
     // A send that waits for the window of a closed peer fails, as after a TCP reset.
-    const hasDelivered = this.#isPaused || this.#arrivingBytes === 0
+    const hasDelivered = this.#isPaused || this.#inboundBytes === 0
     if (peer.#isClosed && this.unsent > 0 && hasDelivered) return this.#fillWindow()
     if (this.#isDrainEventPending && this.unsent === 0) {
       this.#isDrainEventPending = false
@@ -285,13 +285,16 @@ class MemorySocket implements Socket {
 
   /** Delivers one chunk per tick, as an event loop reads a socket. */
   #deliver(): void {
-    if (this.#isPaused || this.#arrivingBytes === 0) return
-    const all = this.#arriving.length === 1 ? this.#arriving[0]! : Buffer.concat(this.#arriving)
+    if (this.#isPaused || this.#inboundBytes === 0) return
+    const all =
+      this.#inboundChunks.length === 1
+        ? this.#inboundChunks[0]!
+        : Buffer.concat(this.#inboundChunks)
     const chunk = all.subarray(0, this.#options!.chunkBytes)
     const rest = all.subarray(chunk.length)
-    this.#arriving = rest.length === 0 ? [] : [rest]
-    this.#arrivingBytes = rest.length
-    this.#isSilent = false
+    this.#inboundChunks = rest.length === 0 ? [] : [rest]
+    this.#inboundBytes = rest.length
+    this.#awaitsFirstByte = false
     this.#events!.bytes(chunk)
     // Overwrite the chunk to expose code that keeps a view of borrowed memory.
     chunk.fill(0xdd)
@@ -301,7 +304,7 @@ class MemorySocket implements Socket {
     this.#schedule()
   }
 
-  #seeEnd(): void {
+  #emitEnded(): void {
     this.#sawEnd = true
     const events = this.#events!
     if (events.ended === undefined) this.end()

@@ -41,7 +41,7 @@ export class PeerLog {
   }
 
   /** Reports a rejected client and logs `line` as a warning. */
-  turnedAway(client: RejectedClient, line: string): void {
+  reportRejected(client: RejectedClient, line: string): void {
     this.#onRejected?.(client)
     this.line('warn', client.host, line)
   }

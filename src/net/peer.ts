@@ -190,16 +190,16 @@ export class Peer implements SocketEvents {
     if (this.#state !== 'open') return
     this.#splitter.offer(chunk)
     for (;;) {
-      const cut = this.#splitter.next()
-      if (cut === 'rejected')
+      const nextFrame = this.#splitter.next()
+      if (nextFrame === 'rejected')
         this.#fail('MALFORMED_REPLY', 'received a response with an invalid size')
-      if (cut !== 'frame') break
+      if (nextFrame !== 'frame') break
       const { buffer, start, end } = this.#splitter
       this.#splitter.consume()
       this.#onResponse(buffer, start, end)
       if (this.state() !== 'open') return
     }
-    if (this.state() === 'open') this.#splitter.keep()
+    if (this.state() === 'open') this.#splitter.copyRemainder()
   }
 
   drained(): void {
@@ -294,7 +294,7 @@ export class Peer implements SocketEvents {
     ...[buffer, start, end]: [buffer: Buffer, start: number, end: number]
   ): CallResult<unknown> {
     const source = this.#reader
-    if (pending.isKept) source.reset(this.#kept(buffer.subarray(start, end)))
+    if (pending.isKept) source.reset(this.#retainFrame(buffer.subarray(start, end)))
     else source.reset(buffer, start, end)
     try {
       const correlationId = readResponseHeader(source, pending.headerVersion)
@@ -314,8 +314,9 @@ export class Peer implements SocketEvents {
   }
 
   /** Returns the bytes of the last frame in memory that will not be reused. */
-  #kept(frame: Buffer): Buffer {
-    const isOwned = this.#options.pool === null && this.#splitter.giveAway(frame) !== undefined
+  #retainFrame(frame: Buffer): Buffer {
+    const isOwned =
+      this.#options.pool === null && this.#splitter.transferBuffer(frame) !== undefined
     return isOwned ? frame : Buffer.from(frame)
   }
 

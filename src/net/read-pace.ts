@@ -19,26 +19,26 @@ export class ReadPace {
    * The number of fast background reads since the last slow read, and the number required to
    * predict that the next read will be fast.
    */
-  #quick = 0
-  #wanted = MIN_FAST_READS
+  #fastReads = 0
+  #requiredFastReads = MIN_FAST_READS
 
   /** Whether the next read is likely to be fast. */
-  isQuick(): boolean {
-    return this.#quick >= this.#wanted
+  isLikelyFast(): boolean {
+    return this.#fastReads >= this.#requiredFastReads
   }
 
   /** Records the duration of a background read. */
-  later(ms: number): void {
-    this.#quick = ms <= FAST_ASYNC_READ_MS ? this.#quick + 1 : 0
+  recordAsyncRead(ms: number): void {
+    this.#fastReads = ms <= FAST_ASYNC_READ_MS ? this.#fastReads + 1 : 0
   }
 
   /**
    * Records the duration of a read on the event loop. After a slow read, more fast background reads
    * are required before the event loop is used again.
    */
-  now(ms: number): void {
+  recordSyncRead(ms: number): void {
     if (ms <= FAST_SYNC_READ_MS) return
-    this.#quick = 0
-    this.#wanted = Math.min(this.#wanted * 4, MAX_FAST_READS)
+    this.#fastReads = 0
+    this.#requiredFastReads = Math.min(this.#requiredFastReads * 4, MAX_FAST_READS)
   }
 }

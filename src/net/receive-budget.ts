@@ -17,7 +17,7 @@ export interface BudgetHolder {
    * Called if this connection was the one allowed to keep reading over the limit, but did not
    * complete a request in time.
    */
-  tooSlow(): void
+  onReadTimeout(): void
 }
 
 export interface ReceiveBudgetLimits {
@@ -35,7 +35,7 @@ export class ReceiveBudget {
   readonly #limits: ReceiveBudgetLimits
   readonly #waiting = new Set<BudgetHolder>()
   #bytes = 0
-  #favoured: BudgetHolder | null = null
+  #exemptHolder: BudgetHolder | null = null
   #timeout: Deadline | null = null
 
   constructor(clock: Clock, deadlines: Deadlines, limits: ReceiveBudgetLimits) {
@@ -45,11 +45,11 @@ export class ReceiveBudget {
   }
 
   /** Records that the bytes buffered by `holder` changed from `before` to `after`. */
-  changed(holder: BudgetHolder, before: number, after: number): void {
+  update(holder: BudgetHolder, before: number, after: number): void {
     const wasOver = this.isOver()
     this.#bytes += after - before
-    const finished = after < before && holder === this.#favoured
-    if (finished) this.#unfavour()
+    const finished = after < before && holder === this.#exemptHolder
+    if (finished) this.#clearExemption()
     if (after === 0) this.#waiting.delete(holder)
     if (finished || (wasOver && !this.isOver())) this.#wakeAll()
   }
@@ -59,12 +59,12 @@ export class ReceiveBudget {
    * through `mayReadAgain`.
    */
   mayRead(holder: BudgetHolder, held: number): boolean {
-    if (!this.isOver() || held < SMALL_BYTES || holder === this.#favoured) return true
-    if (this.#favoured === null) {
-      this.#favoured = holder
+    if (!this.isOver() || held < SMALL_BYTES || holder === this.#exemptHolder) return true
+    if (this.#exemptHolder === null) {
+      this.#exemptHolder = holder
       this.#waiting.delete(holder)
       const until = this.#clock.monotonic() + this.#limits.patienceMs
-      this.#timeout = this.#deadlines.set(until, () => holder.tooSlow())
+      this.#timeout = this.#deadlines.set(until, () => holder.onReadTimeout())
       return true
     }
     this.#waiting.add(holder)
@@ -84,16 +84,16 @@ export class ReceiveBudget {
     return this.#bytes
   }
 
-  #unfavour(): void {
+  #clearExemption(): void {
     if (this.#timeout !== null) this.#deadlines.cancel(this.#timeout)
     this.#timeout = null
-    this.#favoured = null
+    this.#exemptHolder = null
   }
 
   #wakeAll(): void {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    if (!this.isOver()) this.#unfavour()
+    if (!this.isOver()) this.#clearExemption()
     for (const holder of waiting) holder.mayReadAgain()
   }
 }

@@ -36,7 +36,7 @@ export class RegionReader {
   #state: 'idle' | 'reading' | 'read' | 'abandoned' = 'idle'
   #piece: RegionPiece | undefined
   #from: number
-  #beganAt = 0
+  #startedAt = 0
   /** Called when an abandoned read has finished. */
   #ended: () => void = () => undefined
 
@@ -77,7 +77,7 @@ export class RegionReader {
     this.#state = 'reading'
     const from = this.#from
     this.#from += length
-    this.#beganAt = monotonic()
+    this.#startedAt = monotonic()
     region.readLater(piece.buffer, from, length, (error) => this.#done(piece, error))
   }
 
@@ -85,7 +85,7 @@ export class RegionReader {
   abandon(ended: () => void): void {
     const isReading = this.#state === 'reading'
     assert(this.#state !== 'abandoned', 'a region reader must be abandoned only once')
-    if (this.#state === 'read') this.#options.pool.give(this.#piece!.buffer)
+    if (this.#state === 'read') this.#options.pool.release(this.#piece!.buffer)
     this.#piece = undefined
     this.#state = 'abandoned'
     if (isReading) this.#ended = ended
@@ -94,10 +94,10 @@ export class RegionReader {
 
   #done(piece: RegionPiece, error: Error | null): void {
     const { pool, pace, monotonic, ready } = this.#options
-    pace.later(monotonic() - this.#beganAt)
+    pace.recordAsyncRead(monotonic() - this.#startedAt)
     if (this.#state === 'abandoned' || error !== null) {
       this.#piece = undefined
-      pool.give(piece.buffer)
+      pool.release(piece.buffer)
       const wasAbandoned = this.#state === 'abandoned'
       this.#state = 'abandoned'
       if (wasAbandoned) this.#ended()

@@ -22,21 +22,21 @@ export class RequestStats {
   /** The number of timed responses, and their total time in milliseconds. */
   timed = 0
   timedMs = 0
-  readonly #took: OnTimed
+  readonly #onTimed: OnTimed
 
   constructor(api: Api, took: OnTimed) {
     this.api = api
-    this.#took = took
+    this.#onTimed = took
   }
 
   /** Counts a request and returns true if it should be timed. */
-  begin(): boolean {
+  countRequest(): boolean {
     return this.count++ % TIMING_SAMPLE_INTERVAL === 0
   }
 
-  took(ms: number, workMs: number): void {
+  recordLatency(ms: number, workMs: number): void {
     this.timed++
     this.timedMs += ms
-    this.#took(ms, workMs)
+    this.#onTimed(ms, workMs)
   }
 }

@@ -56,7 +56,7 @@ export class ResponseQueue<Owner extends SlotOwner<Owner>> {
       this.#readyBytes -= slot.byteLength()
       const isNeighbour = slot.slab === slab && slot.from === to
       if (slab !== null && !isNeighbour && (slot.slab !== null || slot.parts !== null)) {
-        parts = appended(parts, slab.subarray(from, to))
+        parts = appendPart(parts, slab.subarray(from, to))
         slab = null
       }
       if (slot.slab !== null) {
@@ -64,16 +64,16 @@ export class ResponseQueue<Owner extends SlotOwner<Owner>> {
         slab = slot.slab
         to = slot.to
       } else if (slot.parts !== null) {
-        for (const part of slot.parts) parts = appended(parts, part)
+        for (const part of slot.parts) parts = appendPart(parts, part)
       }
-      if (slot.release !== null) release = both(release, slot.release)
+      if (slot.release !== null) release = chainCallbacks(release, slot.release)
       slot.parts = null
       slot.slab = null
       slot.release = null
       slot.state = 'done'
       slot = slot.next
     }
-    if (slab !== null) parts = appended(parts, slab.subarray(from, to))
+    if (slab !== null) parts = appendPart(parts, slab.subarray(from, to))
     this.#head = slot
     if (slot === null) this.#tail = null
     return { parts, release, isEnd: slot !== null && slot.state === 'rejected' }
@@ -106,13 +106,13 @@ function isParked(slot: { readonly state: string; readonly isOrderFixed: boolean
  * Appends a part, or creates the array with that part if `parts` is null. There is usually only one
  * part, and in V8 a push onto an empty array allocates room for 17.
  */
-function appended(parts: Part[] | null, part: Part): Part[] {
+function appendPart(parts: Part[] | null, part: Part): Part[] {
   if (parts === null) return [part]
   parts.push(part)
   return parts
 }
 
-function both(first: (() => void) | null, second: () => void): () => void {
+function chainCallbacks(first: (() => void) | null, second: () => void): () => void {
   if (first === null) return second
   return () => {
     first()

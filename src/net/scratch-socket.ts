@@ -77,7 +77,7 @@ interface TlsHandle {
  * Returns the TCP socket under a TLS socket, which still knows its addresses after it has closed.
  * Returns the TLS socket itself if Node does not expose the TCP socket.
  */
-export function carrierOf(socket: Socket): Socket {
+export function tcpSocketOf(socket: Socket): Socket {
   return (socket as { readonly _parent?: Socket | null })._parent ?? socket
 }
 

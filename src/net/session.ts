@@ -15,7 +15,7 @@ export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' }
  * The principal of the application that embeds the broker. No client can obtain this type by
  * authenticating.
  */
-export const HOST_PROGRAM: Principal = { type: 'Process', name: 'samsa' }
+export const HOST_APPLICATION: Principal = { type: 'Process', name: 'samsa' }
 
 /**
  * Authentication failed, for example because the broker rejected the client, the client does not
@@ -64,7 +64,7 @@ export interface Session {
   /** Marks authentication as failed and logs `reason`. */
   fail(reason: string): void
   /** Called after a successful ApiVersions response. */
-  versionsTold(): void
+  onApiVersionsSent(): void
   /** Selects a mechanism. Returns 'logged in' if the connection does not expect a handshake. */
   handshake(mechanism: string, version: number): 'chosen' | 'not enabled' | 'logged in'
   /**

@@ -51,11 +51,11 @@ const LOOPBACKS: readonly string[] = ['127.0.0.1', '::1']
  * As in Apache Kafka, keepAlive lets the operating system close a connection whose peer has
  * vanished.
  */
-const ACCEPTING = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true, keepAlive: true }
+const SERVER_OPTIONS = { pauseOnConnect: true, noDelay: true, allowHalfOpen: true, keepAlive: true }
 
 class TcpNetwork implements Network {
   readonly hostName = hostname()
-  readonly #reading: 'scratch' | 'data'
+  readonly #readMode: 'scratch' | 'data'
   readonly #clock: Clock
   readonly #shared: TcpSocketContext
   #scratch: Buffer | null = null
@@ -63,7 +63,7 @@ class TcpNetwork implements Network {
   #nextId = 1
 
   constructor(options: TcpNetworkOptions) {
-    this.#reading = options.reading ?? 'scratch'
+    this.#readMode = options.reading ?? 'scratch'
     const clock = options.clock ?? systemClock()
     this.#clock = clock
     const pool = options.pool ?? new BufferPool()
@@ -132,8 +132,8 @@ class TcpNetwork implements Network {
       void import('./tls-network.ts').then(({ openTls }) =>
         openTls(address, tls, (raw) => {
           if (isError(raw)) return connected(raw)
-          const socket = this.#overTls(raw)
-          this.#begin(socket, raw, events)
+          const socket = this.#wrapTls(raw)
+          this.#startTlsReading(socket, raw, events)
           connected(socket)
         }),
       )
@@ -161,7 +161,7 @@ class TcpNetwork implements Network {
       socket = new TcpSocket(this.#nextId++, raw, this.#shared)
       socket.attach(events)
       // Start reading. Before this call, resume() does not read from the socket.
-      socket.begin()
+      socket.startReading()
       connected(socket)
     })
   }
@@ -171,7 +171,7 @@ class TcpNetwork implements Network {
     let socket: TcpSocket | null = null
     const onBytes = (length: number) => socket!.receive(scratch.subarray(0, length))
     const moved =
-      this.#reading === 'scratch' ? moveToScratch(accepted, { scratch, onBytes }) : undefined
+      this.#readMode === 'scratch' ? moveToScratch(accepted, { scratch, onBytes }) : undefined
     const raw = moved ?? accepted
     socket = new TcpSocket(this.#nextId++, raw, this.#shared)
     const events = accept(socket)
@@ -183,7 +183,7 @@ class TcpNetwork implements Network {
     const receiver = socket
     receiver.attach(events)
     if (moved === undefined) raw.on('data', (chunk) => receiver.receive(chunk))
-    receiver.begin()
+    receiver.startReading()
   }
 
   #acceptedTls(
@@ -195,7 +195,7 @@ class TcpNetwork implements Network {
       clock: this.#clock,
       patienceMs,
       rejected,
-      shake: (carrier, done) => server.shake(carrier, (raw) => done(this.#secured(raw))),
+      shake: (carrier, done) => server.startHandshake(carrier, (raw) => done(this.#secured(raw))),
     })
     const events = accept(socket)
     if (events === undefined) accepted.destroy()
@@ -203,18 +203,22 @@ class TcpNetwork implements Network {
   }
 
   #secured(raw: TLSSocket): Secured {
-    const socket = this.#overTls(raw)
+    const socket = this.#wrapTls(raw)
     const peerCertificate = raw.getPeerX509Certificate()?.raw
-    return { socket, peerCertificate, begin: (events) => this.#begin(socket, raw, events) }
+    return {
+      socket,
+      peerCertificate,
+      begin: (events) => this.#startTlsReading(socket, raw, events),
+    }
   }
 
-  #overTls(raw: TLSSocket): TcpSocket {
+  #wrapTls(raw: TLSSocket): TcpSocket {
     // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
     // unencrypted.
     return new TcpSocket(this.#nextId++, raw, { ...this.#shared, descriptorOf: () => -1 })
   }
 
-  #begin(socket: TcpSocket, raw: TLSSocket, events: SocketEvents): void {
+  #startTlsReading(socket: TcpSocket, raw: TLSSocket, events: SocketEvents): void {
     socket.attach(events)
     const scratch = (this.#tlsScratch ??= Buffer.allocUnsafeSlow(TLS_SCRATCH_BYTES))
     const onBytes = (length: number) => socket.receive(scratch.subarray(0, length))
@@ -226,7 +230,7 @@ class TcpNetwork implements Network {
       isFirst = false
       socket.receive(chunk)
     })
-    socket.begin()
+    socket.startReading()
   }
 
   #scratchBuffer(): Buffer {
@@ -236,7 +240,7 @@ class TcpNetwork implements Network {
 }
 
 function listenOn(host: string, port: number, take: (socket: NodeSocket) => void): Promise<Server> {
-  const server = createServer(ACCEPTING, take)
+  const server = createServer(SERVER_OPTIONS, take)
   return new Promise((resolve, reject) => {
     server.once('error', reject)
     server.once('listening', () => {

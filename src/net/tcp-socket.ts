@@ -51,7 +51,7 @@ interface WriteCallback {
   readonly run: () => void
 }
 
-interface Sending {
+interface QueuedSend {
   readonly parts: readonly Part[]
   readonly sent: (() => void) | undefined
 }
@@ -66,7 +66,7 @@ export class TcpSocket implements Socket {
   readonly #budget: FileSendBudget
   readonly #descriptorOf: (socket: NodeSocket) => number
   #events: SocketEvents | null = null
-  #queue: Sending[] = []
+  #queue: QueuedSend[] = []
   /**
    * The position within the first queue entry: the index of the part and, for a region, the offset
    * within it.
@@ -84,7 +84,7 @@ export class TcpSocket implements Socket {
   #peerKeepsUp = true
   #queuedBytes = 0
   /** The numbers of writes started and completed. Writes complete in order. */
-  #writesBegun = 0
+  #writesStarted = 0
   #writesDone = 0
   /** Callbacks that are waiting for their writes to complete. */
   #callbacks: WriteCallback[] = []
@@ -95,13 +95,13 @@ export class TcpSocket implements Socket {
   #heldByWrite = 0
   /** True if this tick's budget is used up and the region continues in a later tick. */
   #awaitsBudget = false
-  #hasBegun = false
+  #hasStarted = false
   #isPaused = false
   /**
    * True until the first bytes arrive. Until then even a paused socket is read, to notice a peer
    * that disconnects without sending.
    */
-  #isSilent = true
+  #awaitsFirstByte = true
   /** Bytes that arrived while the socket was paused, from at most one read. */
   readonly #buffered: Buffer[] = []
   /** True if the peer's end of stream must be reported after the buffered bytes are delivered. */
@@ -118,7 +118,7 @@ export class TcpSocket implements Socket {
     this.#monotonic = context.monotonic
     this.#budget = context.sendBudget
     this.#descriptorOf = context.descriptorOf
-    const { local, remote } = endsOf(socket)
+    const { local, remote } = addressesOf(socket)
     this.local = local
     this.remote = remote
   }
@@ -151,7 +151,7 @@ export class TcpSocket implements Socket {
   /** Called by the network when bytes have been read. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return
-    this.#isSilent = false
+    this.#awaitsFirstByte = false
     if (this.#isPaused) this.#socket.pause()
     if (this.#isPaused || this.#buffered.length > 0) this.#buffered.push(Buffer.from(chunk))
     else this.#events!.bytes(chunk)
@@ -168,7 +168,7 @@ export class TcpSocket implements Socket {
     }
     for (const part of parts) this.#queuedBytes += part.byteLength
     const first = parts[0]
-    if (parts.length === 1 && isBytes(first) && this.#isFree()) {
+    if (parts.length === 1 && isBytes(first) && this.#canWriteNow()) {
       // Fast path for nearly every response: no queue and no cork.
       this.#write(first, sent)
       if (this.unsent > 0) this.#isDrainEventPending = true
@@ -182,24 +182,24 @@ export class TcpSocket implements Socket {
    * Whether a write can start at once: the socket is not destroyed and nothing is queued ahead of
    * it.
    */
-  #isFree(): boolean {
+  #canWriteNow(): boolean {
     return this.#queue.length === 0 && this.#heldByWrite === 0 && !this.#socket.destroyed
   }
 
   /** Called by the network when reading may start. */
-  begin(): void {
-    this.#hasBegun = true
+  startReading(): void {
+    this.#hasStarted = true
     this.#read()
   }
 
   pause(): void {
     this.#isPaused = true
-    if (!this.#isSilent) this.#socket.pause()
+    if (!this.#awaitsFirstByte) this.#socket.pause()
   }
 
   resume(): void {
     this.#isPaused = false
-    if (!this.#hasBegun || this.#isClosed) return
+    if (!this.#hasStarted || this.#isClosed) return
     if (this.#buffered.length > 0) {
       // Deliver asynchronously, because the caller does not expect bytes before this method
       // returns.
@@ -250,14 +250,14 @@ export class TcpSocket implements Socket {
     while (this.#partIndex < parts.length) {
       const part = parts[this.#partIndex]!
       if (isBytes(part)) {
-        if (this.#isHead(parts)) return false
+        if (this.#isRegionHeader(parts)) return false
         this.#writeBytes(parts)
       } else if (this.#writeRegion(part as ReadableRegion)) this.#partIndex++
       else return false
     }
     this.#queue.shift()
     this.#partIndex = 0
-    if (sent !== undefined) this.#callbacks.push({ after: this.#writesBegun, run: sent })
+    if (sent !== undefined) this.#callbacks.push({ after: this.#writesStarted, run: sent })
     this.#runCallbacks()
     return true
   }
@@ -266,7 +266,7 @@ export class TcpSocket implements Socket {
    * Whether the bytes at #partIndex are a short header before a region that is still being read.
    * They are then sent with its first piece, so that the peer wakes up only once.
    */
-  #isHead(parts: readonly Part[]): boolean {
+  #isRegionHeader(parts: readonly Part[]): boolean {
     let bytes = 0
     for (let index = this.#partIndex; index < parts.length; index++) {
       const part = parts[index]!
@@ -278,7 +278,7 @@ export class TcpSocket implements Socket {
   }
 
   #isFirstPieceRead(region: ReadableRegion): boolean {
-    if (this.#isReadNow(region) || this.#isSendable(region)) return true
+    if (this.#shouldReadNow(region) || this.#canSendFile(region)) return true
     const reader = this.#readerOf(region)
     reader.readAhead()
     return reader.isReady()
@@ -309,7 +309,7 @@ export class TcpSocket implements Socket {
       joined.set(parts[index] as Uint8Array, at)
       at += parts[index]!.byteLength
     }
-    this.#write(joined.subarray(0, bytes), () => this.#pool.give(joined))
+    this.#write(joined.subarray(0, bytes), () => this.#pool.release(joined))
   }
 
   /**
@@ -322,7 +322,7 @@ export class TcpSocket implements Socket {
         this.#awaitBudget()
         return false
       }
-      const isFull = this.#isSendable(region) && this.#sendFile(region)
+      const isFull = this.#canSendFile(region) && this.#sendFile(region)
       if (this.#regionFrom === region.byteLength || this.#budget.left === 0) continue
       const piece = isFull ? this.#readNow(region, PROBE_BYTES) : this.#nextPiece(region)
       if (piece === undefined || !this.#writePiece(piece)) return false
@@ -342,7 +342,7 @@ export class TcpSocket implements Socket {
   }
 
   /** Whether the region can be sent from the page cache with zero-copy. */
-  #isSendable(region: ReadableRegion): boolean {
+  #canSendFile(region: ReadableRegion): boolean {
     if (region.descriptor < 0 || this.#reader !== undefined) return false
     return region.byteLength >= SEND_FILE_FROM_BYTES && accelerator().isNative
   }
@@ -377,7 +377,7 @@ export class TcpSocket implements Socket {
     this.#regionFrom += length
     this.#budget.spend(length)
     if (this.#peerKeepsUp) this.#reader?.readAhead()
-    const write = this.#writesBegun + 1
+    const write = this.#writesStarted + 1
     this.#heldByWrite = write
     this.#write(buffer.subarray(0, length), () => this.#pieceWritten(buffer, write))
     this.#socket.uncork()
@@ -386,14 +386,14 @@ export class TcpSocket implements Socket {
     if (!this.#peerKeepsUp) return false
     // The operating system has copied the bytes, so the next piece can reuse the same buffer.
     this.#heldByWrite = 0
-    this.#pool.give(buffer)
+    this.#pool.release(buffer)
     return true
   }
 
   #pieceWritten(buffer: Buffer, write: number): void {
     if (this.#heldByWrite !== write) return
     this.#heldByWrite = 0
-    this.#pool.give(buffer)
+    this.#pool.release(buffer)
     this.#advance()
   }
 
@@ -401,9 +401,9 @@ export class TcpSocket implements Socket {
    * Whether to read the next piece on the event loop, because the region is small or probably
    * cached.
    */
-  #isReadNow(region: ReadableRegion): boolean {
+  #shouldReadNow(region: ReadableRegion): boolean {
     if (!region.mayWait || region.byteLength <= READ_AT_ONCE_BYTES) return true
-    return this.#reader === undefined && this.#pace !== undefined && this.#pace.isQuick()
+    return this.#reader === undefined && this.#pace !== undefined && this.#pace.isLikelyFast()
   }
 
   /**
@@ -411,22 +411,22 @@ export class TcpSocket implements Socket {
    * the connection, because the frame cannot be completed.
    */
   #nextPiece(region: ReadableRegion): RegionPiece | undefined {
-    if (!this.#isReadNow(region)) return this.#readerOf(region).take()
+    if (!this.#shouldReadNow(region)) return this.#readerOf(region).take()
     return this.#readNow(region, REGION_PIECE_BYTES)
   }
 
   #readNow(region: ReadableRegion, maxBytes: number): RegionPiece | undefined {
     const length = Math.min(maxBytes, region.byteLength - this.#regionFrom)
     const buffer = this.#pool.take(length)
-    const beganAt = this.#monotonic()
+    const startedAt = this.#monotonic()
     try {
       region.readInto(buffer, 0, this.#regionFrom, length)
     } catch (error) {
-      this.#pool.give(buffer)
+      this.#pool.release(buffer)
       this.#socket.destroy(isError(error) ? error : new Error(String(error)))
       return undefined
     }
-    this.#pace?.now(this.#monotonic() - beganAt)
+    this.#pace?.recordSyncRead(this.#monotonic() - startedAt)
     return { buffer, length }
   }
 
@@ -454,8 +454,8 @@ export class TcpSocket implements Socket {
 
   #write(bytes: Uint8Array, run: (() => void) | undefined): void {
     this.#queuedBytes -= bytes.byteLength
-    this.#writesBegun++
-    if (run !== undefined) this.#callbacks.push({ after: this.#writesBegun, run })
+    this.#writesStarted++
+    if (run !== undefined) this.#callbacks.push({ after: this.#writesStarted, run })
     this.#socket.write(bytes, this.#written)
   }
 
@@ -489,7 +489,7 @@ export class TcpSocket implements Socket {
     const queue = this.#queue
     this.#queue = []
     this.#queuedBytes = 0
-    this.#writesDone = this.#writesBegun
+    this.#writesDone = this.#writesStarted
     this.#runCallbacks()
     const runSentCallbacks = (): void => {
       for (const { sent } of queue) sent?.()
@@ -502,7 +502,10 @@ export class TcpSocket implements Socket {
 }
 
 /** Returns both addresses of a socket. Node caches them on first access. */
-export function endsOf(socket: NodeSocket): { readonly local: Address; readonly remote: Address } {
+export function addressesOf(socket: NodeSocket): {
+  readonly local: Address
+  readonly remote: Address
+} {
   return {
     local: { host: plainHost(socket.localAddress), port: socket.localPort ?? 0 },
     remote: { host: plainHost(socket.remoteAddress), port: socket.remotePort ?? 0 },

@@ -64,7 +64,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
         const socket = new TcpSocket(nextId++, raw, context)
         socket.attach(events)
         raw.on('data', (chunk: Buffer) => socket.receive(chunk))
-        socket.begin()
+        socket.startReading()
         connected(socket)
       })
     },

@@ -3,8 +3,8 @@
 // (tls-socket.ts).
 import type { Socket as NodeSocket } from 'node:net'
 import { createServer, type Server, type TLSSocket } from 'node:tls'
-import { carrierOf } from './scratch-socket.ts'
-import { endsOf } from './tcp-socket.ts'
+import { tcpSocketOf } from './scratch-socket.ts'
+import { addressesOf } from './tcp-socket.ts'
 import { contextOf, peerWeakness, type TlsSettings } from './tls-context.ts'
 
 /** The reasons that OpenSSL reports when a client's first bytes are not a TLS record. */
@@ -48,7 +48,7 @@ export class TlsServer {
    * Starts a handshake. Calls `done` with the TLS socket on success, and closes the TCP socket on
    * failure.
    */
-  shake(carrier: NodeSocket, done: (socket: TLSSocket) => void): void {
+  startHandshake(carrier: NodeSocket, done: (socket: TLSSocket) => void): void {
     const name = nameOf(carrier)
     this.#handshakes.set(name, done)
     carrier.once('close', () => {
@@ -79,7 +79,9 @@ export class TlsServer {
     if (options.allowPartialTrustChain === true) {
       server['_sharedCreds']?.context?.setAllowPartialTrustChain?.()
     }
-    server.on('tlsClientError', (error, socket) => this.#reject(socket, whyOf(error, socket)))
+    server.on('tlsClientError', (error, socket) =>
+      this.#reject(socket, failureReason(error, socket)),
+    )
     return server
   }
 
@@ -87,11 +89,11 @@ export class TlsServer {
     // A client certificate may be optional, but an invalid one is always rejected.
     const isWrong = !socket.authorized && socket.getPeerX509Certificate() !== undefined
     if (isWrong && tls.clientCertificate !== 'none') {
-      return this.#reject(socket, notAccepted(socket))
+      return this.#reject(socket, certificateRejection(socket))
     }
     const weakness = peerWeakness(tls, () => socket.getPeerCertificate(true))
     if (weakness !== undefined) return this.#reject(socket, weakness)
-    const carrier = carrierOf(socket)
+    const carrier = tcpSocketOf(socket)
     const name = nameOf(carrier)
     const done = this.#handshakes.get(name)
     if (done === undefined || carrier.destroyed) return this.#reject(socket, DISCONNECTED)
@@ -101,10 +103,10 @@ export class TlsServer {
   }
 
   #reject(socket: TLSSocket, why: string): void {
-    const carrier = carrierOf(socket)
+    const carrier = tcpSocketOf(socket)
     // If the connection's owner closed it, the owner has already logged the reason.
     const isGivenUp = why === DISCONNECTED && carrier.destroyed && !socket.readableEnded
-    if (!isGivenUp) this.#listening.rejected(endsOf(carrier).remote.host, why)
+    if (!isGivenUp) this.#listening.rejected(addressesOf(carrier).remote.host, why)
     socket.on('error', () => undefined)
     socket.destroy()
   }
@@ -116,18 +118,21 @@ interface NodeInternals {
 
 const DISCONNECTED = 'the client disconnected during the TLS handshake'
 
-function whyOf(error: Error & { reason?: string; code?: string }, socket: TLSSocket): string {
+function failureReason(
+  error: Error & { reason?: string; code?: string },
+  socket: TLSSocket,
+): string {
   // Despite its declared type, this is null until a certificate has been checked.
-  if ((socket.authorizationError as unknown) !== null) return notAccepted(socket)
+  if ((socket.authorizationError as unknown) !== null) return certificateRejection(socket)
   if (error.code === 'ECONNRESET') return DISCONNECTED
   const reason = error.reason ?? error.message
   return PLAINTEXT_REASONS.has(reason) ? `the client is not using TLS (${reason})` : reason
 }
 
-function notAccepted(socket: TLSSocket): string {
+function certificateRejection(socket: TLSSocket): string {
   return `the client certificate was rejected: ${String(socket.authorizationError)}`
 }
 
 function nameOf(carrier: NodeSocket): string {
-  return JSON.stringify(endsOf(carrier))
+  return JSON.stringify(addressesOf(carrier))
 }

@@ -6,7 +6,7 @@ import type { Socket as NodeSocket } from 'node:net'
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from './network.ts'
-import { endsOf, type TcpSocket } from './tcp-socket.ts'
+import { addressesOf, type TcpSocket } from './tcp-socket.ts'
 
 /** The default handshake timeout. */
 const HANDSHAKE_MS = 30_000
@@ -35,7 +35,7 @@ export class TlsSocket implements Socket {
   readonly remote: Address
   peerCertificate?: Uint8Array
   /** The TCP connection. */
-  readonly #carrier: NodeSocket
+  readonly #tcpSocket: NodeSocket
   readonly #options: TlsSocketOptions
   #state: State = 'silent'
   #inner: TcpSocket | undefined
@@ -46,13 +46,13 @@ export class TlsSocket implements Socket {
   #timeout: Alarm | undefined
   #whenSecured: (() => void)[] = []
   /** Data that was passed to send() before the handshake finished. */
-  #early: { readonly parts: readonly Part[]; readonly sent: (() => void) | undefined }[] = []
+  #earlySends: { readonly parts: readonly Part[]; readonly sent: (() => void) | undefined }[] = []
 
   constructor(id: number, carrier: NodeSocket, options: TlsSocketOptions) {
     this.id = id
-    this.#carrier = carrier
+    this.#tcpSocket = carrier
     this.#options = options
-    const { local, remote } = endsOf(carrier)
+    const { local, remote } = addressesOf(carrier)
     this.local = local
     this.remote = remote
   }
@@ -60,10 +60,10 @@ export class TlsSocket implements Socket {
   /** Sets the receiver of this socket's events. */
   attach(events: SocketEvents): void {
     this.#events = events
-    const carrier = this.#carrier
+    const carrier = this.#tcpSocket
     // Errors can be ignored here, because 'close' always follows.
     carrier.on('error', () => undefined)
-    carrier.once('close', () => this.#carrierClosed())
+    carrier.once('close', () => this.#onTcpClosed())
     carrier.once('readable', () => {
       if (carrier.readableLength === 0) return this.destroy()
       this.#state = 'spoken'
@@ -79,14 +79,14 @@ export class TlsSocket implements Socket {
 
   get unsent(): number {
     if (this.#inner !== undefined) return this.#inner.unsent
-    const parts = this.#early.flatMap((sending) => sending.parts)
+    const parts = this.#earlySends.flatMap((sending) => sending.parts)
     return parts.reduce((sum, { byteLength }) => sum + byteLength, 0)
   }
 
   send(parts: readonly Part[], sent?: () => void): void {
     if (this.#inner !== undefined) this.#inner.send(parts, sent)
     else if (this.#state === 'closed' || this.#isEnding) sent?.()
-    else this.#early.push({ parts, sent })
+    else this.#earlySends.push({ parts, sent })
   }
 
   pause(): void {
@@ -108,16 +108,16 @@ export class TlsSocket implements Socket {
   end(): void {
     this.#isEnding = true
     if (this.#inner !== undefined) this.#inner.end()
-    else if (this.#early.length === 0) this.destroy()
+    else if (this.#earlySends.length === 0) this.destroy()
   }
 
   destroy(): void {
-    if (this.#inner === undefined) this.#carrier.destroy()
+    if (this.#inner === undefined) this.#tcpSocket.destroy()
     else this.#inner.destroy()
   }
 
   #advance(): void {
-    if (this.#isPaused || this.#events === undefined || this.#carrier.destroyed) return
+    if (this.#isPaused || this.#events === undefined || this.#tcpSocket.destroyed) return
     if (this.#state !== 'silent' && this.#state !== 'spoken') return
     const { clock, patienceMs = HANDSHAKE_MS, shake, rejected } = this.#options
     this.#timeout ??= clock.at(clock.monotonic() + patienceMs, () => {
@@ -129,7 +129,7 @@ export class TlsSocket implements Socket {
     })
     if (this.#state === 'silent') return
     this.#state = 'shaking'
-    shake(this.#carrier, (secured) => this.#secured(secured))
+    shake(this.#tcpSocket, (secured) => this.#secured(secured))
   }
 
   #secured(secured: Secured): void {
@@ -141,16 +141,16 @@ export class TlsSocket implements Socket {
     if (this.#isPaused) socket.pause()
     // Bytes are delivered in a later tick, after the rest of this method has run.
     secured.begin(this.#events!)
-    for (const { parts, sent } of this.#early.splice(0)) socket.send(parts, sent)
+    for (const { parts, sent } of this.#earlySends.splice(0)) socket.send(parts, sent)
     if (this.#isEnding) socket.end()
     for (const run of this.#whenSecured.splice(0)) run()
   }
 
-  #carrierClosed(): void {
+  #onTcpClosed(): void {
     if (this.#state === 'secured') return
     this.#state = 'closed'
     this.#timeout?.cancel()
-    for (const { sent } of this.#early.splice(0)) sent?.()
+    for (const { sent } of this.#earlySends.splice(0)) sent?.()
     this.#events!.closed(null)
   }
 }

@@ -97,8 +97,8 @@ async function endPrograms(
 /** Returns the processes that are still running, and their descendants. */
 async function survivorsOf(programs: readonly Program[]): Promise<Program[]> {
   // Compare start times, because another process may have reused a pid.
-  const known = new Map(programs.map((program) => [program.pid, program.begun]))
-  return treeOf(await allPrograms(), (program) => known.get(program.pid) === program.begun)
+  const known = new Map(programs.map((program) => [program.pid, program.startTime]))
+  return treeOf(await allPrograms(), (program) => known.get(program.pid) === program.startTime)
 }
 
 /** Returns the processes that `isRoot` selects, and their descendants. */

@@ -10,7 +10,7 @@ import { hasPosixTools } from './spawn.ts'
 export interface Program {
   readonly pid: number
   /** The start time, which distinguishes the process from a later one with the same pid. */
-  readonly begun: string
+  readonly startTime: string
   readonly parent: number
   /** The command line, joined with spaces. */
   readonly command: string
@@ -81,8 +81,8 @@ class LinuxPrograms implements Programs {
     return Promise.resolve(holder === undefined ? [] : lineage(holder, linuxProgram))
   }
 
-  isRunning({ pid, begun }: Program): Promise<boolean> {
-    return Promise.resolve(linuxProgram(pid)?.begun === begun)
+  isRunning({ pid, startTime }: Program): Promise<boolean> {
+    return Promise.resolve(linuxProgram(pid)?.startTime === startTime)
   }
 
   listeningOn(port: number): Promise<Program | undefined> {
@@ -208,9 +208,9 @@ function linuxProgram(pid: number): Program | undefined {
   return { pid, ...stat, words, command: words.join(' ').trim() }
 }
 
-function statOf(pid: number): { readonly parent: number; readonly begun: string } | undefined {
+function statOf(pid: number): { readonly parent: number; readonly startTime: string } | undefined {
   const fields = statFields(pid)
-  return fields && { parent: Number(fields[1]), begun: fields[19]! }
+  return fields && { parent: Number(fields[1]), startTime: fields[19]! }
 }
 
 function statFields(pid: number): string[] | undefined {
@@ -238,9 +238,9 @@ class ListedPrograms implements Programs {
     return lineage(pid, (one) => programs.get(one))
   }
 
-  async isRunning({ pid, begun }: Program): Promise<boolean> {
+  async isRunning({ pid, startTime }: Program): Promise<boolean> {
     const found = programsIn(await output('ps', ['-o', PS_COLUMNS, '-p', String(pid)]))
-    return found.get(pid)?.begun === begun
+    return found.get(pid)?.startTime === startTime
   }
 
   async listeningOn(port: number): Promise<Program | undefined> {
@@ -290,9 +290,9 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
   // The start time consists of five words, such as Mon Dec 21 00:12:54 2026.
   const lines = text.matchAll(/^ *(\d+) +(\d+) +((?:\S+ +){4}\S+) +(.*)$/gm)
   return new Map(
-    Array.from(lines, ([, pid, parent, begun, command]) => [
+    Array.from(lines, ([, pid, parent, startTime, command]) => [
       Number(pid),
-      { pid: Number(pid), parent: Number(parent), begun: begun!, command: command!.trim() },
+      { pid: Number(pid), parent: Number(parent), startTime: startTime!, command: command!.trim() },
     ]),
   )
 }

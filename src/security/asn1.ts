@@ -24,16 +24,16 @@ function valueAt(bytes: Buffer, at: number, depth: number): { value: Value; end:
   const first = bytes[at + 1]
   if (tag === undefined || first === undefined || depth > MAX_DEPTH) throw truncatedError()
   const lengthBytes = first > 0x80 ? first - 0x80 : 0
-  const begin = at + 2 + lengthBytes
-  if (lengthBytes > 4 || begin > bytes.length) throw truncatedError()
+  const start = at + 2 + lengthBytes
+  if (lengthBytes > 4 || start > bytes.length) throw truncatedError()
   const isOpen = first === 0x80
   const length = lengthBytes === 0 ? first : bytes.readUIntBE(at + 2, lengthBytes)
-  const limit = isOpen ? bytes.length : begin + length
+  const limit = isOpen ? bytes.length : start + length
   if (limit > bytes.length) throw truncatedError()
   const parts: Value[] = []
   let end = limit
   if ((tag & CONSTRUCTED) !== 0) {
-    let next = begin
+    let next = start
     const isEnd = (position: number): boolean =>
       isOpen && bytes[position] === 0 && bytes[position + 1] === 0
     while (next < limit && !isEnd(next)) {
@@ -43,15 +43,15 @@ function valueAt(bytes: Buffer, at: number, depth: number): { value: Value; end:
     }
     if (isOpen) {
       if (next + 2 > limit) throw truncatedError()
-      return { value: { tag, content: bytes.subarray(begin, next), parts }, end: next + 2 }
+      return { value: { tag, content: bytes.subarray(start, next), parts }, end: next + 2 }
     }
     end = next
   }
-  return { value: { tag, content: bytes.subarray(begin, end), parts }, end }
+  return { value: { tag, content: bytes.subarray(start, end), parts }, end }
 }
 
 /** Returns one element of a sequence. Throws StoreError if it is missing. */
-export function part({ parts }: Value, index: number): Value {
+export function elementAt({ parts }: Value, index: number): Value {
   const found = parts[index]
   if (found === undefined) throw new StoreError('a required ASN.1 element is missing')
   return found

@@ -25,15 +25,15 @@ export function nameChangeError(
   if (old === undefined) return undefined
   if (next === undefined) return 'the keystore cannot be removed'
   const [oldName, nextName] = [subjectOf(old), subjectOf(next)]
-  if (!allowed.dnChanges && canonical(oldName) !== canonical(nextName)) {
+  if (!allowed.dnChanges && normalizeName(oldName) !== normalizeName(nextName)) {
     const rule = 'ssl.allow.dn.changes is false'
     return (
       `the new certificate's distinguished name '${nextName}' differs from the current one, ` +
       `'${oldName}' (${rule})`
     )
   }
-  const kept = new Set(alternativesOf(next))
-  const lost = alternativesOf(old).filter((name) => !kept.has(name))
+  const kept = new Set(subjectAltNamesOf(next))
+  const lost = subjectAltNamesOf(old).filter((name) => !kept.has(name))
   if (allowed.sanChanges || lost.length === 0) return undefined
   return (
     `the new certificate lacks the subject alternative names ${lost.join(', ')} ` +
@@ -63,7 +63,7 @@ function trustError(
   trusted: ListenerTls['trusted'],
   { purpose, now }: { readonly purpose: keyof typeof PURPOSES; readonly now: number },
 ): string | undefined {
-  const [own, ...others] = parsed(chain)
+  const [own, ...others] = parseCertificates(chain)
   if (own === undefined) return 'no certificate is configured'
   // Node's `keyUsage` holds the extended key usages. It is undefined if the certificate is
   // unrestricted.
@@ -71,7 +71,7 @@ function trustError(
   if (usages?.includes(PURPOSES[purpose]) === false) {
     return `the extended key usage of ${nameOf(own)} does not allow TLS ${purpose} authentication`
   }
-  const anchors = parsed(trusted ?? defaultCaCertificates())
+  const anchors = parseCertificates(trusted ?? defaultCaCertificates())
   // A CA may appear twice, from before and after its renewal, so valid certificates are tried
   // first.
   const issuers = [...anchors, ...others].toSorted(
@@ -101,14 +101,14 @@ export function validityError(certificate: X509Certificate, now: number): string
 
 /** Returns the certificate that a listener presents. */
 export function ownCertificate({ chain }: ListenerTls): X509Certificate | undefined {
-  return parsed(chain?.slice(0, 1) ?? [])[0]
+  return parseCertificates(chain?.slice(0, 1) ?? [])[0]
 }
 
 function isValid({ validFrom, validTo }: X509Certificate, now: number): boolean {
   return parsedTime(validFrom) <= now && now <= parsedTime(validTo)
 }
 
-function parsed(pems: readonly string[]): X509Certificate[] {
+function parseCertificates(pems: readonly string[]): X509Certificate[] {
   return pems.map((pem) => new X509Certificate(pem))
 }
 
@@ -117,7 +117,7 @@ function subjectOf(certificate: X509Certificate): string {
 }
 
 /** Normalizes a name as Java does for comparison, ignoring case and repeated whitespace. */
-function canonical(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replaceAll(/\s+/g, ' ')
 }
 
@@ -125,6 +125,6 @@ function canonical(name: string): string {
  * Returns the subject alternative names. Splitting is safe because Node escapes commas inside a
  * name.
  */
-function alternativesOf({ subjectAltName }: X509Certificate): string[] {
+function subjectAltNamesOf({ subjectAltName }: X509Certificate): string[] {
   return subjectAltName?.split(', ') ?? []
 }

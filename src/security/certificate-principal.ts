@@ -2,13 +2,13 @@
 // 2253), mapped by ssl.principal.mapping.rules (KIP-371).
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { usageFailure } from '../config/start-failure.ts'
-import { identifier, parseValue, part, type Value } from './asn1.ts'
-import { tagged } from './der.ts'
+import { identifier, parseValue, elementAt, type Value } from './asn1.ts'
+import { encodeTagged } from './der.ts'
 
 /**
  * The attributes for which Java has names. Others appear as an OID with their hex-encoded value.
  */
-const NAMED: ReadonlyMap<string, string> = new Map([
+const ATTRIBUTE_NAMES: ReadonlyMap<string, string> = new Map([
   ['2.5.4.3', 'CN'],
   ['2.5.4.6', 'C'],
   ['2.5.4.7', 'L'],
@@ -33,8 +33,8 @@ const ONE_BYTE_STRINGS = [0x13, 0x14, 0x16, 0x1b]
  * Throws StoreError.
  */
 export function distinguishedName(certificate: Uint8Array): string {
-  const signed = part(parseValue(Buffer.from(certificate)), 0)
-  const subject = part(signed, SUBJECT_INDEX + (part(signed, 0).tag === VERSION ? 1 : 0))
+  const signed = elementAt(parseValue(Buffer.from(certificate)), 0)
+  const subject = elementAt(signed, SUBJECT_INDEX + (elementAt(signed, 0).tag === VERSION ? 1 : 0))
   return subject.parts
     .toReversed()
     .map(({ parts }) => parts.map(attribute).join('+'))
@@ -42,12 +42,12 @@ export function distinguishedName(certificate: Uint8Array): string {
 }
 
 function attribute(pair: Value): string {
-  const type = identifier(part(pair, 0))
-  const value = part(pair, 1)
-  const name = NAMED.get(type)
+  const type = identifier(elementAt(pair, 0))
+  const value = elementAt(pair, 1)
+  const name = ATTRIBUTE_NAMES.get(type)
   const text = name === undefined ? undefined : textOf(value)
   if (text === undefined) {
-    return `${name ?? type}=#${tagged(value.tag, value.content).toString('hex')}`
+    return `${name ?? type}=#${encodeTagged(value.tag, value.content).toString('hex')}`
   }
   const escaped = text
     .replaceAll(/[,=+<>#;"\\]/g, '\\$&')
@@ -67,7 +67,7 @@ function textOf({ tag, content }: Value): string | undefined {
  * Maps a distinguished name to a principal name. Throws if no rule matches, or if matching a rule
  * is too expensive.
  */
-export type MapName = (distinguishedName: string) => string
+export type PrincipalMapper = (distinguishedName: string) => string
 
 const KEY = 'ssl.principal.mapping.rules'
 
@@ -75,7 +75,7 @@ const KEY = 'ssl.principal.mapping.rules'
  * Compiles ssl.principal.mapping.rules, a list of `RULE:pattern/replacement/[LU]` and DEFAULT. The
  * first matching rule applies. Patterns and replacements use Java's syntax. Throws StartFailure.
  */
-export function principalMapping(rules: string): MapName {
+export function principalMapping(rules: string): PrincipalMapper {
   const compiled = splitRules(rules).map((rule) => ({ text: rule[0], map: compile(rule) }))
   return (name) => {
     for (const { text, map } of compiled) {

@@ -2,7 +2,7 @@
 // a 1024-bit RSA key, as in many test keystores. Java's own limits come from
 // `jdk.certpath.disabledAlgorithms`.
 import { type AsymmetricKeyDetails, X509Certificate } from 'node:crypto'
-import { identifier, parseValue, part } from './asn1.ts'
+import { identifier, parseValue, elementAt } from './asn1.ts'
 import { distinguishedName } from './certificate-principal.ts'
 
 /** Maps the OIDs of outdated RSA, DSA and ECDSA signature algorithms to their digest. */
@@ -16,22 +16,24 @@ const OLD_DIGESTS: Readonly<Record<string, 'MD2' | 'MD4' | 'MD5' | 'SHA-1'>> = {
   '1.2.840.10040.4.3': 'SHA-1',
   '1.2.840.10045.4.1': 'SHA-1',
 }
-const BITS = { usual: 2048, ofJava: 1024, ofJavaCurve: 224 }
+const MIN_KEY_BITS = { usual: 2048, ofJava: 1024, ofJavaCurve: 224 }
 
 export function isOutdated(pem: string): boolean {
-  return outdatedPart(pem) !== undefined
+  return describeWeakness(pem) !== undefined
 }
 
 /**
  * Describes the certificate's outdated signature or key, or returns undefined if both meet current
  * standards.
  */
-export function outdatedPart(pem: string): string | undefined {
+export function describeWeakness(pem: string): string | undefined {
   const certificate = new X509Certificate(pem)
   const digest = digestOf(certificate)
   if (digest !== undefined) return `${nameOf(certificate)} is signed with ${digest}`
   const bits = keyOf(certificate).modulusLength ?? Infinity
-  return bits < BITS.usual ? `${nameOf(certificate)} has a key of only ${bits} bits` : undefined
+  return bits < MIN_KEY_BITS.usual
+    ? `${nameOf(certificate)} has a key of only ${bits} bits`
+    : undefined
 }
 
 /**
@@ -46,7 +48,7 @@ export function tooWeakForJava(der: Buffer): string | undefined {
   }
   const { modulusLength, namedCurve } = keyOf(certificate)
   const bits = modulusLength ?? Number(/\d{3}/.exec(namedCurve ?? '')?.[0] ?? Infinity)
-  const least = modulusLength === undefined ? BITS.ofJavaCurve : BITS.ofJava
+  const least = modulusLength === undefined ? MIN_KEY_BITS.ofJavaCurve : MIN_KEY_BITS.ofJava
   return bits < least ? `${nameOf(certificate)} has a key of only ${bits} bits` : undefined
 }
 
@@ -72,5 +74,5 @@ function keyOf(certificate: X509Certificate): AsymmetricKeyDetails {
 }
 
 function digestOf({ raw }: X509Certificate): string | undefined {
-  return OLD_DIGESTS[identifier(part(part(parseValue(raw), 1), 0))]
+  return OLD_DIGESTS[identifier(elementAt(elementAt(parseValue(raw), 1), 0))]
 }

@@ -4,7 +4,7 @@
 import { withTrimmedValues } from '../config/properties.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { parseJaasConfig } from './jaas.ts'
-import { clientTls, type ReadFile, stampOf, type StoreValue } from './configured-stores.ts'
+import { clientTls, type ReadFile, fingerprintOf, type StoreValue } from './configured-stores.ts'
 import { StoreError } from './stores.ts'
 import type { TokenSource } from './token-source.ts'
 
@@ -56,7 +56,7 @@ export async function clientSecurity(
     )
   }
   return {
-    tls: protocol.endsWith('SSL') ? renewedTls(latest, read) : undefined,
+    tls: protocol.endsWith('SSL') ? reloadingTls(latest, read) : undefined,
     login: protocol.startsWith('SASL') ? await clientLogin(properties, read) : undefined,
   }
 }
@@ -66,13 +66,13 @@ export async function clientSecurity(
  * ours may run for months and outlive a certificate. If the stores cannot be read, perhaps because
  * they are being written, the last good ones stay in use.
  */
-function renewedTls(properties: () => ClientProperties, read: ReadFile): () => ClientTls {
+function reloadingTls(properties: () => ClientProperties, read: ReadFile): () => ClientTls {
   const first = valuesOf(properties())
-  let stamp = stampOf(first, read)
+  let stamp = fingerprintOf(first, read)
   let tls = clientTls(first, read)
   return () => {
     const value = valuesOf(properties())
-    const found = stampOf(value, read)
+    const found = fingerprintOf(value, read)
     if (found === stamp) return tls
     stamp = found
     try {

@@ -48,7 +48,7 @@ export function storeReader(fs: FileSystem): ReadFile {
  * Returns a hash of the store settings and of the files that they name, for detecting changes.
  * Never throws.
  */
-export function stampOf(value: StoreValue, read: ReadFile): string {
+export function fingerprintOf(value: StoreValue, read: ReadFile): string {
   const hash = createHash('sha256').update(JSON.stringify(STORE_KEYS.map((name) => value(name))))
   for (const path of [value('ssl.keystore.location'), value('ssl.truststore.location')]) {
     try {
@@ -71,7 +71,7 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
   // stores rely on the CA certificates that follow it.
   const trusted = trust && [...trust.certificates, ...trust.keys.flatMap(({ chain }) => chain)]
   const hasOutdated = [...(entry?.chain ?? []), ...(trusted ?? [])].some(isOutdated)
-  return usable({
+  return validateTls({
     ...entry,
     trusted,
     ...(hasOutdated && { tooWeak: tooWeakForJava }),
@@ -82,7 +82,7 @@ export function clientTls(value: StoreValue, read: ReadFile): ClientTls {
 /**
  * Returns the settings, or throws StoreError if OpenSSL would reject them at the first connection.
  */
-export function usable<Settings extends TlsSettings>(tls: Settings): Settings {
+export function validateTls<Settings extends TlsSettings>(tls: Settings): Settings {
   const fault = secureContextError(tls)
   if (fault === undefined) return tls
   if (/key (values|type) mismatch/.test(fault)) {
@@ -97,13 +97,13 @@ function keyStore(value: StoreValue, read: ReadFile): Store | undefined {
   const key = value('ssl.keystore.key')
   if (key === null) return storeAt(value, read, 'keystore')
   const text = `${key}\n${value('ssl.keystore.certificate.chain') ?? ''}`
-  return named('ssl.keystore.key', () => readPem(text, value('ssl.key.password')))
+  return withStoreName('ssl.keystore.key', () => readPem(text, value('ssl.key.password')))
 }
 
 function trustStore(value: StoreValue, read: ReadFile): Store | undefined {
   const text = value('ssl.truststore.certificates')
   if (text === null) return storeAt(value, read, 'truststore')
-  return named('ssl.truststore.certificates', () => readPem(text, null))
+  return withStoreName('ssl.truststore.certificates', () => readPem(text, null))
 }
 
 function storeAt(
@@ -113,19 +113,19 @@ function storeAt(
 ): Store | undefined {
   const path = value(`ssl.${kind}.location`)
   if (path === null) return undefined
-  const bytes = named(path, () => read(path))
+  const bytes = withStoreName(path, () => read(path))
   if (bytes === undefined) {
     throw new StoreError(`the file ${path} (ssl.${kind}.location) does not exist`)
   }
   const passwords = { store: value(`ssl.${kind}.password`), key: value('ssl.key.password') }
-  return named(path, () => readStore(bytes, passwords))
+  return withStoreName(path, () => readStore(bytes, passwords))
 }
 
 /**
  * Runs `read` and prefixes any error with the store's name. A corrupt store may also cause a cipher
  * error or an out-of-range read.
  */
-function named<Result>(what: string, read: () => Result): Result {
+function withStoreName<Result>(what: string, read: () => Result): Result {
   try {
     return read()
   } catch (error) {

@@ -20,7 +20,7 @@ const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
 
 /** Parses the value of `sasl.jaas.config`, which must have exactly one login module. */
 export function parseJaasConfig(text: string): LoginModule {
-  const words = tokens(text)
+  const words = tokenize(text)
   const modules = readModules(words)
   if (words.length > 0) throw new JaasError('unexpected text after the login module')
   if (modules.length !== 1) {
@@ -31,7 +31,7 @@ export function parseJaasConfig(text: string): LoginModule {
 
 /** Parses a JAAS file into its sections, such as KafkaServer, keyed by name. */
 export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginModule[]> {
-  const words = tokens(text)
+  const words = tokenize(text)
   const sections = new Map<string, readonly LoginModule[]>()
   while (words.length > 0) {
     const name = take(words, 'the name of a section is missing')
@@ -54,7 +54,7 @@ interface Token {
 
 function readModules(words: Token[]): LoginModule[] {
   const modules: LoginModule[] = []
-  while (words.length > 0 && !isSign(words[0], '}')) {
+  while (words.length > 0 && !isSymbol(words[0], '}')) {
     const { text: className, position } = take(words, 'a login module is missing')
     const module = `the login module ${position}`
     const flag = take(words, `a control flag is missing after ${module}`)
@@ -62,7 +62,7 @@ function readModules(words: Token[]): LoginModule[] {
       throw new JaasError(`expected one of ${FLAGS.join(', ')} after ${module}`)
     }
     const options = new Map<string, string>()
-    while (!isSign(words[0], ';')) {
+    while (!isSymbol(words[0], ';')) {
       const name = take(words, `a semicolon is missing after the options of ${module}`)
       expectWord(words, '=', `after the option name ${name.position}`)
       const value = take(words, `a value is missing for the option ${name.position}`)
@@ -74,7 +74,7 @@ function readModules(words: Token[]): LoginModule[] {
   return modules
 }
 
-function isSign(token: Token | undefined, sign: string): boolean {
+function isSymbol(token: Token | undefined, sign: string): boolean {
   return token !== undefined && !token.isQuoted && token.text === sign
 }
 
@@ -86,12 +86,12 @@ function take(words: Token[], messageIfMissing: string): Token {
 }
 
 function expectWord(words: Token[], sign: string, where: string): void {
-  if (!isSign(words.shift(), sign)) throw new JaasError(`'${sign}' is missing ${where}`)
+  if (!isSymbol(words.shift(), sign)) throw new JaasError(`'${sign}' is missing ${where}`)
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', f: '\f' }
 
-function tokens(saved: string): Token[] {
+function tokenize(saved: string): Token[] {
   const text = trimInvisibleEnd(saved)
   // A backslash before white space is skipped. It remains of a continued line when YAML folds it.
   const pattern =
@@ -111,7 +111,7 @@ function tokens(saved: string): Token[] {
     if (bare !== undefined && /^[\u2018\u2019\u201c-\u201f]/.test(bare)) {
       throw new JaasError('a value is in typographic quotes. Use straight quotes (" or \')')
     }
-    if (quoted !== undefined) found.push({ text: unescaped(quoted), isQuoted: true, position })
+    if (quoted !== undefined) found.push({ text: resolveEscapes(quoted), isQuoted: true, position })
     else if (sign !== undefined || bare !== undefined) {
       found.push({ text: (sign ?? bare)!, isQuoted: false, position })
     }
@@ -127,7 +127,7 @@ function trimInvisibleEnd(text: string): string {
     : text
 }
 
-function unescaped(text: string): string {
+function resolveEscapes(text: string): string {
   return text.replace(/\\([0-7]{1,3}|.)/g, (_, escaped: string) =>
     /^[0-7]/.test(escaped)
       ? String.fromCharCode(Number.parseInt(escaped, 8))

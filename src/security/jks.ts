@@ -32,7 +32,7 @@ export function readJks(bytes: Buffer, { store, key }: Passwords): Store {
     if (kind === PRIVATE_KEY) {
       const encrypted = input.bytes(input.uint32())
       const chain = Array.from({ length: input.uint32() }, () => input.certificate(version))
-      const plain = unprotected(encrypted, key ?? store ?? '')
+      const plain = decryptPrivateKey(encrypted, key ?? store ?? '')
       keys.push({ key: exportedKey({ key: plain, format: 'der', type: 'pkcs8' }), chain })
     } else if (kind === CERTIFICATE) certificates.push(input.certificate(version))
     else throw new StoreError(`the JKS store has an entry of unknown type ${kind}`)
@@ -74,7 +74,7 @@ class Input {
   }
 }
 
-function wide(password: string): Buffer {
+function encodeUtf16Be(password: string): Buffer {
   return Buffer.from(password, 'utf16le').swap16()
 }
 
@@ -85,7 +85,7 @@ function sha1(...parts: readonly (Uint8Array | string)[]): Buffer {
 }
 
 function checkDigest(bytes: Buffer, password: string): void {
-  const digest = sha1(wide(password), 'Mighty Aphrodite', bytes.subarray(0, -DIGEST_BYTES))
+  const digest = sha1(encodeUtf16Be(password), 'Mighty Aphrodite', bytes.subarray(0, -DIGEST_BYTES))
   if (timingSafeEqual(digest, bytes.subarray(-DIGEST_BYTES))) return
   throw new StoreError('the store password is incorrect, or the file is corrupt')
 }
@@ -94,12 +94,12 @@ function checkDigest(bytes: Buffer, password: string): void {
  * Decrypts an EncryptedPrivateKeyInfo. Its data is a salt, the key XORed with a stream of digests,
  * and a digest for verification.
  */
-function unprotected(info: Buffer, password: string): Buffer {
-  const outer = content(info)
-  const algorithm = content(outer)
+function decryptPrivateKey(info: Buffer, password: string): Buffer {
+  const outer = derContent(info)
+  const algorithm = derContent(outer)
   const rest = outer.subarray(outer.indexOf(algorithm) + algorithm.length)
-  const encrypted = content(rest)
-  const secret = wide(password)
+  const encrypted = derContent(rest)
+  const secret = encodeUtf16Be(password)
   const key = Buffer.from(encrypted.subarray(DIGEST_BYTES, -DIGEST_BYTES))
   let digest = encrypted.subarray(0, DIGEST_BYTES)
   for (let from = 0; from < key.length; from += DIGEST_BYTES) {
@@ -111,7 +111,7 @@ function unprotected(info: Buffer, password: string): Buffer {
 }
 
 /** Returns the content of the DER element at the start of `der`. */
-function content(der: Buffer): Buffer {
+function derContent(der: Buffer): Buffer {
   const first = der[1] ?? 0
   const lengthBytes = first < 0x80 ? 0 : first & 0x7f
   const length = lengthBytes === 0 ? first : der.readUIntBE(2, lengthBytes)

@@ -4,7 +4,7 @@ import { type ConfigLayers, staticLayers } from '../config/layers.ts'
 import { type ListenerValue, listenerValues } from '../config/listener-values.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import type { ServerTls } from '../net/tls-server.ts'
-import { clientTls, type ReadFile, stampOf, usable } from './configured-stores.ts'
+import { clientTls, type ReadFile, fingerprintOf, validateTls } from './configured-stores.ts'
 import { StoreError } from './stores.ts'
 
 /**
@@ -33,7 +33,7 @@ function listenerTls(value: ListenerValue, read: ReadFile): ListenerTls {
     throw new StoreError('the keystore does not contain a private key with a certificate')
   }
   const clientAuth = value('ssl.client.auth')
-  return usable({
+  return validateTls({
     ...stores,
     clientCertificate:
       clientAuth === 'required' || clientAuth === 'requested' ? clientAuth : 'none',
@@ -58,7 +58,7 @@ export function serverTls(tls: ListenerTls): ServerTls {
  * is therefore replaced by the static one. If that fails too, all dynamic values are ignored.
  * `passedOver` is the first error. Throws StoreError.
  */
-export function startingTls(
+export function startupTls(
   layers: ConfigLayers,
   listener: string,
   read: ReadFile,
@@ -91,11 +91,11 @@ export function nodeTls(layers: ConfigLayers, listener: string, read: ReadFile):
 }
 
 /** Returns a value that changes whenever any input of `nodeTls` changes. */
-export function listenerStamp(value: ListenerValue, read: ReadFile): string {
+export function listenerFingerprint(value: ListenerValue, read: ReadFile): string {
   const rules = [
     value('ssl.client.auth'),
     value('ssl.enabled.protocols'),
     value('ssl.cipher.suites'),
   ]
-  return stampOf(value, read) + JSON.stringify(rules)
+  return fingerprintOf(value, read) + JSON.stringify(rules)
 }

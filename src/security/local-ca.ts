@@ -6,7 +6,7 @@ import {
   bits,
   bytes,
   explicit,
-  tagged,
+  encodeTagged,
   oid,
   sequence,
   text,
@@ -17,12 +17,12 @@ import {
 
 export interface OwnCertificates {
   /** The CA certificate, which clients must trust. */
-  readonly authority: string
+  readonly caCertificate: string
   /** The broker's private key and certificate in one PEM text. */
   readonly broker: string
 }
 
-const DAYS = 3650
+const VALIDITY_DAYS = 3650
 const DAY_MS = 86_400_000
 const SERIAL_BYTES = 16
 
@@ -47,14 +47,14 @@ const KEY_CERT_SIGN = 0x04
  * certificate.
  */
 export function ownCertificates(names: readonly string[], now: number): OwnCertificates {
-  const authority = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+  const caCertificate = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const broker = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const issuer = nameOf('Samsa on this machine')
-  const spki = authority.publicKey.export({ type: 'spki', format: 'der' })
+  const spki = caCertificate.publicKey.export({ type: 'spki', format: 'der' })
   const keyId = createHash('sha1').update(spki).digest()
-  const signed = { issuer, signer: authority.privateKey, now }
+  const signed = { issuer, signer: caCertificate.privateKey, now }
   return {
-    authority: certificate(authority.publicKey, issuer, signed, [
+    caCertificate: certificate(caCertificate.publicKey, issuer, signed, [
       extension(BASIC_CONSTRAINTS, sequence(booleanValue(true)), true),
       extension(KEY_USAGE, bits(Buffer.of(KEY_CERT_SIGN), 2), true),
       extension(SUBJECT_KEY, bytes(keyId)),
@@ -65,8 +65,8 @@ export function ownCertificates(names: readonly string[], now: number): OwnCerti
         extension(BASIC_CONSTRAINTS, sequence(), true),
         extension(KEY_USAGE, bits(Buffer.of(DIGITAL_SIGNATURE), 7), true),
         extension(EXTENDED_KEY_USAGE, sequence(oid(SERVER_AUTH), oid(CLIENT_AUTH))),
-        extension(ALTERNATIVE_NAMES, sequence(...names.map(alternative))),
-        extension(AUTHORITY_KEY, sequence(tagged(0x80, keyId))),
+        extension(ALTERNATIVE_NAMES, sequence(...names.map(subjectAltName))),
+        extension(AUTHORITY_KEY, sequence(encodeTagged(0x80, keyId))),
       ]),
   }
 }
@@ -85,7 +85,7 @@ function certificate(
 ): string {
   const algorithm = sequence(oid(ECDSA_WITH_SHA_256))
   // The validity starts one day early, because a client's clock may be behind.
-  const [from, until] = [now - DAY_MS, now + DAYS * DAY_MS]
+  const [from, until] = [now - DAY_MS, now + VALIDITY_DAYS * DAY_MS]
   const content = sequence(
     // X.509 version 3 is encoded as 2.
     explicit(0, unsignedInteger(Buffer.of(2))),
@@ -104,7 +104,7 @@ function certificate(
 }
 
 function nameOf(commonName: string): Buffer {
-  return sequence(tagged(0x31, sequence(oid(COMMON_NAME), text(commonName))))
+  return sequence(encodeTagged(0x31, sequence(oid(COMMON_NAME), text(commonName))))
 }
 
 function extension(id: string, value: Buffer, isCritical = false): Buffer {
@@ -114,9 +114,11 @@ function extension(id: string, value: Buffer, isCritical = false): Buffer {
 const DNS_NAME = 0x82
 const IP_ADDRESS = 0x87
 
-function alternative(name: string): Buffer {
+function subjectAltName(name: string): Buffer {
   const address = addressBytes(name)
-  return address === undefined ? tagged(DNS_NAME, Buffer.from(name)) : tagged(IP_ADDRESS, address)
+  return address === undefined
+    ? encodeTagged(DNS_NAME, Buffer.from(name))
+    : encodeTagged(IP_ADDRESS, address)
 }
 
 /** Returns the 4 or 16 bytes of an IP address, or undefined for a host name. */

@@ -49,7 +49,7 @@ export class LoginExchange {
   }
 
   /** Returns the first request. */
-  begin(): readonly Part[] {
+  start(): readonly Part[] {
     return request(SaslHandshake, 1, { mechanism: this.#login.mechanism })
   }
 
@@ -58,11 +58,11 @@ export class LoginExchange {
    * message if authentication fails.
    */
   next(frame: Buffer): LoginStep {
-    if (this.#state === 'choosing') return this.#chosen(read(SaslHandshake, 1, frame))
+    if (this.#state === 'choosing') return this.#onHandshakeResponse(read(SaslHandshake, 1, frame))
     return this.#onResponse(read(SaslAuthenticate, 1, frame))
   }
 
-  #chosen({ errorCode, mechanisms }: ResponseOf<typeof SaslHandshake>): LoginStep {
+  #onHandshakeResponse({ errorCode, mechanisms }: ResponseOf<typeof SaslHandshake>): LoginStep {
     if (errorCode !== errors.NONE) {
       const offered = mechanisms.length > 0 ? ` (enabled mechanisms: ${mechanisms.join(', ')})` : ''
       throw new Error(`the broker rejected the SASL mechanism ${this.#login.mechanism}${offered}`)

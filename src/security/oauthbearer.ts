@@ -9,7 +9,7 @@ export type CheckToken = (token: string) => ValidToken | Promise<ValidToken>
 
 const SEPARATOR = '\u0001'
 // eslint-disable-next-line no-control-regex -- the separator of RFC 7628
-const INITIAL = /^n,(?:a=([^,]+))?,\x01((?:[A-Za-z]+=[\x21-\x7e \t\r\n]+\x01)*)\x01$/
+const INITIAL_RESPONSE = /^n,(?:a=([^,]+))?,\x01((?:[A-Za-z]+=[\x21-\x7e \t\r\n]+\x01)*)\x01$/
 const BEARER = /^bearer +([-_~+/.a-zA-Z0-9]+=*)$/i
 
 export function oauthBearerExchange(check: CheckToken): Exchange {
@@ -19,7 +19,7 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
    */
   let rejection: string | undefined
 
-  function checked(valid: ValidToken, authorizationId: string): Step {
+  function checkAuthorizationId(valid: ValidToken, authorizationId: string): Step {
     const { name, expiresAt } = valid
     if (authorizationId !== '' && authorizationId !== name) {
       return rejected(
@@ -45,14 +45,15 @@ export function oauthBearerExchange(check: CheckToken): Exchange {
       const text = Buffer.from(token).toString('utf8')
       if (rejection !== undefined && text === SEPARATOR) return respond(rejected(rejection))
       rejection = undefined
-      const match = INITIAL.exec(text)
+      const match = INITIAL_RESPONSE.exec(text)
       const auth = match?.[2]!.split(SEPARATOR).find((pair) => pair.startsWith('auth='))
       const bearer = BEARER.exec(auth?.slice('auth='.length) ?? '')
       if (match === null || bearer === null) {
         return respond(failed('invalid OAUTHBEARER client first message'))
       }
       const authorizationId = (match[1] ?? '').replaceAll('=2C', ',').replaceAll('=3D', '=')
-      const accept = (valid: ValidToken): void => respond(checked(valid, authorizationId))
+      const accept = (valid: ValidToken): void =>
+        respond(checkAuthorizationId(valid, authorizationId))
       const reject = (error: unknown): void => respond(invalid(error))
       let result: ReturnType<CheckToken>
       try {

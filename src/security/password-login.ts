@@ -23,7 +23,7 @@ export interface PasswordUsers {
 /**
  * A cached successful check, so that a device that reconnects does not cost another key derivation.
  */
-interface Known {
+interface CachedLogin {
   readonly storedKey: Uint8Array
   readonly digest: Buffer
 }
@@ -34,7 +34,7 @@ const KEY_BYTES = 32
 export class PasswordLogin {
   readonly #users: PasswordUsers
   readonly #key: Uint8Array
-  readonly #known = new Map<string, Known>()
+  readonly #loginCache = new Map<string, CachedLogin>()
   /**
    * A dummy credential, so that rejecting an unknown user takes as long as rejecting a wrong
    * password.
@@ -47,7 +47,7 @@ export class PasswordLogin {
     this.#dummyCredential = credentialOf('SCRAM-SHA-256', 'nobody', random)
   }
 
-  isRight(name: string, password: string): boolean {
+  isValidPassword(name: string, password: string): boolean {
     const expected = this.#users.plain.get(name)
     const isPlain = isSameSecret(password, expected ?? '')
     if (expected !== undefined && isPlain) return true
@@ -72,12 +72,12 @@ export class PasswordLogin {
   ): boolean {
     const { storedKey } = credential
     const digest = createHmac('sha256', this.#key).update(password).digest()
-    const known = this.#known.get(id)
+    const known = this.#loginCache.get(id)
     const isSame = known !== undefined && Buffer.compare(known.storedKey, storedKey) === 0
     if (isSame && timingSafeEqual(known.digest, digest)) return true
     if (!isPasswordOf(mechanism, password, credential)) return false
-    if (this.#known.size >= MAX_CACHED) this.#known.clear()
-    this.#known.set(id, { storedKey, digest })
+    if (this.#loginCache.size >= MAX_CACHED) this.#loginCache.clear()
+    this.#loginCache.set(id, { storedKey, digest })
     return true
   }
 }

@@ -1,7 +1,7 @@
 // Decrypts the contents of PKCS12 stores. It supports PBES2 from PKCS#5, which current keytool and
 // OpenSSL versions write, and the legacy schemes of PKCS12 itself (RFC 7292, appendices B and C).
 import { createDecipheriv, hash as hashOf, pbkdf2Sync } from 'node:crypto'
-import { identifier, integer, octets, part, type Value } from './asn1.ts'
+import { identifier, integer, octets, elementAt, type Value } from './asn1.ts'
 import { decryptRc2 } from './rc2.ts'
 import { StoreError } from './store-entries.ts'
 
@@ -20,7 +20,7 @@ const CIPHERS: Readonly<Record<string, readonly [name: string, keyBytes: number]
   '1.2.840.113549.3.7': ['des-ede3-cbc', 24],
 }
 /** The legacy encryption schemes of PKCS12. */
-const OLD: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
+const LEGACY_SCHEMES: Readonly<Record<string, readonly [name: string, keyBytes: number]>> = {
   '1.2.840.113549.1.12.1.3': ['des-ede3-cbc', 24],
   '1.2.840.113549.1.12.1.5': ['rc2', 16],
   '1.2.840.113549.1.12.1.6': ['rc2', 5],
@@ -31,37 +31,37 @@ const MAX_ITERATIONS = 5_000_000
 /**
  * Decrypts the data. A wrong password usually throws StoreError, but may by chance return garbage.
  */
-export function decrypted(algorithm: Value, encrypted: Buffer, password: string): Buffer {
-  const name = identifier(part(algorithm, 0))
-  const parameters = part(algorithm, 1)
-  if (name === PBES2) return decryptedByPbes2(parameters, encrypted, password)
-  const [cipher, keyBytes] = OLD[name] ?? unknown(name)
-  const salt = octets(part(parameters, 0))
-  const iterations = iterationsOf(part(parameters, 1))
+export function decrypt(algorithm: Value, encrypted: Buffer, password: string): Buffer {
+  const name = identifier(elementAt(algorithm, 0))
+  const parameters = elementAt(algorithm, 1)
+  if (name === PBES2) return decryptPbes2(parameters, encrypted, password)
+  const [cipher, keyBytes] = LEGACY_SCHEMES[name] ?? throwUnsupported(name)
+  const salt = octets(elementAt(parameters, 0))
+  const iterations = iterationsOf(elementAt(parameters, 1))
   const by = { hash: 'sha1', password, salt, iterations }
   const key = derivedKey({ ...by, purpose: 1, length: keyBytes })
   const iv = derivedKey({ ...by, purpose: 2, length: 8 })
-  if (cipher === 'rc2') return unpadded(decryptRc2(key, iv, encrypted))
-  return deciphered(cipher, { key, iv }, encrypted)
+  if (cipher === 'rc2') return removePadding(decryptRc2(key, iv, encrypted))
+  return decryptWithCipher(cipher, { key, iv }, encrypted)
 }
 
-function decryptedByPbes2(parameters: Value, encrypted: Buffer, password: string): Buffer {
-  const [derivation, encryption] = [part(parameters, 0), part(parameters, 1)]
-  const name = identifier(part(derivation, 0))
-  if (name !== PBKDF2) unknown(name)
-  const [salt, count, ...others] = part(derivation, 1).parts
-  const cipherName = identifier(part(encryption, 0))
-  const [cipher, keyBytes] = CIPHERS[cipherName] ?? unknown(cipherName)
+function decryptPbes2(parameters: Value, encrypted: Buffer, password: string): Buffer {
+  const [derivation, encryption] = [elementAt(parameters, 0), elementAt(parameters, 1)]
+  const name = identifier(elementAt(derivation, 0))
+  if (name !== PBKDF2) throwUnsupported(name)
+  const [salt, count, ...others] = elementAt(derivation, 1).parts
+  const cipherName = identifier(elementAt(encryption, 0))
+  const [cipher, keyBytes] = CIPHERS[cipherName] ?? throwUnsupported(cipherName)
   const hmac = others.find(({ parts }) => parts.length > 0)
-  const hash = hmac === undefined ? 'sha1' : HMACS[identifier(part(hmac, 0))]
+  const hash = hmac === undefined ? 'sha1' : HMACS[identifier(elementAt(hmac, 0))]
   if (salt === undefined || count === undefined || hash === undefined) {
     throw new StoreError('the PKCS12 store uses unsupported encryption parameters')
   }
   const key = pbkdf2Sync(password, octets(salt), iterationsOf(count), keyBytes, hash)
-  return deciphered(cipher, { key, iv: octets(part(encryption, 1)) }, encrypted)
+  return decryptWithCipher(cipher, { key, iv: octets(elementAt(encryption, 1)) }, encrypted)
 }
 
-function deciphered(
+function decryptWithCipher(
   cipher: string,
   { key, iv }: { readonly key: Buffer; readonly iv: Buffer },
   encrypted: Buffer,
@@ -74,7 +74,7 @@ function deciphered(
   }
 }
 
-function unpadded(bytes: Buffer): Buffer {
+function removePadding(bytes: Buffer): Buffer {
   const count = bytes.at(-1) ?? 0
   if (count < 1 || count > 8) throw wrongPassword()
   return bytes.subarray(0, -count)
@@ -92,7 +92,7 @@ export function wrongPassword(): StoreError {
   return new StoreError('the store password is incorrect')
 }
 
-function unknown(name: string): never {
+function throwUnsupported(name: string): never {
   throw new StoreError(`the PKCS12 store uses the unsupported encryption algorithm ${name}`)
 }
 
@@ -113,27 +113,30 @@ export function derivedKey(by: Derivation): Buffer {
   // The password is encoded as big-endian UTF-16 with a terminating zero character.
   const text = Buffer.from(`${password}\0`, 'utf16le').swap16()
   const diversifier = Buffer.alloc(blockBytes, purpose)
-  const input = Buffer.concat([filled(salt, blockBytes), filled(text, blockBytes)])
+  const input = Buffer.concat([
+    repeatToBlockSize(salt, blockBytes),
+    repeatToBlockSize(text, blockBytes),
+  ])
   const pieces: Buffer[] = []
   for (let have = 0; have < length; have += pieces.at(-1)!.length) {
     let digest = hashOf(hash, Buffer.concat([diversifier, input]), 'buffer')
     for (let i = 1; i < iterations; i++) digest = hashOf(hash, digest, 'buffer')
     pieces.push(digest)
-    const addend = filled(digest, blockBytes).subarray(0, blockBytes)
+    const addend = repeatToBlockSize(digest, blockBytes).subarray(0, blockBytes)
     for (let at = 0; at < input.length; at += blockBytes) {
-      addOneMore(input.subarray(at, at + blockBytes), addend)
+      addPlusOne(input.subarray(at, at + blockBytes), addend)
     }
   }
   return Buffer.concat(pieces).subarray(0, length)
 }
 
 /** Repeats the bytes up to the next multiple of the block size. */
-function filled(bytes: Buffer, blockBytes: number): Buffer {
+function repeatToBlockSize(bytes: Buffer, blockBytes: number): Buffer {
   return Buffer.alloc(Math.ceil(bytes.length / blockBytes) * blockBytes, bytes)
 }
 
 /** Sets `target` to target + addend + 1, treating both as big-endian integers. */
-function addOneMore(target: Buffer, addend: Buffer): void {
+function addPlusOne(target: Buffer, addend: Buffer): void {
   let carry = 1
   for (let i = target.length - 1; i >= 0; i--) {
     carry += target[i]! + addend[i]!

@@ -2,9 +2,9 @@
 // Windows. Node's own support accepts neither stores without a key nor the legacy encryption
 // schemes.
 import { createHmac, timingSafeEqual } from 'node:crypto'
-import { identifier, octets, parseValue, part, type Value } from './asn1.ts'
-import { tagged } from './der.ts'
-import { decrypted, derivedKey, iterationsOf, wrongPassword } from './pkcs12-encryption.ts'
+import { identifier, octets, parseValue, elementAt, type Value } from './asn1.ts'
+import { encodeTagged } from './der.ts'
+import { decrypt, derivedKey, iterationsOf, wrongPassword } from './pkcs12-encryption.ts'
 import { exportedKey, type KeyEntry, pemOf, type Store, StoreError } from './store-entries.ts'
 
 const PLAIN_DATA = '1.2.840.113549.1.7.1'
@@ -36,13 +36,13 @@ interface Bag {
 export function readPkcs12(bytes: Buffer, password: string | null): Store {
   const secret = password ?? ''
   const store = parseValue(bytes)
-  const content = octets(part(part(part(store, 1), 1), 0))
+  const content = octets(elementAt(elementAt(elementAt(store, 1), 1), 0))
   const checksum = store.parts[2]
-  if (checksum !== undefined) check(checksum, content, secret)
+  if (checksum !== undefined) verifyMac(checksum, content, secret)
   const bags = parseValue(content).parts.flatMap((each) => bagsIn(safeContents(each, secret)))
   const certificates = bags
     .filter(({ kind }) => kind === CERTIFICATE)
-    .map(({ value, keyId }) => ({ keyId, pem: pemOf(octets(part(part(value, 1), 0))) }))
+    .map(({ value, keyId }) => ({ keyId, pem: pemOf(octets(elementAt(elementAt(value, 1), 0))) }))
   const keys = bags
     .filter(({ kind }) => kind === KEY || kind === ENCRYPTED_KEY)
     .map((bag): KeyEntry => {
@@ -55,15 +55,15 @@ export function readPkcs12(bytes: Buffer, password: string | null): Store {
 }
 
 /** Verifies the MAC, which detects a wrong password before anything is decrypted. */
-function check(checksum: Value, content: Buffer, password: string): void {
-  const digest = part(checksum, 0)
-  const name = identifier(part(part(digest, 0), 0))
+function verifyMac(checksum: Value, content: Buffer, password: string): void {
+  const digest = elementAt(checksum, 0)
+  const name = identifier(elementAt(elementAt(digest, 0), 0))
   const hash = HASHES[name]
   if (hash === undefined)
     throw new StoreError(`the PKCS12 store uses the unsupported MAC algorithm ${name}`)
-  const expected = octets(part(digest, 1))
+  const expected = octets(elementAt(digest, 1))
   const iterations = checksum.parts[2] === undefined ? 1 : iterationsOf(checksum.parts[2])
-  const salt = octets(part(checksum, 1))
+  const salt = octets(elementAt(checksum, 1))
   const length = expected.length
   const key = derivedKey({ hash, password, salt, iterations, purpose: 3, length })
   const found = createHmac(hash, key).update(content).digest()
@@ -71,30 +71,33 @@ function check(checksum: Value, content: Buffer, password: string): void {
 }
 
 function safeContents(info: Value, password: string): Value {
-  const kind = identifier(part(info, 0))
-  const content = part(part(info, 1), 0)
+  const kind = identifier(elementAt(info, 0))
+  const content = elementAt(elementAt(info, 1), 0)
   if (kind === PLAIN_DATA) return parseValue(octets(content))
   if (kind !== ENCRYPTED_DATA)
     throw new StoreError(
       'part of the PKCS12 store is protected by something other than a password, which is not ' +
         'supported',
     )
-  const encrypted = part(content, 1)
-  return parseValue(decrypted(part(encrypted, 1), octets(part(encrypted, 2)), password))
+  const encrypted = elementAt(content, 1)
+  return parseValue(decrypt(elementAt(encrypted, 1), octets(elementAt(encrypted, 2)), password))
 }
 
 function bagsIn(contents: Value): Bag[] {
   return contents.parts.flatMap((bag) => {
-    const kind = identifier(part(bag, 0))
-    const value = part(part(bag, 1), 0)
+    const kind = identifier(elementAt(bag, 0))
+    const value = elementAt(elementAt(bag, 1), 0)
     if (kind === NESTED) return bagsIn(value)
-    const attribute = bag.parts[2]?.parts.find((one) => identifier(part(one, 0)) === LOCAL_KEY_ID)
-    const keyId = attribute && octets(part(part(attribute, 1), 0)).toString('hex')
+    const attribute = bag.parts[2]?.parts.find(
+      (one) => identifier(elementAt(one, 0)) === LOCAL_KEY_ID,
+    )
+    const keyId = attribute && octets(elementAt(elementAt(attribute, 1), 0)).toString('hex')
     return [{ kind, value, keyId }]
   })
 }
 
 function privateKey({ kind, value }: Bag, password: string): Buffer {
-  if (kind === ENCRYPTED_KEY) return decrypted(part(value, 0), octets(part(value, 1)), password)
-  return tagged(value.tag, value.content)
+  if (kind === ENCRYPTED_KEY)
+    return decrypt(elementAt(value, 0), octets(elementAt(value, 1)), password)
+  return encodeTagged(value.tag, value.content)
 }

@@ -17,7 +17,7 @@ const WORDS = 64
 
 /** Decrypts with an effective key length equal to the actual one. The padding is not removed. */
 export function decryptRc2(key: Buffer, iv: Buffer, encrypted: Buffer): Buffer {
-  const words = expanded(key)
+  const words = expandKey(key)
   const plain = Buffer.alloc(encrypted.length)
   let before = iv
   for (let at = 0; at + BLOCK_BYTES <= encrypted.length; at += BLOCK_BYTES) {
@@ -28,7 +28,7 @@ export function decryptRc2(key: Buffer, iv: Buffer, encrypted: Buffer): Buffer {
   return plain
 }
 
-function expanded(key: Buffer): number[] {
+function expandKey(key: Buffer): number[] {
   const bytes = Buffer.alloc(2 * WORDS)
   key.copy(bytes)
   const length = key.length

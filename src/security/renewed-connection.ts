@@ -21,7 +21,7 @@ export interface SaslClientOptions {
   readonly nextToken?: (() => Promise<string>) | undefined
 }
 
-interface Held {
+interface QueuedRequest {
   readonly parts: readonly Part[]
   readonly sent: (() => void) | undefined
 }
@@ -32,8 +32,8 @@ const HEAD_BYTES = 8
  * As in Java's clients, re-authentication is due at a random point between these fractions of the
  * session lifetime.
  */
-const EARLIEST = 0.85
-const LATEST = 0.95
+const MIN_REAUTH_FRACTION = 0.85
+const MAX_REAUTH_FRACTION = 0.95
 
 export class RenewedConnection implements Socket, SocketEvents {
   readonly #socket: Socket
@@ -47,7 +47,7 @@ export class RenewedConnection implements Socket, SocketEvents {
    * The owner's requests that wait for re-authentication. The first of them starts it, and the
    * owner limits their number.
    */
-  #held: Held[] = []
+  #queuedRequests: QueuedRequest[] = []
   /**
    * 'destroyed' means that the owner has called destroy() but has not yet received the closed
    * event.
@@ -56,12 +56,12 @@ export class RenewedConnection implements Socket, SocketEvents {
   readonly #head = Buffer.alloc(HEAD_BYTES)
   #headLength = 0
   /** The number of bytes of the current response that have not arrived yet. */
-  #left = 0
+  #remainingBytes = 0
   /**
    * The chunks of the current response if it belongs to re-authentication, or undefined if it
    * belongs to the owner.
    */
-  #own: Buffer[] | undefined
+  #saslChunks: Buffer[] | undefined
 
   constructor(socket: Socket, events: SocketEvents, by: SaslClientOptions, lifetimeMs: number) {
     this.#socket = socket
@@ -87,11 +87,11 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   send(parts: readonly Part[], sent?: () => void): void {
-    const isRenewing = this.#held.length > 0
+    const isRenewing = this.#queuedRequests.length > 0
     const isDue = this.#state === 'open' && this.#options.context.clock.monotonic() >= this.#renewAt
     if (!isRenewing && !isDue) return this.#socket.send(parts, sent)
-    this.#held.push({ parts, sent })
-    if (!isRenewing) this.#renew()
+    this.#queuedRequests.push({ parts, sent })
+    if (!isRenewing) this.#reauthenticate()
   }
 
   pause(): void {
@@ -108,7 +108,7 @@ export class RenewedConnection implements Socket, SocketEvents {
 
   destroy(): void {
     if (this.#state === 'open') this.#state = 'destroyed'
-    this.#releaseHeld()
+    this.#sendQueued()
     this.#socket.destroy()
   }
 
@@ -122,27 +122,28 @@ export class RenewedConnection implements Socket, SocketEvents {
     let from = 0
     let at = 0
     while (at < chunk.length && this.#state === 'open') {
-      if (this.#left === 0) {
-        const begin = at
+      if (this.#remainingBytes === 0) {
+        const start = at
         const isSplit = this.#headLength > 0
         at += chunk.copy(this.#head, this.#headLength, at, at + HEAD_BYTES - this.#headLength)
-        this.#headLength += at - begin
-        const isWhole = this.#headLength === HEAD_BYTES
-        if (isWhole) this.#begin()
-        if (isWhole && !isSplit && this.#own === undefined) continue
-        this.#forward(chunk.subarray(from, begin))
-        if (isWhole && this.#own === undefined) this.#forward(Buffer.from(this.#head))
+        this.#headLength += at - start
+        const isComplete = this.#headLength === HEAD_BYTES
+        if (isComplete) this.#onResponseHeader()
+        if (isComplete && !isSplit && this.#saslChunks === undefined) continue
+        this.#forward(chunk.subarray(from, start))
+        if (isComplete && this.#saslChunks === undefined) this.#forward(Buffer.from(this.#head))
         from = at
         continue
       }
-      const end = Math.min(chunk.length, at + this.#left)
-      this.#left -= end - at
-      if (this.#own !== undefined) {
-        this.#own.push(Buffer.from(chunk.subarray(at, end)))
+      const end = Math.min(chunk.length, at + this.#remainingBytes)
+      this.#remainingBytes -= end - at
+      if (this.#saslChunks !== undefined) {
+        this.#saslChunks.push(Buffer.from(chunk.subarray(at, end)))
         from = end
       }
       at = end
-      if (this.#own !== undefined && this.#left === 0) this.#onResponse(this.#own)
+      if (this.#saslChunks !== undefined && this.#remainingBytes === 0)
+        this.#onResponse(this.#saslChunks)
     }
     this.#forward(chunk.subarray(from))
   }
@@ -159,16 +160,16 @@ export class RenewedConnection implements Socket, SocketEvents {
   closed(error: Error | null): void {
     if (this.#state === 'closed') return
     this.#state = 'closed'
-    this.#releaseHeld()
+    this.#sendQueued()
     this.#events.closed(error)
   }
 
-  #renew(): void {
+  #reauthenticate(): void {
     const { login, context, nextToken } = this.#options
     const logIn = (as: ClientLogin): void => {
       if (this.#state !== 'open') return
       this.#exchange = new LoginExchange(as, context)
-      this.#socket.send(this.#exchange.begin())
+      this.#socket.send(this.#exchange.start())
     }
     if (nextToken === undefined) return logIn(login)
     nextToken().then(
@@ -182,13 +183,13 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   /** Called when the length and correlation ID of a response have arrived. */
-  #begin(): void {
+  #onResponseHeader(): void {
     this.#headLength = 0
     // An invalid length is left for the owner to reject.
-    this.#left = Math.max(0, this.#head.readInt32BE(0) - 4)
+    this.#remainingBytes = Math.max(0, this.#head.readInt32BE(0) - 4)
     const isOwn = this.#exchange !== undefined && this.#head.readInt32BE(4) === LOGIN_CORRELATION_ID
-    this.#own = isOwn ? [Buffer.from(this.#head.subarray(4))] : undefined
-    if (isOwn && this.#left > MAX_SASL_RESPONSE_BYTES)
+    this.#saslChunks = isOwn ? [Buffer.from(this.#head.subarray(4))] : undefined
+    if (isOwn && this.#remainingBytes > MAX_SASL_RESPONSE_BYTES)
       this.#reject("the broker's response is too long")
   }
 
@@ -197,7 +198,7 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   #onResponse(pieces: readonly Buffer[]): void {
-    this.#own = undefined
+    this.#saslChunks = undefined
     let step: LoginStep
     try {
       step = this.#exchange!.next(Buffer.concat(pieces))
@@ -205,21 +206,21 @@ export class RenewedConnection implements Socket, SocketEvents {
       return this.#reject(isError(error) ? error.message : String(error))
     }
     if ('send' in step) this.#socket.send(step.send)
-    else this.#renewed(step.sessionLifetimeMs)
+    else this.#onReauthenticated(step.sessionLifetimeMs)
   }
 
-  #renewed(lifetimeMs: number): void {
+  #onReauthenticated(lifetimeMs: number): void {
     this.#exchange = undefined
     this.#renewAt = this.#renewalOf(lifetimeMs)
-    const held = this.#held
-    this.#held = []
+    const held = this.#queuedRequests
+    this.#queuedRequests = []
     for (const { parts, sent } of held) this.#socket.send(parts, sent)
   }
 
   #renewalOf(lifetimeMs: number): number {
     if (lifetimeMs === 0) return Infinity
     const { clock, random } = this.#options.context
-    const share = EARLIEST + random.float() * (LATEST - EARLIEST)
+    const share = MIN_REAUTH_FRACTION + random.float() * (MAX_REAUTH_FRACTION - MIN_REAUTH_FRACTION)
     return clock.monotonic() + lifetimeMs * share
   }
 
@@ -230,9 +231,9 @@ export class RenewedConnection implements Socket, SocketEvents {
   }
 
   /** Releases the waiting requests, which will never be sent. */
-  #releaseHeld(): void {
-    const held = this.#held
-    this.#held = []
+  #sendQueued(): void {
+    const held = this.#queuedRequests
+    this.#queuedRequests = []
     for (const { sent } of held) sent?.()
   }
 }

@@ -87,13 +87,13 @@ export function saslListener(
       continue
     }
     const settings = { listener, handler, options: options ?? new Map<string, string>() }
-    makers.set(mechanism, exchangeMaker(mechanism, settings, value, context))
+    makers.set(mechanism, exchangeFactory(mechanism, settings, value, context))
   }
   if (makers.size === 0 && mechanisms.length > 0) throw moduleMissing(listener, 'OAUTHBEARER')
   return {
     mechanisms: [...makers.keys()],
     maxReceiveBytes: value('sasl.server.max.receive.size'),
-    begin: (mechanism) => makers.get(mechanism)!(),
+    startExchange: (mechanism) => makers.get(mechanism)!(),
     maxSessionMs: (mechanism) => value('connections.max.reauth.ms', mechanism),
   }
 }
@@ -206,7 +206,7 @@ interface MechanismSettings {
   readonly options: Options
 }
 
-function exchangeMaker(
+function exchangeFactory(
   mechanism: string,
   settings: MechanismSettings,
   value: ListenerValue,

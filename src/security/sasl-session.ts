@@ -16,7 +16,7 @@ export interface SaslListener {
   readonly mechanisms: readonly string[]
   /** sasl.server.max.receive.size */
   readonly maxReceiveBytes: number
-  begin(mechanism: string): Exchange
+  startExchange(mechanism: string): Exchange
   /**
    * Returns connections.max.reauth.ms for the mechanism. 0 means that the broker sets no limit on
    * the session lifetime.
@@ -41,7 +41,7 @@ type State = 'new' | 'versions known' | 'logging in' | 'open' | 'rejected'
 export class SaslSession implements Session {
   /** Undefined until the client has authenticated. */
   #principal: Principal | undefined
-  #takesBareTokens = false
+  #acceptsRawTokens = false
   readonly #options: SaslSessionOptions
   #state: State = 'new'
   #mechanism = ''
@@ -49,14 +49,14 @@ export class SaslSession implements Session {
   /** The monotonic time at which the last re-authentication started. */
   #renewedAt = -Infinity
   /** The monotonic time at which the session expires, or Infinity. */
-  #endsAt = Infinity
+  #expiresAt = Infinity
 
   constructor(options: SaslSessionOptions) {
     this.#options = options
   }
 
   get takesBareTokens(): boolean {
-    return this.#takesBareTokens && this.#state === 'logging in'
+    return this.#acceptsRawTokens && this.#state === 'logging in'
   }
 
   get mechanisms(): readonly string[] {
@@ -75,7 +75,7 @@ export class SaslSession implements Session {
     switch (this.#state) {
       case 'open':
         if (apiKey === SaslHandshake.key) return undefined
-        return this.#options.clock.monotonic() < this.#endsAt
+        return this.#options.clock.monotonic() < this.#expiresAt
           ? undefined
           : 'the SASL session expired and the client did not re-authenticate'
       case 'new':
@@ -97,7 +97,7 @@ export class SaslSession implements Session {
   }
 
   /** Called after a successful ApiVersions response. */
-  versionsTold(): void {
+  onApiVersionsSent(): void {
     if (this.#state === 'new') this.#state = 'versions known'
   }
 
@@ -110,7 +110,7 @@ export class SaslSession implements Session {
     const isAgain = this.#state === 'open'
     if (isAgain) {
       const isSoon = clock.monotonic() - this.#renewedAt < MIN_REAUTH_INTERVAL_MS
-      if (isSoon || this.#endsAt === Infinity) return 'logged in'
+      if (isSoon || this.#expiresAt === Infinity) return 'logged in'
       this.#renewedAt = clock.monotonic()
     }
     if (!listener.mechanisms.includes(mechanism)) {
@@ -121,17 +121,17 @@ export class SaslSession implements Session {
     }
     this.#exchange =
       isAgain && mechanism !== this.#mechanism
-        ? otherMechanism(mechanism, this.#mechanism)
-        : listener.begin(mechanism)
+        ? rejectMechanismChange(mechanism, this.#mechanism)
+        : listener.startExchange(mechanism)
     this.#mechanism = mechanism
-    this.#takesBareTokens = version === 0
+    this.#acceptsRawTokens = version === 0
     this.#state = 'logging in'
     return 'chosen'
   }
 
   /** Processes one token from the client. */
   authenticate(token: Uint8Array, onOutcome: (outcome: LoginOutcome) => void): void {
-    this.#exchange!.step(token, (step) => onOutcome(this.#stepped(step)))
+    this.#exchange!.step(token, (step) => onOutcome(this.#handleStep(step)))
   }
 
   fail(reason: string): void {
@@ -139,7 +139,7 @@ export class SaslSession implements Session {
     this.#options.rejected(reason)
   }
 
-  #stepped(step: Step): LoginOutcome {
+  #handleStep(step: Step): LoginOutcome {
     if (step.kind === 'continue') {
       if (step.reason !== undefined) this.#options.rejected(step.reason)
       return { kind: 'token', token: step.token, sessionLifetimeMs: 0 }
@@ -174,12 +174,12 @@ export class SaslSession implements Session {
     const longest = listener.maxSessionMs(this.#mechanism) || Infinity
     const left = expiresAt === undefined ? Infinity : Math.max(0, expiresAt - clock.now())
     const lifetimeMs = Math.min(longest, left)
-    this.#endsAt = clock.monotonic() + lifetimeMs
+    this.#expiresAt = clock.monotonic() + lifetimeMs
     return lifetimeMs === Infinity ? 0 : lifetimeMs
   }
 }
 
-function otherMechanism(requested: string, before: string): Exchange {
+function rejectMechanismChange(requested: string, before: string): Exchange {
   const message = `SASL mechanism '${requested}' requested by client is not supported for re-authentication of mechanism '${before}'`
   return { step: (_token, respond) => respond(rejected(message)) }
 }

@@ -43,7 +43,7 @@ const SERVER_FIRST = new RegExp(`^r=([\\x21-\\x2b\\x2d-\\x7e]+),s=(${BASE64}),i=
  * The log message for a client that repeats its nonce. Apache Kafka has also rejected such clients
  * since version 3.8.1.
  */
-const OLD_NONCE =
+const REPEATED_NONCE_MESSAGE =
   'the client repeated its SCRAM nonce, as librdkafka before 2.6.1 does (kcat, ' +
   'confluent-kafka). Upgrade librdkafka or use PLAIN'
 
@@ -63,7 +63,7 @@ export function scramExchange(
   let messages = ''
   let nonce = ''
 
-  function begin(text: string): Step {
+  function handleClientFirst(text: string): Step {
     const match = CLIENT_FIRST.exec(text)
     if (match === null) return failed('invalid SCRAM client first message')
     const [, authorizationId = '', bare, saslName, clientNonce, extensions] = match
@@ -86,14 +86,14 @@ export function scramExchange(
     return { kind: 'continue', token: Buffer.from(response) }
   }
 
-  function finish(text: string, known: NonNullable<typeof first>): Step {
+  function handleClientFinal(text: string, known: NonNullable<typeof first>): Step {
     const match = CLIENT_FINAL.exec(text)
     if (match === null) return failed('invalid SCRAM client final message')
     const [, withoutProof, finalNonce, proofText] = match
     if (finalNonce !== nonce)
       return failed(
         finalNonce!.endsWith(nonce)
-          ? OLD_NONCE
+          ? REPEATED_NONCE_MESSAGE
           : 'the SCRAM nonce in the client final message does not match',
       )
     const { credential, name } = known
@@ -116,7 +116,7 @@ export function scramExchange(
   return {
     step(token, respond) {
       const text = Buffer.from(token).toString('utf8')
-      respond(first === undefined ? begin(text) : finish(text, first))
+      respond(first === undefined ? handleClientFirst(text) : handleClientFinal(text, first))
     },
   }
 }

@@ -42,7 +42,7 @@ export function securedNetwork(
       if (login === undefined) return inner.connect(address, events, onConnected, tls?.())
       const logIn = (as: ClientLogin): void => {
         const attempt = new Login({ login: as, context, nextToken }, events, onConnected)
-        inner.connect(address, attempt, (result) => attempt.begin(result), tls?.())
+        inner.connect(address, attempt, (result) => attempt.start(result), tls?.())
       }
       if (nextToken === undefined) return logIn(login)
       nextToken().then((token) => logIn({ ...login, token }), onConnected)
@@ -93,7 +93,7 @@ class Login implements SocketEvents {
     this.#connected = connected
   }
 
-  begin(result: Socket | Error): void {
+  start(result: Socket | Error): void {
     if (isError(result)) {
       this.#state = 'failed'
       return this.#connected(result)
@@ -103,7 +103,7 @@ class Login implements SocketEvents {
     this.#timeout = clock.at(clock.monotonic() + AUTHENTICATION_TIMEOUT_MS, () => {
       this.#fail("timed out waiting for the broker's SASL response", LoginInterrupted)
     })
-    result.send(this.#exchange.begin())
+    result.send(this.#exchange.start())
   }
 
   bytes(chunk: Buffer): void {

@@ -33,7 +33,7 @@ export function readPem(text: string, passphrase: string | null): Store {
   const blocks = text
     .replaceAll('\\n', '\n')
     .match(/-----BEGIN ([A-Z0-9 ]+)-----[\s\S]+?-----END \1-----/g)
-    ?.map(tidied)
+    ?.map(normalizePem)
   if (blocks === undefined) throw new StoreError('no complete PEM block was found')
   if (/-----BEGIN [A-Z0-9 ]+-----/.test(text.slice(text.lastIndexOf('-----END ')))) {
     throw new StoreError('the PEM data is truncated')
@@ -47,20 +47,20 @@ export function readPem(text: string, passphrase: string | null): Store {
   if (keys.length > 1) throw new StoreError('the PEM data contains more than one private key')
   const [key] = keys
   if (key === undefined) return { keys: [], certificates }
-  return { keys: [{ key: decrypted(key, passphrase), chain: certificates }], certificates: [] }
+  return { keys: [{ key: decryptPem(key, passphrase), chain: certificates }], certificates: [] }
 }
 
 /**
  * Removes indentation and normalizes line endings, because OpenSSL rejects what some editors write.
  */
-function tidied(block: string): string {
+function normalizePem(block: string): string {
   const lines = block.split(/[\r\n]+/).map((line) => line.trim())
   // An empty line ends the headers of an encrypted key.
   const whole = lines.map((line) => (line.startsWith('DEK-Info') ? `${line}\n` : line))
   return whole.filter((line) => line !== '').join('\n')
 }
 
-function decrypted(pem: string, passphrase: string | null): string {
+function decryptPem(pem: string, passphrase: string | null): string {
   if (/ENCRYPTED/.test(pem) && passphrase === null) {
     throw new StoreError('the private key is encrypted, but ssl.key.password is not set')
   }

@@ -31,7 +31,7 @@ interface TokenRequest {
 }
 
 /** A cached token. Times are wall-clock milliseconds. */
-interface HeldToken {
+interface CachedToken {
   readonly text: string
   readonly renewAt: number
   readonly expiresAt: number
@@ -46,7 +46,7 @@ const RENEWAL_WAIT_MS = 1000
  * sasl.login.refresh.window.factor). Connections re-authenticate later than that, so they get a new
  * token.
  */
-const RENEWAL_SHARE = 0.8
+const RENEWAL_FRACTION = 0.8
 
 /**
  * Creates the token source. `options` are the login module's options. Throws StoreError with a
@@ -121,8 +121,8 @@ function credentialsOf(
  * request.
  */
 function sharedTokens(request: TokenRequest): TokenSource {
-  let held: HeldToken | undefined
-  let pendingToken: Promise<HeldToken> | undefined
+  let held: CachedToken | undefined
+  let pendingToken: Promise<CachedToken> | undefined
   return async (transport) => {
     if (held !== undefined && transport.clock.now() < held.renewAt) return held.text
     const requested = (pendingToken ??= requestToken(request, transport)
@@ -132,12 +132,12 @@ function sharedTokens(request: TokenRequest): TokenSource {
       }))
     const validText = (): string | undefined =>
       held !== undefined && transport.clock.now() < held.expiresAt ? held.text : undefined
-    if (validText() !== undefined) await settledWithin(RENEWAL_WAIT_MS, requested, transport.clock)
+    if (validText() !== undefined) await waitAtMost(RENEWAL_WAIT_MS, requested, transport.clock)
     return validText() ?? (await requested).text
   }
 }
 
-function settledWithin(ms: number, promise: Promise<unknown>, clock: Clock): Promise<void> {
+function waitAtMost(ms: number, promise: Promise<unknown>, clock: Clock): Promise<void> {
   return new Promise((resolve) => {
     const alarm = clock.at(clock.monotonic() + ms, resolve)
     const end = (): void => {
@@ -151,7 +151,7 @@ function settledWithin(ms: number, promise: Promise<unknown>, clock: Clock): Pro
 async function requestToken(
   { url, tls, authorization, body }: TokenRequest,
   transport: Transport,
-): Promise<HeldToken> {
+): Promise<CachedToken> {
   const server = `the token endpoint at ${url.origin}`
   const requestedAt = transport.clock.now()
   const response = await callRest(transport, {
@@ -187,7 +187,7 @@ async function requestToken(
   if (text === '') throw new LoginRejected(`${server} responded without a token`)
   const lifetimeMs = typeof seconds === 'number' ? seconds * 1000 : 0
   const expiresAt = expiryOf(text) ?? requestedAt + lifetimeMs
-  return { text, expiresAt, renewAt: requestedAt + (expiresAt - requestedAt) * RENEWAL_SHARE }
+  return { text, expiresAt, renewAt: requestedAt + (expiresAt - requestedAt) * RENEWAL_FRACTION }
 }
 
 function fieldsOf(body: string): Readonly<Record<string, unknown>> {

@@ -65,7 +65,7 @@ export interface ClusterOptions {
   readonly syncMs?: (id: number) => number
   readonly seed?: number
   /** Called with a description of each line that a node logs, and of each node failure. */
-  readonly said?: (line: string) => void
+  readonly onLogLine?: (line: string) => void
 }
 
 type Settings = Required<Omit<ClusterOptions, 'epoch' | 'security'>> &
@@ -94,10 +94,10 @@ export class Cluster {
 
   /** Creates a cluster with no running nodes. Start them with `boot`. */
   constructor(options: ClusterOptions) {
-    const { nodes = 3, voters = nodes, set = [], seed = 1, said = () => undefined } = options
+    const { nodes = 3, voters = nodes, set = [], seed = 1, onLogLine = () => undefined } = options
     const { setOf = () => [], findsClusterId = false, prepare = () => undefined } = options
     const { syncMs = () => 0, security } = options
-    const settings = { nodes, voters, set, setOf, findsClusterId, prepare, syncMs, seed, said }
+    const settings = { nodes, voters, set, setOf, findsClusterId, prepare, syncMs, seed, onLogLine }
     this.#options = security === undefined ? settings : { ...settings, security }
     this.clock = new VirtualClock(options.epoch)
     this.wires = new SimulatedNetwork(this.clock)
@@ -124,7 +124,7 @@ export class Cluster {
       clock: this.clock,
       write: (line) => {
         this.lines.push(`${id} ${line.trimEnd()}`)
-        this.#options.said(`node ${id} logs ${line.slice('00:00:00.000 '.length).trimEnd()}`)
+        this.#options.onLogLine(`node ${id} logs ${line.slice('00:00:00.000 '.length).trimEnd()}`)
       },
     })
     const node: SimulatedNode = {
@@ -142,11 +142,17 @@ export class Cluster {
       if (!clock.isAlive) return
       node.state = 'failed'
       this.failures.push(error)
-      this.#options.said(`node ${id} fails: ${String(error)}`)
+      this.#options.onLogLine(`node ${id} fails: ${String(error)}`)
     }
     const { security } = this.#options
-    const seams = { clock, random, fs: files, network, ...(security !== undefined && { security }) }
-    startBrokerOn(seams, { config: this.#config(id), log, failed }, (parts) => {
+    const environment = {
+      clock,
+      random,
+      fs: files,
+      network,
+      ...(security !== undefined && { security }),
+    }
+    startBrokerOn(environment, { config: this.#config(id), log, failed }, (parts) => {
       node.parts = parts
     }).then((broker) => {
       node.broker = broker
@@ -286,7 +292,7 @@ export class Cluster {
 
   /** Like `wellSince`, for two nodes and both directions of the link between them. */
   linkedSince(a: number, b: number): number {
-    const link = Math.max(this.wires.wholeSince(a, b), this.wires.wholeSince(b, a))
+    const link = Math.max(this.wires.upSince(a, b), this.wires.upSince(b, a))
     return Math.max(this.wellSince(a), this.wellSince(b), link)
   }
 
@@ -325,8 +331,8 @@ export class Cluster {
   /** Runs ticks and promise callbacks until none are left, without advancing time. */
   async settle(): Promise<void> {
     let idle = 0
-    for (let turns = 0; idle < IDLE_MICROTASKS; turns++) {
-      if (turns >= MAX_TICKS)
+    for (let ticks = 0; idle < IDLE_MICROTASKS; ticks++) {
+      if (ticks >= MAX_TICKS)
         throw new Error('the cluster keeps scheduling ticks and never becomes idle')
       idle = this.clock.runTick() ? 0 : idle + 1
       await Promise.resolve()

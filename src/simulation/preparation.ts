@@ -1,6 +1,6 @@
 // Sets up a simulated cluster before the faults begin: feature levels, group configuration and the
 // main topic.
-import { below, randomOf } from '../../base/random.ts'
+import { randomBelow, randomOf } from '../../base/random.ts'
 import { CreateTopics } from '../../protocol/api/19-create-topics.ts'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
 import { UpdateFeatures } from '../../protocol/api/57-update-features.ts'
@@ -47,7 +47,7 @@ export class Preparation {
 
   keepEligibleLeaders(): Promise<void> {
     const { max } = SUPPORTED_FEATURES.get(METADATA_VERSION)!
-    const higher = below(randomOf(this.#options.seed, 'level'), max - LEVEL_WITH_ELR + 1)
+    const higher = randomBelow(randomOf(this.#options.seed, 'level'), max - LEVEL_WITH_ELR + 1)
     // A cluster with changing voters may have been formatted at a higher level, and the controller
     // would reject a downgrade.
     const current = this.#options.cluster.metadata?.features.get(METADATA_VERSION) ?? 0
@@ -67,7 +67,7 @@ export class Preparation {
     const { seed, nodes, client, until } = this.#options
     let isThere = false
     const topic = { name, numPartitions, replicationFactor: Math.min(3, nodes.length) }
-    const bytes = below(randomOf(seed, 'topic'), 2) === 0 ? 2000 : 1_000_000
+    const bytes = randomBelow(randomOf(seed, 'topic'), 2) === 0 ? 2000 : 1_000_000
     const values = Object.entries({ 'internal.segment.bytes': String(bytes), ...settings })
     const configs = values.map(([key, value]) => ({ name: key, value }))
     const topics = [{ ...topic, assignments: [], configs }]

@@ -5,7 +5,7 @@
 // faults. The full simulation in simulation.ts does both, at a much higher cost.
 import { reportsBug } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
-import { below, type Random, randomOf } from '../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../base/random.ts'
 import { SimulatedClient } from './clients/client.ts'
 import { Cluster } from './cluster.ts'
 import { durationOf, Outages } from './faults/outages.ts'
@@ -53,21 +53,21 @@ class ShortRun {
 
   constructor(seed: number, scene: Scene) {
     const random = randomOf(seed, 'cluster')
-    const size = scene.sizes[below(random, scene.sizes.length)]!
+    const size = scene.sizes[randomBelow(random, scene.sizes.length)]!
     const own = scene.settings(seed, size)
-    const said = (line: string): void => {
+    const onLogLine = (line: string): void => {
       this.#note(line)
       if (reportsBug(line)) this.#broken ??= new Error(line)
     }
     const set = [...shortSettingsOf(seed, size), ...own]
-    const delayMs = below(random, 2) === 0 ? 0 : 1 + below(random, 10)
+    const delayMs = randomBelow(random, 2) === 0 ? 0 : 1 + randomBelow(random, 10)
     let starts = 0
     const setOf = (id: number): readonly string[] => {
       const changed = scene.settingsOfStart?.(seed, ++starts) ?? []
       if (changed.length > 0) this.#note(`node ${id} starts with ${changed.join(' ')}`)
       return changed
     }
-    const cluster = new Cluster({ nodes: size, seed, set, setOf, said })
+    const cluster = new Cluster({ nodes: size, seed, set, setOf, onLogLine })
     cluster.wires.delayMs = () => delayMs
     this.#seed = seed
     this.#scene = scene
@@ -81,7 +81,7 @@ class ShortRun {
     const cast = await this.#prepare()
     for (let round = 1; round <= ROUNDS; round++) {
       this.#note(`round ${round}`)
-      await this.#trouble(cast, randomOf(this.#seed, `round ${round}`))
+      await this.#runFaultRound(cast, randomOf(this.#seed, `round ${round}`))
       this.#outages.heal()
       this.#note('no more faults')
       cast.calm()
@@ -118,11 +118,11 @@ class ShortRun {
    * Runs one round of actions and faults. A fault often closely follows an action, before the other
    * clients have noticed the action.
    */
-  async #trouble(cast: SceneWorkload, random: Random): Promise<void> {
-    for (let left = 1 + below(random, MAX_ACTS); left > 0; left--) {
+  async #runFaultRound(cast: SceneWorkload, random: Random): Promise<void> {
+    for (let left = 1 + randomBelow(random, MAX_ACTS); left > 0; left--) {
       cast.act()
       await this.#pass(durationOf(random, MAX_PAUSE_MS))
-      if (below(random, left === 1 ? 2 : 6) > 0) continue
+      if (randomBelow(random, left === 1 ? 2 : 6) > 0) continue
       this.#fault(cast, random)
       await this.#pass(durationOf(random, 3 * MAX_PAUSE_MS))
     }
@@ -130,9 +130,9 @@ class ShortRun {
 
   #fault(cast: SceneWorkload, random: Random): void {
     const nodes = this.#nodes
-    const any = nodes[below(random, nodes.length)]!
-    const node = below(random, 4) === 0 ? any : (cast.needed() ?? any)
-    const kind = below(random, nodes.length > 1 ? 10 : 8)
+    const any = nodes[randomBelow(random, nodes.length)]!
+    const node = randomBelow(random, 4) === 0 ? any : (cast.needed() ?? any)
+    const kind = randomBelow(random, nodes.length > 1 ? 10 : 8)
     if (kind < 4) this.#outages.kill(node, random)
     else if (kind < 6) this.#outages.stop(node, random)
     else if (kind < 7) this.#outages.pause(node, random)
@@ -144,11 +144,11 @@ class ShortRun {
   async #until(missing: () => string | undefined, steadyMs: number): Promise<void> {
     const { clock } = this.#cluster
     const end = clock.monotonic() + MAX_RECOVERY_MS
-    let wholeSince = Infinity
-    while (clock.monotonic() - wholeSince < steadyMs) {
+    let healthySince = Infinity
+    while (clock.monotonic() - healthySince < steadyMs) {
       await this.#pass(POLL_MS)
       const what = missing()
-      wholeSince = what === undefined ? Math.min(wholeSince, clock.monotonic()) : Infinity
+      healthySince = what === undefined ? Math.min(healthySince, clock.monotonic()) : Infinity
       if (what === undefined || clock.monotonic() < end) continue
       throw new Error(`${what}, ${MAX_RECOVERY_MS / 1000} s after the last fault`)
     }

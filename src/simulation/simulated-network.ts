@@ -28,10 +28,10 @@ export interface Packet {
 
 /** An observer that is notified when delayed bytes are sent, arrive or are lost. */
 export interface NetworkObserver {
-  left(parcel: Packet): void
-  arrived(parcel: Packet): void
+  left(packet: Packet): void
+  arrived(packet: Packet): void
   /** Called if the connection closed before the bytes arrived. */
-  lost(parcel: Packet): void
+  lost(packet: Packet): void
 }
 
 export class SimulatedNetwork {
@@ -86,22 +86,22 @@ export class SimulatedNetwork {
    * Simulates the permanent loss of these bytes by breaking their connection, as TCP does when it
    * gives up retransmitting.
    */
-  lose(parcel: Packet): void {
-    this.#breaks.get(parcel)?.()
+  lose(packet: Packet): void {
+    this.#breaks.get(packet)?.()
   }
 
   /** Registers bytes in transit, so that `lose` can drop them until `settled` is called. */
-  track(parcel: Packet, breakConnection: () => void): void {
-    this.#breaks.set(parcel, breakConnection)
-    this.watch?.left(parcel)
+  track(packet: Packet, breakConnection: () => void): void {
+    this.#breaks.set(packet, breakConnection)
+    this.watch?.left(packet)
   }
 
-  settled(parcel: Packet, outcome: 'arrived' | 'lost'): void {
-    if (this.#breaks.delete(parcel)) this.watch?.[outcome](parcel)
+  settled(packet: Packet, outcome: 'arrived' | 'lost'): void {
+    if (this.#breaks.delete(packet)) this.watch?.[outcome](packet)
   }
 
   /** Returns the time since which the link has been up, or Infinity while it is cut. */
-  wholeSince(from: HostId, to: HostId): number {
+  upSince(from: HostId, to: HostId): number {
     const link = `${from}>${to}`
     return this.#cut.has(link) ? Infinity : (this.#restored.get(link)?.at ?? 0)
   }
@@ -143,9 +143,9 @@ export class NodeNetwork implements Network {
 
   async listen(...[address, accept]: Parameters<Network['listen']>): Promise<Listening> {
     const listening = await this.#wires.shared.listen(address, (socket) => {
-      const made = this.#socket(socket)
-      const events = accept(made)
-      return events === undefined ? undefined : made.told(events)
+      const created = this.#socket(socket)
+      const events = accept(created)
+      return events === undefined ? undefined : created.withEvents(events)
     })
     this.#wires.owners.set(listening.address.port, this.#own)
     this.#wires.listening.add(listening.address.port)
@@ -169,7 +169,7 @@ export class NodeNetwork implements Network {
       const broken = ways.find(([from, to]) => wires.isCut(from, to))
       if (broken !== undefined) return wires.whenWhole(...broken, dial)
       const socket = new NodeSocket(this.#clock, wires, own)
-      wires.shared.connect(address, socket.told(events), (result) => {
+      wires.shared.connect(address, socket.withEvents(events), (result) => {
         if (isError(result)) return connected(result)
         wires.owners.set(result.local.port, own)
         socket.over(result)
@@ -187,9 +187,9 @@ export class NodeNetwork implements Network {
   }
 
   #socket(socket: Socket): NodeSocket {
-    const made = new NodeSocket(this.#clock, this.#wires, this.#own)
-    made.over(socket)
-    return this.#kept(made)
+    const created = new NodeSocket(this.#clock, this.#wires, this.#own)
+    created.over(socket)
+    return this.#kept(created)
   }
 
   #kept(socket: NodeSocket): NodeSocket {
@@ -211,8 +211,8 @@ class NodeSocket implements Socket, SocketEvents {
   /** Events from the other side that have not been delivered yet. */
   readonly #late: {
     readonly at: number
-    readonly tell: () => void
-    readonly parcel?: Packet | undefined
+    readonly notify: () => void
+    readonly packet?: Packet | undefined
   }[] = []
   #isWaiting = false
   #isPaused = false
@@ -230,7 +230,7 @@ class NodeSocket implements Socket, SocketEvents {
     this.#socket = socket
   }
 
-  told(events: SocketEvents): this {
+  withEvents(events: SocketEvents): this {
     this.#events = events
     return this
   }
@@ -279,16 +279,16 @@ class NodeSocket implements Socket, SocketEvents {
     const delay = this.#delay()
     if (delay === 0 && this.#late.length === 0) return this.#events!.bytes(chunk)
     const copy = Buffer.from(chunk)
-    this.#deliver(delay, () => this.#events!.bytes(copy), this.#parcel(delay, copy))
+    this.#deliver(delay, () => this.#events!.bytes(copy), this.#trackPacket(delay, copy))
   }
 
   /** Starts tracking bytes in transit. Returns undefined if no observer is set. */
-  #parcel(delay: number, bytes: Buffer): Packet | undefined {
+  #trackPacket(delay: number, bytes: Buffer): Packet | undefined {
     const wires = this.#wires
     if (wires.watch === undefined) return undefined
     const { local, remote } = this.#socket!
     const isRequest = wires.listening.has(local.port)
-    const parcel = {
+    const packet = {
       from: this.#other(),
       to: this.#own,
       connection: isRequest ? remote.port : local.port,
@@ -298,8 +298,8 @@ class NodeSocket implements Socket, SocketEvents {
       bytes: Buffer.from(bytes),
       due: delay < 0 ? Infinity : wires.clock.monotonic() + delay,
     }
-    wires.track(parcel, () => this.#socket!.destroy())
-    return parcel
+    wires.track(packet, () => this.#socket!.destroy())
+    return packet
   }
 
   drained(): void {
@@ -320,8 +320,8 @@ class NodeSocket implements Socket, SocketEvents {
     const close = (): void => {
       if (this.#isClosed) return
       this.#isClosed = true
-      for (const { parcel } of this.#late.splice(0)) {
-        if (parcel !== undefined) this.#wires.settled(parcel, 'lost')
+      for (const { packet } of this.#late.splice(0)) {
+        if (packet !== undefined) this.#wires.settled(packet, 'lost')
       }
       this.gone()
       this.#events!.closed(error)
@@ -345,9 +345,9 @@ class NodeSocket implements Socket, SocketEvents {
     return this.#wires.delayMs(other, own)
   }
 
-  #deliver(delay: number, tell: () => void, parcel?: Packet): void {
-    if (delay === 0 && this.#late.length === 0) return tell()
-    this.#late.push({ at: this.#wires.clock.monotonic() + Math.max(0, delay), tell, parcel })
+  #deliver(delay: number, notify: () => void, packet?: Packet): void {
+    if (delay === 0 && this.#late.length === 0) return notify()
+    this.#late.push({ at: this.#wires.clock.monotonic() + Math.max(0, delay), notify, packet })
     this.#deliverPending()
   }
 
@@ -368,8 +368,8 @@ class NodeSocket implements Socket, SocketEvents {
         // The link may have been cut again in the meantime.
         if (!wires.isCut(other, this.#own)) {
           this.#late.shift()
-          if (next.parcel !== undefined) this.#wires.settled(next.parcel, 'arrived')
-          next.tell()
+          if (next.packet !== undefined) this.#wires.settled(next.packet, 'arrived')
+          next.notify()
         }
         this.#deliverPending()
       })

@@ -1,6 +1,6 @@
 // A simulated share group. Its members join, leave and crash, and randomly accept, release, reject
 // or ignore records. At the end, every record of the topic must be accepted or archived.
-import { below } from '../../base/random.ts'
+import { randomBelow } from '../../base/random.ts'
 import { randomUuid } from '../../base/uuid.ts'
 import { type ClientProcess, startClient } from './clients/client-process.ts'
 import { MemberPool, type GroupEnvironment } from './clients/member-pool.ts'
@@ -41,7 +41,7 @@ export class SimulatedShareGroup {
     const maxWorkMs = Math.min(1.2 * rules.lockMs, MAX_WORK_MS)
     const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
       const memberId = randomUuid(random)
-      const timeoutMs = TIMEOUTS_MS[below(random, TIMEOUTS_MS.length)]!
+      const timeoutMs = TIMEOUTS_MS[randomBelow(random, TIMEOUTS_MS.length)]!
       const member = { client, nodes, groupId: group, memberId, topic, random, ledger }
       return new ShareConsumer({ ...member, maxWorkMs, timeoutMs })
     }

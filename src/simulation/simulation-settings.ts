@@ -1,7 +1,7 @@
 // The broker settings for a simulation run. They vary with the seed. Full runs use short intervals,
 // so that events that take a long time on a real cluster happen within a run.
 import { KAFKA_RELEASE } from '../../base/kafka-version.ts'
-import { below, randomOf } from '../../base/random.ts'
+import { randomBelow, randomOf } from '../../base/random.ts'
 import type { ShareRules } from './checks/share-ledger.ts'
 
 export const SESSION_TIMEOUT_MS = 6000
@@ -19,17 +19,17 @@ export function settingsOf(seed: number, release: string): string[] {
     'share.coordinator.state.topic.num.partitions=2',
     'min.insync.replicas=2',
     `samsa.release.version=${release}`,
-    `log.cleaner.backoff.ms=${500 + below(random, 3000)}`,
+    `log.cleaner.backoff.ms=${500 + randomBelow(random, 3000)}`,
     // Frequent preferred leader elections move leadership while both the old and the new leader are
     // alive.
     `leader.imbalance.check.interval.seconds=${seed % 2 === 0 ? 5 : 300}`,
-    `controller.quorum.retry.backoff.ms=${20 + below(random, 80)}`,
-    `replica.fetch.wait.max.ms=${300 + below(random, 1500)}`,
-    `broker.session.timeout.ms=${3000 + below(random, 6000)}`,
-    `broker.heartbeat.interval.ms=${500 + below(random, 1500)}`,
-    `replica.lag.time.max.ms=${2000 + below(random, 8000)}`,
-    `controller.quorum.fetch.snapshot.max.bytes=${below(random, 2) === 0 ? 300 : 1_000_000}`,
-    `metadata.log.max.record.bytes.between.snapshots=${below(random, 2) === 0 ? 3000 : 20_000_000}`,
+    `controller.quorum.retry.backoff.ms=${20 + randomBelow(random, 80)}`,
+    `replica.fetch.wait.max.ms=${300 + randomBelow(random, 1500)}`,
+    `broker.session.timeout.ms=${3000 + randomBelow(random, 6000)}`,
+    `broker.heartbeat.interval.ms=${500 + randomBelow(random, 1500)}`,
+    `replica.lag.time.max.ms=${2000 + randomBelow(random, 8000)}`,
+    `controller.quorum.fetch.snapshot.max.bytes=${randomBelow(random, 2) === 0 ? 300 : 1_000_000}`,
+    `metadata.log.max.record.bytes.between.snapshots=${randomBelow(random, 2) === 0 ? 3000 : 20_000_000}`,
     ...['consumer', 'share', 'streams'].flatMap(sessionsOf),
     ...shareSettings(seed),
   ]
@@ -74,10 +74,10 @@ function sessionsOf(protocol: string): string[] {
 
 export function shareRulesOf(seed: number): ShareRules {
   const random = randomOf(seed, 'rules of share groups')
-  const lockMs = 1000 + below(random, 4000)
-  const deliveryCountLimit = 2 + below(random, 5)
-  const onlyCommitted = below(random, 2) === 0
-  return { lockMs, deliveryCountLimit, onlyCommitted, beginsAtEnd: below(random, 3) === 0 }
+  const lockMs = 1000 + randomBelow(random, 4000)
+  const deliveryCountLimit = 2 + randomBelow(random, 5)
+  const onlyCommitted = randomBelow(random, 2) === 0
+  return { lockMs, deliveryCountLimit, onlyCommitted, beginsAtEnd: randomBelow(random, 3) === 0 }
 }
 
 /** Returns the group-level configuration of the share group. */
@@ -98,8 +98,8 @@ function shareSettings(seed: number): string[] {
     `group.share.delivery.count.limit=${deliveryCountLimit}`,
     'group.share.initialize.retry.interval.ms=2000',
     // Some runs write mostly snapshots of the share state, and others mostly incremental updates.
-    `share.coordinator.snapshot.update.records.per.snapshot=${below(random, 2) === 0 ? 3 : 500}`,
-    `share.coordinator.state.topic.prune.interval.ms=${1000 + below(random, 10_000)}`,
-    `group.streams.num.standby.replicas=${below(random, 2)}`,
+    `share.coordinator.snapshot.update.records.per.snapshot=${randomBelow(random, 2) === 0 ? 3 : 500}`,
+    `share.coordinator.state.topic.prune.interval.ms=${1000 + randomBelow(random, 10_000)}`,
+    `group.streams.num.standby.replicas=${randomBelow(random, 2)}`,
   ]
 }

@@ -4,7 +4,7 @@
 import { reportsBug } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { KAFKA_RELEASE } from '../../base/kafka-version.ts'
-import { below, randomOf } from '../../base/random.ts'
+import { randomBelow, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
 import { SimulatedAdministrator } from './clients/administrator.ts'
@@ -105,29 +105,29 @@ class Simulation {
     this.#options = { seed, nodes, minutes, moves, elr, voters, dirs, lookMs }
     this.#played = options.played
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
-    const said = (line: string): void => {
+    const onLogLine = (line: string): void => {
       this.#note(line)
       if (reportsBug(line)) this.#broken ??= new Error(line)
     }
     // Disks have different speeds, so that some nodes finish syncing before others.
     const disks = randomOf(seed, 'disks')
-    const syncMs = this.#nodes.map(() => (below(disks, 2) === 0 ? 0 : below(disks, 60)))
+    const syncMs = this.#nodes.map(() => (randomBelow(disks, 2) === 0 ? 0 : randomBelow(disks, 60)))
     // Half of the clusters start at older feature levels. With `elr`, the cluster always does and
     // is upgraded while it runs.
     const set = settingsOf(seed, elr || seed % 2 === 0 ? '3.9' : KAFKA_RELEASE)
     if (dirs) set.push(...directorySettings(seed))
     const voting = voters ? new VotingNodes(seed, this.#nodes) : undefined
     const ofNodes = { syncMs: (id: number) => syncMs[id - 1]!, ...voting?.ofCluster }
-    this.#cluster = new Cluster({ nodes, seed, set, said, ...ofNodes })
+    this.#cluster = new Cluster({ nodes, seed, set, onLogLine, ...ofNodes })
     if (voting !== undefined) this.#quorum = this.#quorumOf(voting)
     // With network latency, a node takes long enough to start that it can miss updates.
     const network = randomOf(seed, 'network')
-    const delayMs = below(network, 2) === 0 ? 0 : 1 + below(network, 10)
+    const delayMs = randomBelow(network, 2) === 0 ? 0 : 1 + randomBelow(network, 10)
     this.#cluster.wires.delayMs = () => delayMs
     this.#cluster.wires.resentAfterMs = (from, to, outageMs) => {
       const now = this.#cluster.clock.monotonic()
       const random = randomOf(seed, `lost from ${from} to ${to} before ${now}`)
-      return below(random, 2) === 0 ? 0 : below(random, outageMs)
+      return randomBelow(random, 2) === 0 ? 0 : randomBelow(random, outageMs)
     }
     this.#progress = new LivenessChecker(this.#cluster, this.#nodes)
     this.#checker = new SafetyChecker(this.#cluster, this.#nodes, (line) => this.#note(line))
@@ -152,7 +152,7 @@ class Simulation {
     const administrator = moves ? this.#administrator(faults) : undefined
     const mover = this.#mover()
     const end = clock.monotonic() + minutes * 60_000
-    const maxPauseMs = 100 + below(randomOf(seed, 'pace'), 700)
+    const maxPauseMs = 100 + randomBelow(randomOf(seed, 'pace'), 700)
     for (const producer of producers) {
       this.#repeat(`producer ${producer.id}`, { maxPauseMs: 2 * maxPauseMs, end }, () => {
         if (producer.open < 50) producer.produce()
@@ -181,18 +181,18 @@ class Simulation {
         `${txn}unacknowledged batches per producer: ${open}, committed offsets read back: ` + read
       )
     }
-    const isWhole = (): boolean =>
+    const isHealthy = (): boolean =>
       producers.every(({ open }) => open === 0) &&
       owners.every(({ isDone }) => isDone) &&
       transactor.isDone &&
       this.#quorum?.isDone !== false &&
       areReplicasInSync(this.#cluster)
-    await this.#until(isWhole, MAX_RECOVERY_MS)
+    await this.#until(isHealthy, MAX_RECOVERY_MS)
     // Read the committed offsets only after recovery. Before that, a former coordinator that does
     // not know it was replaced could respond with stale offsets, as in Apache Kafka.
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
-    await this.#until(() => isRead() && isWhole(), MAX_RECOVERY_MS)
+    await this.#until(() => isRead() && isHealthy(), MAX_RECOVERY_MS)
     this.#waitsFor = () => mover?.unsettled ?? ''
     if (mover) await this.#until(() => mover.unsettled === undefined, MAX_RECOVERY_MS)
     const stored = this.#checkEnd(producers, committers, transactor)
@@ -282,7 +282,8 @@ class Simulation {
       diskFailed: (node, path) => this.#checker.diskFailed(node, path),
       started: () => {
         const random = randomOf(seed, `topics at start ${++starts}`)
-        if (below(random, 2) === 0) owners[below(random, owners.length)]!.nodeStarts(random)
+        if (randomBelow(random, 2) === 0)
+          owners[randomBelow(random, owners.length)]!.nodeStarts(random)
       },
       hold: () => owners.filter((owner) => !owner.hold()).length === 0,
       afterWrite: (run) => owners[1]!.afterWrite(run),
@@ -306,7 +307,7 @@ class Simulation {
     const { clock } = this.#cluster
     const random = randomOf(this.#options.seed, `pauses of ${actor}`)
     const next = (): void => {
-      clock.at(clock.monotonic() + below(random, maxPauseMs), () => {
+      clock.at(clock.monotonic() + randomBelow(random, maxPauseMs), () => {
         if (clock.monotonic() >= end) return
         act()
         next()
@@ -341,7 +342,7 @@ class Simulation {
     return new SimulatedTransactor(this.#client(8), {
       random,
       partitions: PARTITIONS,
-      raisesEpochs: level >= 2 && below(random, 4) > 0,
+      raisesEpochs: level >= 2 && randomBelow(random, 4) > 0,
       note: (line) => this.#note(line),
     })
   }

@@ -1,7 +1,7 @@
 // Configures the nodes of a simulated cluster with dynamic voters (KIP-853). It formats their disks
 // and tracks each node's current directory id and controller port. Some clusters are formatted with
 // initial voters, and others start with a static quorum from controller.quorum.voters.
-import { below, type Random, randomOf, shuffled } from '../../base/random.ts'
+import { randomBelow, type Random, randomOf, shuffled } from '../../base/random.ts'
 import { randomUuid, type Uuid } from '../../base/uuid.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import type { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
@@ -38,10 +38,10 @@ export class VotingNodes {
     const random = randomOf(seed, 'first voters')
     this.#seed = seed
     this.#nodes = nodes
-    this.areFixed = below(random, 3) === 0
-    const count = this.areFixed ? nodes.length : 1 + below(random, nodes.length)
+    this.areFixed = randomBelow(random, 3) === 0
+    const count = this.areFixed ? nodes.length : 1 + randomBelow(random, nodes.length)
     this.#first = shuffled(random, nodes).slice(0, count)
-    this.joinsItself = below(random, 3) === 0
+    this.joinsItself = randomBelow(random, 3) === 0
     this.#ports = new Map(nodes.map((id) => [id, controllerPort(id)]))
     for (const id of nodes) this.#directories.set(id, this.#newDirectory())
   }
@@ -57,7 +57,7 @@ export class VotingNodes {
    */
   #settingsOf(id: number): readonly string[] {
     const random = randomOf(this.#seed, `port at start ${++this.#starts}`)
-    if (below(random, 4) === 0 && !this.#hasMoved(id) && this.#mayMove(id)) {
+    if (randomBelow(random, 4) === 0 && !this.#hasMoved(id) && this.#mayMove(id)) {
       this.#ports.set(id, controllerPort(id) + PORTS_APART)
     }
     const addressOf = (node: number): string => `127.0.0.1:${this.#ports.get(node)}`

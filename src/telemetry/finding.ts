@@ -1,7 +1,7 @@
 // A finding is a probable bug in an application, detected from its requests. The detectors are in
 // src/broker/findings, and docs/reference/findings.md describes their rules.
 import { printable } from '../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../base/wrap.ts'
 
 export const FINDING_KINDS = [
   'two-partitioners',
@@ -86,6 +86,6 @@ export function distinctWarnings(warnings: Iterable<Warning>): Warning[] {
  */
 export function formatFinding({ kind, message, fix }: Finding | Warning, indent = '  '): string {
   const width = TERMINAL_COLUMNS - indent.length - 2
-  const details = [message, `Fix: ${fix}`].flatMap((text) => wrapped(printable(text), width))
+  const details = [message, `Fix: ${fix}`].flatMap((text) => wrapText(printable(text), width))
   return [kind, ...details.map((line) => `  ${line}`)].map((line) => indent + line).join('\n')
 }

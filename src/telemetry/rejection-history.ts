@@ -61,18 +61,18 @@ function shortened(rejected: RejectedRequest): RejectedRequest {
   const { topic, group, transactionalId, name } = rejected.subject
   return {
     ...rejected,
-    message: message === null ? null : cut(message),
+    message: message === null ? null : truncate(message),
     subject: {
       ...rejected.subject,
-      ...(topic === undefined ? {} : { topic: cut(topic) }),
-      ...(group === undefined ? {} : { group: cut(group) }),
-      ...(transactionalId === undefined ? {} : { transactionalId: cut(transactionalId) }),
-      ...(name === undefined ? {} : { name: cut(name) }),
+      ...(topic === undefined ? {} : { topic: truncate(topic) }),
+      ...(group === undefined ? {} : { group: truncate(group) }),
+      ...(transactionalId === undefined ? {} : { transactionalId: truncate(transactionalId) }),
+      ...(name === undefined ? {} : { name: truncate(name) }),
     },
-    client: { ...client, id: client.id === null ? null : cut(client.id) },
+    client: { ...client, id: client.id === null ? null : truncate(client.id) },
   }
 }
 
-function cut(text: string): string {
+function truncate(text: string): string {
   return text.length <= MAX_CHARS ? text : `${text.slice(0, MAX_CHARS)} …`
 }

@@ -1,7 +1,7 @@
 // The logger of a node, with a level that administrators can read and change while the node runs
 // (the BROKER_LOGGER resource, KIP-412). Apache Kafka has a logger for each Java class; Samsa has
 // only `root`.
-import { type Facts, isLogged, type Logger, type LogLevel } from '../../base/logger.ts'
+import { type LogFields, isLogged, type Logger, type LogLevel } from '../../base/logger.ts'
 
 /** Maps each of Apache Kafka's level names to the lowest Samsa log level that it enables. */
 const LEVELS = {
@@ -55,7 +55,7 @@ export class RootLogger implements Logger {
   readonly error = this.#writer('error')
 
   #writer(level: LogLevel): Logger['info'] {
-    return (...line: [message: string, facts?: Facts]) => {
+    return (...line: [message: string, facts?: LogFields]) => {
       if (this.#level === undefined || isLogged(level, LEVELS[this.#level])) {
         this.#target[level](...line)
       }

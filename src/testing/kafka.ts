@@ -353,7 +353,7 @@ export class TestKafka {
       const encoded = await encodeRecords(this.#running(), checked)
       const client = this.#ownClient()
       // The cached leader may have been stopped.
-      if (this.#running().nodes !== undefined) client.forget(topic)
+      if (this.#running().nodes !== undefined) client.invalidateTopic(topic)
       const { nodeId } = runningBrokers(this.#running())[0] ?? this.#running().broker
       const partitions = await partitionCountToProduce(client, topic, nodeId)
       this.#kept.fixtureProduced(topic)

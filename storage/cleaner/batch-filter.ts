@@ -57,11 +57,11 @@ export class BatchFilter {
     const kept = this.#kept
     kept.clear()
     if (!dropsAll) {
-      const fault = this.#walk(batch, horizon)
+      const fault = this.#filterRecords(batch, horizon)
       if (fault !== undefined) return fault
     }
     this.#counts.recordsKept += kept.count
-    if (kept.count === 0) return this.#keepsEmpty(batch) ? emptyBatch(batch) : undefined
+    if (kept.count === 0) return this.#shouldKeepEmpty(batch) ? emptyBatch(batch) : undefined
     const needsHorizon = kept.hasTombstone || (isOver && batch.isControl)
     const newHorizon = horizon ?? (needsHorizon ? this.#newHorizon() : undefined)
     if (kept.count === batch.recordCount && newHorizon === horizon) return bytesOf(batch)
@@ -80,7 +80,7 @@ export class BatchFilter {
     const cursor = new RecordCursor()
     const look = (): boolean => {
       while (cursor.next()) {
-        if (!this.#keeps(batch, cursor, horizon)) {
+        if (!this.#shouldKeep(batch, cursor, horizon)) {
           if (isKeyless(cursor)) this.#counts.keylessRecords++
           continue
         }
@@ -95,7 +95,7 @@ export class BatchFilter {
     const fault = dropsAll ? undefined : yield* streamRecords(batch, cursor, { maxBytes }, look)
     if (fault !== undefined || cursor.fault !== undefined) return fault ?? cursor.fault
     this.#counts.recordsKept += kept.count
-    if (kept.count === 0) return this.#keepsEmpty(batch) ? emptyBatch(batch) : undefined
+    if (kept.count === 0) return this.#shouldKeepEmpty(batch) ? emptyBatch(batch) : undefined
     const newHorizon = horizon ?? (kept.hasTombstone ? this.#newHorizon() : undefined)
     if (kept.count === batch.recordCount && newHorizon === horizon) return bytesOf(batch)
     const base = newHorizon ?? kept.first
@@ -106,7 +106,7 @@ export class BatchFilter {
       maxBytes,
       baseTimestamp: base,
       isDense: false,
-      keeps: (record) => this.#keeps(batch, record, horizon),
+      keeps: (record) => this.#shouldKeep(batch, record, horizon),
     })
     if (typeof written === 'string') return written
     return batchWith(batch, written.records, {
@@ -139,13 +139,13 @@ export class BatchFilter {
     return { isOver, horizon, dropsAll }
   }
 
-  #walk(batch: BatchView, horizon: number | undefined): string | undefined {
+  #filterRecords(batch: BatchView, horizon: number | undefined): string | undefined {
     const { codecs, maxDecompressedBytes } = this.#rules
     const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
     if (!ArrayBuffer.isView(bytes)) return bytes.reason
     const cursor = this.#cursor.at(bytes, 0, bytes.length, batch.recordCount)
     while (cursor.next()) {
-      if (batch.isControl || this.#keeps(batch, cursor, horizon)) {
+      if (batch.isControl || this.#shouldKeep(batch, cursor, horizon)) {
         this.#kept.add(cursor, timestampOf(batch, cursor))
       } else if (isKeyless(cursor)) this.#counts.keylessRecords++
     }
@@ -153,7 +153,11 @@ export class BatchFilter {
   }
 
   /** Whether to keep the cursor's current record. */
-  #keeps({ baseOffset }: BatchView, record: RecordCursor, horizon: number | undefined): boolean {
+  #shouldKeep(
+    { baseOffset }: BatchView,
+    record: RecordCursor,
+    horizon: number | undefined,
+  ): boolean {
     const { map, now } = this.#rules
     const { bytes, keyStart, keyLength, valueLength } = record
     const offset = baseOffset + record.offsetDelta
@@ -167,7 +171,7 @@ export class BatchFilter {
    * Whether to keep a batch that has no records left. A producer's last batch preserves its
    * sequence number, and the batch that ends at the high watermark preserves that offset.
    */
-  #keepsEmpty(batch: BatchView): boolean {
+  #shouldKeepEmpty(batch: BatchView): boolean {
     if (batch.nextOffset === this.#rules.highWatermark()) return true
     if (!batch.hasProducerId) return false
     const entry = this.#rules.producers.get(batch.producerId)

@@ -25,7 +25,7 @@ export class BatchReader {
   #windowStart = 0
   #windowBytes = 0
   /** The number of bytes that the next load must cover. */
-  #wanted = 0
+  #bytesNeeded = 0
   #nextOffset: number
 
   constructor(segment: Segment, from: number, windowBytes: number) {
@@ -63,7 +63,8 @@ export class BatchReader {
 
   /** Reads the next window. Calls `done` later. Earlier batches become invalid. */
   load(done: (error: Error | null) => void): void {
-    if (this.#wanted > this.#window.length) this.#window = Buffer.allocUnsafe(this.#wanted)
+    if (this.#bytesNeeded > this.#window.length)
+      this.#window = Buffer.allocUnsafe(this.#bytesNeeded)
     const window = this.#window
     const length = Math.min(window.length, this.segment.writtenSize - this.position)
     const file = this.segment.file()
@@ -94,7 +95,7 @@ export class BatchReader {
   #ensureBuffered(bytes: number): number {
     const at = this.position - this.#windowStart
     if (at >= 0 && at + bytes <= this.#windowBytes) return at
-    this.#wanted = bytes
+    this.#bytesNeeded = bytes
     return -1
   }
 }

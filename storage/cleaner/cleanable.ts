@@ -32,7 +32,7 @@ export function cleanablePart(
   const nothing = { firstDirtyOffset, upTo: firstDirtyOffset, cleanBytes: 0, dirtyBytes: 0 }
   if (ends.activeBaseOffset <= firstDirtyOffset) return { ...nothing, isOverdue: false }
   const sealed = sealedFrom(log, firstDirtyOffset)
-  const young = lag.minCompactionLagMs > 0 ? firstYoung(log, sealed, lag, now) : undefined
+  const young = lag.minCompactionLagMs > 0 ? firstWithinMinLag(log, sealed, lag, now) : undefined
   const end = Math.min(lastStableOffset, ends.activeBaseOffset, young?.baseOffset ?? Infinity)
   // A segment is cleaned whole or not at all.
   const upTo = sealedFrom(log, Math.max(firstDirtyOffset, end))[0]?.baseOffset
@@ -61,7 +61,7 @@ function sealedFrom(log: Log, offset: number): Segment[] {
   return found
 }
 
-function firstYoung(
+function firstWithinMinLag(
   log: Log,
   sealed: readonly Segment[],
   { minCompactionLagMs }: CompactionLag,

@@ -68,7 +68,7 @@ export class Cleaner {
     keylessRecords: 0,
   }
   readonly #options: CleanerOptions
-  readonly #cuts: number
+  readonly #truncations: number
   readonly #now: number
   readonly #transactions = new CleanedTransactionMetadata()
   #phase: Phase = { name: 'new' }
@@ -86,7 +86,7 @@ export class Cleaner {
     const { log, firstDirtyOffset, upTo } = options
     assert(firstDirtyOffset < upTo, 'a cleaning has something to clean')
     this.#options = options
-    this.#cuts = log.cleaned.cuts
+    this.#truncations = log.cleaned.cuts
     this.#now = log.context().clock.now()
     this.#endOffset = firstDirtyOffset
     this.#nextBase = log.segments().first().baseOffset
@@ -130,7 +130,7 @@ export class Cleaner {
 
   #isCurrent(): boolean {
     const { log } = this.#options
-    if (log.state !== 'open' || log.cleaned.cuts !== this.#cuts) return false
+    if (log.state !== 'open' || log.cleaned.cuts !== this.#truncations) return false
     return !('pass' in this.#phase) || this.#phase.pass.isCurrent()
   }
 
@@ -140,7 +140,7 @@ export class Cleaner {
       case 'new':
         return this.#sync()
       case 'synced':
-        return this.#beginKeys()
+        return this.#startKeyPass()
       case 'keys':
         return this.#readKeys(phase, workBytes)
       case 'copied':
@@ -181,7 +181,7 @@ export class Cleaner {
     return 'waiting'
   }
 
-  #beginKeys(): CleanerStep {
+  #startKeyPass(): CleanerStep {
     const { log, firstDirtyOffset, upTo, limits, hashSecret, codecs } = this.#options
     const { mapBytes: bytes, mapLoadFactor: loadFactor } = limits
     // Each offset contributes at most one key.
@@ -205,11 +205,11 @@ export class Cleaner {
     const step = pass.step(workBytes)
     this.counts.bytesRead += pass.bytesRead - before
     if (step === 'loading') return this.#await((done) => pass.load(done))
-    if (step === 'done') this.#beginCopies(map)
+    if (step === 'done') this.#startCopying(map)
     return 'more'
   }
 
-  #beginCopies(map: OffsetMap): void {
+  #startCopying(map: OffsetMap): void {
     const { log, deleteRetentionMs, highWatermark, codecs, limits } = this.#options
     this.#endOffset = map.latestOffset + 1
     this.#filter = new BatchFilter(
@@ -259,7 +259,7 @@ export class Cleaner {
     this.counts.bytesRead += pass.bytesRead - bytesRead
     this.counts.bytesWritten += pass.bytesWritten - bytesWritten
     if (step === 'more') return 'more'
-    if (step === 'blocked') return this.#await((done) => pass.unblock(done))
+    if (step === 'blocked') return this.#await((done) => pass.runPendingIo(done))
     return this.#await((done) => pass.finish(done), { name: 'swapping', pass })
   }
 

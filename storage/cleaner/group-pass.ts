@@ -51,7 +51,7 @@ export class GroupPass {
     return this.#options.group.every((segment) => !segment.closed)
   }
 
-  /** Copies about `workBytes`. Returns 'copied' at the end. After 'blocked', call `unblock`. */
+  /** Copies about `workBytes`. Returns 'copied' at the end. After 'blocked', call `runPendingIo`. */
   step(workBytes: number): 'more' | 'blocked' | 'copied' {
     for (let left = workBytes; left > 0;) {
       this.#reader ??= this.#nextReader()
@@ -66,7 +66,7 @@ export class GroupPass {
   }
 
   /** Does the background read or write that the next step needs. Calls `done` later. */
-  unblock(done: (error: Error | null) => void): void {
+  runPendingIo(done: (error: Error | null) => void): void {
     if (!this.#isFull) return this.#reader!.load(done)
     this.#isFull = false
     this.#cleaned.write(done)
@@ -116,7 +116,7 @@ export class GroupPass {
       const step = this.#largeBatchFilter.next()
       if (step.done === true) {
         this.#largeBatchFilter = undefined
-        this.#put(reader, step.value)
+        this.#appendFiltered(reader, step.value)
       }
       return CHUNK_WORK_BYTES
     }
@@ -130,12 +130,12 @@ export class GroupPass {
       this.#largeBatchFilter = filter.filterInChunks(batch, this.#cleaned.txnIndex())
       return sizeInBytes
     }
-    this.#put(reader, filter.filter(batch, this.#cleaned.txnIndex()))
+    this.#appendFiltered(reader, filter.filter(batch, this.#cleaned.txnIndex()))
     return sizeInBytes + recordCount * RECORD_WORK_BYTES
   }
 
   /** Appends `left`, the filtered batch. A string is the reason why the batch cannot be read. */
-  #put(reader: BatchReader, left: Uint8Array | string | undefined): void {
+  #appendFiltered(reader: BatchReader, left: Uint8Array | string | undefined): void {
     if (typeof left === 'string') throw reader.fault(left)
     if (left === undefined) return
     this.#isFull = !this.#cleaned.append(left)

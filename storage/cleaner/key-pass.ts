@@ -43,10 +43,10 @@ export class KeyPass {
   readonly #transactions = new CleanedTransactionMetadata()
   readonly #cursor = new RecordCursor()
   /** The segments that remain to be read. The next one is at the end. */
-  readonly #ahead: Segment[] = []
+  readonly #remainingSegments: Segment[] = []
   #reader: BatchReader | undefined
   #state: 'begun' | 'reading' | 'done' = 'begun'
-  #large: LargeBatch | undefined
+  #largeBatch: LargeBatch | undefined
 
   constructor(options: KeyPassOptions) {
     this.#options = options
@@ -59,16 +59,16 @@ export class KeyPass {
   step(workBytes: number): 'more' | 'loading' | 'done' {
     if (this.#state === 'begun') this.#begin()
     for (let left = workBytes; left > 0 && this.#state === 'reading';) {
-      if (this.#large !== undefined) {
-        this.#noteOn(this.#large)
+      if (this.#largeBatch !== undefined) {
+        this.#continueLargeBatch(this.#largeBatch)
         left -= CHUNK_WORK_BYTES
         continue
       }
       this.#reader ??= this.#nextReader()
       const batch = this.#reader?.next()
       if (batch === 'loading') return 'loading'
-      if (batch === undefined) this.#segmentRead()
-      else left -= batch.sizeInBytes + this.#note(batch)
+      if (batch === undefined) this.#finishSegment()
+      else left -= batch.sizeInBytes + this.#indexBatch(batch)
     }
     return this.#state === 'done' ? 'done' : 'more'
   }
@@ -80,7 +80,7 @@ export class KeyPass {
 
   /** Whether the current and the next segment are still in the log. */
   isCurrent(): boolean {
-    return this.#reader?.segment.closed !== true && this.#ahead.at(-1)?.closed !== true
+    return this.#reader?.segment.closed !== true && this.#remainingSegments.at(-1)?.closed !== true
   }
 
   #begin(): void {
@@ -88,64 +88,64 @@ export class KeyPass {
     const segments = log.segments()
     for (let i = segments.floor(from); i < segments.length; i++) {
       const segment = segments.at(i)!
-      if (segment.baseOffset < upTo) this.#ahead.push(segment)
+      if (segment.baseOffset < upTo) this.#remainingSegments.push(segment)
     }
-    this.#ahead.reverse()
+    this.#remainingSegments.reverse()
     this.#state = 'reading'
   }
 
   #nextReader(): BatchReader | undefined {
-    const segment = this.#ahead.pop()
+    const segment = this.#remainingSegments.pop()
     if (segment === undefined) return undefined
     const { log, from, upTo, windowBytes } = this.#options
-    const next = this.#ahead.at(-1)?.baseOffset ?? upTo
+    const next = this.#remainingSegments.at(-1)?.baseOffset ?? upTo
     // Skip transactions that ended before `from`. Their markers are not read, so they would look
     // open.
-    const begin = Math.max(from, segment.baseOffset)
-    this.#transactions.addAborted(log.abortedTxns(begin, next))
+    const start = Math.max(from, segment.baseOffset)
+    this.#transactions.addAborted(log.abortedTxns(start, next))
     return new BatchReader(segment, segment.positionOf(from), windowBytes)
   }
 
   /**
    * Marks all offsets before the next segment as covered, including gaps from earlier compactions.
    */
-  #segmentRead(): void {
+  #finishSegment(): void {
     const { map, upTo } = this.#options
-    map.latestOffset = (this.#ahead.at(-1)?.baseOffset ?? upTo) - 1
-    if (this.#ahead.length === 0) this.#state = 'done'
+    map.latestOffset = (this.#remainingSegments.at(-1)?.baseOffset ?? upTo) - 1
+    if (this.#remainingSegments.length === 0) this.#state = 'done'
     this.#reader = undefined
   }
 
   /** Records a batch's keys. Returns the work done in addition to reading its bytes. */
-  #note(batch: BatchView): number {
+  #indexBatch(batch: BatchView): number {
     this.bytesRead += batch.sizeInBytes
     const { lastOffset } = batch
     let work = 0
     if (batch.isControl) this.#transactions.isObsoleteMarker(batch)
     else if (!this.#transactions.isAborted(batch)) {
       if (!canDecompressAtOnce(batch)) {
-        this.#large = { lastOffset, steps: this.#noteInPieces(batch) }
+        this.#largeBatch = { lastOffset, steps: this.#indexKeysInChunks(batch) }
         return 0
       }
-      work = this.#noteKeys(batch)
+      work = this.#indexKeys(batch)
     }
-    this.#noted(lastOffset)
+    this.#markCovered(lastOffset)
     return work
   }
 
-  #noted(lastOffset: number): void {
+  #markCovered(lastOffset: number): void {
     const { map, from } = this.#options
     if (this.#state === 'reading' && lastOffset >= from) map.latestOffset = lastOffset
   }
 
-  #noteOn({ lastOffset, steps }: LargeBatch): void {
+  #continueLargeBatch({ lastOffset, steps }: LargeBatch): void {
     if (steps.next().done !== true) return
-    this.#large = undefined
-    this.#noted(lastOffset)
+    this.#largeBatch = undefined
+    this.#markCovered(lastOffset)
   }
 
   /** Records a large batch's keys in chunks. The reader must not advance until this is done. */
-  *#noteInPieces(batch: BatchView): Generator<void, void> {
+  *#indexKeysInChunks(batch: BatchView): Generator<void, void> {
     const cursor = new RecordCursor()
     const { maxDecompressedBytes: maxBytes } = this.#options
     const fault = yield* streamRecords(batch, cursor, { maxBytes }, () => {
@@ -156,7 +156,7 @@ export class KeyPass {
     if (cursor.fault !== undefined) throw this.#fault(cursor.fault)
   }
 
-  #noteKeys(batch: BatchView): number {
+  #indexKeys(batch: BatchView): number {
     const { codecs, maxDecompressedBytes } = this.#options
     const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
     if (!ArrayBuffer.isView(bytes)) throw this.#fault(bytes.reason)

@@ -31,7 +31,7 @@ export class OffsetMap {
   latestOffset = -1
   readonly #words: Int32Array
   readonly #hash: KeyHash
-  readonly #wanted = new Int32Array(4)
+  readonly #lookupHash = new Int32Array(4)
 
   /** `maxKeys` is an upper bound on the number of keys, so that a small log gets a small table. */
   constructor(hash: KeyHash, limits: OffsetMapLimits, maxKeys: number) {
@@ -55,7 +55,7 @@ export class OffsetMap {
     const at = this.#find(bytes, start, length)
     const words = this.#words
     if (this.#offsetAt(at) < 0) {
-      words.set(this.#wanted, at)
+      words.set(this.#lookupHash, at)
       this.size++
     }
     words[at + 4] = Math.floor((offset + 1) / TWO_32)
@@ -71,7 +71,7 @@ export class OffsetMap {
 
   /** Returns the position of the key's entry, or of the empty entry where it belongs. */
   #find(bytes: Uint8Array, start: number, length: number): number {
-    const wanted = this.#wanted
+    const wanted = this.#lookupHash
     const words = this.#words
     this.#hash.hash(bytes, start, length, wanted)
     let slot = (wanted[0]! >>> 0) % this.slots

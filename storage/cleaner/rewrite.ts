@@ -83,7 +83,7 @@ export class KeptRecords {
     putInt64(to, BASE_TIMESTAMP_AT, base)
     if (!batch.isLogAppendTime) putInt64(to, MAX_TIMESTAMP_AT, this.#maxTimestamp)
     putInt32(to, RECORD_COUNT_AT, this.count)
-    return sealed(to)
+    return withCrc(to)
   }
 
   #buffer(bytes: number): Buffer {
@@ -129,7 +129,7 @@ export function emptyBatch(batch: BatchView): Buffer {
   putInt16(to, ATTRIBUTES_AT, batch.attributes & ~(CODEC_MASK | DELETE_HORIZON_BIT))
   putInt64(to, BASE_TIMESTAMP_AT, NO_TIMESTAMP)
   putInt32(to, RECORD_COUNT_AT, 0)
-  return sealed(to)
+  return withCrc(to)
 }
 
 function copyHeader(batch: BatchView, to: Buffer): void {
@@ -137,7 +137,7 @@ function copyHeader(batch: BatchView, to: Buffer): void {
   putInt32(to, LENGTH_AT, to.length - LOG_OVERHEAD)
 }
 
-function sealed(batch: Buffer): Buffer {
+function withCrc(batch: Buffer): Buffer {
   putInt32(batch, CRC_AT, new BatchView(batch).computeCrc())
   return batch
 }

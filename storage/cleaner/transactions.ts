@@ -16,22 +16,24 @@ export class CleanedTransactionMetadata {
   /** Producers that have batches in a current transaction that is not aborted. */
   readonly #committing = new Set<number>()
   /** The aborted transactions in progress at the read position, by producer id. */
-  readonly #aborting = new Map<number, OngoingAbort>()
+  readonly #ongoingAborts = new Map<number, OngoingAbort>()
   /** Aborted transactions that start after the read position. The next one is at the end. */
-  #ahead: AbortedTxn[] = []
+  #upcomingAborts: AbortedTxn[] = []
 
   /** Registers aborted transactions before their batches are read. Duplicates are harmless. */
   addAborted(txns: readonly AbortedTxn[]): void {
     if (txns.length === 0) return
-    pushAll(this.#ahead, txns)
-    this.#ahead.sort((a, b) => b.firstOffset - a.firstOffset || b.lastOffset - a.lastOffset)
+    pushAll(this.#upcomingAborts, txns)
+    this.#upcomingAborts.sort(
+      (a, b) => b.firstOffset - a.firstOffset || b.lastOffset - a.lastOffset,
+    )
   }
 
   /** Processes a data batch. Returns true if it belongs to an aborted transaction. */
   isAborted(batch: BatchView): boolean {
-    this.#begin(batch.lastOffset)
+    this.#startAbortsUpTo(batch.lastOffset)
     if (!batch.isTransactional) return false
-    const aborting = this.#aborting.get(batch.producerId)
+    const aborting = this.#ongoingAborts.get(batch.producerId)
     if (aborting === undefined) {
       this.#committing.add(batch.producerId)
       return false
@@ -45,25 +47,25 @@ export class CleanedTransactionMetadata {
    * An aborted transaction that still has batches is added to `index`.
    */
   isObsoleteMarker(batch: BatchView, index?: TxnIndex): boolean {
-    this.#begin(batch.lastOffset)
+    this.#startAbortsUpTo(batch.lastOffset)
     if (batch.recordCount === 0) return true
     const type = controlType(batch)
     if (type === CONTROL_TYPES.commit) return !this.#committing.delete(batch.producerId)
     if (type !== CONTROL_TYPES.abort) return false
-    const aborting = this.#aborting.get(batch.producerId)
-    this.#aborting.delete(batch.producerId)
+    const aborting = this.#ongoingAborts.get(batch.producerId)
+    this.#ongoingAborts.delete(batch.producerId)
     if (aborting?.hasBatch !== true) return true
     index?.append(aborting.txn)
     return false
   }
 
-  #begin(offset: number): void {
+  #startAbortsUpTo(offset: number): void {
     for (;;) {
-      const next = this.#ahead.at(-1)
+      const next = this.#upcomingAborts.at(-1)
       if (next === undefined || next.firstOffset > offset) return
-      this.#ahead.pop()
-      if (!this.#aborting.has(next.producerId)) {
-        this.#aborting.set(next.producerId, { txn: next, hasBatch: false })
+      this.#upcomingAborts.pop()
+      if (!this.#ongoingAborts.has(next.producerId)) {
+        this.#ongoingAborts.set(next.producerId, { txn: next, hasBatch: false })
       }
     }
   }

@@ -36,11 +36,11 @@ export function hasFutureName(topic: string, index: number): boolean {
 function renameWithMark(fs: FileSystem, directory: string, mark: string): string {
   assert(/^[0-9a-f]{32}-/.test(mark), 'a unique id is 32 hexadecimal digits')
   const name = nameOf(directory).replace(/\.[0-9a-f]{32}-future$/, '')
-  const cut = name.lastIndexOf('-')
-  const suffix = `${name.slice(cut)}.${mark}`
+  const dashAt = name.lastIndexOf('-')
+  const suffix = `${name.slice(dashAt)}.${mark}`
   const target = join(
     parentOf(directory),
-    name.slice(0, cut).slice(0, MAX_NAME_LENGTH - suffix.length) + suffix,
+    name.slice(0, dashAt).slice(0, MAX_NAME_LENGTH - suffix.length) + suffix,
   )
   fs.rename(directory, target)
   return target

@@ -27,7 +27,7 @@ export class DiskReserve {
    * Creates the file unless it exists with the right size. Returns false if there is not enough
    * space or an I/O error occurs.
    */
-  keep(): boolean {
+  ensure(): boolean {
     try {
       if (this.#fs.stat(this.#path)?.size === this.#bytes) return true
       if (this.#fs.space(parentOf(this.#path)).usableBytes < MIN_FREE_BYTES) return false
@@ -36,13 +36,13 @@ export class DiskReserve {
       return true
     } catch {
       // A partial file would only take space from other writers.
-      this.giveUp()
+      this.release()
       return false
     }
   }
 
   /** Deletes the file. Returns true if that freed space. */
-  giveUp(): boolean {
+  release(): boolean {
     try {
       return removeFile(this.#fs, this.#path)
     } catch {

@@ -3,14 +3,14 @@ import { codeOf } from './fs-error.ts'
 import type { FileSystem } from './fs.ts'
 import { parentOf } from './path.ts'
 
-export function makeDirectory(fs: FileSystem, directory: string): void {
-  const made: string[] = []
+export function createDirectory(fs: FileSystem, directory: string): void {
+  const created: string[] = []
   for (let path = directory; fs.stat(path) === undefined; path = parentOf(path)) {
-    made.push(parentOf(path))
+    created.push(parentOf(path))
     if (parentOf(path) === path) break
   }
   fs.mkdir(directory)
-  for (const parent of made) {
+  for (const parent of created) {
     try {
       fs.syncDirectory(parent)
     } catch (error) {

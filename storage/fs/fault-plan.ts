@@ -2,7 +2,7 @@
 // probability. Operations come in a deterministic order, so the same seed fails the same
 // operations.
 import type { Random } from '../../base/random.ts'
-import { below } from '../../base/random.ts'
+import { randomBelow } from '../../base/random.ts'
 import type { Decide, Fault, Operation, OperationKind } from './faulty-fs.ts'
 import type { FsErrorCode } from './fs-error.ts'
 
@@ -30,7 +30,7 @@ export function faultPlan(rules: readonly FaultRule[], random: Random): Decide {
       if (seen[i]!++ < (rule.after ?? 0) || fired[i]! >= (rule.times ?? Infinity)) continue
       if (rule.probability !== undefined && random.float() >= rule.probability) continue
       fired[i]!++
-      return rule.fault ?? anyFault(operation, random)
+      return rule.fault ?? randomFault(operation, random)
     }
     return undefined
   }
@@ -42,20 +42,22 @@ function matches({ on, path }: FaultRule, operation: Operation): boolean {
   return typeof path === 'string' ? operation.path.includes(path) : path.test(operation.path)
 }
 
-const OF_WRITES: readonly FsErrorCode[] = ['EIO', 'ENOSPC', 'EDQUOT']
-const OF_OPENS: readonly FsErrorCode[] = ['EIO', 'EMFILE', 'ENFILE']
+const WRITE_ERRORS: readonly FsErrorCode[] = ['EIO', 'ENOSPC', 'EDQUOT']
+const OPEN_ERRORS: readonly FsErrorCode[] = ['EIO', 'EMFILE', 'ENFILE']
 
 /** Picks a random error, torn write or short transfer that this kind of operation can have. */
-function anyFault({ kind, length }: Operation, random: Random): Fault {
-  const dice = below(random, 3)
+function randomFault({ kind, length }: Operation, random: Random): Fault {
+  const dice = randomBelow(random, 3)
   if (kind === 'write') {
-    const code = OF_WRITES[below(random, OF_WRITES.length)]!
-    const bytes = below(random, Math.max(1, length))
+    const code = WRITE_ERRORS[randomBelow(random, WRITE_ERRORS.length)]!
+    const bytes = randomBelow(random, Math.max(1, length))
     if (dice === 0) return { kind: 'tear', bytes, code }
     return dice === 1 ? { kind: 'short', bytes: bytes + 1 } : { kind: 'fail', code }
   }
-  if (kind === 'read' && dice > 0) return { kind: 'short', bytes: 1 + below(random, length + 1) }
-  if (kind === 'open') return { kind: 'fail', code: OF_OPENS[below(random, OF_OPENS.length)]! }
+  if (kind === 'read' && dice > 0)
+    return { kind: 'short', bytes: 1 + randomBelow(random, length + 1) }
+  if (kind === 'open')
+    return { kind: 'fail', code: OPEN_ERRORS[randomBelow(random, OPEN_ERRORS.length)]! }
   const makesNames = kind === 'mkdir' || kind === 'rename'
   return { kind: 'fail', code: makesNames && dice > 0 ? 'ENOSPC' : 'EIO' }
 }

@@ -73,8 +73,8 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   /** Returns how many bytes of a write fit within the limit. */
-  fitting(handle: FileHandle, position: number, length: number): number {
-    return this.#quota?.fitting(handle, position, length) ?? length
+  bytesThatFit(handle: FileHandle, position: number, length: number): number {
+    return this.#quota?.bytesThatFit(handle, position, length) ?? length
   }
 
   open(path: string, mode: OpenMode): FileHandle {
@@ -147,7 +147,7 @@ export class FaultyFileSystem implements FileSystem {
 
   #rejection(kind: OperationKind, path: string): Error | null {
     try {
-      this.consult(kind, path, 0)
+      this.checkOperation(kind, path, 0)
       return null
     } catch (error) {
       return error as Error
@@ -177,7 +177,7 @@ export class FaultyFileSystem implements FileSystem {
   /**
    * Records an operation, asks `decide`, and throws if it must fail. Public only for file handles.
    */
-  consult(kind: OperationKind, path: string, length: number): Fault | undefined {
+  checkOperation(kind: OperationKind, path: string, length: number): Fault | undefined {
     const operation = { index: this.operations.length, kind, path, length }
     this.operations.push(operation)
     if (this.#dead) throw new FsError('EIO', kind, path)
@@ -195,7 +195,7 @@ export class FaultyFileSystem implements FileSystem {
   }
 
   #run<T>(kind: OperationKind, path: string, length: number, work: () => T): T {
-    this.consult(kind, path, length)
+    this.checkOperation(kind, path, length)
     return work()
   }
 }
@@ -216,19 +216,19 @@ class FaultyFile implements FileHandle {
   }
 
   size(): number {
-    this.#system.consult('size', this.path, 0)
+    this.#system.checkOperation('size', this.path, 0)
     return this.#inner.size()
   }
 
   read(into: Uint8Array, offset: number, length: number, position: number): number {
-    const fault = this.#system.consult('read', this.path, length)
-    return this.#inner.read(into, offset, readable(fault, length), position)
+    const fault = this.#system.checkOperation('read', this.path, length)
+    return this.#inner.read(into, offset, readableBytes(fault, length), position)
   }
 
   write(from: Uint8Array, offset: number, length: number, position: number): void {
     for (let done = 0; ;) {
-      const fault = this.#system.consult('write', this.path, length - done)
-      const { bytes, failure } = this.#judge(fault, position + done, length - done)
+      const fault = this.#system.checkOperation('write', this.path, length - done)
+      const { bytes, failure } = this.#writeOutcome(fault, position + done, length - done)
       this.#inner.write(from, offset + done, bytes, position + done)
       if (failure !== null) throw failure
       done += bytes
@@ -237,19 +237,19 @@ class FaultyFile implements FileHandle {
   }
 
   truncate(length: number): void {
-    this.#system.consult('truncate', this.path, length)
+    this.#system.checkOperation('truncate', this.path, length)
     this.#inner.truncate(length)
   }
 
   sync(): void {
-    this.#system.consult('sync', this.path, 0)
+    this.#system.checkOperation('sync', this.path, 0)
     this.#inner.sync()
   }
 
   close(): void {
     // A failed close also releases its descriptor.
     this.#closed()
-    this.#system.consult('close', this.path, 0)
+    this.#system.checkOperation('close', this.path, 0)
     this.#inner.close()
   }
 
@@ -260,9 +260,13 @@ class FaultyFile implements FileHandle {
     position: number,
     done: (error: Error | null, bytesRead: number) => void,
   ): void {
-    const { fault, failure } = this.#send('read', length)
-    this.#inner.readLater(into, offset, readable(fault, length), position, (error, bytesRead) =>
-      done(failure ?? error, failure === null ? bytesRead : 0),
+    const { fault, failure } = this.#tryOperation('read', length)
+    this.#inner.readLater(
+      into,
+      offset,
+      readableBytes(fault, length),
+      position,
+      (error, bytesRead) => done(failure ?? error, failure === null ? bytesRead : 0),
     )
   }
 
@@ -273,8 +277,8 @@ class FaultyFile implements FileHandle {
     position: number,
     done: (error: Error | null) => void,
   ): void {
-    const request = this.#send('write', length)
-    const judged = this.#judge(request.fault, position, length)
+    const request = this.#tryOperation('write', length)
+    const judged = this.#writeOutcome(request.fault, position, length)
     const failure = request.failure ?? judged.failure
     const bytes = request.failure === null ? judged.bytes : 0
     this.#inner.writeLater(from, offset, bytes, position, (error) => {
@@ -284,13 +288,13 @@ class FaultyFile implements FileHandle {
   }
 
   /** Returns how many bytes of a write are stored, and the error that ends it, if any. */
-  #judge(
+  #writeOutcome(
     fault: Fault | undefined,
     position: number,
     length: number,
   ): { bytes: number; failure: FsError | null } {
-    const wanted = writable(fault, length)
-    const bytes = this.#system.fitting(this.#inner, position, wanted)
+    const wanted = writableBytes(fault, length)
+    const bytes = this.#system.bytesThatFit(this.#inner, position, wanted)
     if (bytes < wanted) return { bytes, failure: new FsError('ENOSPC', 'write', this.path) }
     const isTorn = fault !== undefined && fault.kind !== 'short'
     return { bytes, failure: isTorn ? tornWrite(fault, this.path) : null }
@@ -298,25 +302,28 @@ class FaultyFile implements FileHandle {
 
   /** A failing sync syncs nothing, but still completes later. */
   syncLater(done: (error: Error | null) => void): void {
-    const { failure } = this.#send('sync', 0)
+    const { failure } = this.#tryOperation('sync', 0)
     if (failure === null) this.#inner.syncLater(done)
     else this.#inner.readLater(Buffer.alloc(0), 0, 0, 0, () => done(failure))
   }
 
-  #send(kind: OperationKind, length: number): { fault: Fault | undefined; failure: Error | null } {
+  #tryOperation(
+    kind: OperationKind,
+    length: number,
+  ): { fault: Fault | undefined; failure: Error | null } {
     try {
-      return { fault: this.#system.consult(kind, this.path, length), failure: null }
+      return { fault: this.#system.checkOperation(kind, this.path, length), failure: null }
     } catch (error) {
       return { fault: undefined, failure: error as Error }
     }
   }
 }
 
-function readable(fault: Fault | undefined, length: number): number {
+function readableBytes(fault: Fault | undefined, length: number): number {
   return fault?.kind === 'short' ? Math.min(length, fault.bytes) : length
 }
 
-function writable(fault: Fault | undefined, length: number): number {
+function writableBytes(fault: Fault | undefined, length: number): number {
   if (fault === undefined || fault.kind === 'fail') return length
   return Math.min(length, fault.kind === 'short' ? Math.max(1, fault.bytes) : fault.bytes)
 }

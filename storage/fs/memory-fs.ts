@@ -82,7 +82,7 @@ export class MemoryFileSystem implements FileSystem {
   mkdir(path: string): void {
     let at = this.#root
     for (const requested of namesOf(path)) {
-      const name = this.#spelled(at, requested)
+      const name = this.#storedName(at, requested)
       let next = at.entries.get(name)
       if (next === undefined) {
         next = newDirectory()
@@ -152,16 +152,16 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   unlinkLater(path: string, done: (error: Error | null) => void): void {
-    this.#later(() => this.#unlink(path), done)
+    this.#runAsync(() => this.#unlink(path), done)
   }
 
   syncDirectoryLater(path: string, done: (error: Error | null) => void): void {
-    this.#later(() => this.syncDirectory(path), done)
+    this.#runAsync(() => this.syncDirectory(path), done)
   }
 
-  #later(work: () => void, done: (error: Error | null) => void): void {
+  #runAsync(work: () => void, done: (error: Error | null) => void): void {
     const generation = this.#generation
-    later(this.#options, { work, alive: () => generation === this.#generation, done })
+    runAsync(this.#options, { work, alive: () => generation === this.#generation, done })
   }
 
   lock(directory: string): Promise<DirectoryLock | undefined> {
@@ -240,7 +240,7 @@ export class MemoryFileSystem implements FileSystem {
     let node: Node = this.#root
     for (const name of names) {
       if (node.kind === 'file') return undefined
-      const next: Node | undefined = node.entries.get(this.#spelled(node, name))
+      const next: Node | undefined = node.entries.get(this.#storedName(node, name))
       if (next === undefined) return undefined
       node = next
     }
@@ -259,11 +259,11 @@ export class MemoryFileSystem implements FileSystem {
     const name = names.pop()
     if (name === undefined) throw new FsError('EISDIR', syscall, path)
     const directory = this.#directory(path, syscall, names)
-    return { directory, name: this.#spelled(directory, name) }
+    return { directory, name: this.#storedName(directory, name) }
   }
 
   /** Returns the spelling under which the directory stores `name`. */
-  #spelled({ entries }: DirectoryNode, name: string): string {
+  #storedName({ entries }: DirectoryNode, name: string): string {
     if (this.#options.ignoresCase !== true || entries.has(name)) return name
     const folded = name.toLowerCase()
     for (const known of entries.keys()) if (known.toLowerCase() === folded) return known
@@ -334,7 +334,7 @@ class MemoryFile implements FileHandle {
     done: (error: Error | null, bytesRead: number) => void,
   ): void {
     let bytesRead = 0
-    this.#later(
+    this.#runAsync(
       () => {
         bytesRead = this.read(into, offset, length, position)
       },
@@ -349,16 +349,16 @@ class MemoryFile implements FileHandle {
     position: number,
     done: (error: Error | null) => void,
   ): void {
-    this.#later(() => this.write(from, offset, length, position), done)
+    this.#runAsync(() => this.write(from, offset, length, position), done)
   }
 
   syncLater(done: (error: Error | null) => void): void {
-    this.#later(() => this.sync(), done)
+    this.#runAsync(() => this.sync(), done)
   }
 
-  #later(work: () => void, done: (error: Error | null) => void): void {
+  #runAsync(work: () => void, done: (error: Error | null) => void): void {
     const { options, alive } = this.#parts
-    later(options, { work, alive, done })
+    runAsync(options, { work, alive, done })
   }
 
   #check(syscall: string, writing = false): void {
@@ -368,14 +368,14 @@ class MemoryFile implements FileHandle {
   }
 }
 
-interface LaterWork {
+interface AsyncWork {
   readonly work: () => void
   readonly alive: () => boolean
   readonly done: (error: Error | null) => void
 }
 
 /** Runs work asynchronously. If the simulated process has died by then, `done` is never called. */
-function later({ defer }: MemoryFileSystemOptions, { work, alive, done }: LaterWork): void {
+function runAsync({ defer }: MemoryFileSystemOptions, { work, alive, done }: AsyncWork): void {
   defer(() => {
     if (!alive()) return
     let failure: Error | null = null

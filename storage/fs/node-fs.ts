@@ -49,7 +49,7 @@ export function nodeFileSystem(): FileSystem {
   const fs: FileSystem = {
     open: (path, mode) => new NodeFile(path, mode),
     readdir: (path) => readdirSync(path),
-    mkdir: (path) => makeDirectory(withoutTrailingSeparators(path)),
+    mkdir: (path) => createDirectory(withoutTrailingSeparators(path)),
     rename: (from, to) => renameSync(from, to),
     unlink: (path) => unlinkSync(path),
     rmdir: (path) => rmdirSync(path),
@@ -76,7 +76,7 @@ function sleep(ms: number): void {
  * Creates a directory and its parents. Node's recursive mkdir reports ENOENT on a read-only file
  * system, and never returns if a directory cannot have children (/proc).
  */
-function makeDirectory(path: string): void {
+function createDirectory(path: string): void {
   try {
     mkdirSync(path)
   } catch (error) {
@@ -85,8 +85,8 @@ function makeDirectory(path: string): void {
     // Windows reports EPERM for the root of a drive.
     if ((code === 'EEXIST' || code === 'EPERM') && stat(path)?.kind === 'directory') return
     if (code !== 'ENOENT' || parent === path || stat(parent) !== undefined) throw error
-    makeDirectory(parent)
-    makeDirectory(path)
+    createDirectory(parent)
+    createDirectory(path)
   }
 }
 

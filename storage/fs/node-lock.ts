@@ -46,7 +46,9 @@ export async function lockDirectory(
       const inode = inodeOf(lockSocket.file)
       if (inode !== undefined && (await acceptsConnections(lockSocket.socket))) break
       const lock =
-        inode === undefined ? await take(lockSocket) : await replace(lockSocket, inode, attempt)
+        inode === undefined
+          ? await acquireFreeLock(lockSocket)
+          : await replaceStaleLock(lockSocket, inode, attempt)
       if (lock === undefined) continue
       // On Linux the directory stays open, because closing the socket unlinks its name through that
       // descriptor.
@@ -106,9 +108,11 @@ function locateSocket(directory: string, platform: NodeJS.Platform): LockSocket 
 }
 
 /** Takes a free lock by binding its name, which is atomic. Returns undefined if it loses a race. */
-async function take(lockSocket: LockSocket): Promise<DirectoryLock | undefined> {
+async function acquireFreeLock(lockSocket: LockSocket): Promise<DirectoryLock | undefined> {
   const server = await listen(lockSocket.socket)
-  return server === undefined ? undefined : held(lockSocket, server, inodeOf(lockSocket.file))
+  return server === undefined
+    ? undefined
+    : createLockHandle(lockSocket, server, inodeOf(lockSocket.file))
 }
 
 /**
@@ -116,30 +120,34 @@ async function take(lockSocket: LockSocket): Promise<DirectoryLock | undefined> 
  * it is still ours. The inode is compared in the same tick as the rename, so that a lock taken in
  * the meantime is not replaced.
  */
-async function replace(
+async function replaceStaleLock(
   lockSocket: LockSocket,
   stale: bigint,
   attempt: number,
 ): Promise<DirectoryLock | undefined> {
   const suffix = `.${process.pid % 100_000}${attempt}`
-  const beside = lockSocket.file + suffix
-  if (inodeOf(beside) !== undefined) unlinkSync(beside)
+  const sibling = lockSocket.file + suffix
+  if (inodeOf(sibling) !== undefined) unlinkSync(sibling)
   const server = await listen(lockSocket.socket + suffix)
   if (server === undefined) return undefined
-  const ours = inodeOf(beside)
+  const ours = inodeOf(sibling)
   if (inodeOf(lockSocket.file) !== stale) {
     server.close()
     return undefined
   }
-  renameSync(beside, lockSocket.file)
+  renameSync(sibling, lockSocket.file)
   if ((await acceptsConnections(lockSocket.socket)) && inodeOf(lockSocket.file) === ours) {
-    return held(lockSocket, server, ours)
+    return createLockHandle(lockSocket, server, ours)
   }
   server.close()
   return undefined
 }
 
-function held(lockSocket: LockSocket, server: Server, inode: bigint | undefined): DirectoryLock {
+function createLockHandle(
+  lockSocket: LockSocket,
+  server: Server,
+  inode: bigint | undefined,
+): DirectoryLock {
   let released = false
   return {
     release() {
@@ -178,7 +186,7 @@ function listen(name: string): Promise<Server | undefined> {
 }
 
 /** These errors (no permission, full backlog) count as a live owner. */
-const ALIVE = new Set(['EACCES', 'EPERM', 'EAGAIN'])
+const LIVE_OWNER_CODES = new Set(['EACCES', 'EPERM', 'EAGAIN'])
 
 function acceptsConnections(name: string): Promise<boolean> {
   return new Promise((resolve, reject) => {
@@ -189,7 +197,7 @@ function acceptsConnections(name: string): Promise<boolean> {
     })
     socket.once('error', (error) => {
       if (shortageOf(error) !== undefined) reject(error)
-      else resolve(ALIVE.has(codeOf(error)))
+      else resolve(LIVE_OWNER_CODES.has(codeOf(error)))
     })
   })
 }

@@ -25,7 +25,7 @@ export class Quota {
   /**
    * Returns how many of `length` bytes at `position` fit. As on a real disk, that may be only some.
    */
-  fitting(handle: FileHandle, position: number, length: number): number {
+  bytesThatFit(handle: FileHandle, position: number, length: number): number {
     const growth = position + length - handle.size()
     if (growth <= 0) return length
     return Math.max(0, length - Math.max(0, growth - this.usableBytes()))

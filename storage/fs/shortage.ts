@@ -24,12 +24,12 @@ export function shortageOf(error: unknown): Shortage | undefined {
   let at = error
   for (let depth = 0; depth < MAX_CAUSE_DEPTH && isError(at); depth++) {
     const shortage = SHORTAGES[codeOf(at)]
-    if (shortage !== undefined) return losesBytes(at) ? undefined : shortage
+    if (shortage !== undefined) return mayHaveLostData(at) ? undefined : shortage
     at = at.cause
   }
   return undefined
 }
 
-function losesBytes(error: Error): boolean {
+function mayHaveLostData(error: Error): boolean {
   return 'syscall' in error && /sync|close/i.test(String(error.syscall))
 }

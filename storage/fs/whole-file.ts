@@ -78,8 +78,8 @@ export function exchangeFileLater(
     const handle = fs.open(temporary, 'create')
     handle.writeLater(bytes, 0, bytes.length, 0, (error) => {
       // A longer temporary file may be left over from a crash.
-      const cut = error ?? failureOf(null, () => handle.truncate(bytes.length))
-      if (cut !== null) finish(handle, cut)
+      const truncateError = error ?? failureOf(null, () => handle.truncate(bytes.length))
+      if (truncateError !== null) finish(handle, truncateError)
       else handle.syncLater((unsynced) => finish(handle, unsynced))
     })
   })
@@ -107,7 +107,7 @@ export function syncFile(fs: FileSystem, path: string): void {
 }
 
 /** Like syncFile, but ignores a missing file. */
-export function syncFileIfThere(fs: FileSystem, path: string): void {
+export function syncFileIfExists(fs: FileSystem, path: string): void {
   try {
     syncFile(fs, path)
   } catch (error) {
@@ -178,7 +178,7 @@ export function removeFilesInOrder(
 }
 
 /** Renames a file. Returns false if it does not exist. */
-export function renameIfThere(fs: FileSystem, from: string, to: string): boolean {
+export function renameIfExists(fs: FileSystem, from: string, to: string): boolean {
   try {
     fs.rename(from, to)
     return true

@@ -73,24 +73,24 @@ class WindowsAdapter implements AdaptedOperations {
     const contents = this.#files.get(keyOf(from))
     if (contents !== undefined) return this.#renameDirectory(from, to, [...contents])
     const rename = (): void => this.#inner.rename(from, to)
-    if (to.endsWith(DELETED_SUFFIX) && this.#openAt(to).length > 0) {
+    if (to.endsWith(DELETED_SUFFIX) && this.#openFilesAt(to).length > 0) {
       // Unlink plus rename is not atomic, which is safe only for files awaiting deletion.
       this.unlink(to)
     }
     this.#retry(from, IN_USE_CODES, rename)
-    for (const file of this.#openAt(from)) this.#relocate(file, to)
+    for (const file of this.#openFilesAt(from)) this.#relocate(file, to)
   }
 
   unlink(path: string): void {
     if (this.#isUnlinked(path)) return
-    const name = this.#vacate(path)
+    const name = this.#freePath(path)
     this.#retry(name, IN_USE_CODES, () => this.#inner.unlink(name))
   }
 
   unlinkLater(path: string, done: (error: Error | null) => void): void {
     let name = path
     try {
-      if (!this.#isUnlinked(path)) name = this.#vacate(path)
+      if (!this.#isUnlinked(path)) name = this.#freePath(path)
     } catch {
       // Fall back to unlinking the original name. If the problem persists, that call reports it.
     }
@@ -130,8 +130,8 @@ class WindowsAdapter implements AdaptedOperations {
    * Renames an open file to a unique name, so that its path can be reused at once. Returns the path
    * to unlink, which is `path` itself if we do not have the file open.
    */
-  #vacate(path: string): string {
-    const files = this.#openAt(path)
+  #freePath(path: string): string {
+    const files = this.#openFilesAt(path)
     if (files.length === 0) return path
     const unique = `${path}.${++this.#uniqueNames}${DELETED_SUFFIX}`
     this.#retry(path, IN_USE_CODES, () => this.#inner.rename(path, unique))
@@ -144,7 +144,7 @@ class WindowsAdapter implements AdaptedOperations {
 
   /** Whether the file was already unlinked and is listed only because we still have it open. */
   #isUnlinked(path: string): boolean {
-    return this.#openAt(path).some((file) => this.#unlinked.has(file))
+    return this.#openFilesAt(path).some((file) => this.#unlinked.has(file))
   }
 
   #markStuck(path: string): void {
@@ -170,7 +170,7 @@ class WindowsAdapter implements AdaptedOperations {
     }
   }
 
-  #openAt(path: string): ReopenableFile[] {
+  #openFilesAt(path: string): ReopenableFile[] {
     const name = nameOf(path).toLowerCase()
     const siblings = this.#files.get(keyOf(parentOf(path))) ?? []
     return [...siblings].filter((file) => nameOf(file.location).toLowerCase() === name)
@@ -307,14 +307,14 @@ class ReopenableFile implements FileHandle {
     position: number,
     done: (error: Error | null) => void,
   ): void {
-    this.#later((end) => this.#inner.writeLater(from, offset, length, position, end), done)
+    this.#runAsync((end) => this.#inner.writeLater(from, offset, length, position, end), done)
   }
 
   syncLater(done: (error: Error | null) => void): void {
-    this.#later((end) => this.#inner.syncLater(end), done)
+    this.#runAsync((end) => this.#inner.syncLater(end), done)
   }
 
-  #later(
+  #runAsync(
     start: (end: (error: Error | null) => void) => void,
     done: (error: Error | null) => void,
   ): void {

@@ -53,7 +53,7 @@ export class BatchWalk {
     if (this.fault !== undefined) return false
     this.position = this.#next
     if (this.position >= this.size) return false
-    const { fault, bytes } = this.#look(this.position)
+    const { fault, bytes } = this.#inspectBatch(this.position)
     this.fault = fault
     if (fault === undefined) this.#next = this.position + bytes
     return fault === undefined
@@ -75,7 +75,7 @@ export class BatchWalk {
     if (fault.kind === 'checksum') {
       // The batch's length may still be correct.
       const after = position + this.batch.sizeInBytes
-      if (after === this.size || this.#look(after).fault === undefined) return after
+      if (after === this.size || this.#inspectBatch(after).fault === undefined) return after
     }
     // Limits the work to a few passes over the file, even if many positions look like batches.
     let budget = 4 * this.size
@@ -89,21 +89,21 @@ export class BatchWalk {
       at += found - index
       if (found > last) continue
       budget -= int32At(this.#window, found + 8)
-      if (this.#look(at).fault === undefined) return at
+      if (this.#inspectBatch(at).fault === undefined) return at
       at++
     }
     return this.size
   }
 
   /** Reads the batch at `position`. Returns its size and any fault. */
-  #look(position: number): { fault: Fault | undefined; bytes: number } {
+  #inspectBatch(position: number): { fault: Fault | undefined; bytes: number } {
     const left = this.size - position
     let at = this.#load(position, Math.min(left, RECORD_BATCH_OVERHEAD))
-    const fault = at < 0 ? CUT : this.#headerFault(at, position)
+    const fault = at < 0 ? TRUNCATED_FAULT : this.#headerFault(at, position)
     if (fault !== undefined) return { fault, bytes: 0 }
     const bytes = int32At(this.#window, at + 8) + LOG_OVERHEAD
     at = this.#load(position, bytes)
-    if (at < 0) return { fault: CUT, bytes: 0 }
+    if (at < 0) return { fault: TRUNCATED_FAULT, bytes: 0 }
     this.batch.at(this.#window, at)
     return { fault: this.batch.verifyCrc() ? undefined : checksumFault(this.batch), bytes }
   }
@@ -175,7 +175,7 @@ export class BatchWalk {
   }
 }
 
-const CUT: Fault = { kind: 'cut', what: 'the file became shorter while it was read' }
+const TRUNCATED_FAULT: Fault = { kind: 'cut', what: 'the file became shorter while it was read' }
 
 function noBatch(why: string): Fault {
   return { kind: 'no batch', what: `no valid batch starts here (${why})` }

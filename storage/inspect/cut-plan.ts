@@ -40,12 +40,12 @@ export function planTruncation(
   return plan.loss()
 }
 
-type Cut = Pick<Loss, 'file' | 'position' | 'why' | 'endOffset'>
+type TruncationPoint = Pick<Loss, 'file' | 'position' | 'why' | 'endOffset'>
 
 /** Accumulates the result as the segments are read in order. */
 class Plan {
   readonly #syncedEnd: number
-  #cut: Cut | undefined
+  #truncationPoint: TruncationPoint | undefined
   /** The end offset of the valid batches before the truncation point. */
   #end: number
   #last = { file: '', size: 0 }
@@ -60,13 +60,13 @@ class Plan {
 
   read(file: string, walk: BatchWalk, isLast: boolean): void {
     this.#last = { file, size: walk.size }
-    if (this.#cut !== undefined) this.#lostBytes += walk.size
+    if (this.#truncationPoint !== undefined) this.#lostBytes += walk.size
     for (;;) {
-      if (walk.next()) this.#see(file, walk)
+      if (walk.next()) this.#visitBatch(file, walk)
       else {
         const { fault } = walk
         // Zeros at the end of the last segment are preallocated space.
-        const isEnd = fault?.kind === 'zeros' && isLast && this.#cut === undefined
+        const isEnd = fault?.kind === 'zeros' && isLast && this.#truncationPoint === undefined
         if (fault === undefined || isEnd) return
         this.#recordTruncationPoint(file, walk, fault.what)
         walk.resume()
@@ -74,16 +74,16 @@ class Plan {
     }
   }
 
-  #see(file: string, walk: BatchWalk): void {
+  #visitBatch(file: string, walk: BatchWalk): void {
     const { baseOffset, nextOffset, recordCount } = walk.batch
-    if (baseOffset < this.#end && this.#cut === undefined) {
+    if (baseOffset < this.#end && this.#truncationPoint === undefined) {
       this.#recordTruncationPoint(
         file,
         walk,
         `the batch has offset ${baseOffset} instead of ${this.#end}`,
       )
     }
-    if (this.#cut === undefined) this.#end = nextOffset
+    if (this.#truncationPoint === undefined) this.#end = nextOffset
     else {
       this.#readableRecords += recordCount
       this.#lostEnd = Math.max(this.#lostEnd, nextOffset)
@@ -91,8 +91,8 @@ class Plan {
   }
 
   #recordTruncationPoint(file: string, { position, size }: BatchWalk, why: string): void {
-    if (this.#cut !== undefined) return
-    this.#cut = { file, position, why, endOffset: this.#end }
+    if (this.#truncationPoint !== undefined) return
+    this.#truncationPoint = { file, position, why, endOffset: this.#end }
     this.#lostBytes = size - position
   }
 
@@ -100,7 +100,7 @@ class Plan {
     const { file, size: position } = this.#last
     const why = 'the log ends too early'
     const early = { file, position, why, endOffset: this.#end }
-    const cut = this.#cut ?? (this.#end < this.#syncedEnd ? early : undefined)
+    const cut = this.#truncationPoint ?? (this.#end < this.#syncedEnd ? early : undefined)
     return (
       cut && {
         ...cut,

@@ -36,7 +36,7 @@ export function* checkDataDirectory(
   const isWhole = options.isWanted === undefined && !options.isSegmentsOnly
   if (!options.isSegmentsOnly) check.readCheckpoints(fileNames)
   if (isWhole) {
-    check.identity(fileNames)
+    check.checkIdentity(fileNames)
     yield { kind: 'directory', findings: check.take() }
   }
   const isClean = fileNames.includes(CLEAN_SHUTDOWN)
@@ -67,7 +67,7 @@ function checkTwice(
   return isSound || options.isLive !== true ? verdict : checkPartition(fs, directory, options)
 }
 
-interface Known {
+interface CheckpointEntry {
   readonly offset: number
   readonly position: number
 }
@@ -89,7 +89,7 @@ class DirectoryCheck {
   readonly #options: DirectoryOptions
   #findings = new FileFindings()
   /** The checkpoint entries, by file and then by partition. */
-  readonly #known = new Map<string, Map<string, Known>>()
+  readonly #checkpointEntries = new Map<string, Map<string, CheckpointEntry>>()
 
   constructor(fs: FileSystem, directory: string, options: DirectoryOptions) {
     this.#fs = fs
@@ -108,7 +108,7 @@ class DirectoryCheck {
   }
 
   startOf(name: string): number | undefined {
-    return this.#known.get(checkpoints.LOG_START_OFFSET_CHECKPOINT)?.get(name)?.offset
+    return this.#checkpointEntries.get(checkpoints.LOG_START_OFFSET_CHECKPOINT)?.get(name)?.offset
   }
 
   readCheckpoints(fileNames: readonly string[]): void {
@@ -116,7 +116,7 @@ class DirectoryCheck {
       const bytes = fileNames.includes(file) ? this.#read(file) : undefined
       if (bytes === undefined) continue
       const report = this.#findings.reporter(this.#path(file))
-      const entries = new Map<string, Known>()
+      const entries = new Map<string, CheckpointEntry>()
       for (const { words, position } of readCheckpoint(bytes, 3, report) ?? []) {
         const name = `${words[0]}-${words[1]}`
         if (entries.has(name)) {
@@ -131,15 +131,15 @@ class DirectoryCheck {
         }
         entries.set(name, { offset: Number(words[2]), position })
       }
-      this.#known.set(file, entries)
+      this.#checkpointEntries.set(file, entries)
     }
   }
 
   /**
    * Checks the directory's own files, and looks for names that prevent Apache Kafka from starting.
    */
-  identity(fileNames: readonly string[]): void {
-    this.#metaProperties()
+  checkIdentity(fileNames: readonly string[]): void {
+    this.#checkMetaProperties()
     for (const name of fileNames) {
       const report = this.#findings.reporter(this.#path(name))
       const note = (what: string) => {
@@ -147,7 +147,7 @@ class DirectoryCheck {
       }
       if (name === BOOTSTRAP_SNAPSHOT) {
         this.#guarded(name, () => checkMetadataSnapshot(this.#fs, this.#path(name), report))
-      } else if (name === CLEAN_SHUTDOWN) this.#cleanShutdown()
+      } else if (name === CLEAN_SHUTDOWN) this.#checkCleanShutdown()
       else if (this.isDirectory(name)) {
         const parsed = parsePartitionDirectory(name)
         if (parsed === undefined) {
@@ -165,7 +165,7 @@ class DirectoryCheck {
 
   compareEnds(name: string, { endOffset }: PartitionVerdict): void {
     for (const { file, severity, what } of OFFSETS) {
-      const known = this.#known.get(file)?.get(name)
+      const known = this.#checkpointEntries.get(file)?.get(name)
       if (known === undefined || known.offset <= endOffset) continue
       this.#findings.add({
         file: this.#path(file),
@@ -181,7 +181,7 @@ class DirectoryCheck {
 
   /** Reports checkpoint entries of missing partitions. The next startup rewrites the files. */
   reportMissingPartitions(found: ReadonlySet<string>): void {
-    for (const [file, entries] of this.#known) {
+    for (const [file, entries] of this.#checkpointEntries) {
       for (const [name, { position }] of entries) {
         if (found.has(name)) continue
         const what = `has an entry for ${name}, which does not exist`
@@ -198,7 +198,7 @@ class DirectoryCheck {
     }
   }
 
-  #metaProperties(): void {
+  #checkMetaProperties(): void {
     const found = readMetaProperties(this.#fs, this.#directory)
     if (typeof found === 'object') return
     this.#findings.add({
@@ -214,7 +214,7 @@ class DirectoryCheck {
     })
   }
 
-  #cleanShutdown(): void {
+  #checkCleanShutdown(): void {
     const text = this.#read(CLEAN_SHUTDOWN)?.toString() ?? ''
     if (/^\{.*"brokerEpoch"\s*:\s*-?\d+.*\}\s*$/s.test(text)) return
     const report = this.#findings.reporter(this.#path(CLEAN_SHUTDOWN))

@@ -21,14 +21,14 @@ export class EpochCheck {
   readonly #report: Report
   /** undefined if the file is missing or unusable. */
   readonly #entries: readonly Entry[] | undefined
-  readonly #isThere: boolean
+  readonly #fileExists: boolean
   /** Runs of consecutive batches with the same epoch. */
   readonly #runs: EpochRun[] = []
 
   /** `bytes` is the file's content, or undefined if it is missing. */
   constructor(bytes: Uint8Array | undefined, report: Report) {
     this.#report = report
-    this.#isThere = bytes !== undefined
+    this.#fileExists = bytes !== undefined
     this.#entries = bytes === undefined ? undefined : readEntries(bytes, report)
   }
 
@@ -51,14 +51,14 @@ export class EpochCheck {
   }
 
   /** Discards the latest run, because its batch turned out to have a wrong epoch. */
-  retract(): void {
+  discardLastRun(): void {
     this.#runs.pop()
   }
 
   /** Finishes the check. `log.startOffset` is undefined if the log start offset is unknown. */
   end(log: { readonly startOffset: number | undefined; readonly endOffset: number }): void {
     const entries = this.#entries
-    if (!this.#isThere && this.#runs.length > 0) {
+    if (!this.#fileExists && this.#runs.length > 0) {
       this.#report({
         position: 0,
         code: 'missing-file',
@@ -103,8 +103,8 @@ export class EpochCheck {
         const position = covering?.position ?? 0
         if (offset < from || covering?.epoch === epoch || wrong.has(position)) continue
         wrong.add(position)
-        const said = covering === undefined ? 'no epoch' : `epoch ${covering.epoch}`
-        const what = `lists ${said} for offset ${offset}, but that batch has epoch ${epoch}`
+        const description = covering === undefined ? 'no epoch' : `epoch ${covering.epoch}`
+        const what = `lists ${description} for offset ${offset}, but that batch has epoch ${epoch}`
         const severity = covering === undefined ? 'warning' : 'error'
         this.#report({ position, code: 'checkpoint-mismatch', severity, remedy: 'remove', what })
       }

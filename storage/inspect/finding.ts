@@ -73,7 +73,7 @@ export class FileFindings {
   /**
    * For each file over the limit: the first and the most severe omitted finding, and their count.
    */
-  readonly #beyond = new Map<string, { first: FileFinding; gravest: FileFinding; count: number }>()
+  readonly #omitted = new Map<string, { first: FileFinding; gravest: FileFinding; count: number }>()
 
   add(finding: FileFinding): void {
     const count = (this.#counts.get(finding.file) ?? 0) + 1
@@ -82,9 +82,9 @@ export class FileFindings {
       this.#found.push(finding)
       return
     }
-    const beyond = this.#beyond.get(finding.file)
+    const beyond = this.#omitted.get(finding.file)
     if (beyond === undefined) {
-      this.#beyond.set(finding.file, { first: finding, gravest: finding, count: 1 })
+      this.#omitted.set(finding.file, { first: finding, gravest: finding, count: 1 })
       return
     }
     beyond.count++
@@ -98,7 +98,7 @@ export class FileFindings {
   /** Returns the findings by file and position. Ties keep the order in which they were found. */
   sorted(): FileFinding[] {
     const all = [...this.#found]
-    for (const { first, gravest, count } of this.#beyond.values()) {
+    for (const { first, gravest, count } of this.#omitted.values()) {
       const { severity, remedy } = gravest
       all.push({
         ...first,

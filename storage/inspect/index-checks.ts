@@ -14,7 +14,7 @@ export class OffsetIndexCheck {
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
   /** The number of the last entry that was found valid, or -1. */
-  #lastRight = -1
+  #lastValidEntry = -1
 
   constructor(report: Report, baseOffset: number, bytes: Uint8Array) {
     this.#bytes = bytes
@@ -30,13 +30,13 @@ export class OffsetIndexCheck {
   /** Checks the entries up to this batch, which starts at `position`. */
   batch(batch: BatchView, position: number): void {
     const entries = this.#entries
-    this.#wrongBefore(position)
+    this.#reportInvalidBefore(position)
     for (let entry; (entry = entries.nextBelow(position + 1)) >= 0;) {
       const offset = this.#baseOffset + int32At(this.#bytes, entry * OFFSET_INDEX_ENTRY_BYTES)
-      if (offset === batch.lastOffset) this.#right(entry)
+      if (offset === batch.lastOffset) this.#acceptEntry(entry)
       else {
         const what = `has offset ${offset}, but the batch at byte ${position} ends with`
-        entries.wrong(entry, `${what} ${batch.lastOffset}`)
+        entries.reportInvalid(entry, `${what} ${batch.lastOffset}`)
       }
     }
   }
@@ -52,25 +52,28 @@ export class OffsetIndexCheck {
    */
   end(logBytes: number): void {
     const entries = this.#entries
-    this.#wrongBefore(logBytes)
+    this.#reportInvalidBefore(logBytes)
     for (let entry; (entry = entries.nextBelow(Infinity)) >= 0;) {
-      entries.wrong(
+      entries.reportInvalid(
         entry,
         `points at byte ${this.#positionOf(entry)}, but the log ends at ${logBytes}`,
       )
     }
   }
 
-  #wrongBefore(position: number): void {
+  #reportInvalidBefore(position: number): void {
     const entries = this.#entries
     for (let entry; (entry = entries.nextBelow(position)) >= 0;) {
-      entries.wrong(entry, `points at byte ${this.#positionOf(entry)}, where no batch begins`)
+      entries.reportInvalid(
+        entry,
+        `points at byte ${this.#positionOf(entry)}, where no batch begins`,
+      )
     }
   }
 
-  #right(entry: number): void {
-    if (entry < this.#lastRight) this.#entries.wrong(entry, 'is out of order')
-    else this.#lastRight = entry
+  #acceptEntry(entry: number): void {
+    if (entry < this.#lastValidEntry) this.#entries.reportInvalid(entry, 'is out of order')
+    else this.#lastValidEntry = entry
   }
 
   #positionOf(entry: number): number {
@@ -86,11 +89,11 @@ export class TimeIndexCheck {
   readonly #bytes: Uint8Array
   readonly #baseOffset: number
   /** The number of the last entry that was found valid (or -1), and its timestamp. */
-  #lastRight = -1
+  #lastValidEntry = -1
   #lastTimestamp = NO_TIMESTAMP
-  #largest = NO_TIMESTAMP
+  #maxTimestamp = NO_TIMESTAMP
   /** Where the batch with the largest timestamp begins. */
-  #largestAt = 0
+  #maxTimestampAt = 0
   #allSeen = true
 
   constructor(report: Report, baseOffset: number, bytes: Uint8Array) {
@@ -108,22 +111,22 @@ export class TimeIndexCheck {
   batch(batch: BatchView, position: number): void {
     const { maxTimestamp, nextOffset } = batch
     const entries = this.#entries
-    this.#wrongBefore(batch.baseOffset)
+    this.#reportInvalidBefore(batch.baseOffset)
     for (let entry; (entry = entries.nextBelow(nextOffset)) >= 0;) {
       const timestamp = int64At(this.#bytes, entry * TIME_INDEX_ENTRY_BYTES)
       if (timestamp !== maxTimestamp) {
         const named = `has timestamp ${timestamp} at offset ${this.#offsetOf(entry)}`
-        entries.wrong(entry, `${named}, but the batch there has ${maxTimestamp}`)
-      } else if (this.#allSeen && timestamp <= this.#largest) {
-        entries.wrong(
+        entries.reportInvalid(entry, `${named}, but the batch there has ${maxTimestamp}`)
+      } else if (this.#allSeen && timestamp <= this.#maxTimestamp) {
+        entries.reportInvalid(
           entry,
-          `has timestamp ${timestamp}, but an earlier batch already has ${this.#largest}`,
+          `has timestamp ${timestamp}, but an earlier batch already has ${this.#maxTimestamp}`,
         )
-      } else this.#right(entry, timestamp)
+      } else this.#acceptEntry(entry, timestamp)
     }
-    if (maxTimestamp <= this.#largest) return
-    this.#largest = maxTimestamp
-    this.#largestAt = position
+    if (maxTimestamp <= this.#maxTimestamp) return
+    this.#maxTimestamp = maxTimestamp
+    this.#maxTimestampAt = position
   }
 
   /** Skips the entries before `offset`, because they cannot be checked. */
@@ -134,23 +137,23 @@ export class TimeIndexCheck {
 
   /** Finishes the check. A sealed segment's last entry must hold its largest timestamp. */
   end(endOffset: number, { sealed }: { readonly sealed: boolean }): void {
-    this.#wrongBefore(endOffset)
+    this.#reportInvalidBefore(endOffset)
     const entries = this.#entries
     for (let entry; (entry = entries.nextBelow(Infinity)) >= 0;) {
-      entries.wrong(
+      entries.reportInvalid(
         entry,
         `has offset ${this.#offsetOf(entry)}, but the segment ends at ${endOffset}`,
       )
     }
-    const isWhole = this.#lastRight === this.count - 1 && this.#allSeen
-    if (!sealed || !isWhole || this.#lastTimestamp >= this.#largest) return
+    const isWhole = this.#lastValidEntry === this.count - 1 && this.#allSeen
+    if (!sealed || !isWhole || this.#lastTimestamp >= this.#maxTimestamp) return
     const ends =
       this.count === 0
         ? 'the index is empty'
         : `the index ends with timestamp ${this.#lastTimestamp}`
     const what =
-      `${ends}, but the batch at byte ${this.#largestAt} of the log has timestamp ` +
-      `${this.#largest}`
+      `${ends}, but the batch at byte ${this.#maxTimestampAt} of the log has timestamp ` +
+      `${this.#maxTimestamp}`
     const position = this.count * TIME_INDEX_ENTRY_BYTES
     this.#report({
       position,
@@ -161,17 +164,17 @@ export class TimeIndexCheck {
     })
   }
 
-  #wrongBefore(offset: number): void {
+  #reportInvalidBefore(offset: number): void {
     const entries = this.#entries
     for (let entry; (entry = entries.nextBelow(offset)) >= 0;) {
-      entries.wrong(entry, `has offset ${this.#offsetOf(entry)}, which is not in any batch`)
+      entries.reportInvalid(entry, `has offset ${this.#offsetOf(entry)}, which is not in any batch`)
     }
   }
 
-  #right(entry: number, timestamp: number): void {
-    const rises = entry > this.#lastRight && timestamp > this.#lastTimestamp
-    if (!rises) return this.#entries.wrong(entry, 'is not greater than the previous entry')
-    this.#lastRight = entry
+  #acceptEntry(entry: number, timestamp: number): void {
+    const rises = entry > this.#lastValidEntry && timestamp > this.#lastTimestamp
+    if (!rises) return this.#entries.reportInvalid(entry, 'is not greater than the previous entry')
+    this.#lastValidEntry = entry
     this.#lastTimestamp = timestamp
   }
 
@@ -234,7 +237,7 @@ class IndexBytes {
     for (let entry = 0; entry < count; entry++) {
       if (!this.#isEmpty(entry)) continue
       this.#empty.add(entry)
-      this.wrong(entry, 'is all zeros but is not at the end of the file')
+      this.reportInvalid(entry, 'is all zeros but is not at the end of the file')
     }
     this.#order = this.#ordered()
   }
@@ -251,7 +254,7 @@ class IndexBytes {
     while (this.nextBelow(end) >= 0);
   }
 
-  wrong(entry: number, what: string): void {
+  reportInvalid(entry: number, what: string): void {
     const position = entry * this.#entryBytes
     this.#report({
       position,

@@ -15,26 +15,26 @@ interface PointedBatch {
   readonly maxTimestamp: number
 }
 
-interface Placed {
+interface IndexEntryBase {
   /** The entry's position in the index file. */
   readonly byte: number
   /** undefined if the entry does not point to a batch. */
   batch: PointedBatch | undefined
 }
 
-interface OffsetEntry extends Placed {
+interface OffsetEntry extends IndexEntryBase {
   readonly kind: 'offset'
   readonly offset: number
   readonly position: number
 }
 
-interface TimeEntry extends Placed {
+interface TimeEntry extends IndexEntryBase {
   readonly kind: 'time'
   readonly timestamp: number
   readonly offset: number
 }
 
-interface TxnEntry extends Placed {
+interface TxnEntry extends IndexEntryBase {
   readonly kind: 'transaction'
   readonly producerId: number
   readonly firstOffset: number

@@ -52,7 +52,11 @@ export function checkQuorumState(bytes: Uint8Array, report: Report): void {
 }
 
 /** Checks that a snapshot covers all offsets below the first segment. */
-export function checkReach(snapshots: readonly string[], base: number, report: Report): void {
+export function checkSnapshotCoverage(
+  snapshots: readonly string[],
+  base: number,
+  report: Report,
+): void {
   const newest = maxOf(
     snapshots.map((name) => Number(name.slice(0, 20))),
     0,

@@ -29,12 +29,12 @@ export class OrderCheck {
   #firstGap: (ReportPosition & { readonly what: string }) | undefined
   #epoch = -1
   /** The previous batch, if it followed an offset gap. */
-  #jump: (ReportPosition & { readonly offset: number; readonly next: number }) | undefined
+  #batchAfterGap: (ReportPosition & { readonly offset: number; readonly next: number }) | undefined
   /** The previous batch, if it was the first of its epoch. */
-  #rise: (ReportPosition & { readonly from: number }) | undefined
+  #firstBatchOfEpoch: (ReportPosition & { readonly from: number }) | undefined
 
   batch(batch: BatchView, place: BatchLocation): { offsets: Judgement; epoch: Judgement } {
-    return { offsets: this.#offsets(batch, place), epoch: this.#epochs(batch, place) }
+    return { offsets: this.#checkOffsets(batch, place), epoch: this.#checkEpoch(batch, place) }
   }
 
   /** Reports all gaps in a single note. */
@@ -52,32 +52,32 @@ export class OrderCheck {
     })
   }
 
-  #offsets(batch: BatchView, place: BatchLocation): Judgement {
+  #checkOffsets(batch: BatchView, place: BatchLocation): Judgement {
     const expected = Math.max(this.nextOffset, place.base)
     const { baseOffset, lastOffsetDelta, recordCount } = batch
     const fault = this.#offsetFault(batch, place)
-    const before = this.#jump
+    const before = this.#batchAfterGap
     const isBefore = fault !== undefined && before !== undefined && baseOffset >= before.next
     const next = expected + lastOffsetDelta + 1
-    this.#jump = baseOffset > expected ? { ...place, offset: baseOffset, next } : undefined
+    this.#batchAfterGap = baseOffset > expected ? { ...place, offset: baseOffset, next } : undefined
     if (isBefore) {
-      wrongAt(
+      reportErrorAt(
         before,
         'wrong-offset',
         `offset ${before.offset} is out of order: the next batch starts at ${baseOffset}`,
       )
       this.gaps = Math.max(0, this.gaps - 1)
-      this.#jump = undefined
+      this.#batchAfterGap = undefined
     } else if (fault !== undefined) {
-      wrongAt(place, 'wrong-offset', fault)
+      reportErrorAt(place, 'wrong-offset', fault)
       this.nextOffset = next
-      this.#jump = undefined
+      this.#batchAfterGap = undefined
       return 'wrong'
     }
     if (!isBefore && !place.isAfterDamage && baseOffset > expected) {
-      this.#gap(place, `offsets ${expected} to ${baseOffset - 1} are not in any batch`)
+      this.#recordGap(place, `offsets ${expected} to ${baseOffset - 1} are not in any batch`)
     } else if (recordCount - 1 !== lastOffsetDelta) {
-      this.#gap(
+      this.#recordGap(
         place,
         `a batch spans ${lastOffsetDelta + 1} offsets but has ${recordCount} records`,
       )
@@ -98,31 +98,31 @@ export class OrderCheck {
     return `offset ${baseOffset} is out of order: the previous batch ends at ${this.nextOffset - 1}`
   }
 
-  #epochs(batch: BatchView, place: BatchLocation): Judgement {
+  #checkEpoch(batch: BatchView, place: BatchLocation): Judgement {
     const epoch = batch.partitionLeaderEpoch
     if (epoch < -1) {
-      wrongAt(place, 'wrong-leader-epoch', `invalid leader epoch ${epoch}`)
+      reportErrorAt(place, 'wrong-leader-epoch', `invalid leader epoch ${epoch}`)
       return 'wrong'
     }
     // Batches written before Kafka had leader epochs.
     if (epoch === -1) return 'right'
-    const before = this.#rise
+    const before = this.#firstBatchOfEpoch
     const last = this.#epoch
     if (epoch >= last) {
-      this.#rise = epoch > last ? { ...place, from: last } : undefined
+      this.#firstBatchOfEpoch = epoch > last ? { ...place, from: last } : undefined
       this.#epoch = epoch
       return 'right'
     }
-    this.#rise = undefined
+    this.#firstBatchOfEpoch = undefined
     if (before === undefined || epoch < before.from) {
-      wrongAt(
+      reportErrorAt(
         place,
         'wrong-leader-epoch',
         `leader epoch ${epoch} comes after the higher epoch ${last}`,
       )
       return 'wrong'
     }
-    wrongAt(
+    reportErrorAt(
       before,
       'wrong-leader-epoch',
       `leader epoch ${last} is followed by the lower epoch ${epoch}`,
@@ -131,12 +131,16 @@ export class OrderCheck {
     return 'the one before was wrong'
   }
 
-  #gap({ position, report }: ReportPosition, what: string): void {
+  #recordGap({ position, report }: ReportPosition, what: string): void {
     this.gaps++
     this.#firstGap ??= { position, report, what }
   }
 }
 
-function wrongAt({ position, report }: ReportPosition, code: FindingCode, what: string): void {
+function reportErrorAt(
+  { position, report }: ReportPosition,
+  code: FindingCode,
+  what: string,
+): void {
   report({ position, code, severity: 'error', remedy: 'restore', what })
 }

@@ -18,7 +18,7 @@ import {
   guarded,
   type Report,
 } from './finding.ts'
-import { checkMetadataSnapshot, checkQuorumState, checkReach } from './metadata-files.ts'
+import { checkMetadataSnapshot, checkQuorumState, checkSnapshotCoverage } from './metadata-files.ts'
 import { OrderCheck } from './order-check.ts'
 import {
   type PartitionFiles,
@@ -115,10 +115,10 @@ class PartitionCheck {
     this.replay.begin(first)
     // The broker tracks producers from the log start offset, which may be inside a segment.
     this.startOffset = this.options.logStartOffset ?? this.epochs.startOffset ?? first
-    if (this.startOffset > first) this.replay.lose()
+    if (this.startOffset > first) this.replay.markUnreliable()
     this.order.nextOffset = first
     for (const [i, base] of bases.entries()) {
-      if (i > 0) this.#meetHole(base, bases[i - 1]!)
+      if (i > 0) this.#recordHole(base, bases[i - 1]!)
       checkSegment(this, base, bases[i + 1])
     }
     this.replay.end()
@@ -172,12 +172,12 @@ class PartitionCheck {
     return this.options.isSegmentsOnly ? fileNames.filter(isLogOrOffsetIndex) : fileNames
   }
 
-  #meetHole(base: number, before: number): void {
+  #recordHole(base: number, before: number): void {
     if (base <= this.order.nextOffset) return
     // Ignore a gap below the log start offset. The segments there are being deleted, and a power
     // loss may undo only some of the deletions.
     if (this.isAfterDamage || base <= (this.options.logStartOffset ?? -1)) return
-    this.replay.lose()
+    this.replay.markUnreliable()
     const isEmpty = before >= this.order.nextOffset
     const file = this.path(names.segmentFileName(isEmpty ? before : base, names.LOG_SUFFIX))
     const what = isEmpty
@@ -226,7 +226,8 @@ class PartitionCheck {
       const bytes = this.read('quorum-state')
       if (bytes !== undefined) checkQuorumState(bytes, this.reporter('quorum-state'))
       const [first] = files.bases
-      if (first !== undefined) checkReach(files.metadataSnapshots, first, this.reporter(''))
+      if (first !== undefined)
+        checkSnapshotCoverage(files.metadataSnapshots, first, this.reporter(''))
     }
     for (const name of files.metadataSnapshots) {
       this.guarded(name, () => checkMetadataSnapshot(this.fs, this.path(name), this.reporter(name)))
@@ -267,7 +268,7 @@ class SegmentCheck {
   readonly #times: TimeIndexCheck | undefined
   readonly #txns: TxnIndexCheck
   /** True until the walk through the segment finds corrupt bytes. */
-  #isWhole = true
+  #isIntact = true
   #count = 0
   /** True if the previous batch was corrupt, so its offsets are unknown. */
   #isAfterDamage = false
@@ -289,21 +290,21 @@ class SegmentCheck {
   run(): void {
     const walk = new BatchWalk(this.#options.file)
     for (;;) {
-      while (walk.next()) this.#batch(walk.batch, walk.position)
+      while (walk.next()) this.#checkBatch(walk.batch, walk.position)
       if (walk.fault === undefined) break
-      this.#damage(walk)
+      this.#reportDamage(walk)
     }
     this.#check.bytes += walk.size
     this.#check.isAfterDamage = this.#isAfterDamage
     this.#offsets?.end(walk.size)
     this.#times?.end(Math.max(this.#check.order.nextOffset, this.#options.base), {
-      sealed: this.#isComplete() && this.#isWhole,
+      sealed: this.#isComplete() && this.#isIntact,
     })
-    this.#txns.end(this.#isWhole)
+    this.#txns.end(this.#isIntact)
     this.#checkForIndexes(walk.size)
   }
 
-  #batch(batch: BatchView, position: number): void {
+  #checkBatch(batch: BatchView, position: number): void {
     const check = this.#check
     const { report, base, nextBase } = this.#options
     const isAfterDamage = this.#isAfterDamage
@@ -311,14 +312,14 @@ class SegmentCheck {
     this.#isAfterDamage = false
     const place = { position, report, base, nextBase, isAfterDamage }
     const { offsets, epoch } = check.order.batch(batch, place)
-    if (epoch === 'the one before was wrong') check.epochs.retract()
+    if (epoch === 'the one before was wrong') check.epochs.discardLastRun()
     if (epoch !== 'wrong') check.epochs.batch(batch)
     const { deep } = check.options
     const what = headerFault(batch) ?? (deep && recordsFault(batch, deep))
     if (what !== undefined)
       report({ position, code: 'invalid-batch', severity: 'error', remedy: 'restore', what })
     check.count(batch)
-    if (offsets !== 'right') check.replay.lose()
+    if (offsets !== 'right') check.replay.markUnreliable()
     if (offsets === 'wrong') {
       this.#offsets?.skip(position + batch.sizeInBytes)
       this.#times?.skip(check.order.nextOffset)
@@ -330,7 +331,7 @@ class SegmentCheck {
     check.replay.batch(batch, { position, txns: this.#txns, report })
   }
 
-  #damage(walk: BatchWalk): void {
+  #reportDamage(walk: BatchWalk): void {
     const { kind, what } = walk.fault!
     const { position } = walk
     const to = walk.resume()
@@ -347,14 +348,14 @@ class SegmentCheck {
       remedy: !isUsual ? 'restore' : isLive ? 'none' : 'start',
       what: `${what}${legacy}${isUsual ? '' : `; ${behind}`}`,
     })
-    this.#isWhole = false
+    this.#isIntact = false
     this.#isAfterDamage = true
-    this.#check.replay.lose()
+    this.#check.replay.markUnreliable()
     this.#offsets?.skip(to)
     if (to === walk.size) this.#times?.skip(Infinity)
     else if (walk.next()) {
       this.#times?.skip(walk.batch.baseOffset)
-      this.#batch(walk.batch, walk.position)
+      this.#checkBatch(walk.batch, walk.position)
     }
   }
 
@@ -371,14 +372,18 @@ class SegmentCheck {
         names.segmentFileName(this.#options.base, suffix),
       )
       const isEmpty = index?.count === 0 && this.#count > 1 && logBytes > SUSPICIOUS_BYTES
-      if (isMissing) this.#lacksIndex(suffix, 'missing-file', 'the file is missing')
+      if (isMissing) this.#reportMissingIndex(suffix, 'missing-file', 'the file is missing')
       else if (isEmpty && suffix === names.OFFSET_INDEX_SUFFIX) {
-        this.#lacksIndex(suffix, 'missing-index-entry', `has no entry for ${logBytes} bytes of log`)
+        this.#reportMissingIndex(
+          suffix,
+          'missing-index-entry',
+          `has no entry for ${logBytes} bytes of log`,
+        )
       }
     }
   }
 
-  #lacksIndex(suffix: string, code: FindingCode, what: string): void {
+  #reportMissingIndex(suffix: string, code: FindingCode, what: string): void {
     const severity = this.#isComplete() ? 'warning' : 'note'
     this.#reporter(suffix)({ position: 0, code, severity, remedy: 'start', what })
   }
@@ -419,7 +424,7 @@ function damageCode(kind: Fault['kind'], isTail: boolean): FindingCode {
 
 const HALF_THE_SEQUENCES = 0x4000_0000
 
-interface Where {
+interface ReplayPosition {
   readonly position: number
   readonly txns: TxnIndexCheck
   readonly report: Report
@@ -446,7 +451,7 @@ class ReplayCheck {
    * 'broken' if batches are corrupt or missing in between, or the log start offset is above the
    * first segment's base offset.
    */
-  #known: 'all' | 'some' | 'broken' = 'all'
+  #coverage: 'all' | 'some' | 'broken' = 'all'
   /** The next producer snapshot to be compared. */
   #nextSnapshot = 0
 
@@ -458,14 +463,18 @@ class ReplayCheck {
   begin(base: number): void {
     const { snapshots } = this.#check.files
     while ((snapshots[this.#nextSnapshot] ?? Infinity) < base) {
-      this.#snapshot(snapshots[this.#nextSnapshot++]!, 'note', `the log begins at ${base}`)
+      this.#reportInvalidSnapshot(
+        snapshots[this.#nextSnapshot++]!,
+        'note',
+        `the log begins at ${base}`,
+      )
     }
     if (base === 0) return
     const isThere = snapshots[this.#nextSnapshot] === base
     if (isThere) this.#nextSnapshot++
     const entries = isThere ? this.#read(base) : undefined
     if (entries === undefined) {
-      this.#known = 'some'
+      this.#coverage = 'some'
       return
     }
     const ended = entries.map((entry) => {
@@ -476,11 +485,11 @@ class ReplayCheck {
   }
 
   /** Marks the producer state as unreliable, because batches are corrupt or missing. */
-  lose(): void {
-    this.#known = 'broken'
+  markUnreliable(): void {
+    this.#coverage = 'broken'
   }
 
-  batch(batch: BatchView, where: Where): void {
+  batch(batch: BatchView, where: ReplayPosition): void {
     this.#snapshotsUpTo(batch.baseOffset)
     if (!batch.hasProducerId) return
     this.#checkOrder(batch, where)
@@ -501,7 +510,7 @@ class ReplayCheck {
       isVisible: lastOffset >= this.#check.startOffset,
       lastStableOffset: { from: lastStable, to: lastStableRestated },
     }
-    where.txns.marker(marking, this.#knowledge())
+    where.txns.marker(marking, this.#effectiveCoverage())
   }
 
   /** Checks the snapshots at and after the end of the log. */
@@ -510,13 +519,17 @@ class ReplayCheck {
     const end = this.#check.order.nextOffset
     this.#snapshotsUpTo(end)
     for (; this.#nextSnapshot < snapshots.length; this.#nextSnapshot++) {
-      this.#snapshot(snapshots[this.#nextSnapshot]!, 'warning', `the log ends at ${end}`)
+      this.#reportInvalidSnapshot(
+        snapshots[this.#nextSnapshot]!,
+        'warning',
+        `the log ends at ${end}`,
+      )
     }
   }
 
-  #knowledge(): 'all' | 'some' | 'broken' {
+  #effectiveCoverage(): 'all' | 'some' | 'broken' {
     const isCompacted = this.#check.order.gaps > 0
-    return this.#known === 'all' && isCompacted ? 'some' : this.#known
+    return this.#coverage === 'all' && isCompacted ? 'some' : this.#coverage
   }
 
   #snapshotsUpTo(offset: number): void {
@@ -524,19 +537,19 @@ class ReplayCheck {
     for (; (snapshots[this.#nextSnapshot] ?? Infinity) <= offset; this.#nextSnapshot++) {
       const at = snapshots[this.#nextSnapshot]!
       const entries = this.#read(at)
-      if (entries === undefined || this.#knowledge() !== 'all') continue
+      if (entries === undefined || this.#effectiveCoverage() !== 'all') continue
       const known = { producers: this.#producers, restated: this.#restated }
       compareSnapshot(entries, known, this.#reporter(at))
     }
   }
 
-  #checkOrder(batch: BatchView, { position, report }: Where): void {
+  #checkOrder(batch: BatchView, { position, report }: ReplayPosition): void {
     const entry = this.#producers.get(batch.producerId)
     if (entry === undefined) return
     const { producerId, producerEpoch: epoch } = batch
     // If batches are missing or corrupt, the producer may have started over unnoticed, so a
     // violation is only a note.
-    const severity = this.#known === 'broken' ? 'note' : 'warning'
+    const severity = this.#coverage === 'broken' ? 'note' : 'warning'
     const wrong = (what: string) =>
       report({ position, code: 'producer-order', severity, remedy: 'none', what })
     if (epoch < entry.epoch) {
@@ -556,7 +569,7 @@ class ReplayCheck {
     return bytes === undefined ? undefined : readSnapshot(bytes, this.#reporter(offset))
   }
 
-  #snapshot(offset: number, severity: 'note' | 'warning', why: string): void {
+  #reportInvalidSnapshot(offset: number, severity: 'note' | 'warning', why: string): void {
     if (this.#read(offset) === undefined) return
     const isLive = this.#check.options.isLive === true
     const remedy = isLive ? 'none' : 'start'

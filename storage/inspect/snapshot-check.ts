@@ -96,7 +96,7 @@ function differenceOf(
     ['timestamp', entry.lastTimestamp, known.lastTimestamp],
   ]
   for (const [name, found, expected] of pairs) {
-    if (found !== expected) return `has ${name} ${shown(found)}, not ${shown(expected)}`
+    if (found !== expected) return `has ${name} ${valueText(found)}, not ${valueText(expected)}`
   }
   const { currentTxnFirstOffset: first } = entry
   const { currentTxnFirstOffset: firstKnown = Infinity } = known
@@ -104,7 +104,8 @@ function differenceOf(
   const isOpen = first !== undefined && first >= firstKnown && first <= latest
   if (!isOpen && (first !== undefined || latestTxnFirstOffset !== undefined)) {
     return (
-      `has open transaction start offset ${shown(first)}, not ` + shown(known.currentTxnFirstOffset)
+      `has open transaction start offset ${valueText(first)}, not ` +
+      valueText(known.currentTxnFirstOffset)
     )
   }
   // A producer that expired and then started over has coordinator epoch -1.
@@ -113,6 +114,6 @@ function differenceOf(
   return `has coordinator epoch ${coordinatorEpoch}, not ${known.coordinatorEpoch}`
 }
 
-function shown(value: number | undefined): string {
+function valueText(value: number | undefined): string {
   return value === undefined ? 'none' : String(value)
 }

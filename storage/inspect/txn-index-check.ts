@@ -55,9 +55,9 @@ export class TxnIndexCheck {
     for (let entry = 0; entry < this.#count; entry++) {
       const version = int16At(bytes, entry * TXN_INDEX_ENTRY_BYTES)
       const marker = this.#field(entry, 2)
-      if (version !== 0) this.#wrong(entry, `has unknown version ${version}`)
-      if (this.#byMarker.has(marker)) this.#wrong(entry, `repeats marker offset ${marker}`)
-      else if (marker < last) this.#wrong(entry, 'is out of order')
+      if (version !== 0) this.#reportInvalid(entry, `has unknown version ${version}`)
+      if (this.#byMarker.has(marker)) this.#reportInvalid(entry, `repeats marker offset ${marker}`)
+      else if (marker < last) this.#reportInvalid(entry, 'is out of order')
       last = Math.max(last, marker)
       this.#byMarker.set(marker, entry)
     }
@@ -73,12 +73,15 @@ export class TxnIndexCheck {
     const entry = this.#byMarker.get(offset)
     this.#byMarker.delete(offset)
     if (entry === undefined) {
-      if (completed !== undefined && marker.isVisible) this.#lacks(completed)
+      if (completed !== undefined && marker.isVisible) this.#reportMissing(completed)
       return
     }
     if (this.#field(entry, 0) !== producerId) {
       const named = this.#field(entry, 0)
-      this.#wrong(entry, `has producer ${named}, but the marker belongs to producer ${producerId}`)
+      this.#reportInvalid(
+        entry,
+        `has producer ${named}, but the marker belongs to producer ${producerId}`,
+      )
     }
     const first = this.#field(entry, 1)
     const firstKnown = completed?.firstOffset
@@ -86,25 +89,28 @@ export class TxnIndexCheck {
     const isEarly = isExact && (firstKnown === undefined || first < firstKnown)
     if (first > offset || isLate || isEarly) {
       const txn = firstKnown === undefined ? 'has no records' : `begins at ${firstKnown}`
-      this.#wrong(entry, `begins at offset ${first}, but the transaction ${txn}`)
+      this.#reportInvalid(entry, `begins at offset ${first}, but the transaction ${txn}`)
     }
     const stable = this.#field(entry, 3)
     const isBehind = stable > offset + 1 || stable < 0
     const isOther = stable < lastStableOffset.from || stable > lastStableOffset.to
     if (isBehind || (isExact && isOther)) {
-      this.#wrong(entry, `has last stable offset ${stable}, expected ${lastStableOffset.from}`)
+      this.#reportInvalid(
+        entry,
+        `has last stable offset ${stable}, expected ${lastStableOffset.from}`,
+      )
     }
   }
 
-  /** Reports entries without a marker, if every batch of the segment was seen (`isWhole`). */
-  end(isWhole: boolean): void {
-    if (!isWhole) return
+  /** Reports entries without a marker, if every batch of the segment was seen (`isIntact`). */
+  end(isIntact: boolean): void {
+    if (!isIntact) return
     for (const [offset, entry] of this.#byMarker) {
-      this.#wrong(entry, `points to offset ${offset}, which is not an abort marker`)
+      this.#reportInvalid(entry, `points to offset ${offset}, which is not an abort marker`)
     }
   }
 
-  #lacks({ producerId, firstOffset, lastOffset }: CompletedTxn): void {
+  #reportMissing({ producerId, firstOffset, lastOffset }: CompletedTxn): void {
     const txn = `of producer ${producerId}, offsets ${firstOffset} to ${lastOffset}`
     this.#report({
       position: this.#bytes.length,
@@ -115,7 +121,7 @@ export class TxnIndexCheck {
     })
   }
 
-  #wrong(entry: number, what: string): void {
+  #reportInvalid(entry: number, what: string): void {
     const position = entry * TXN_INDEX_ENTRY_BYTES
     this.#report({
       position,

@@ -22,7 +22,7 @@ export class BackgroundSync {
   /** The callers that wait for the next sync. */
   #waiters: Waiter[] = []
   /** The callers that wait for the running sync. */
-  #served: readonly Waiter[] = []
+  #currentWaiters: readonly Waiter[] = []
   #isRunning = false
 
   /** `sync` must call `done` once, asynchronously. Without `slots`, syncs start immediately. */
@@ -40,28 +40,28 @@ export class BackgroundSync {
   /** Called between two files, to let other logs sync theirs first. */
   pass(next: () => void): void {
     if (this.#slots === undefined) next()
-    else this.#slots.pass(this.#turn(next))
+    else this.#slots.pass(this.#slotRequest(next))
   }
 
-  #turn(begin: () => void): SlotRequest {
+  #slotRequest(start: () => void): SlotRequest {
     const isUrgent = (): boolean =>
-      this.#waiters.some((one) => one.isUrgent) || this.#served.some((one) => one.isUrgent)
-    return { begin, isUrgent }
+      this.#waiters.some((one) => one.isUrgent) || this.#currentWaiters.some((one) => one.isUrgent)
+    return { begin: start, isUrgent }
   }
 
   #start(): void {
     this.#isRunning = true
     if (this.#slots === undefined) this.#run()
-    else this.#slots.take(this.#turn(() => this.#run()))
+    else this.#slots.take(this.#slotRequest(() => this.#run()))
   }
 
   /** Runs one sync for all callers that arrived while it waited for a slot. */
   #run(): void {
-    const served = (this.#served = this.#waiters)
+    const served = (this.#currentWaiters = this.#waiters)
     this.#waiters = []
     this.#sync((failure) => {
       this.#isRunning = false
-      this.#served = []
+      this.#currentWaiters = []
       this.#slots?.giveBack()
       for (const { done } of served) done(failure)
       if (this.#waiters.length > 0 && !this.#isRunning) this.#start()
@@ -91,22 +91,22 @@ export class SyncSlots {
     this.#maxSlots = maxSlots
   }
 
-  /** Runs `begin` now or when a slot becomes free. Each `begin` must be followed by `giveBack`. */
-  take(turn: SlotRequest): void {
+  /** Runs `start` now or when a slot becomes free. Each `start` must be followed by `giveBack`. */
+  take(request: SlotRequest): void {
     if (this.#taken === this.#maxSlots) {
-      this.#waiting.push(turn)
+      this.#waiting.push(request)
       return
     }
     this.#taken++
-    turn.begin()
+    request.begin()
   }
 
   /**
    * Releases the slot and queues `turn` for it again, so that a waiting sync can run first.
    * `turn.begin` is called when the caller has the slot again, which may be immediately.
    */
-  pass(turn: SlotRequest): void {
-    this.#waiting.push(turn)
+  pass(request: SlotRequest): void {
+    this.#waiting.push(request)
     this.#next()!.begin()
   }
 
@@ -119,7 +119,7 @@ export class SyncSlots {
 
   /** Picks the next sync. Urgent ones get every second turn, so that no sync starves. */
   #next(): SlotRequest | undefined {
-    const urgent = this.#wasUrgent ? -1 : this.#waiting.findIndex((turn) => turn.isUrgent())
+    const urgent = this.#wasUrgent ? -1 : this.#waiting.findIndex((request) => request.isUrgent())
     this.#wasUrgent = urgent >= 0
     return this.#waiting.splice(Math.max(urgent, 0), 1)[0]
   }

@@ -18,7 +18,7 @@ export class CleanedPart {
 
   /** `checkpointed` is the value from cleaner-offset-checkpoint, or 0 if there is none. */
   constructor(checkpointed: number, ends: LogEnds) {
-    this.#firstDirtyOffset = valid(checkpointed, ends)
+    this.#firstDirtyOffset = clampDirtyOffset(checkpointed, ends)
   }
 
   /** The value to write to `cleaner-offset-checkpoint`. */
@@ -28,7 +28,7 @@ export class CleanedPart {
 
   /** Returns the offset at which the next compaction starts. */
   firstDirtyOffset(ends: LogEnds): number {
-    this.#firstDirtyOffset = valid(this.#firstDirtyOffset, ends)
+    this.#firstDirtyOffset = clampDirtyOffset(this.#firstDirtyOffset, ends)
     return this.#firstDirtyOffset
   }
 
@@ -43,7 +43,7 @@ export class CleanedPart {
   }
 }
 
-function valid(offset: number, ends: LogEnds): number {
+function clampDirtyOffset(offset: number, ends: LogEnds): number {
   // The checkpoint is out of range, so it describes an earlier log or deleted records.
   if (offset < ends.logStartOffset || offset > ends.logEndOffset) return ends.logStartOffset
   // A crash may have lost the end of the log, including cleaned records.

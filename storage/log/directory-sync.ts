@@ -4,7 +4,7 @@
 import type { Uuid } from '../../base/uuid.ts'
 import { PARTITION_METADATA, writePartitionMetadata } from '../directory/identity.ts'
 import { join, parentOf } from '../fs/path.ts'
-import { syncFileIfThere, syncFilesLater, writeFile } from '../fs/whole-file.ts'
+import { syncFileIfExists, syncFilesLater, writeFile } from '../fs/whole-file.ts'
 import type { ProducerStateManager } from '../producers/producer-state.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
@@ -36,12 +36,12 @@ export class DirectorySync {
   /**
    * True if the directory exists and, if the log has a topic ID, so does its partition.metadata.
    */
-  #isMade: boolean
+  #isCreated: boolean
   /**
    * 'synced' if the directory's entry in its parent is durable. Otherwise the sequence number that
-   * `SharedNames.made` gave that entry.
+   * `SharedDirectorySync.made` gave that entry.
    */
-  #ownName: number | 'synced'
+  #parentEntry: number | 'synced'
   /**
    * The number of times that a file was created, rewritten or removed in the directory, and how
    * many of those changes are durable.
@@ -66,9 +66,9 @@ export class DirectorySync {
     this.#epochs = epochs
     this.#producerState = producerState
     this.#roller = roller
-    this.#isMade = hasDirectory && (topicId === undefined || hasPartitionMetadata)
+    this.#isCreated = hasDirectory && (topicId === undefined || hasPartitionMetadata)
     const isNameUnsure = hasDirectory && !isClean
-    this.#ownName = isNameUnsure ? context.names.made(parentOf(context.directory)) : 'synced'
+    this.#parentEntry = isNameUnsure ? context.names.made(parentOf(context.directory)) : 'synced'
     // After an unclean shutdown the existing files may be only in the page cache.
     for (const path of loaded.indexPaths) this.#unsyncedFiles.add(path)
     if (isClean) return
@@ -79,24 +79,24 @@ export class DirectorySync {
   }
 
   get isMade(): boolean {
-    return this.#isMade
+    return this.#isCreated
   }
 
   /** Creates the directory and its partition.metadata, before the first batch is written. */
   make(): void {
-    if (this.#isMade) return
+    if (this.#isCreated) return
     const { fs, directory, names } = this.#context
     fs.mkdir(directory)
-    this.#ownName = names.made(parentOf(directory))
+    this.#parentEntry = names.made(parentOf(directory))
     if (this.#topicId !== undefined) {
       this.#unsyncedFiles.add(writePartitionMetadata(fs, directory, this.#topicId))
     }
     this.#nameChanges++
-    this.#isMade = true
+    this.#isCreated = true
   }
 
   writeEpochs(): void {
-    if (!this.#epochs.dirty || !this.#isMade) return
+    if (!this.#epochs.dirty || !this.#isCreated) return
     const path = this.#epochsPath()
     // Written in place, because some file systems block a rename over an existing file until the
     // new bytes are on disk. If a power loss tears the file, its entry count reveals that, and it
@@ -117,11 +117,11 @@ export class DirectorySync {
   sync(): void {
     const { fs, directory, names } = this.#context
     for (const path of [...this.#unsyncedFiles, ...this.#roller.indexesToSync()]) {
-      syncFileIfThere(fs, path)
+      syncFileIfExists(fs, path)
     }
     const unsynced = this.#unsyncedNames()
     if (unsynced.any) fs.syncDirectory(directory)
-    if (this.#ownName !== 'synced') names.sync(parentOf(directory), this.#ownName)
+    if (this.#parentEntry !== 'synced') names.sync(parentOf(directory), this.#parentEntry)
     this.#unsyncedFiles.clear()
     this.#syncing.clear()
     this.#namesAreSynced(unsynced)
@@ -137,8 +137,8 @@ export class DirectorySync {
       (next) => syncFilesLater(fs, [...syncing, ...this.#roller.indexesToSync()], next),
       (next) => (unsynced.any ? fs.syncDirectoryLater(directory, next) : next(null)),
       (next) => {
-        if (this.#ownName === 'synced') next(null)
-        else names.syncLater(parentOf(directory), this.#ownName, next)
+        if (this.#parentEntry === 'synced') next(null)
+        else names.syncLater(parentOf(directory), this.#parentEntry, next)
       },
     ]
     const next = (error: Error | null): void => {
@@ -166,7 +166,7 @@ export class DirectorySync {
     for (const segment of segments) segment.nameIsSynced()
     this.#namesSynced = Math.max(this.#namesSynced, changes)
     this.#roller.indexesSynced()
-    this.#ownName = 'synced'
+    this.#parentEntry = 'synced'
   }
 
   #epochsPath(): string {

@@ -8,7 +8,7 @@ import { CleanedPart } from './cleaned-part.ts'
 import { DirectorySync } from './directory-sync.ts'
 import type { LeaderEpochs } from './epochs.ts'
 import { loadLog } from './recovery.ts'
-import type { StopState } from './segment-recovery.ts'
+import type { ShutdownState } from './segment-recovery.ts'
 import { SegmentRoller } from './segment-roller.ts'
 import { TailArena } from './tail-arena.ts'
 
@@ -60,7 +60,7 @@ export interface LogParts {
   readonly cleaned: CleanedPart
 }
 
-export interface PartsOptions extends LogSettings, StopState {
+export interface PartsOptions extends LogSettings, ShutdownState {
   /** Topic id for `partition.metadata`, which the first write creates. */
   readonly topicId?: Uuid
   readonly producerIdExpirationMs: number

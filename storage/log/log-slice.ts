@@ -84,7 +84,7 @@ function fromArena({ tail, arena }: Source, span: Span, index: number): LogSlice
     if (end > from) slice.add(block, from, end)
     left -= end - from
     const next = arena.blockAt(++i)
-    if (next === undefined || left <= 0 || end < block.used || !continues(block, next)) break
+    if (next === undefined || left <= 0 || end < block.used || !isContiguous(block, next)) break
     block = next
     from = 0
   }
@@ -96,7 +96,7 @@ function endInBlock(block: TailBlock, end: number): number {
   return Math.min(block.written, block.starts[block.batchFor(end)] ?? block.used)
 }
 
-function continues(block: TailBlock, next: TailBlock): boolean {
+function isContiguous(block: TailBlock, next: TailBlock): boolean {
   return (
     next.segmentBaseOffset === block.segmentBaseOffset &&
     next.filePosition === block.filePosition + block.used

@@ -37,7 +37,7 @@ import {
 import { LogSyncer, type SyncOptions } from './log-syncer.ts'
 import type { SegmentRoller } from './segment-roller.ts'
 import type { TailArena } from './tail-arena.ts'
-import { removeSegments, restarting, truncating, Truncation } from './truncation.ts'
+import { removeSegments, truncateFullySteps, truncateSteps, Truncation } from './truncation.ts'
 import { AppendUndo } from './undo.ts'
 
 export interface LogOptions extends PartsOptions, SyncOptions {
@@ -46,7 +46,7 @@ export interface LogOptions extends PartsOptions, SyncOptions {
 }
 
 /** Which records a truncation removes: those from an offset on, or all. */
-export type Truncated = 'end' | 'all'
+export type TruncationScope = 'end' | 'all'
 
 /** A view of the batch being appended. It can be reused because appends are synchronous. */
 const appended = new BatchView(new Uint8Array(0))
@@ -440,7 +440,7 @@ export class Log {
   }
 
   /** Starts truncateTo, or truncateFullyAndStartAt for 'all'. Continue with `truncationStep`. */
-  beginTruncation(offset: number, removed: Truncated = 'end'): LogFailure | undefined {
+  beginTruncation(offset: number, removed: TruncationScope = 'end'): LogFailure | undefined {
     this.endSwap()
     const failure = this.#endTruncation() ?? this.flushWrites()
     if (failure !== undefined || this.#state !== 'open') return failure
@@ -448,7 +448,9 @@ export class Log {
     const isShorter = offset < logEndOffset
     // An empty log keeps its end offset in the name of a new segment.
     const isEmptied = removed === 'all' || (isShorter && offset <= logStartOffset)
-    const steps = isEmptied ? restarting(this.#parts, offset) : truncating(this.#parts, offset)
+    const steps = isEmptied
+      ? truncateFullySteps(this.#parts, offset)
+      : truncateSteps(this.#parts, offset)
     this.#truncation = new Truncation(steps, this.#context.clock, this.#options.syncSlots)
     this.#state = 'truncating'
     this.#isChanged ||= isEmptied || isShorter

@@ -37,7 +37,7 @@ export class RecoveredEpochs {
    * Checks a batch against the epochs. `isContinued` means that all earlier batches were seen too,
    * so a new epoch starts with this batch. Otherwise it may have started earlier.
    */
-  see(batch: BatchView, isContinued: boolean): void {
+  checkBatch(batch: BatchView, isContinued: boolean): void {
     const { partitionLeaderEpoch: epoch, baseOffset, lastOffset } = batch
     // The file need not hold epochs of deleted records.
     if (lastOffset < this.#logStartOffset) return
@@ -55,8 +55,8 @@ export class RecoveredEpochs {
   }
 
   /** Returns the correct epochs. Call it once the end of the log is known. */
-  settle(segments: SegmentList, end: number): LeaderEpochs {
-    if (this.#invalidReason === undefined && this.#beginsLate(segments)) {
+  finish(segments: SegmentList, end: number): LeaderEpochs {
+    if (this.#invalidReason === undefined && this.#startsAfterLog(segments)) {
       this.#invalidReason = 'the first epoch in the file starts after the start of the log'
     }
     if (this.#invalidReason !== undefined) this.#rebuild(segments, this.#invalidReason)
@@ -68,7 +68,7 @@ export class RecoveredEpochs {
    * Whether the epoch file starts later than the log. This happens if the file was truncated for a
    * new logStartOffset that was never checkpointed.
    */
-  #beginsLate(segments: SegmentList): boolean {
+  #startsAfterLog(segments: SegmentList): boolean {
     const known = this.epochs.earliest()?.startOffset ?? Infinity
     const start = this.#logStartOffset
     const first = [...segments].find(({ writtenSize }) => writtenSize > 0)

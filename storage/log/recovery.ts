@@ -17,8 +17,8 @@ import type { LogContext } from '../segment/log-context.ts'
 import { Segment } from '../segment/segment.ts'
 import * as names from '../segment/segment-file.ts'
 import { SegmentList } from '../segment/segment-list.ts'
-import { SegmentRecovery, type StopState } from './segment-recovery.ts'
-import { settleSwaps } from '../segment/segment-swap.ts'
+import { SegmentRecovery, type ShutdownState } from './segment-recovery.ts'
+import { completeSwaps } from '../segment/segment-swap.ts'
 import { TxnIndex } from '../segment/txn-index.ts'
 
 const SCAN_WINDOW_BYTES = 64 * 1024
@@ -45,13 +45,13 @@ export interface LoadedLog {
  */
 export function loadLog(
   context: LogContext,
-  stop: StopState,
+  stop: ShutdownState,
   producers: ProducerStateManager,
 ): LoadedLog {
   let loader: LogLoader | undefined
   try {
     const fileNames = stop.isNew === true ? undefined : list(context.fs, context.directory)
-    const files = fileNames === undefined ? [] : settleSwaps(context, fileNames)
+    const files = fileNames === undefined ? [] : completeSwaps(context, fileNames)
     loader = new LogLoader(context, stop)
     return open(loader, {
       stop,
@@ -66,8 +66,8 @@ export function loadLog(
   }
 }
 
-interface Found {
-  readonly stop: StopState
+interface DirectoryContents {
+  readonly stop: ShutdownState
   /** Names in the directory after interrupted operations were completed. */
   readonly files: readonly string[]
   /** Names in the directory as they were found. */
@@ -76,10 +76,10 @@ interface Found {
   readonly hasDirectory: boolean
 }
 
-function open(loader: LogLoader, found: Found): LoadedLog {
+function open(loader: LogLoader, found: DirectoryContents): LoadedLog {
   const { stop, files, fileNames, producers, hasDirectory } = found
   const end = loader.load(files)
-  if (fileNames.some((name) => isCutOff(name, end))) loader.syncDirectory()
+  if (fileNames.some((name) => isTruncatedSegment(name, end))) loader.syncDirectory()
   const { segments, epochs } = loader
   const logStartOffset = Math.max(stop.logStartOffset, segments.first().baseOffset)
   epochs.truncateFromStart(logStartOffset)
@@ -110,7 +110,7 @@ function open(loader: LogLoader, found: Found): LoadedLog {
 }
 
 /** Whether a file belongs to a segment that an interrupted truncation had started to remove. */
-function isCutOff(name: string, end: number): boolean {
+function isTruncatedSegment(name: string, end: number): boolean {
   return (names.offsetInName(name, names.LOG_SUFFIX + names.DELETED_SUFFIX) ?? -1) >= end
 }
 
@@ -123,15 +123,15 @@ class LogLoader {
    */
   readonly unindexed: Segment[] = []
   readonly #context: LogContext
-  readonly #stop: StopState
+  readonly #stop: ShutdownState
   readonly #epochs: RecoveredEpochs
 
-  constructor(context: LogContext, stop: StopState) {
+  constructor(context: LogContext, stop: ShutdownState) {
     this.#context = context
     this.#stop = stop
     this.#epochs = new RecoveredEpochs(context, stop.logStartOffset)
     this.recovery = new SegmentRecovery(context, stop, this.#epochs)
-    this.segments = new SegmentList([this.#empty()])
+    this.segments = new SegmentList([this.#createEmptySegment()])
   }
 
   get epochs(): LeaderEpochs {
@@ -148,9 +148,9 @@ class LogLoader {
     let end = bases.length > 0 ? this.#findEnd() : this.segments.active().baseOffset
     this.#checkRecoveryPoint(end)
     this.#removeOrphans(files, new Set(bases))
-    if (end < this.#stop.logStartOffset) end = this.#startOver(end)
+    if (end < this.#stop.logStartOffset) end = this.#resetToStartOffset(end)
     this.#completeIndexes(fileNames)
-    this.#epochs.settle(this.segments, end)
+    this.#epochs.finish(this.segments, end)
     return end
   }
 
@@ -238,7 +238,7 @@ class LogLoader {
         batch.baseOffset >= end && checkBatch(batch.buffer, batch.start, batch.end) === undefined
       if (!sound) return false
       end = batch.nextOffset
-      this.#epochs.see(batch, isWhole)
+      this.#epochs.checkBatch(batch, isWhole)
       return true
     })
     if (reached < active.writtenSize || !sound) {
@@ -290,17 +290,20 @@ class LogLoader {
   }
 
   /** Empties a log whose logStartOffset is beyond all its batches. The log continues there. */
-  #startOver(end: number): number {
+  #resetToStartOffset(end: number): number {
     const { directory } = this.#context
     const hasBatches = [...this.segments].some(({ writtenSize }) => writtenSize > 0)
     if (hasBatches) this.#report({ file: directory, what: 'log emptied', position: end })
-    removeSegmentsLater(this.#context, this.segments.replaceAll(this.#empty()).reverse())
+    removeSegmentsLater(
+      this.#context,
+      this.segments.replaceAll(this.#createEmptySegment()).reverse(),
+    )
     this.segments.active().file()
     this.epochs.clear()
     return this.#stop.logStartOffset
   }
 
-  #empty(): Segment {
+  #createEmptySegment(): Segment {
     return Segment.create(this.#context, this.#stop.logStartOffset)
   }
 

@@ -16,7 +16,7 @@ import type { SegmentList } from '../segment/segment-list.ts'
 const CHECK_WINDOW_BYTES = 1024 * 1024
 
 /** The state in which the last shutdown left the log. */
-export interface StopState {
+export interface ShutdownState {
   /** True if the clean shutdown marker was written. The last batches are checked even then. */
   readonly cleanShutdown: boolean
   /** True if the log has no directory yet, so there is nothing to list. */
@@ -43,12 +43,12 @@ export class SegmentRecovery {
   /** True if any batch of an idempotent or transactional producer was read. */
   hasProducers = false
   readonly #context: LogContext
-  readonly #stop: StopState
+  readonly #shutdown: ShutdownState
   readonly #epochs: RecoveredEpochs
 
-  constructor(context: LogContext, stop: StopState, epochs: RecoveredEpochs) {
+  constructor(context: LogContext, stop: ShutdownState, epochs: RecoveredEpochs) {
     this.#context = context
-    this.#stop = stop
+    this.#shutdown = stop
     this.#epochs = epochs
   }
 
@@ -95,14 +95,14 @@ export class SegmentRecovery {
     let why = 'no valid record batch found'
     segment.beginReplay()
     const reached = segment.scanWhole(0, window, (batch) => {
-      const wrong = whatIsWrong(batch, segment.baseOffset, end)
+      const wrong = batchProblem(batch, segment.baseOffset, end)
       if (wrong !== undefined) {
         why = wrong
         return false
       }
       segment.noteBatch(batch)
       this.hasProducers ||= batch.hasProducerId
-      this.#epochs.see(batch, index === 0)
+      this.#epochs.checkBatch(batch, index === 0)
       end = batch.nextOffset
       return true
     })
@@ -117,8 +117,8 @@ export class SegmentRecovery {
     { position, end, why }: { position: number; end: number; why: string },
   ): void {
     const segment = segments.at(index)!
-    const verdict = this.#judge(segments, index, { position, end })
-    if (verdict === 'inside' && this.#stop.repair !== true) {
+    const verdict = this.#classifyDamage(segments, index, { position, end })
+    if (verdict === 'inside' && this.#shutdown.repair !== true) {
       throw new LogDamage(segment.path, position, why)
     }
     // Remove later segments first, so that an interrupted recovery finds the corruption again.
@@ -129,7 +129,7 @@ export class SegmentRecovery {
     segment.truncateTo(position, end)
   }
 
-  #judge(
+  #classifyDamage(
     segments: SegmentList,
     index: number,
     { position: from, end }: { position: number; end: number },
@@ -146,7 +146,7 @@ export class SegmentRecovery {
     let next = index + 1
     while (segments.at(next)?.writtenSize === 0) next++
     const nextBase = segments.at(next)?.baseOffset
-    return classifyDamage(handle, range, { end, flushed: this.#stop.recoveryPoint, nextBase })
+    return classifyDamage(handle, range, { end, flushed: this.#shutdown.recoveryPoint, nextBase })
   }
 
   #dropAfter(segments: SegmentList, index: number): void {
@@ -167,7 +167,7 @@ export class SegmentRecovery {
  * Describes what is wrong with a batch, or returns undefined if it is valid. `end` is the offset
  * after the previous batch.
  */
-function whatIsWrong(batch: BatchView, segmentBase: number, end: number): string | undefined {
+function batchProblem(batch: BatchView, segmentBase: number, end: number): string | undefined {
   if (batch.baseOffset < end) return `the batch has offset ${batch.baseOffset} instead of ${end}`
   if (batch.lastOffset - segmentBase > MAX_RELATIVE_OFFSET) {
     return `the batch has offset ${batch.baseOffset}, which is too far from the segment's base offset`

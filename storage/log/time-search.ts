@@ -34,8 +34,8 @@ export type TimeSearch = Generator<void, TimestampOffset | undefined>
 type Accept = (timestamp: number, offset: number) => boolean
 
 /** Signals that a segment was removed from the log while one of its batches was being read. */
-const GONE = Symbol('gone')
-type Found = TimestampOffset | undefined | typeof GONE
+const SEGMENT_REMOVED = Symbol('gone')
+type Found = TimestampOffset | undefined | typeof SEGMENT_REMOVED
 
 /** The first record at or above logStartOffset with a timestamp of at least `target`. */
 export function offsetForTimestamp(
@@ -43,7 +43,7 @@ export function offsetForTimestamp(
   target: number,
   decompression: Decompression,
 ): TimeSearch {
-  return retryIfSegmentRemoved(log, () => firstReaching(log, target, decompression))
+  return retryIfSegmentRemoved(log, () => searchLog(log, target, decompression))
 }
 
 /** The first record with the largest timestamp of the log (ListOffsets -3). */
@@ -55,14 +55,14 @@ function* retryIfSegmentRemoved(log: Log, search: () => Generator<void, Found>):
   try {
     for (;;) {
       const found = yield* search()
-      if (found !== GONE) return found
+      if (found !== SEGMENT_REMOVED) return found
     }
   } catch (error) {
     throw log.failedRead(error)
   }
 }
 
-function* firstReaching(
+function* searchLog(
   log: Log,
   target: number,
   decompression: Decompression,
@@ -70,18 +70,18 @@ function* firstReaching(
   const segments = log.segments()
   // Search the first segment separately, because all its matches may be below logStartOffset.
   const start = segments.floor(log.logStartOffset)
-  const found = yield* reaching(log, segments.at(start)!, target, decompression)
+  const found = yield* searchSegment(log, segments.at(start)!, target, decompression)
   if (found !== undefined) return found
   const next = segments.times().firstReaching(start + 1, target)
   // Compaction may have removed the record with a segment's largest timestamp: try later segments.
   for (let i = next; i >= 0 && i < segments.length; i++) {
-    const later = yield* reaching(log, segments.at(i)!, target, decompression)
+    const later = yield* searchSegment(log, segments.at(i)!, target, decompression)
     if (later !== undefined) return later
   }
   return undefined
 }
 
-function* reaching(
+function* searchSegment(
   log: Log,
   segment: Segment,
   target: number,
@@ -127,9 +127,9 @@ function startFor(log: Log, segment: Segment, target: number): number {
   if (segment.isTimeEntryTrue(time, entry)) return time.offsetAt(entry)
   segment.rebuildIndexes('a time index entry does not match any batch')
   log.segments().times().forget()
-  const made = segment.indexes().time
-  const right = made.lookup(target)
-  return right < 0 ? segment.baseOffset : made.offsetAt(right)
+  const timeIndex = segment.indexes().time
+  const right = timeIndex.lookup(target)
+  return right < 0 ? segment.baseOffset : timeIndex.offsetAt(right)
 }
 
 interface Search {
@@ -146,7 +146,7 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
     let large: BatchView | undefined
     position = segment.scanWhole(position, Buffer.allocUnsafe(WINDOW_BYTES), (batch) => {
       if (!search.wants(batch)) return true
-      if (canDecompressAtOnce(batch)) found = inWhole(batch, search)
+      if (canDecompressAtOnce(batch)) found = searchBatch(batch, search)
       else large = batch
       return found === undefined && large === undefined
     })
@@ -156,15 +156,15 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
       return undefined
     }
     const { sizeInBytes } = large
-    const inLarge = yield* inChunks(large, search)
+    const inLarge = yield* searchBatchInChunks(large, search)
     if (inLarge !== undefined) return inLarge
-    if (segment.closed) return GONE
+    if (segment.closed) return SEGMENT_REMOVED
     position += sizeInBytes
   }
   return undefined
 }
 
-function inWhole(batch: BatchView, search: Search): TimestampOffset | undefined {
+function searchBatch(batch: BatchView, search: Search): TimestampOffset | undefined {
   const { codecs, maxDecompressedBytes } = search.decompression
   const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
   if (!ArrayBuffer.isView(bytes)) throw unreadable(batch, search, bytes.reason)
@@ -173,7 +173,10 @@ function inWhole(batch: BatchView, search: Search): TimestampOffset | undefined 
 }
 
 /** Searches a large batch in chunks. Its buffer must not be reused between the steps. */
-function* inChunks(batch: BatchView, search: Search): Generator<void, TimestampOffset | undefined> {
+function* searchBatchInChunks(
+  batch: BatchView,
+  search: Search,
+): Generator<void, TimestampOffset | undefined> {
   const { maxDecompressedBytes: maxBytes } = search.decompression
   const cursor = new RecordCursor()
   let found: TimestampOffset | undefined

@@ -36,7 +36,7 @@ export class Truncation {
   #sync: DueSync | undefined
   #syncError: Error | null = null
   /** True once the files are truncated and only the producer state remains to be rebuilt. */
-  #isCut = false
+  #areFilesTruncated = false
 
   /** `slots` limit the background fsyncs of all logs. */
   constructor(steps: TruncationSteps, clock: Clock, slots: SyncSlots | undefined) {
@@ -66,7 +66,7 @@ export class Truncation {
 
   /** Runs the remaining steps synchronously. With 'cut', stops before rebuilding producer state. */
   finish(upTo: 'cut' | 'done'): void {
-    if (upTo === 'cut' && this.#isCut) return
+    if (upTo === 'cut' && this.#areFilesTruncated) return
     for (;;) {
       this.#sync?.now()
       this.#sync = undefined
@@ -101,21 +101,21 @@ export class Truncation {
     if (error !== null) throw error
     const step = this.#steps.next()
     if (step.done === true) return 'done'
-    if (step.value === 'cut') this.#isCut = true
+    if (step.value === 'cut') this.#areFilesTruncated = true
     return step.value
   }
 }
 
 /**
  * Removes the records from `offset` on. If `offset` is below the log end offset, it must be above
- * logStartOffset. Use `restarting` to remove all records.
+ * logStartOffset. Use `truncateFullySteps` to remove all records.
  */
-export function* truncating(parts: LogParts, offset: number): TruncationSteps {
+export function* truncateSteps(parts: LogParts, offset: number): TruncationSteps {
   const { segments, offsets, producerState, directory, leaderEpochs } = parts
   // If the log has no producers now, its earlier records need not be replayed to find any.
   const isSilent = producerState.producers.size === 0
   const isShorter = offset < offsets.logEndOffset
-  if (isShorter) yield* cutting(parts, offset)
+  if (isShorter) yield* truncateFilesSteps(parts, offset)
   leaderEpochs.truncateFromEnd(offsets.logEndOffset)
   directory.writeEpochs()
   yield 'cut'
@@ -125,27 +125,27 @@ export function* truncating(parts: LogParts, offset: number): TruncationSteps {
   for (const _ of producerState.rebuilding(segments, logStartOffset, offset, limits)) yield 'more'
 }
 
-function* cutting(parts: LogParts, offset: number): TruncationSteps {
+function* truncateFilesSteps(parts: LogParts, offset: number): TruncationSteps {
   const { context, segments, offsets, producerState } = parts
-  endAt(parts, offset)
-  yield* removing(parts, segments.removeAfter(segments.floor(offset)))
+  hideRecordsFrom(parts, offset)
+  yield* removeSegmentsSteps(parts, segments.removeAfter(segments.floor(offset)))
   const active = segments.active()
   const position = active.positionOf(offset)
   active.removeIndexFiles()
   producerState.dropSnapshotsAfter(offset)
-  yield syncOfNames(context)
+  yield directorySync(context)
   active.truncateTo(position, offset)
   yield { now: () => active.sync(), later: (done) => active.syncLater(done) }
   offsets.lastBatchEnd = active.lastBatchEnd()
 }
 
 /** Removes all records. The log continues at `offset`, also after a restart. */
-export function* restarting(parts: LogParts, offset: number): TruncationSteps {
+export function* truncateFullySteps(parts: LogParts, offset: number): TruncationSteps {
   const { context, segments, offsets, directory, leaderEpochs } = parts
-  endAt(parts, offset)
+  hideRecordsFrom(parts, offset)
   offsets.logStartOffset = offsets.recoveryPoint = offsets.promisedEndOffset = offset
   const segment = Segment.create(context, offset)
-  yield* removing(parts, segments.replaceAll(segment))
+  yield* removeSegmentsSteps(parts, segments.replaceAll(segment))
   directory.make()
   // The file's name records the end offset of the empty log.
   segment.file()
@@ -154,11 +154,11 @@ export function* restarting(parts: LogParts, offset: number): TruncationSteps {
   parts.producerState.restartAt(offset)
   // In the background, sync only the directory entries. Other new files are covered by the log's
   // own fsyncs, one of which may be running.
-  yield { ...syncOfNames(context), now: () => directory.sync() }
+  yield { ...directorySync(context), now: () => directory.sync() }
   yield 'cut'
 }
 
-function syncOfNames({ fs, directory }: LogContext): DueSync {
+function directorySync({ fs, directory }: LogContext): DueSync {
   return {
     now: () => fs.syncDirectory(directory),
     later: (done) => fs.syncDirectoryLater(directory, done),
@@ -166,7 +166,7 @@ function syncOfNames({ fs, directory }: LogContext): DueSync {
 }
 
 /** Hides the records from `offset` on from readers, before the files are truncated. */
-function endAt({ offsets, arena, roller, cleaned }: LogParts, offset: number): void {
+function hideRecordsFrom({ offsets, arena, roller, cleaned }: LogParts, offset: number): void {
   offsets.logEndOffset = offsets.writtenEndOffset = offsets.lastBatchEnd = offset
   offsets.logStartOffset = Math.min(offsets.logStartOffset, offset)
   offsets.promisedEndOffset = Math.min(offsets.promisedEndOffset, offset)
@@ -178,7 +178,7 @@ function endAt({ offsets, arena, roller, cleaned }: LogParts, offset: number): v
 }
 
 /** Removes segments newest first, so that a crash in between leaves a log without a hole. */
-function* removing(parts: LogParts, segments: readonly Segment[]): TruncationSteps {
+function* removeSegmentsSteps(parts: LogParts, segments: readonly Segment[]): TruncationSteps {
   // Close all segments first. They are no longer in the log, so nothing would close the remaining
   // ones if a rename failed.
   for (const segment of segments) segment.close()

@@ -15,7 +15,7 @@ export class AppendUndo {
   /** Starts the rollback. The first slice, usually the only one, runs now. Stops if `isClosed`. */
   start(parts: LogParts, isClosed: () => boolean, ended: (error?: Error) => void): void {
     this.state = 'running'
-    inSlices(parts.context.clock, undoing(parts, isClosed), (error) => {
+    inSlices(parts.context.clock, undoSteps(parts, isClosed), (error) => {
       this.state = error === undefined ? 'done' : 'none'
       this.error = error
       ended(error)
@@ -23,7 +23,7 @@ export class AppendUndo {
   }
 }
 
-function* undoing(parts: LogParts, isClosed: () => boolean): Generator<void, void> {
+function* undoSteps(parts: LogParts, isClosed: () => boolean): Generator<void, void> {
   const { offsets, segments } = parts
   const end = offsets.writtenEndOffset
   offsets.logEndOffset = end

@@ -33,7 +33,7 @@ export class ProducerStateManager {
   /** The offsets of the snapshot files, in ascending order. */
   #snapshots: number[] = []
   /** The offset of a snapshot whose write failed. */
-  #unfinished: number | undefined
+  #failedSnapshot: number | undefined
   /** Snapshots taken at a roll. They are written together with the batches before them. */
   #prepared: { readonly offset: number; readonly bytes: Buffer }[] = []
   /**
@@ -66,7 +66,7 @@ export class ProducerStateManager {
   }
 
   snapshotAt(offset: number): void {
-    const isThere = this.#snapshots.at(-1) === offset && this.#unfinished !== offset
+    const isThere = this.#snapshots.at(-1) === offset && this.#failedSnapshot !== offset
     if (!isThere) this.#write(offset, this.#encode())
   }
 
@@ -136,7 +136,7 @@ export class ProducerStateManager {
     // Compaction may have removed all batches of a transaction that was open at the snapshot, and
     // then its marker. The transaction would stay open and block read_committed consumers forever.
     this.producers.restateTxns((entry, first) =>
-      first < loaded ? firstLeft(segments, entry, Math.max(first, logStartOffset)) : first,
+      first < loaded ? firstTxnOffsetFrom(segments, entry, Math.max(first, logStartOffset)) : first,
     )
   }
 
@@ -163,7 +163,7 @@ export class ProducerStateManager {
     const replayed = start === undefined ? undefined : abortedIn(segment, start)
     const place = { segments, segment }
     const isTrue =
-      replayed === undefined ? isPossible(stored, place) : agrees(stored, replayed, place)
+      replayed === undefined ? isPlausible(stored, place) : matchesReplay(stored, replayed, place)
     if (!isTrue)
       segment.replaceTxnIndex(replayed ?? this.#abortedOf(segments, [segment]).get(segment)!)
     const { txn } = segment.indexes()
@@ -178,7 +178,7 @@ export class ProducerStateManager {
   restoreAborted(segments: SegmentList, lost: readonly Segment[]): void {
     for (const [segment, replayed] of this.#abortedOf(segments, lost)) {
       const { txn } = segment.indexes()
-      if (agrees(txn, replayed, { segments, segment })) txn.unchecked = 0
+      if (matchesReplay(txn, replayed, { segments, segment })) txn.unchecked = 0
       else segment.replaceTxnIndex(replayed)
     }
   }
@@ -305,9 +305,9 @@ export class ProducerStateManager {
     // Record the offset before writing, so that a partly written file is deleted like any other
     // snapshot.
     if (!this.#snapshots.includes(offset)) this.#snapshots.push(offset)
-    this.#unfinished = offset
+    this.#failedSnapshot = offset
     writeFile(this.#context.fs, this.#path(offset), bytes)
-    this.#unfinished = undefined
+    this.#failedSnapshot = undefined
   }
 
   #path(offset: number): string {
@@ -316,7 +316,7 @@ export class ProducerStateManager {
 }
 
 /** Returns the offset of the producer's first transactional data batch at or after `from`. */
-function firstLeft(
+function firstTxnOffsetFrom(
   segments: SegmentList,
   { producerId, batches }: ProducerEntry,
   from: number,
@@ -363,15 +363,15 @@ interface IndexOwnerSegment {
  * Whether the stored index hides the same records as the replayed one. Entries whose batches were
  * removed by compaction are accepted, because they hide nothing.
  */
-function agrees(stored: TxnIndex, replayed: TxnIndex, place: IndexOwnerSegment): boolean {
+function matchesReplay(stored: TxnIndex, replayed: TxnIndex, place: IndexOwnerSegment): boolean {
   const byMarker = new Map(stored.entries().map((entry) => [entry.lastOffset, entry]))
   for (const entry of replayed.entries()) {
     const found = byMarker.get(entry.lastOffset)
     if (found === undefined || !isEquivalent(found, entry, place.segments)) return false
     byMarker.delete(entry.lastOffset)
   }
-  return fromFile(stored).every(
-    (each) => !byMarker.has(each.lastOffset) || isEntryPossible(each, place),
+  return uncheckedEntries(stored).every(
+    (each) => !byMarker.has(each.lastOffset) || isEntryPlausible(each, place),
   )
 }
 
@@ -379,24 +379,24 @@ function agrees(stored: TxnIndex, replayed: TxnIndex, place: IndexOwnerSegment):
  * Whether the entries match aborted transactions, as far as their batches still exist. Used for
  * segments that are too large to replay or have no snapshot.
  */
-function isPossible(stored: TxnIndex, place: IndexOwnerSegment): boolean {
-  return fromFile(stored).every((entry) => isEntryPossible(entry, place))
+function isPlausible(stored: TxnIndex, place: IndexOwnerSegment): boolean {
+  return uncheckedEntries(stored).every((entry) => isEntryPlausible(entry, place))
 }
 
-function fromFile(stored: TxnIndex): readonly AbortedTxn[] {
+function uncheckedEntries(stored: TxnIndex): readonly AbortedTxn[] {
   return stored.entries().slice(0, stored.unchecked)
 }
 
-function isEntryPossible(entry: AbortedTxn, { segments, segment }: IndexOwnerSegment): boolean {
+function isEntryPlausible(entry: AbortedTxn, { segments, segment }: IndexOwnerSegment): boolean {
   const { producerId, firstOffset, lastOffset, lastStableOffset } = entry
   if (lastStableOffset > lastOffset + 1) return false
   if (segment.positionOf(lastOffset) >= segment.writtenSize) return false
-  const isMarker = isAt(segments, lastOffset, (batch) => {
+  const isMarker = testBatchAt(segments, lastOffset, (batch) => {
     const marker = batch.isControl ? endTxnMarker(batch) : undefined
     return marker?.isAbort === true && batch.producerId === producerId
   })
   if (isMarker === false) return false
-  const isBegin = isAt(segments, firstOffset, (batch) => {
+  const isBegin = testBatchAt(segments, firstOffset, (batch) => {
     return batch.producerId === producerId && batch.isTransactional && !batch.isControl
   })
   return isBegin !== false
@@ -412,14 +412,14 @@ function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, segments: Segmen
   if (stored.lastStableOffset > replayed.lastStableOffset) return false
   if (stored.firstOffset === replayed.firstOffset) return true
   if (stored.firstOffset > replayed.firstOffset) return false
-  return isAt(segments, stored.firstOffset, () => true) === undefined
+  return testBatchAt(segments, stored.firstOffset, () => true) === undefined
 }
 
 /**
  * Returns the result of `judge` for the batch that starts at `offset`. Returns false if `offset` is
  * inside a batch, and undefined if no batch contains it.
  */
-function isAt(
+function testBatchAt(
   segments: SegmentList,
   offset: number,
   judge: (batch: BatchView) => boolean,

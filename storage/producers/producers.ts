@@ -173,7 +173,7 @@ export class Producers {
     if (batch.isTransactional && entry.currentTxnFirstOffset === undefined) {
       const firstOffset = batch.baseOffset
       entry.currentTxnFirstOffset = firstOffset
-      this.#begin({ producerId: entry.producerId, firstOffset })
+      this.#addOpenTxn({ producerId: entry.producerId, firstOffset })
     }
     return undefined
   }
@@ -231,7 +231,7 @@ export class Producers {
       if (firstOffset !== undefined) open.push({ producerId, firstOffset })
     }
     this.#ongoing = NO_OPEN_TXNS as Map<number, OpenTxn>
-    this.#beginAll(open)
+    this.#addOpenTxns(open)
   }
 
   /** Replaces the whole state with the unexpired entries of a snapshot. */
@@ -245,7 +245,7 @@ export class Producers {
       const firstOffset = entry.currentTxnFirstOffset
       if (firstOffset !== undefined) open.push({ producerId: entry.producerId, firstOffset })
     }
-    this.#beginAll(open)
+    this.#addOpenTxns(open)
   }
 
   clear(): void {
@@ -259,12 +259,12 @@ export class Producers {
     this.#entries.set(entry.producerId, entry)
   }
 
-  #beginAll(open: OpenTxn[]): void {
+  #addOpenTxns(open: OpenTxn[]): void {
     open.sort((a, b) => a.firstOffset - b.firstOffset)
-    for (const txn of open) this.#begin(txn)
+    for (const txn of open) this.#addOpenTxn(txn)
   }
 
-  #begin(txn: OpenTxn): void {
+  #addOpenTxn(txn: OpenTxn): void {
     if (this.#ongoing === NO_OPEN_TXNS) this.#ongoing = new Map()
     this.#ongoing.set(txn.firstOffset, txn)
   }

@@ -2,7 +2,7 @@
 // of the log (segment-swap.ts). It is not read before that.
 import { assert } from '../../base/assert.ts'
 import { BatchView } from '../../protocol/records/batch.ts'
-import { renameIfThere, syncFileLater } from '../fs/whole-file.ts'
+import { renameIfExists, syncFileLater } from '../fs/whole-file.ts'
 import type { LogContext } from './log-context.ts'
 import { removeFilesLater } from './segment-removal.ts'
 import { Segment } from './segment.ts'
@@ -131,7 +131,7 @@ export class CleanedSegment {
     const paths: string[] = []
     for (const suffix of [LOG_SUFFIX, ...INDEX_SUFFIXES]) {
       const path = this.#segment.pathOf(suffix)
-      if (renameIfThere(fs, path, path + DELETED_SUFFIX)) paths.push(path + DELETED_SUFFIX)
+      if (renameIfExists(fs, path, path + DELETED_SUFFIX)) paths.push(path + DELETED_SUFFIX)
     }
     removeFilesLater(this.#context, [paths], 0)
   }

@@ -61,11 +61,11 @@ export function classifyDamage(
     return longest >= SECTOR_BYTES ? 'torn' : 'inside'
   }
   const isTorn = zeros.longest >= SECTOR_BYTES || zeros.trailing >= TORN_BYTES
-  return isTorn || isCutShort(file, range) ? 'torn' : 'inside'
+  return isTorn || isIncomplete(file, range) ? 'torn' : 'inside'
 }
 
 /** Whether the header at `from` is incomplete or declares more bytes than the file has. */
-function isCutShort(file: FileHandle, { from, to }: ByteRange): boolean {
+function isIncomplete(file: FileHandle, { from, to }: ByteRange): boolean {
   if (to - from < RECORD_BATCH_OVERHEAD) return true
   const head = Buffer.alloc(RECORD_BATCH_OVERHEAD)
   readFully(file, head, head.length, from)

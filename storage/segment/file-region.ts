@@ -9,12 +9,12 @@ import type { FileHandle } from '../fs/fs.ts'
  * The position at which the file was truncated after the region was created, or Infinity if it was
  * not truncated. The file may now hold different batches from that position on.
  */
-export interface FileCut {
+export interface FileTruncation {
   position: number
 }
 
 export interface RegionOrigin {
-  readonly cut: FileCut
+  readonly cut: FileTruncation
   /** True if no truncation can remove these bytes any more. */
   readonly isFinal: boolean
 }
@@ -51,7 +51,7 @@ export class FileRegion implements Region {
   }
 
   /** Whether a truncation has removed part of the region, which may now hold other batches. */
-  #isCut(): boolean {
+  #isTruncated(): boolean {
     return this.position + this.byteLength > this.#origin.cut.position
   }
 
@@ -61,7 +61,7 @@ export class FileRegion implements Region {
    */
   readInto(buffer: Uint8Array, offset: number, from: number, length: number): void {
     assert(from >= 0 && from + length <= this.byteLength, 'a read stays inside its region')
-    if (this.#isCut()) throw shortFile(this.handle.path, this.#origin.cut.position)
+    if (this.#isTruncated()) throw shortFile(this.handle.path, this.#origin.cut.position)
     let done = 0
     while (done < length) {
       const at = this.position + from + done
@@ -88,7 +88,7 @@ export class FileRegion implements Region {
     const more = (got: number): void => {
       this.handle.readLater(buffer, got, length - got, at + got, (error, read) => {
         if (error !== null) done(error)
-        else if (this.#isCut()) done(shortFile(this.handle.path, this.#origin.cut.position))
+        else if (this.#isTruncated()) done(shortFile(this.handle.path, this.#origin.cut.position))
         else if (read === 0) done(shortFile(this.handle.path, at + got))
         else if (got + read < length) more(got + read)
         else done(null)

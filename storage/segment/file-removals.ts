@@ -10,7 +10,7 @@ export interface FileRemoval {
   readonly remove: (done: () => void) => void
 }
 
-interface Waiting extends Pick<FileRemoval, 'remove'> {
+interface PendingRemoval extends Pick<FileRemoval, 'remove'> {
   readonly due: number
 }
 
@@ -24,9 +24,9 @@ const PAUSE_MS = 1
 export class FileRemovals {
   readonly #clock: Clock
   /** Sorted by due time. */
-  readonly #waiting: Waiting[] = []
+  readonly #waiting: PendingRemoval[] = []
   /** The time that the alarm is set for, or Infinity if none is set. */
-  #armedFor = Infinity
+  #alarmTime = Infinity
   /** Only one removal runs at a time, because each occupies a pool thread that reads need too. */
   #isRemoving = false
 
@@ -39,16 +39,16 @@ export class FileRemovals {
     let at = this.#waiting.length
     while (at > 0 && this.#waiting[at - 1]!.due > due) at--
     this.#waiting.splice(at, 0, { due, remove })
-    if (!this.#isRemoving) this.#arm(due)
+    if (!this.#isRemoving) this.#scheduleAlarm(due)
   }
 
-  #arm(when: number): void {
-    if (when >= this.#armedFor) return
-    this.#armedFor = when
+  #scheduleAlarm(when: number): void {
+    if (when >= this.#alarmTime) return
+    this.#alarmTime = when
     this.#clock.at(when, () => {
       // This alarm was superseded by an earlier one.
-      if (this.#armedFor !== when) return
-      this.#armedFor = Infinity
+      if (this.#alarmTime !== when) return
+      this.#alarmTime = Infinity
       this.#isRemoving = true
       this.#removeNext(REMOVALS_PER_SLICE)
     })
@@ -64,6 +64,6 @@ export class FileRemovals {
       return
     }
     this.#isRemoving = false
-    if (next !== undefined) this.#arm(Math.max(next.due, now + PAUSE_MS))
+    if (next !== undefined) this.#scheduleAlarm(Math.max(next.due, now + PAUSE_MS))
   }
 }

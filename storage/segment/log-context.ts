@@ -1,7 +1,7 @@
 // The environment of a log: its file system and clock, the budgets that it shares with the other
 // logs of the broker, its directory, and its settings, which can change while it is open.
 import type { Clock } from '../../base/clock.ts'
-import { below, type Random } from '../../base/random.ts'
+import { randomBelow, type Random } from '../../base/random.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { FileRemovals } from './file-removals.ts'
 import { IndexBudget } from './segment-indexes.ts'
@@ -39,7 +39,7 @@ export interface LogContext {
   readonly fs: FileSystem
   readonly files: OpenFiles
   readonly indexes: IndexBudget
-  readonly names: SharedNames
+  readonly names: SharedDirectorySync
   readonly clock: Clock
   readonly random: Random
   readonly tail: TailCache
@@ -86,7 +86,7 @@ export function contextOf(settings: LogSettings): LogContext {
 
 /** How much earlier than `segment.ms` a segment is rolled, so that not all logs roll at once. */
 export function rollJitterMs({ random, limits }: LogContext): number {
-  return below(random, Math.min(limits.segmentJitterMs, limits.segmentMs))
+  return randomBelow(random, Math.min(limits.segmentJitterMs, limits.segmentMs))
 }
 
 /**
@@ -96,7 +96,7 @@ export function rollJitterMs({ random, limits }: LogContext): number {
 export interface LogShared {
   readonly files: OpenFiles
   readonly indexes: IndexBudget
-  readonly names: SharedNames
+  readonly names: SharedDirectorySync
 }
 
 /**
@@ -111,7 +111,7 @@ export function logShared(
   return {
     files,
     indexes: new IndexBudget(limits.indexBytes),
-    names: new SharedNames(files.fs),
+    names: new SharedDirectorySync(files.fs),
   }
 }
 
@@ -119,7 +119,7 @@ export function logShared(
  * Shares fsyncs of a log directory between its partitions. One fsync makes the names of all
  * partition directories created before it durable.
  */
-class SharedNames {
+class SharedDirectorySync {
   readonly #fs: FileSystem
   /** For each directory, the number of entries created in it and how many of those are durable. */
   readonly #directories = new Map<string, { made: number; synced: number }>()
@@ -142,9 +142,9 @@ class SharedNames {
   sync(directory: string, name: number): void {
     const counts = this.#directories.get(directory)
     if (counts !== undefined && name <= counts.synced) return
-    const made = counts?.made ?? 0
+    const created = counts?.made ?? 0
     this.#fs.syncDirectory(directory)
-    if (counts !== undefined) counts.synced = Math.max(counts.synced, made)
+    if (counts !== undefined) counts.synced = Math.max(counts.synced, created)
   }
 
   /**
@@ -153,9 +153,9 @@ class SharedNames {
   syncLater(directory: string, name: number, done: (error: Error | null) => void): void {
     const counts = this.#directories.get(directory)
     if (counts !== undefined && name <= counts.synced) return done(null)
-    const made = counts?.made ?? 0
+    const created = counts?.made ?? 0
     this.#fs.syncDirectoryLater(directory, (error) => {
-      if (error === null && counts !== undefined) counts.synced = Math.max(counts.synced, made)
+      if (error === null && counts !== undefined) counts.synced = Math.max(counts.synced, created)
       done(error)
     })
   }

@@ -5,7 +5,7 @@ import { assert } from '../../base/assert.ts'
 import { isError } from '../../base/built-in-types.ts'
 import { join } from '../fs/path.ts'
 import { type VisitBatch, scanBatches, scanHeaders } from './batch-scan.ts'
-import { type FileCut, FileRegion } from './file-region.ts'
+import { type FileTruncation, FileRegion } from './file-region.ts'
 import type { FileOwner, SharedFile } from './open-files.ts'
 import type { LogContext } from './log-context.ts'
 import { LogDamage } from './log-failure.ts'
@@ -47,9 +47,9 @@ export class LogFile implements FileOwner {
   /** True if preallocated zeros follow the written bytes. */
   #isPreallocated = false
   /** Counts truncations. An fsync that started before one does not cover bytes written after it. */
-  #cuts = 0
+  #truncations = 0
   /** Shared with the regions created from now on, so that they notice the next truncation. */
-  #cut: FileCut = { position: Infinity }
+  #nextTruncation: FileTruncation = { position: Infinity }
 
   /** `bytes` is the length of an existing file, or undefined for a new one. */
   constructor(
@@ -109,7 +109,7 @@ export class LogFile implements FileOwner {
    * Treats the whole file as unsynced, because after an unclean shutdown it may be only in the page
    * cache.
    */
-  distrust(): void {
+  markUnsynced(): void {
     // This applies to an empty file too, because truncated bytes may still be on disk.
     this.#synced = LENGTH_UNSYNCED
     this.nameSynced = false
@@ -164,7 +164,7 @@ export class LogFile implements FileOwner {
   /** Like `sync`, but in the background. Bytes written in the meantime need another sync. */
   syncLater(done: (error: Error | null) => void): void {
     const target = this.written
-    const cuts = this.#cuts
+    const truncations = this.#truncations
     let file: SharedFile
     try {
       file = this.open()
@@ -176,7 +176,7 @@ export class LogFile implements FileOwner {
     file.handle.syncLater((failure) => {
       file.release()
       const error = failure ?? asError(this.#closeError)
-      if (error === null && cuts === this.#cuts) this.#synced = target
+      if (error === null && truncations === this.#truncations) this.#synced = target
       done(error)
     })
   }
@@ -189,15 +189,18 @@ export class LogFile implements FileOwner {
     const size = file.handle.size()
     if (size < position + length) throw new LogDamage(this.path, size, 'the file ends too early')
     file.retain()
-    const region = new FileRegion(file.handle, position, length, { cut: this.#cut, isFinal })
+    const region = new FileRegion(file.handle, position, length, {
+      cut: this.#nextTruncation,
+      isFinal,
+    })
     return { file, region }
   }
 
   /** Discards the bytes from `position` on. `truncate` then removes them from the file. */
-  cutTo(position: number): void {
-    this.#cuts++
-    this.#cut.position = position
-    this.#cut = { position: Infinity }
+  discardFrom(position: number): void {
+    this.#truncations++
+    this.#nextTruncation.position = position
+    this.#nextTruncation = { position: Infinity }
     this.written = position
     this.#synced = LENGTH_UNSYNCED
     this.#isPreallocated = false

@@ -16,7 +16,7 @@ import { type Evictable, SecondChance } from './second-chance.ts'
  * An eviction tries to close at least 1/SHARE of the open files, because finding files to close
  * costs more than closing them.
  */
-const SHARE = 16
+const EVICTION_DIVISOR = 16
 
 export class OpenFiles {
   /**
@@ -53,7 +53,9 @@ export class OpenFiles {
   /** Closes some files. Returns false if none can be closed. */
   #evict(): boolean {
     const { size } = this.#files
-    return this.#files.evict(Math.max(size - this.budget + 1, Math.ceil(size / SHARE))) > 0
+    return (
+      this.#files.evict(Math.max(size - this.budget + 1, Math.ceil(size / EVICTION_DIVISOR))) > 0
+    )
   }
 }
 

@@ -13,7 +13,7 @@ export class SegmentList {
   /** Size of the sealed segments; undefined until it is needed. */
   #sealedBytes: number | undefined
   /** All segments before this index are synced, including their directory entries. */
-  #unsettledFrom = 0
+  #syncCandidatesFrom = 0
   /** Created by the first timestamp search. */
   #times: TimeMaxima | undefined
 
@@ -66,20 +66,20 @@ export class SegmentList {
   /** Removes and returns the first `count` segments. */
   removeFirst(count: number): Segment[] {
     assert(count < this.#segments.length, 'the active segment is never removed from the front')
-    this.#forget()
+    this.#clearCaches()
     return this.#segments.splice(0, count)
   }
 
   /** Removes and returns the segments after `index`. */
   removeAfter(index: number): Segment[] {
     assert(index >= 0, 'a log has a segment')
-    this.#forget()
+    this.#clearCaches()
     return this.#segments.splice(index + 1)
   }
 
   /** Replaces all segments with one, and returns the old ones. */
   replaceAll(segment: Segment): Segment[] {
-    this.#forget()
+    this.#clearCaches()
     return this.#segments.splice(0, this.#segments.length, segment)
   }
 
@@ -92,7 +92,7 @@ export class SegmentList {
       'only adjacent sealed segments are replaced',
     )
     assert(by[0]!.baseOffset === old[0]!.baseOffset, 'a replacement keeps the base offset')
-    this.#forget()
+    this.#clearCaches()
     replaceRange(this.#segments, at, old.length, by)
   }
 
@@ -104,33 +104,33 @@ export class SegmentList {
 
   /** Segments with unsynced bytes. */
   unsynced(): Segment[] {
-    return this.#unsettled().filter((segment) => segment.hasUnsyncedBytes)
+    return this.#syncCandidates().filter((segment) => segment.hasUnsyncedBytes)
   }
 
   /** Returns the segments whose file's directory entry is not synced yet. */
   unnamed(): Segment[] {
-    return this.#unsettled().filter((segment) => segment.hasFile && !segment.nameSynced)
+    return this.#syncCandidates().filter((segment) => segment.hasFile && !segment.nameSynced)
   }
 
   /**
    * Returns the segments that may need a sync. Leading segments that are sealed and synced are
    * skipped, because they no longer change.
    */
-  #unsettled(): Segment[] {
+  #syncCandidates(): Segment[] {
     const last = this.#segments.length - 1
-    while (this.#unsettledFrom < last) {
-      const segment = this.#segments[this.#unsettledFrom]!
+    while (this.#syncCandidatesFrom < last) {
+      const segment = this.#segments[this.#syncCandidatesFrom]!
       const isWritten = segment.writtenSize === segment.size && !segment.isPreallocated
       if (!isWritten || segment.hasUnsyncedBytes || !segment.nameSynced) break
-      this.#unsettledFrom++
+      this.#syncCandidatesFrom++
     }
-    return this.#segments.slice(this.#unsettledFrom)
+    return this.#segments.slice(this.#syncCandidatesFrom)
   }
 
   /** Clears the caches after segments were replaced or removed, or a sealed one became active. */
-  #forget(): void {
+  #clearCaches(): void {
     this.#sealedBytes = undefined
-    this.#unsettledFrom = 0
+    this.#syncCandidatesFrom = 0
     this.#times?.forget()
   }
 

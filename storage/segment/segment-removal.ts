@@ -1,6 +1,6 @@
 // Deletes the files of segments that were removed from their log. They are renamed to `.deleted`
 // immediately, so that recovery ignores them, and unlinked after file.delete.delay.ms.
-import { removeFilesInOrder, renameIfThere } from '../fs/whole-file.ts'
+import { removeFilesInOrder, renameIfExists } from '../fs/whole-file.ts'
 import type { LogContext } from './log-context.ts'
 import { DELETED_SUFFIX, INDEX_SUFFIXES, LOG_SUFFIX } from './segment-file.ts'
 import type { Segment } from './segment.ts'
@@ -16,7 +16,7 @@ export function removeSegmentsLater(context: LogContext, segments: readonly Segm
     const renamed: string[] = []
     for (const suffix of [LOG_SUFFIX, ...INDEX_SUFFIXES]) {
       const path = segment.pathOf(suffix)
-      if (renameIfThere(fs, path, path + DELETED_SUFFIX)) renamed.push(path + DELETED_SUFFIX)
+      if (renameIfExists(fs, path, path + DELETED_SUFFIX)) renamed.push(path + DELETED_SUFFIX)
     }
     removals.push(renamed)
   }

@@ -1,6 +1,6 @@
 // Replaces the files of sealed segments with those of a cleaned segment, so that a crash or power
 // loss at any point leaves either the old records or the new ones. `SegmentSwap` does this step by
-// step. When a log is opened, `settleSwaps` completes or rolls back a swap that a crash
+// step. When a log is opened, `completeSwaps` completes or rolls back a swap that a crash
 // interrupted. A swap that fails is rolled back, and the log continues unchanged. If the rollback
 // also fails, the log must be reopened.
 //
@@ -17,7 +17,7 @@ import { minOf } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
-import { removeFile, renameIfThere } from '../fs/whole-file.ts'
+import { removeFile, renameIfExists } from '../fs/whole-file.ts'
 import { removeFilesLater } from './segment-removal.ts'
 import type { LogContext } from './log-context.ts'
 import { Segment } from './segment.ts'
@@ -157,22 +157,22 @@ export class SegmentSwap {
     const places = new Renames(fs)
     removeStrays(this.#context, paths)
     try {
-      for (const path of paths) swap.rename(path, swapped(path))
+      for (const path of paths) swap.rename(path, swapPath(path))
       yield 'sync'
-      const segment = this.#take()
+      const segment = this.#installSegment()
       const aside: string[][] = []
       for (const each of old) {
-        aside.push(setAside(each, places))
+        aside.push(renameToDeleted(each, places))
         yield 'more'
       }
       if (old.length > 1) yield 'sync'
       const [log, ...indexes] = paths
-      places.rename(swapped(log!), final(log!))
+      places.rename(swapPath(log!), finalPath(log!))
       segment.renamed({ log: '', indexes: names.SWAP_SUFFIX })
       // Sync first. If only the transaction index's rename survived a power loss, that index would
       // be mistaken for the old segment's.
       if (cleaned.hasTxnIndex) yield 'sync'
-      for (const path of indexes) places.rename(swapped(path), final(path))
+      for (const path of indexes) places.rename(swapPath(path), finalPath(path))
       segment.renamed({ log: '', indexes: '' })
       yield 'sync'
       removeFilesLater(this.#context, aside)
@@ -182,7 +182,7 @@ export class SegmentSwap {
     }
   }
 
-  #take(): Segment {
+  #installSegment(): Segment {
     const { baseOffset, size: bytes, hasTxnIndex } = this.#cleaned
     const found = { bytes, hasTxnIndex, nameSuffix: names.SWAP_SUFFIX }
     const segment = Segment.existing(this.#context, baseOffset, found)
@@ -200,7 +200,7 @@ export class SegmentSwap {
     try {
       for (const done of renames) {
         done.undo()
-        this.#putBack()
+        this.#restoreOldSegments()
         yield 'sync'
       }
     } catch {
@@ -211,7 +211,7 @@ export class SegmentSwap {
     }
   }
 
-  #putBack(): void {
+  #restoreOldSegments(): void {
     const segment = this.#segment
     if (segment === undefined) return
     this.#segment = undefined
@@ -232,7 +232,7 @@ function removeStrays({ fs, directory }: LogContext, cleaned: readonly string[])
   }
 }
 
-function setAside(segment: Segment, places: Renames): string[] {
+function renameToDeleted(segment: Segment, places: Renames): string[] {
   const aside: string[] = []
   for (const suffix of [names.LOG_SUFFIX, ...names.INDEX_SUFFIXES]) {
     const path = segment.pathOf(suffix)
@@ -250,7 +250,7 @@ class Renames {
   }
 
   rename(from: string, to: string): boolean {
-    if (!renameIfThere(this.#fs, from, to)) return false
+    if (!renameIfExists(this.#fs, from, to)) return false
     this.#done.push({ from, to })
     return true
   }
@@ -260,11 +260,11 @@ class Renames {
   }
 }
 
-function swapped(cleanedPath: string): string {
-  return final(cleanedPath) + names.SWAP_SUFFIX
+function swapPath(cleanedPath: string): string {
+  return finalPath(cleanedPath) + names.SWAP_SUFFIX
 }
 
-function final(cleanedPath: string): string {
+function finalPath(cleanedPath: string): string {
   return cleanedPath.slice(0, -names.CLEANED_SUFFIX.length)
 }
 
@@ -277,7 +277,7 @@ const SCAN_WINDOW_BYTES = 64 * 1024
  * unless a `.cleaned` file has the same or a lower offset, which means that the swap was not
  * committed. Returns the remaining file names.
  */
-export function settleSwaps(context: LogContext, files: readonly string[]): string[] {
+export function completeSwaps(context: LogContext, files: readonly string[]): string[] {
   if (!files.some(isLeftOver)) return [...files]
   const { fs, directory } = context
   const left = new Set(files)

@@ -246,7 +246,7 @@ export class Segment implements IndexOwner {
    * cache.
    */
   distrust(): void {
-    this.#file.distrust()
+    this.#file.markUnsynced()
   }
 
   // Look up
@@ -437,7 +437,7 @@ export class Segment implements IndexOwner {
       this.rebuildIndexes(loaded)
     } else {
       this.#setIndexes(loaded)
-      if (!this.#isTimeIndexTrue(loaded.time)) {
+      if (!this.#isTimeIndexValid(loaded.time)) {
         this.rebuildIndexes('the time index does not match the batches')
       }
     }
@@ -453,7 +453,7 @@ export class Segment implements IndexOwner {
    * it. The last entry must match its batch. A larger timestamp shortly after that batch means that
    * the index has lost its end.
    */
-  #isTimeIndexTrue(time: TimeIndex): boolean {
+  #isTimeIndexValid(time: TimeIndex): boolean {
     const last = time.count - 1
     const from = last < 0 ? 0 : this.positionOf(time.offsetAt(last))
     if (last >= 0 && from >= this.writtenSize) return false
@@ -642,7 +642,7 @@ export class Segment implements IndexOwner {
       this.#firstTimestamp = undefined
     }
     if (this.writtenSize > position) {
-      this.#file.cutTo(position)
+      this.#file.discardFrom(position)
       this.removeIndexFiles()
       this.#file.truncate()
     }

@@ -11,7 +11,7 @@ import { isZero } from './offset-index.ts'
 export const TIME_INDEX_ENTRY_BYTES = 12
 /** Shared by all empty indexes. */
 const NO_TIMESTAMPS = new Float64Array(0)
-const NO_RELATIVES = new Int32Array(0)
+const NO_RELATIVE_OFFSETS = new Int32Array(0)
 
 export class TimeIndex {
   readonly baseOffset: number
@@ -19,7 +19,7 @@ export class TimeIndex {
   /** True if the entries may differ from the file. */
   changed = false
   #timestamps = NO_TIMESTAMPS
-  #relatives = NO_RELATIVES
+  #relativeOffsets = NO_RELATIVE_OFFSETS
 
   constructor(baseOffset: number) {
     this.baseOffset = baseOffset
@@ -48,7 +48,7 @@ export class TimeIndex {
     const bytes = Buffer.allocUnsafe(this.count * TIME_INDEX_ENTRY_BYTES)
     for (let i = 0; i < this.count; i++) {
       putInt64(bytes, i * TIME_INDEX_ENTRY_BYTES, this.#timestamps[i]!)
-      putInt32(bytes, i * TIME_INDEX_ENTRY_BYTES + 8, this.#relatives[i]!)
+      putInt32(bytes, i * TIME_INDEX_ENTRY_BYTES + 8, this.#relativeOffsets[i]!)
     }
     return bytes
   }
@@ -56,15 +56,15 @@ export class TimeIndex {
   /** Adds the entry if its timestamp is larger than all before. */
   maybeAppend(timestamp: number, offset: number): void {
     if (timestamp <= this.lastTimestamp()) return
-    if (this.count === this.#relatives.length) this.#grow()
+    if (this.count === this.#relativeOffsets.length) this.#grow()
     this.#timestamps[this.count] = timestamp
-    this.#relatives[this.count] = offset - this.baseOffset
+    this.#relativeOffsets[this.count] = offset - this.baseOffset
     this.count++
     this.changed = true
   }
 
   memoryBytes(): number {
-    return this.#timestamps.byteLength + this.#relatives.byteLength
+    return this.#timestamps.byteLength + this.#relativeOffsets.byteLength
   }
 
   timestampAt(entry: number): number {
@@ -72,7 +72,7 @@ export class TimeIndex {
   }
 
   offsetAt(entry: number): number {
-    return this.baseOffset + this.#relatives[entry]!
+    return this.baseOffset + this.#relativeOffsets[entry]!
   }
 
   /** Returns the timestamp of the last entry, or -1 if the index is empty. */
@@ -105,8 +105,8 @@ export class TimeIndex {
     const timestamps = new Float64Array(capacity)
     const relatives = new Int32Array(capacity)
     timestamps.set(this.#timestamps)
-    relatives.set(this.#relatives)
+    relatives.set(this.#relativeOffsets)
     this.#timestamps = timestamps
-    this.#relatives = relatives
+    this.#relativeOffsets = relatives
   }
 }

@@ -37,9 +37,9 @@ export class TimeMaxima {
     const last = this.#segments.length - 1
     if (from !== this.#from) this.forget()
     this.#from = from
-    const found = this.#amongSealed(target, last)
+    const found = this.#searchSealed(target, last)
     if (found >= 0) return found
-    return this.#ofLast(from) >= target ? last : -1
+    return this.#activeMaxTimestamp(from) >= target ? last : -1
   }
 
   /**
@@ -50,7 +50,7 @@ export class TimeMaxima {
     // Searching for Infinity fills the cache for all sealed segments.
     this.firstReaching(from, Infinity)
     const largest = this.#maxima.at(-1) ?? -Infinity
-    if (this.#ofLast(from) > largest) return this.#segments.length - 1
+    if (this.#activeMaxTimestamp(from) > largest) return this.#segments.length - 1
     return this.#maxima.length === 0 ? -1 : this.#search(largest)
   }
 
@@ -58,14 +58,14 @@ export class TimeMaxima {
    * Returns the active segment's largest timestamp, or -Infinity if nothing is written to it or its
    * index is below `from`.
    */
-  #ofLast(from: number): number {
+  #activeMaxTimestamp(from: number): number {
     const last = this.#segments.length - 1
     const segment = last < from ? undefined : this.#segments.at(last)
     if (segment === undefined || segment.writtenSize === 0) return -Infinity
     return segment.maxTimestamp()
   }
 
-  #amongSealed(target: number, last: number): number {
+  #searchSealed(target: number, last: number): number {
     const maxima = this.#maxima
     let largest = maxima.at(-1) ?? -Infinity
     if (largest >= target) return this.#search(target)

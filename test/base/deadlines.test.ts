@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../base/deadlines.ts'
 import type { Deadline } from '../../base/deadlines.ts'
-import { below, seededRandom } from '../../base/random.ts'
+import { randomBelow, seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 
 test('a deadline fires once, never early, and at most one slot late', () => {
@@ -71,19 +71,19 @@ test('random deadlines fire as they would from a sorted list', () => {
   const deadlines = new Deadlines(clock)
   const live = new Map<number, { at: number; deadline: Deadline }>()
   for (let id = 0; id < 3000; id++) {
-    const at = clock.monotonic() + below(random, id % 10 === 0 ? 200_000 : 2000)
+    const at = clock.monotonic() + randomBelow(random, id % 10 === 0 ? 200_000 : 2000)
     const deadline = deadlines.set(at, () => {
       expect(clock.monotonic()).toBeGreaterThanOrEqual(at)
       expect(live.delete(id)).toBe(true)
     })
     live.set(id, { at, deadline })
-    const victim = below(random, id + 1)
+    const victim = randomBelow(random, id + 1)
     if (id % 3 === 0 && live.has(victim)) {
       deadlines.cancel(live.get(victim)!.deadline)
       live.delete(victim)
     }
     if (id % 7 === 0) {
-      clock.advance(below(random, 40))
+      clock.advance(randomBelow(random, 40))
       const late = [...live.values()].filter(({ at }) => at <= clock.monotonic() - 11)
       expect(late).toEqual([])
     }

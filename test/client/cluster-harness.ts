@@ -48,7 +48,7 @@ export async function startHarness({ set = [], nodes = 1, ...options }: ClusterO
     },
     /** Writes each character of `values` as a record. */
     write: (topic: string, values: Iterable<string>, partition = 0) => {
-      admin.forget(topic)
+      admin.invalidateTopic(topic)
       const records = Array.from(values, (one) => ({
         key: null,
         value: Buffer.from(one),

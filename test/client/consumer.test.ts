@@ -245,7 +245,7 @@ test.each(PROTOCOLS)('a %s member finds new partitions and topics', async (proto
   expect(await poll(reader)).toEqual(['a'])
   const topics = [{ name: 't', count: 3, assignments: null }]
   await pass(client.send(CreatePartitions, { topics, timeoutMs: 1000, validateOnly: false }))
-  client.forget('t')
+  client.invalidateTopic('t')
   await send(2, 'b')
   expect(await poll(reader)).toEqual(['b'])
   await pass(produce(client, 'later', recordsFor(0, ['c'])))

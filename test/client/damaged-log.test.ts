@@ -23,7 +23,7 @@ async function start() {
 
 test.each([
   ['to the end', {}],
-  ['following', { follow: true, trouble: () => undefined }],
+  ['following', { follow: true, onRetriableError: () => undefined }],
 ])('consume rejects with CORRUPT_MESSAGE without retrying: %s', async (_, options) => {
   const { bench, client } = await start()
   const began = bench.clock.monotonic()

@@ -25,7 +25,7 @@ const READERS = {
     }
   },
   async consume(client: Client, take: Take) {
-    const options = { codecs, follow: true, trouble: () => undefined }
+    const options = { codecs, follow: true, onRetriableError: () => undefined }
     for await (const records of consume(client, 't', options)) await take(lettersOf(records))
   },
   async TopicFollower(client: Client, take: Take) {

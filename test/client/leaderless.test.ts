@@ -13,7 +13,10 @@ async function start() {
     connectClient({ network, clock, bootstrap: [cluster.address()] }),
   )
   const troubles = []
-  const producer = new Producer({ client, trouble: (error) => troubles.push(error !== null) })
+  const producer = new Producer({
+    client,
+    onRetriableError: (error) => troubles.push(error !== null),
+  })
   /** Resolves with the partition that has the record. */
   const send = (partition, value = 'v') =>
     new Promise((resolve, reject) => {

@@ -86,9 +86,9 @@ test.each([
   await create('t', 1)
   respond(api, { errorCode: errors.COORDINATOR_LOAD_IN_PROGRESS, errorMessage: null })
   const troubles = []
-  const trouble = ({ message }) => troubles.push(message)
+  const onRetriableError = ({ message }) => troubles.push(message)
   const client = newClient({ requestTimeoutMs: 1000 })
-  const consumer = new Consumer({ client, codecs, groupId: 'g', protocol, trouble })
+  const consumer = new Consumer({ client, codecs, groupId: 'g', protocol, onRetriableError })
   consumer.subscribe(['t'])
   await pass(consumer.poll({ timeoutMs: 5000 }))
   expect(troubles).toEqual([expect.stringContaining('COORDINATOR_LOAD_IN_PROGRESS')])

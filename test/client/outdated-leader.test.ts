@@ -11,7 +11,7 @@ import { startHarness } from './cluster-harness.ts'
 const codecs = new Codecs()
 const READERS = {
   async consume(client: Client, take) {
-    const options = { codecs, follow: true, trouble: () => undefined }
+    const options = { codecs, follow: true, onRetriableError: () => undefined }
     for await (const records of consume(client, 't', options)) take(records)
   },
   async Follower(client: Client, take) {
@@ -60,7 +60,7 @@ test('consume does not start over when a broker still lists the deleted topic', 
   const outdated = await pass(admin.metadata(['t']))
   const client = newClient()
   const values: string[] = []
-  const reader = consume(client, 't', { codecs, follow: true, trouble: () => undefined })
+  const reader = consume(client, 't', { codecs, follow: true, onRetriableError: () => undefined })
   await write('t', 'a')
   await pass(reader.next())
   await remove('t')

@@ -109,8 +109,8 @@ test('with acks=0, reports a broker that does not read within the request timeou
   const { network, stall, resume } = stallable(cluster.wires.shared)
   const client = newClient({ network, requestTimeoutMs: 1000 })
   const troubles: (string | undefined)[] = []
-  const trouble = (error: Error | null) => troubles.push(error?.message)
-  const producer = new Producer({ client, acks: 0, trouble })
+  const onRetriableError = (error: Error | null) => troubles.push(error?.message)
+  const producer = new Producer({ client, acks: 0, onRetriableError })
   await pass(send(producer, 't', { value }))
   stall()
   sendMany(producer, 't', 999)

@@ -76,7 +76,10 @@ test('3 MB for 8 partitions reach a broker that limits requests to 2 MB', async 
   const value = 'x'.repeat(400_000)
   const partitions = [0, 1, 2, 3, 4, 5, 6, 7]
   const troubles = []
-  const producer = new Producer({ client: newClient(), trouble: (error) => troubles.push(error) })
+  const producer = new Producer({
+    client: newClient(),
+    onRetriableError: (error) => troubles.push(error),
+  })
   const sent = partitions.map((partition) => send(producer, 't', { value, partition }))
   expect((await pass(Promise.all(sent))).map(({ partition }) => partition)).toEqual(partitions)
   expect(troubles).toEqual([])
@@ -110,7 +113,11 @@ test('a throttle beyond the request timeout is reported and duplicates nothing',
   await setQuota('producer_byte_rate', 1000)
   const troubles = []
   const client = newClient({ requestTimeoutMs: 2000 })
-  const producer = new Producer({ client, acks: 1, trouble: (error) => troubles.push(error) })
+  const producer = new Producer({
+    client,
+    acks: 1,
+    onRetriableError: (error) => troubles.push(error),
+  })
   await pass(send(producer, 't', { value: 'x'.repeat(20_000) }))
   const start = cluster.clock.monotonic()
   // Any other request on the throttled connection waits too, and does not time out.

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../base/random.ts'
+import { randomBelow, seededRandom } from '../../base/random.ts'
 import { errors } from '../../protocol/errors.ts'
 import { type Client, Producer } from '../../src/client/index.ts'
 import type { ProducerOptions } from '../../src/client/index.ts'
@@ -83,10 +83,13 @@ test.each([1, 2, 3, 4])(
     let left = 0
     const { bench, client } = await start(
       [],
-      () => left > 0 && below(random, 3) === 0 && left-- > 0,
+      () => left > 0 && randomBelow(random, 3) === 0 && left-- > 0,
     )
-    const trouble: boolean[] = []
-    const options: ProducerOptions = { client, trouble: (error) => trouble.push(error !== null) }
+    const retriableErrors: boolean[] = []
+    const options: ProducerOptions = {
+      client,
+      onRetriableError: (error) => retriableErrors.push(error !== null),
+    }
     const producer = new Producer(options)
     left = 20
     const records = Array.from({ length: 300 }, (_, i) => [`k${i % 5}`, `${i}`] as const)
@@ -100,8 +103,8 @@ test.each([1, 2, 3, 4])(
       const mine = found.filter((line) => line.startsWith(`k${key} `))
       expect(mine).toEqual(records.filter(([k]) => k === `k${key}`).map(([k, v]) => `${k} ${v}`))
     }
-    expect(trouble[0]).toBe(true)
-    expect(trouble.at(-1)).toBe(false)
+    expect(retriableErrors[0]).toBe(true)
+    expect(retriableErrors.at(-1)).toBe(false)
   },
 )
 
@@ -134,7 +137,7 @@ test.each([1, 2, 3])(
     const random = seededRandom(seed)
     const bench = await BrokerHarness.start({ set: ['num.partitions=1'] })
     let forgotten = 0
-    const network = forgetting(bench, () => below(random, 3) === 0 && ++forgotten > 0)
+    const network = forgetting(bench, () => randomBelow(random, 3) === 0 && ++forgotten > 0)
     const producer = new Producer({ client: await clientOf(bench, network) })
     const sent: Promise<(string | null)[]>[] = []
     for (let i = 0; i < 200; i++) {

@@ -4,7 +4,7 @@
 // exactly once.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { below, randomOf } from '../../base/random.ts'
+import { randomBelow, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { increasePartitions } from '../../src/client/admin.ts'
 import { Consumer, Producer } from '../../src/client/index.ts'
@@ -32,7 +32,7 @@ const idOf = (value: Uint8Array | null) => parseInt(Buffer.from(value!.subarray(
 
 async function start(seed: number) {
   const random = randomOf(seed, 'faults')
-  const pick = <Item>(items: readonly Item[]) => items[below(random, items.length)]!
+  const pick = <Item>(items: readonly Item[]) => items[randomBelow(random, items.length)]!
   let requestLimit = REQUEST_LIMITS[0]!
   const setOf = (id) => [`socket.request.max.bytes=${id === 1 ? REQUEST_LIMITS[0] : requestLimit}`]
   const set = ['quota.window.num=2', 'broker.heartbeat.interval.ms=500']
@@ -49,7 +49,10 @@ async function start(seed: number) {
         [1, 3],
         [3, 1],
       ])
-    await cluster.createTopic(topic, ...Array.from({ length: 1 + below(random, 6) }, replicas))
+    await cluster.createTopic(
+      topic,
+      ...Array.from({ length: 1 + randomBelow(random, 6) }, replicas),
+    )
     topicIds.set(topic, (await describe(topic)).topicId)
   }
   const remove = async (topic: string) => {
@@ -67,7 +70,7 @@ async function start(seed: number) {
       await create(topic)
     },
     async grow(topic) {
-      const count = (await describe(topic)).partitions.length + 1 + below(random, 2)
+      const count = (await describe(topic)).partitions.length + 1 + randomBelow(random, 2)
       await pass(increasePartitions(admin, [topic], count))
     },
     async moveLeader(topic) {
@@ -126,9 +129,9 @@ test.each(seedsOf(1, 3))(
     const sent: Sent[] = []
     const sendSome = () => {
       const bytes = pick([10, 10, 10, 60_000])
-      for (let left = below(random, 25); left > 0; left--) {
+      for (let left = randomBelow(random, 25); left > 0; left--) {
         const topic = pick(TOPICS)
-        const key = `k${below(random, 8)}`
+        const key = `k${randomBelow(random, 8)}`
         const one: Sent = { topic, id: sent.length, key, topicIds: [topicIds.get(topic)] }
         sent.push(one)
         void send(producer, topic, { key, value: `${one.id}`.padEnd(bytes) }).then(({ error }) => {
@@ -140,7 +143,7 @@ test.each(seedsOf(1, 3))(
     for (let step = 0; step < STEPS; step++) {
       sendSome()
       await cluster.pass(pick([0, 1, 30, 600]))
-      if (below(random, 6) === 0) consumer.rejoin()
+      if (randomBelow(random, 6) === 0) consumer.rejoin()
       await pick(Object.values(faults))(pick(TOPICS))
     }
     await heal()
@@ -153,7 +156,7 @@ test.each(seedsOf(1, 3))(
 
     const stored: string[] = []
     for (const topic of TOPICS) {
-      admin.forget(topic)
+      admin.invalidateTopic(topic)
       const topicId = topicIds.get(topic)
       const records = await pass(recordsOf(admin, topic))
       const ids = new Set(records.map(({ value }) => idOf(value)))

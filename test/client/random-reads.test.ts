@@ -1,7 +1,7 @@
 // Reads committed and aborted transactions in many small responses, while leaders move. A reader
 // must return exactly the committed records from its position on, whatever it has prefetched.
 import { expect, test } from 'vitest'
-import { below, randomOf } from '../../base/random.ts'
+import { randomBelow, randomOf } from '../../base/random.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { consume, Consumer, TransactionalProducer } from '../../src/client/index.ts'
 import { moveLeader } from '../../src/testing/brokers/move-leader.ts'
@@ -23,23 +23,23 @@ async function start(seed: number) {
   /** The offsets of the committed records, by partition. */
   const committed = PARTITIONS.map((): number[] => [])
   for (let transaction = 0; transaction < 30; transaction++) {
-    const sends = Array.from({ length: 1 + below(random, 9) }, () => {
+    const sends = Array.from({ length: 1 + randomBelow(random, 9) }, () => {
       const record = { timestamp: 1, key: null, value: Buffer.alloc(50) }
-      const partition = below(random, PARTITIONS.length)
+      const partition = randomBelow(random, PARTITIONS.length)
       return new Promise<[number, number]>((resolve) =>
         producer.send('t', { ...record, partition }, (_, offset) => resolve([partition, offset!])),
       )
     })
     const written = await pass(Promise.all(sends))
-    const isCommitted = below(random, 3) > 0
+    const isCommitted = randomBelow(random, 3) > 0
     await pass(isCommitted ? producer.commit() : producer.abort())
     if (isCommitted) for (const [partition, offset] of written) committed[partition]!.push(offset)
   }
   await cluster.pass(500)
   const disturb = async () => {
-    const move = { topic: 't', partition: below(random, 3), to: 1 + below(random, 2) }
-    if (below(random, 8) === 0) await pass(moveLeader(admin, move))
-    else if (below(random, 2) === 0) await cluster.pass(20)
+    const move = { topic: 't', partition: randomBelow(random, 3), to: 1 + randomBelow(random, 2) }
+    if (randomBelow(random, 8) === 0) await pass(moveLeader(admin, move))
+    else if (randomBelow(random, 2) === 0) await cluster.pass(20)
   }
   return { ...harness, random, committed, disturb }
 }
@@ -52,7 +52,9 @@ test.each(SEEDS)('Consumer follows each seek and pause (seed %i)', async (seed) 
   const expected = committed.map((offsets) => [...offsets])
   const paused = new Set<number>()
   const poll = async () => {
-    const polled = await pass(consumer.poll({ timeoutMs: 600, maxRecords: 1 + below(random, 4) }))
+    const polled = await pass(
+      consumer.poll({ timeoutMs: 600, maxRecords: 1 + randomBelow(random, 4) }),
+    )
     for (const { partition, records } of polled) {
       expect(paused).not.toContain(partition)
       const offsets = records.map(({ offset }) => offset)
@@ -65,10 +67,10 @@ test.each(SEEDS)('Consumer follows each seek and pause (seed %i)', async (seed) 
   consumer.assign(all)
   for (const one of all) consumer.seek(one, 0)
   for (let step = 0; step < 120; step++) {
-    const one = all[below(random, all.length)]!
-    const action = below(random, 6)
+    const one = all[randomBelow(random, all.length)]!
+    const action = randomBelow(random, 6)
     if (action === 0) {
-      const to = below(random, committed[one.partition]!.at(-1)!)
+      const to = randomBelow(random, committed[one.partition]!.at(-1)!)
       consumer.seek(one, to)
       expected[one.partition] = committed[one.partition]!.filter((offset) => offset >= to)
     } else if (action === 1 && paused.delete(one.partition)) consumer.resume(one)

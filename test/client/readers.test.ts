@@ -31,7 +31,7 @@ function newFollower(client: Client) {
     codecs,
     take: (_from, records) => records.forEach(({ value }) => seen.values.push(`${value}`)),
     gone: (topic) => seen.gone.push(topic),
-    trouble: ({ message }) => seen.troubles.push(message),
+    onRetriableError: ({ message }) => seen.troubles.push(message),
   })
   return { follower, seen }
 }
@@ -98,7 +98,9 @@ test('consume with `trouble` reports a broker restart and continues after it', a
   await create('t', 1)
   await write('t', 'a')
   const troubles = []
-  const patient = follow(newClient(), { trouble: (error) => troubles.push(error !== null) })
+  const patient = follow(newClient(), {
+    onRetriableError: (error) => troubles.push(error !== null),
+  })
   const impatient = follow(newClient())
   await cluster.until(() => patient.values === 'a' && impatient.values === 'a')
   await cluster.stop(1)

@@ -22,8 +22,8 @@ test('a reader explains a lower leader epoch, and then resumes', async () => {
   const { client, write, pass } = await startRestored((one) => [{ ...one, leaderEpoch: 5 }])
   await write('t', 'a')
   const reports: unknown[] = []
-  const trouble = (error) => reports.push(error?.message)
-  const reader = consume(client, 't', { codecs: new Codecs(), follow: true, trouble })
+  const onRetriableError = (error) => reports.push(error?.message)
+  const reader = consume(client, 't', { codecs: new Codecs(), follow: true, onRetriableError })
   expect((await pass(reader.next(), 35_000)).value).toHaveLength(1)
   expect(reports.slice(1)).toEqual([expect.stringMatching(/older .* 30 s/), undefined])
 })

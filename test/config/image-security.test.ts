@@ -12,7 +12,7 @@ import { rejectUnsupported } from '../../src/config/supported.ts'
 import { clientSecurity } from '../../src/security/client-security.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
-import { makeDirectory } from '../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../storage/fs/durable-directory.ts'
 import { parentOf } from '../../storage/fs/path.ts'
 import { readFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { fakeContext } from '../cli/fake-context.ts'
@@ -63,7 +63,7 @@ async function start(environment, files: Record<string, string | Buffer> = {}) {
     set: [...set.map(([name, value]) => `${name}=${value}`), `log.dirs=${DATA}`],
     prepare(fs) {
       for (const [path, bytes] of contents) {
-        makeDirectory(fs, parentOf(path))
+        createDirectory(fs, parentOf(path))
         writeFile(fs, path, bytes)
       }
     },
@@ -241,7 +241,7 @@ describe('Bitnami', () => {
       KAFKA_TLS_TYPE: 'PEM',
       KAFKA_TLS_CLIENT_AUTH: 'none',
     }
-    const { broker, authority } = ownCertificates(['localhost'], 1_700_000_000_000)
+    const { broker, caCertificate } = ownCertificates(['localhost'], 1_700_000_000_000)
     const [chain, key] = [/-----BEGIN CERT/, /-----BEGIN .*KEY/].map((begin) =>
       broker
         .split(/(?=-----BEGIN)/)
@@ -251,7 +251,7 @@ describe('Bitnami', () => {
     const config = await start(listeners, {
       '/opt/bitnami/kafka/config/certs/kafka.keystore.pem': chain,
       '/opt/bitnami/kafka/config/certs/kafka.keystore.key': key,
-      '/opt/bitnami/kafka/config/certs/kafka.truststore.pem': authority,
+      '/opt/bitnami/kafka/config/certs/kafka.truststore.pem': caCertificate,
       '/opt/bitnami/kafka/config/kafka_jaas.conf': SECRETS['/etc/kafka/secrets/broker_jaas.conf'],
     })
     expect(config.get('ssl.client.auth')).toBe('none')

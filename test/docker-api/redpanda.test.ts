@@ -364,7 +364,7 @@ pandaproxy:
   })
 
   test('serves TLS with the uploaded certificate', async () => {
-    const { authority, broker } = ownCertificates(['localhost'], Date.now())
+    const { caCertificate, broker } = ownCertificates(['localhost'], Date.now())
     const others = {
       '/tls/key.pem': createPrivateKey(broker).export({ type: 'sec1', format: 'pem' }).toString(),
       '/tls/cert.pem': broker.slice(broker.indexOf('-----BEGIN CERTIFICATE')),
@@ -374,11 +374,11 @@ pandaproxy:
     await runWithDocker(async (docker) => {
       const { portOf, error } = await withFiles(docker, { others, more })
       expect(error).toBeUndefined()
-      expect(await createTopic(portOf(9092), { ssl: { ca: [authority] } })).toMatchObject({
+      expect(await createTopic(portOf(9092), { ssl: { ca: [caCertificate] } })).toMatchObject({
         partitions: 1,
       })
       const status = await new Promise((resolve, reject) => {
-        const options = { ca: authority, agent: false }
+        const options = { ca: caCertificate, agent: false }
         httpsRequest(`https://localhost:${portOf(9644)}/`, options, (response) =>
           resolve(response.resume().statusCode),
         )

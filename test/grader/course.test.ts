@@ -120,7 +120,7 @@ test('grading continues after a failure, and reports each scenario', async () =>
     randomSeed: 7,
     keepsFiles: false,
     scenario: undefined,
-    say: () => undefined,
+    report: () => undefined,
     print: () => undefined,
   })
   expect(report).toMatchObject({ passed: false, scenario: 'fails', hint: 'Add.', randomSeed: 7 })

@@ -11,7 +11,7 @@ import { ownCertificates } from '../../src/security/local-ca.ts'
 import { bodies, buildResponse, request, World } from './kit.ts'
 import { eventually, HALF_A_HELLO, isLetGo, peerAt } from './real-peers.ts'
 
-const { broker, authority } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
+const { broker, caCertificate } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
 const [key, ...chain] = broker.match(/-----BEGIN[^]+?-----END[^\n]+/g)!
 
 async function start(options: Record<string, object | boolean> = {}) {
@@ -53,7 +53,7 @@ async function start(options: Record<string, object | boolean> = {}) {
   /** A well-behaved client that sends one request and then immediately half-closes. */
   const sendRequest = (options = {}) => {
     const requested = { isSecured: false, isClosed: false, responses: [] as string[] }
-    const socket = connectTls({ port, host: '127.0.0.1', ca: authority, ...options }, () => {
+    const socket = connectTls({ port, host: '127.0.0.1', ca: caCertificate, ...options }, () => {
       requested.isSecured = true
       socket.end(request(3, 'hello'))
     })
@@ -172,7 +172,7 @@ describe.each(['requested', 'required'])('when a client certificate is %s', (cli
   test('the certificate subject is available when the connection is admitted', async () => {
     const subjects: string[] = []
     const { sendRequest, until } = await start({
-      shows: { clientCertificate, trusted: [authority] },
+      shows: { clientCertificate, trusted: [caCertificate] },
       admit: ({ socket }) => subjects.push(new X509Certificate(socket.peerCertificate).subject),
     })
     const client = sendRequest(shown)
@@ -181,7 +181,7 @@ describe.each(['requested', 'required'])('when a client certificate is %s', (cli
   })
 
   test('rejects a certificate from another CA and logs the reason', async () => {
-    const trusted = [ownCertificates(['other'], systemClock().now()).authority]
+    const trusted = [ownCertificates(['other'], systemClock().now()).caCertificate]
     const { world, count, sendRequest, until } = await start({
       shows: { clientCertificate, trusted },
     })

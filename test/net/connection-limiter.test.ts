@@ -75,9 +75,11 @@ test('reserves 16 file descriptors for inter-node connections', () => {
     3,
   )
   const entered = (listener) =>
-    Array.from({ length: 30 }, () => count.enter('host', listener)).filter((denial) => !denial)
+    Array.from({ length: 30 }, () => count.acquireSlot('host', listener)).filter(
+      (denial) => !denial,
+    )
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([3, 16])
   // A freed reserve slot is not available to clients.
-  count.leave('host', 'NODES')
+  count.releaseSlot('host', 'NODES')
   expect([entered('CLIENTS').length, entered('NODES').length]).toEqual([0, 1])
 })

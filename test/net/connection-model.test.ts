@@ -2,7 +2,7 @@
 // pauses and resumes reading. Requests must start in the allowed order, and responses must be sent
 // in request order.
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../base/random.ts'
+import { randomBelow, seededRandom } from '../../base/random.ts'
 import type { Connection } from '../../src/net/connection.ts'
 import type { ResponseSlot } from '../../src/net/response-slot.ts'
 import { seedsOf } from '../support/seeds.ts'
@@ -41,7 +41,10 @@ async function start(seed: number): Promise<Run> {
   const random = seededRandom(seed)
   const running: Running[] = []
   let next = 0
-  const window = { windowBytes: 100 + below(random, 20_000), chunkBytes: 1 + below(random, 3000) }
+  const window = {
+    windowBytes: 100 + randomBelow(random, 20_000),
+    chunkBytes: 1 + randomBelow(random, 3000),
+  }
   const limits = { maxQueuedBytes: 500, maxUnsentBytes: 500, maxPendingRequests: 3 }
   const world = await World.start({ window, limits }, (slot, frame, from, to) => {
     const body = frame.toString('latin1', from + 2, to)
@@ -68,17 +71,17 @@ test.each(seedsOf(1000, 60))('keeps the order of requests and responses, seed %i
   const run = await start(seed)
   let number = 0
   for (let step = 0; step < 300; step++) {
-    switch (below(random, 6)) {
+    switch (randomBelow(random, 6)) {
       case 0:
       case 1: {
-        const kind = KINDS[below(random, KINDS.length)]!
-        const body = `${kind} ${number++} ${'.'.repeat(below(random, step % 20 === 0 ? 5000 : 200))}`
+        const kind = KINDS[randomBelow(random, KINDS.length)]!
+        const body = `${kind} ${number++} ${'.'.repeat(randomBelow(random, step % 20 === 0 ? 5000 : 200))}`
         run.peer.socket!.send([request(kind === 'fixed' || kind === 'skip' ? 0 : 3, body)])
         if (kind !== 'skip') run.wanted.push(body)
         break
       }
       case 2:
-        if (run.running.length > 0) respondToOne(run, below(random, run.running.length))
+        if (run.running.length > 0) respondToOne(run, randomBelow(random, run.running.length))
         break
       case 3:
         run.peer.socket!.pause()
@@ -95,7 +98,7 @@ test.each(seedsOf(1000, 60))('keeps the order of requests and responses, seed %i
   run.peer.socket!.resume()
   run.world.clock.settle()
   while (run.running.length > 0) {
-    respondToOne(run, below(random, run.running.length))
+    respondToOne(run, randomBelow(random, run.running.length))
     run.world.clock.settle()
   }
   expect(run.peer.responses()).toEqual(run.wanted)

@@ -21,7 +21,7 @@ function cutAll(cutter: FrameSplitter, pieces: readonly Buffer[]): string[] {
       frames.push(cutter.buffer.toString('latin1', cutter.start, cutter.end))
       cutter.consume()
     }
-    cutter.keep()
+    cutter.copyRemainder()
     borrowed.fill(0xdd)
   }
   return frames
@@ -91,7 +91,7 @@ test('keeps unconsumed frames and returns them after more bytes arrive', () => {
   for (const body of ['one', 'two', 'three']) {
     cutter.offer(frame(body))
     expect(cutter.next()).toBe('frame')
-    cutter.keep()
+    cutter.copyRemainder()
   }
   expect(cutter.heldBytes()).toBe(4 * 3 + 11)
   expect(cutAll(cutter, [frame('four')])).toEqual(['one', 'two', 'three', 'four'])
@@ -109,7 +109,7 @@ test.each([
     for (const piece of pieces) {
       cutter.offer(piece)
       cut = cutter.next()
-      if (piece !== pieces.at(-1)) cutter.keep()
+      if (piece !== pieces.at(-1)) cutter.copyRemainder()
     }
     expect(cut).toBe('rejected')
     const what = describeProtocol(cutter.firstBytes())
@@ -149,25 +149,25 @@ test('gives away a frame buffer only once, and only if it holds nothing else', (
     for (const chunk of chunks) {
       cutter.offer(chunk)
       if (cutter.next() === 'frame') break
-      cutter.keep()
+      cutter.copyRemainder()
     }
     const view = cutter.buffer.subarray(cutter.start, cutter.end)
     cutter.consume()
     return view
   }
   const view = receive(large.subarray(0, 900), large.subarray(900))
-  expect(cutter.giveAway(view.subarray(0, 400))).toBeUndefined()
-  expect(cutter.giveAway(Buffer.from(view))).toBeUndefined()
-  const given = cutter.giveAway(view)
+  expect(cutter.transferBuffer(view.subarray(0, 400))).toBeUndefined()
+  expect(cutter.transferBuffer(Buffer.from(view))).toBeUndefined()
+  const given = cutter.transferBuffer(view)
   expect(given?.buffer).toBe(view.buffer)
-  expect(cutter.giveAway(view)).toBeUndefined()
-  cutter.keep()
+  expect(cutter.transferBuffer(view)).toBeUndefined()
+  cutter.copyRemainder()
   // The next frame uses another buffer, so the buffer that was given away keeps its bytes.
   const next = receive(large.subarray(0, 900), large.subarray(900))
   expect(next.buffer).not.toBe(view.buffer)
   expect(view.toString()).toBe('x'.repeat(1000))
-  cutter.keep()
-  expect(cutter.giveAway(receive(large))).toBeUndefined()
+  cutter.copyRemainder()
+  expect(cutter.transferBuffer(receive(large))).toBeUndefined()
 })
 
 test('without a pool, a frame is collected in a buffer of its size that can be kept', () => {
@@ -180,10 +180,10 @@ test('without a pool, a frame is collected in a buffer of its size that can be k
     while (cutter.next() === 'frame') {
       const view = cutter.buffer.subarray(cutter.start, cutter.end)
       cutter.consume()
-      expect(cutter.giveAway(view)?.length).toBe(5004)
+      expect(cutter.transferBuffer(view)?.length).toBe(5004)
       kept.push(view)
     }
-    cutter.keep()
+    cutter.copyRemainder()
   }
   expect(kept.map(String)).toEqual(bodies)
 })

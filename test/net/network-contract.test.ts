@@ -54,7 +54,7 @@ function tcpWorld(reading: 'scratch' | 'data'): World {
 
 /** The same CA signs the certificates of both ends. */
 function tlsWorld(): World {
-  const { broker, authority } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
+  const { broker, caCertificate } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
   const [key, ...chain] = broker.match(/-----BEGIN[^]+?-----END[^\n]+/g)!
   const server = {
     tls: {
@@ -68,7 +68,7 @@ function tlsWorld(): World {
     },
     rejected: () => undefined,
   }
-  const client = { trusted: [authority], checksHost: true }
+  const client = { trusted: [caCertificate], checksHost: true }
   const world = tcpWorld('scratch')
   const { network } = world
   return {

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
-import { below, type Random, seededRandom } from '../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../base/random.ts'
 import type { Socket } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FILE_BYTES_PER_TICK, FileSendBudget } from '../../src/net/file-send-budget.ts'
@@ -68,7 +68,7 @@ async function readAll(client: NodeSocket, expected: readonly Buffer[], random: 
         reject(new Error(`other bytes between ${at} and ${at + chunk.length}`))
       }
       at += chunk.length
-      if (rest === 0 || below(random, rest) > 0) return
+      if (rest === 0 || randomBelow(random, rest) > 0) return
       client.pause()
       setImmediate(() => setImmediate(() => client.resume()))
     })
@@ -88,18 +88,18 @@ test.each(seedsOf(1, 6))(
     let told = 0
     const entries = 20
     const parts = (): (Buffer | FileRegion)[] =>
-      Array.from({ length: 1 + below(random, 5) }, () => {
-        const length = 1 + below(random, below(random, 3) === 0 ? 2 * MEGABYTE : 5000)
-        const at = below(random, material.length - length)
+      Array.from({ length: 1 + randomBelow(random, 5) }, () => {
+        const length = 1 + randomBelow(random, randomBelow(random, 3) === 0 ? 2 * MEGABYTE : 5000)
+        const at = randomBelow(random, material.length - length)
         const bytes = material.subarray(at, at + length)
         expected.push(bytes)
-        return below(random, 2) === 0 ? bytes : new FileRegion(handle, at, length, FINAL)
+        return randomBelow(random, 2) === 0 ? bytes : new FileRegion(handle, at, length, FINAL)
       })
     const responses = Array.from({ length: entries }, parts)
     const reading = readAll(client, expected, random, [0, 2, 10][seed % 3])
     for (const response of responses) {
       server.send(response, () => told++)
-      if (below(random, 3) === 0) await turn()
+      if (randomBelow(random, 3) === 0) await turn()
     }
     server.end()
     await reading

@@ -24,7 +24,7 @@ test('parses the parent, start time and full command of each process from ps out
   expect(programs.get(4711)).toEqual({
     pid: 4711,
     parent: 1,
-    begun: 'Tue Dec  1 09:02:03 2026',
+    startTime: 'Tue Dec  1 09:02:03 2026',
     command: 'python3 -u -c import sys;exec(eval(sys.stdin.readline()))',
   })
   expect(programs.size).toBe(2)

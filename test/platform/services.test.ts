@@ -16,7 +16,8 @@ const FILES = [
 ]
 const exists = (file) => FILES.some((name) => file === `/shop/${name}`)
 const nameOf = (command, words?) =>
-  entryPointOf({ pid: 1, parent: 0, begun: '', directory: '/shop', command, words }, exists)?.name
+  entryPointOf({ pid: 1, parent: 0, startTime: '', directory: '/shop', command, words }, exists)
+    ?.name
 
 test.each([
   ['node -r ./tracing.js billing.js --password Secret', 'billing'],

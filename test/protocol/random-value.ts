@@ -1,7 +1,7 @@
 // Generates random values for any message, in the form that decoding a given version returns.
 // Fields that the version lacks have their default.
 import type { Random } from '../../base/random.ts'
-import { below } from '../../base/random.ts'
+import { randomBelow } from '../../base/random.ts'
 import type { Kind, Member } from '../../protocol/schema/kind.ts'
 import { isPresent } from '../../protocol/schema/kind.ts'
 import type { Message } from '../../protocol/schema/message.ts'
@@ -20,8 +20,8 @@ function randomStruct(random: Random, members: readonly Member[], version: numbe
 
 function randomField(random: Random, member: Member, version: number): unknown {
   const byDefault = member.default === undefined ? member.kind.zero() : member.default
-  if (!isPresent(member, version) || below(random, 8) === 0) return byDefault
-  if (version >= member.nullableFrom && below(random, 4) === 0) return null
+  if (!isPresent(member, version) || randomBelow(random, 8) === 0) return byDefault
+  if (version >= member.nullableFrom && randomBelow(random, 4) === 0) return null
   return randomOf(random, member.kind, version)
 }
 
@@ -29,7 +29,8 @@ function randomOf(random: Random, kind: Kind, version: number): unknown {
   if (kind.type.startsWith('[]')) {
     const members = kind.members()
     const item = kind.type.slice(2)
-    const many = below(random, 40) === 0 && members === undefined ? 200 : below(random, 4)
+    const many =
+      randomBelow(random, 40) === 0 && members === undefined ? 200 : randomBelow(random, 4)
     return Array.from({ length: many }, () =>
       members === undefined ? scalar(random, item) : randomStruct(random, members, version),
     )
@@ -45,7 +46,7 @@ function scalar(random: Random, type: string): unknown {
 }
 
 const SCALARS: Readonly<Record<string, (random: Random) => unknown>> = {
-  bool: (random) => below(random, 2) === 1,
+  bool: (random) => randomBelow(random, 2) === 1,
   int8: (random) => (random.uint32() << 24) >> 24,
   int16: (random) => (random.uint32() << 16) >> 16,
   uint16: (random) => random.uint32() & 0xffff,
@@ -55,12 +56,14 @@ const SCALARS: Readonly<Record<string, (random: Random) => unknown>> = {
   float64: (random) => random.float() * 1e9 - 5e8,
   uuid: (random) => Buffer.from(random.bytes(16)).toString('base64url'),
   string: randomString,
-  bytes: (random) => Buffer.from(random.bytes(below(random, 9) === 0 ? 300 : below(random, 9))),
-  records: (random) => Buffer.from(random.bytes(below(random, 9) === 0 ? 300 : below(random, 9))),
+  bytes: (random) =>
+    Buffer.from(random.bytes(randomBelow(random, 9) === 0 ? 300 : randomBelow(random, 9))),
+  records: (random) =>
+    Buffer.from(random.bytes(randomBelow(random, 9) === 0 ? 300 : randomBelow(random, 9))),
 }
 
 function randomLong(random: Random): number {
-  const high = below(random, 3) === 0 ? (random.uint32() & 0x3fffff) - 0x200000 : 0
+  const high = randomBelow(random, 3) === 0 ? (random.uint32() & 0x3fffff) - 0x200000 : 0
   return high * 2 ** 32 + random.uint32()
 }
 
@@ -76,7 +79,8 @@ const ALPHABETS = [
  * occur.
  */
 function randomString(random: Random): string {
-  const letters = ALPHABETS[below(random, ALPHABETS.length)]!
-  const length = below(random, 10) === 0 ? 35 + below(random, 100) : below(random, 12)
-  return Array.from({ length }, () => letters[below(random, letters.length)]!).join('')
+  const letters = ALPHABETS[randomBelow(random, ALPHABETS.length)]!
+  const length =
+    randomBelow(random, 10) === 0 ? 35 + randomBelow(random, 100) : randomBelow(random, 12)
+  return Array.from({ length }, () => letters[randomBelow(random, letters.length)]!).join('')
 }

@@ -7,7 +7,9 @@ const NAMES = ['localhost', 'my-laptop', '127.0.0.1', '::1', '2001:db8::7:0:1']
 test('the broker certificate is signed by the CA and valid only for the given names', () => {
   const now = Date.UTC(2026, 5, 1)
   const made = ownCertificates(NAMES, now)
-  const [authority, broker] = [made.authority, made.broker].map((pem) => new X509Certificate(pem))
+  const [authority, broker] = [made.caCertificate, made.broker].map(
+    (pem) => new X509Certificate(pem),
+  )
   expect(broker.checkIssued(authority)).toBe(true)
   expect(broker.verify(authority.publicKey)).toBe(true)
   expect(broker.checkPrivateKey(createPrivateKey(made.broker))).toBe(true)
@@ -21,6 +23,6 @@ test('the broker certificate is signed by the CA and valid only for the given na
 })
 
 test('supports expiry dates after 2049, which need four-digit years', () => {
-  const { authority } = ownCertificates(['localhost'], Date.UTC(2045, 0, 1))
-  expect(new X509Certificate(authority).validTo).toContain('2054')
+  const { caCertificate } = ownCertificates(['localhost'], Date.UTC(2045, 0, 1))
+  expect(new X509Certificate(caCertificate).validTo).toContain('2054')
 })

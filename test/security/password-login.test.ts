@@ -15,20 +15,23 @@ describe.each(['SCRAM-SHA-256', 'SCRAM-SHA-512'] as const)('with PLAIN and %s', 
   const login = new PasswordLogin({ plain, scram: new Map([[mechanism, find]]) }, random)
 
   test('accepts the password of either mechanism', () => {
-    expect(login.isRight('ann', 'plain')).toBe(true)
-    expect(login.isRight('ann', 'scram')).toBe(true)
-    expect(login.isRight('bob', 'bob')).toBe(true)
-    expect(login.isRight('bob', 'plain')).toBe(false)
-    expect(login.isRight('ann', '')).toBe(false)
-    expect(login.isRight('eve', 'plain')).toBe(false)
-    expect(login.isRight('eve', '')).toBe(false)
+    expect(login.isValidPassword('ann', 'plain')).toBe(true)
+    expect(login.isValidPassword('ann', 'scram')).toBe(true)
+    expect(login.isValidPassword('bob', 'bob')).toBe(true)
+    expect(login.isValidPassword('bob', 'plain')).toBe(false)
+    expect(login.isValidPassword('ann', '')).toBe(false)
+    expect(login.isValidPassword('eve', 'plain')).toBe(false)
+    expect(login.isValidPassword('eve', '')).toBe(false)
   })
 
   test('rejects a password that was changed or deleted', () => {
-    expect(login.isRight('bob', 'bob')).toBe(true)
+    expect(login.isValidPassword('bob', 'bob')).toBe(true)
     credentials.set('bob', credentialOf(mechanism, 'new', random))
-    expect([login.isRight('bob', 'bob'), login.isRight('bob', 'new')]).toEqual([false, true])
+    expect([login.isValidPassword('bob', 'bob'), login.isValidPassword('bob', 'new')]).toEqual([
+      false,
+      true,
+    ])
     credentials.delete('bob')
-    expect(login.isRight('bob', 'new')).toBe(false)
+    expect(login.isValidPassword('bob', 'new')).toBe(false)
   })
 })

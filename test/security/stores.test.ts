@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs'
 import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:crypto'
 import { describe, expect, test } from 'vitest'
-import { octets, parseValue, part } from '../../src/security/asn1.ts'
-import { tagged, oid } from '../../src/security/der.ts'
+import { octets, parseValue, elementAt } from '../../src/security/asn1.ts'
+import { encodeTagged, oid } from '../../src/security/der.ts'
 import { readPem, readStore } from '../../src/security/stores.ts'
 
 const read = (name) => readFileSync(new URL(`stores/${name}`, import.meta.url))
@@ -75,16 +75,16 @@ function inPieces(store) {
   const open = (tag, ...parts) => Buffer.concat([Buffer.of(tag, 0x80), ...parts, Buffer.of(0, 0)])
   const { parts } = parseValue(store)
   const [version, safe, checksum] = parts
-  const content = octets(part(part(safe, 1), 0))
+  const content = octets(elementAt(elementAt(safe, 1), 0))
   const pieces = []
   for (let at = 0; at < content.length; at += 1000) {
-    pieces.push(tagged(0x04, content.subarray(at, at + 1000)))
+    pieces.push(encodeTagged(0x04, content.subarray(at, at + 1000)))
   }
   return open(
     0x30,
-    tagged(version.tag, version.content),
+    encodeTagged(version.tag, version.content),
     open(0x30, oid('1.2.840.113549.1.7.1'), open(0xa0, open(0x24, ...pieces))),
-    tagged(checksum.tag, checksum.content),
+    encodeTagged(checksum.tag, checksum.content),
   )
 }
 

@@ -56,7 +56,7 @@ function listenerWith(set, keys: unknown[] = [jwkOf(EC, { kid: 'k' })]) {
   })
   const authenticate = (token) =>
     new Promise((resolve) => {
-      listener.begin('OAUTHBEARER').step(oauthBearerToken(token), (step) => {
+      listener.startExchange('OAUTHBEARER').step(oauthBearerToken(token), (step) => {
         resolve(step.kind === 'done' ? step.name : `rejected: ${step.reason}`)
       })
     })

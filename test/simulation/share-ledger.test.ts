@@ -4,7 +4,7 @@ import { ShareLedger, type ShareLedgerOptions } from '../../src/simulation/check
 
 const LOCK_MS = 1000
 const partition = { leaderEpoch: 1, log: { logEndOffset: 8 } }
-const node = { parts: { partitions: { held: () => partition } } }
+const node = { parts: { partitions: { localReplica: () => partition } } }
 const image = { leader: 1, leaderEpoch: 1 }
 
 let now: number
@@ -41,7 +41,7 @@ function give(stay, count = 1): void {
 }
 
 function say(stay, said): void {
-  const fates = [{ partition: 0, offset: 7, said }]
+  const fates = [{ partition: 0, offset: 7, acknowledgeType: said }]
   ledger.speaks(stay, fates)
   ledger.settled(fates, new Set([0]))
   now += 10
@@ -140,7 +140,7 @@ test('lost responses count as possible deliveries only for records available at 
 test('a record whose acknowledgement was rejected is missing until it is persisted as done', () => {
   const a = ledger.begin(1)
   give(a)
-  ledger.speaks(a, [{ partition: 0, offset: 7, said: 'accept' }])
+  ledger.speaks(a, [{ partition: 0, offset: 7, acknowledgeType: 'accept' }])
   startsAt(7)
   expect(ledger.missing(storedAt(7))).toBe(
     'v (t-0, offset 7) is not finished and is not being delivered',

@@ -2,7 +2,7 @@
 // restart. Acknowledged records must be present exactly once and in order, deleted topics must stay
 // deleted, and committed offsets must never go backwards.
 import { expect } from 'vitest'
-import { below, type Random, seededRandom } from '../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../base/random.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../protocol/api/08-offset-commit.ts'
@@ -95,11 +95,11 @@ export class CrashModel {
    * state.
    */
   async round(): Promise<void> {
-    for (let count = 1 + below(this.#random, 8); count > 0; count--) this.#sendSomething()
+    for (let count = 1 + randomBelow(this.#random, 8); count > 0; count--) this.#sendSomething()
     this.#run()
     for (const inFlight of this.#inFlight.splice(0)) inFlight.settled()
     this.#crash()
-    while (below(this.#random, 3) === 0) await this.#killWhileStarting()
+    while (randomBelow(this.#random, 3) === 0) await this.#killWhileStarting()
     await this.#harness.start()
     this.#producer = this.#harness.link()
     this.#committer = this.#harness.link()
@@ -115,14 +115,14 @@ export class CrashModel {
    */
   #run(): void {
     const { clock } = this.#harness
-    const how = below(this.#random, 5)
+    const how = randomBelow(this.#random, 5)
     if (how === 0) return this.#harness.settle()
     if (how === 1) {
-      this.#killAfter(below(this.#random, 30))
+      this.#killAfter(randomBelow(this.#random, 30))
       return this.#harness.settle()
     }
     if (how === 2) {
-      this.#failOnce(below(this.#random, 30))
+      this.#failOnce(randomBelow(this.#random, 30))
       this.#harness.advance(10_000)
       // Every request on an open connection must have received a response.
       for (const { link, sent } of this.#inFlight) {
@@ -130,13 +130,13 @@ export class CrashModel {
       }
       return
     }
-    for (let turns = below(this.#random, 16); turns > 0; turns--) clock.runTick()
+    for (let turns = randomBelow(this.#random, 16); turns > 0; turns--) clock.runTick()
   }
 
   #crash(): void {
     this.crashes++
     if (this.#end === 'kill') return this.#harness.crash()
-    const any = (): Survival => SURVIVALS[below(this.#random, SURVIVALS.length)]!
+    const any = (): Survival => SURVIVALS[randomBelow(this.#random, SURVIVALS.length)]!
     // All files of the topic survive in the same way. Losing data from one segment but keeping a
     // later one would leave a gap, as it would in Apache Kafka.
     const ofRecords = any()
@@ -146,7 +146,7 @@ export class CrashModel {
   }
 
   async #killWhileStarting(): Promise<void> {
-    this.#killAfter(below(this.#random, 80))
+    this.#killAfter(randomBelow(this.#random, 80))
     const [outcome] = await Promise.allSettled([this.#harness.start()])
     // The start fails if it reaches the fatal operation, but it must never hang.
     if (outcome.status === 'rejected') expect(outcome.reason).not.toHaveProperty('matcherResult')
@@ -156,7 +156,7 @@ export class CrashModel {
   #killAfter(operations: number): void {
     const { files } = this.#harness
     const last = files.operations.length + operations
-    const bytes = below(this.#random, 100)
+    const bytes = randomBelow(this.#random, 100)
     files.decide(({ index }) => (index >= last ? { kind: 'die', bytes } : undefined))
   }
 
@@ -164,24 +164,24 @@ export class CrashModel {
   #failOnce(operations: number): void {
     const { files } = this.#harness
     const at = files.operations.length + operations
-    const code = below(this.#random, 2) === 0 ? 'EIO' : 'ENOSPC'
+    const code = randomBelow(this.#random, 2) === 0 ? 'EIO' : 'ENOSPC'
     files.decide(({ index }) => (index === at ? { kind: 'fail', code } : undefined))
   }
 
   #sendSomething(): void {
-    const choice = below(this.#random, 10)
-    if (choice < 5) this.#produce(below(this.#random, PARTITIONS))
+    const choice = randomBelow(this.#random, 10)
+    if (choice < 5) this.#produce(randomBelow(this.#random, PARTITIONS))
     else if (choice < 7) this.#commit()
-    else this.#createOrDelete(NAMES[below(this.#random, NAMES.length)]!)
+    else this.#createOrDelete(NAMES[randomBelow(this.#random, NAMES.length)]!)
   }
 
   #produce(partition: number): void {
     const open = this.#open[partition]!
     const all = this.#sent[partition]!
     if (open.length >= MAX_IN_FLIGHT) return
-    const count = 1 + below(this.#random, 3)
+    const count = 1 + randomBelow(this.#random, 3)
     const values = Array.from({ length: count }, (_, i) => `${partition}:${all.length + i}`)
-    const acks = below(this.#random, 2) === 0 ? 1 : -1
+    const acks = randomBelow(this.#random, 2) === 0 ? 1 : -1
     const batch = { sequence: all.length, values, acks }
     all.push(...values)
     open.push(batch)

@@ -42,7 +42,7 @@ export function issue(name: string, options: CertificateOptions = {}): Issued {
       : generateKeyPairSync('rsa', { modulusLength: bits })
   const signer = by?.privateKey ?? privateKey
   const kind = signer.asymmetricKeyType
-  const parameters = kind === 'rsa' ? [der.tagged(0x05)] : []
+  const parameters = kind === 'rsa' ? [der.encodeTagged(0x05)] : []
   const algorithm = der.sequence(der.oid(ALGORITHMS[`${kind} ${digest}`]!), ...parameters)
   const spki = publicKey.export({ type: 'spki', format: 'der' })
   const content = der.sequence(
@@ -64,7 +64,7 @@ export function issue(name: string, options: CertificateOptions = {}): Issued {
 }
 
 function commonName(name: string): Buffer {
-  return der.sequence(der.tagged(0x31, der.sequence(der.oid('2.5.4.3'), der.text(name))))
+  return der.sequence(der.encodeTagged(0x31, der.sequence(der.oid('2.5.4.3'), der.text(name))))
 }
 
 function extensions(options: CertificateOptions): Buffer[] {
@@ -74,8 +74,8 @@ function extensions(options: CertificateOptions): Buffer[] {
   if (isAuthority) return [extension('2.5.29.19', der.booleanValue(true))]
   const names = hosts.map((host) =>
     /^[\d.]+$/.test(host)
-      ? der.tagged(0x87, Buffer.from(host.split('.').map(Number)))
-      : der.tagged(0x82, Buffer.from(host)),
+      ? der.encodeTagged(0x87, Buffer.from(host.split('.').map(Number)))
+      : der.encodeTagged(0x82, Buffer.from(host)),
   )
   const purposes = [extension('2.5.29.37', der.oid('1.3.6.1.5.5.7.3.1'))]
   return [extension('2.5.29.17', ...names), ...(options.isOnlyForServers === true ? purposes : [])]

@@ -10,7 +10,7 @@ import {
   lz4EncodeBlock,
   lz4HashTable,
 } from './lz4-block.ts'
-import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
+import { type CodecFault, type Decoding, decodeAll, type Scratch } from './scratch.ts'
 import { xxh32 } from './xxh32.ts'
 
 const FRAME_MAGIC = 0x184d_2204
@@ -31,7 +31,7 @@ const WRITTEN_BLOCK_BYTES = 64 * 1024
 const WINDOW_BYTES = 64 * 1024
 
 export function lz4Decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-  return decodeWhole(lz4Blocks(bytes, scratch), scratch)
+  return decodeAll(lz4Blocks(bytes, scratch), scratch)
 }
 
 export function* lz4Blocks(bytes: Uint8Array, scratch: Scratch): Decoding {

@@ -103,7 +103,7 @@ export class Scratch {
 }
 
 /** Runs a decoder to completion, and returns its output or an error name. */
-export function decodeWhole(decoding: Decoding, scratch: Scratch): Uint8Array | CodecFault {
+export function decodeAll(decoding: Decoding, scratch: Scratch): Uint8Array | CodecFault {
   for (let end = 0; ;) {
     const step = decoding.next(0)
     if (step.done === true) return step.value ?? scratch.bytes.subarray(0, end)

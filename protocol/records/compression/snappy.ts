@@ -4,7 +4,7 @@
 //
 // xerial: 82 53 4e 41 50 50 59 00, int32 version, int32 oldest reader; { int32 length, block }
 import { int32At, putInt32 } from '../int.ts'
-import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
+import { type CodecFault, type Decoding, decodeAll, type Scratch } from './scratch.ts'
 import {
   type SnappyBlock,
   snappyBlockBound,
@@ -26,7 +26,7 @@ const WRITTEN_BLOCK_BYTES = 32 * 1024
 const STEP_BYTES = 128 * 1024
 
 export function snappyDecompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-  return decodeWhole(snappyBlocks(bytes, scratch), scratch)
+  return decodeAll(snappyBlocks(bytes, scratch), scratch)
 }
 
 export function* snappyBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {

@@ -67,7 +67,7 @@ export class ZstdBlockDecoder {
   #literals: Uint8Array = this.#decoded
   #literalAt = 0
   #literalEnd = 0
-  #repeated: [number, number, number] = [1, 4, 8]
+  #repeatOffsets: [number, number, number] = [1, 4, 8]
 
   /** Starts a new frame, discarding the tables and repeat offsets of the previous one. */
   reset(): void {
@@ -75,7 +75,7 @@ export class ZstdBlockDecoder {
     this.#literalLengths.log = -1
     this.#offsets.log = -1
     this.#matchLengths.log = -1
-    this.#repeated = [1, 4, 8]
+    this.#repeatOffsets = [1, 4, 8]
   }
 
   /**
@@ -158,7 +158,7 @@ export class ZstdBlockDecoder {
     }
     this.#useDecoded(size)
     const stream = { bytes, start: at, end: sectionEnd, out: this.#decoded, from: 0, to: size }
-    const good = format === 0 ? this.#huffman.decode(stream) : this.#fourStreams(stream)
+    const good = format === 0 ? this.#huffman.decode(stream) : this.#decodeFourStreams(stream)
     return good ? sectionEnd : -1
   }
 
@@ -166,7 +166,7 @@ export class ZstdBlockDecoder {
    * Decodes a jump table of three sizes and then four Huffman streams, each with a quarter of the
    * literals.
    */
-  #fourStreams(all: HuffmanStream): boolean {
+  #decodeFourStreams(all: HuffmanStream): boolean {
     const { bytes, start, end, to } = all
     const quarter = (to + 3) >> 2
     if (end - start < 6 || quarter * 3 > to) return false
@@ -206,7 +206,7 @@ export class ZstdBlockDecoder {
     let offsetState = bitsAt(words, start, (left -= offsets.log), offsets.log)
     let matchState = bitsAt(words, start, (left -= matches.log), matches.log)
     const literals = this.#literals
-    const repeated = this.#repeated
+    const repeated = this.#repeatOffsets
     let literalAt = this.#literalAt
     let o = block.outAt
     for (let i = 1; ; i++) {

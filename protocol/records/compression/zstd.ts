@@ -4,7 +4,7 @@
 // 22.15 and later), `decompress` passes it any single frame of at least NATIVE_FROM_BYTES, after
 // the same header checks.
 import { uintLeAt } from '../../../base/little-endian.ts'
-import { type CodecFault, type Decoding, decodeWhole, type Scratch } from './scratch.ts'
+import { type CodecFault, type Decoding, decodeAll, type Scratch } from './scratch.ts'
 import { ZSTD_BLOCK_BYTES, type ZstdBlock, ZstdBlockDecoder } from './zstd-block.ts'
 import { zstdEncode } from './zstd-encode.ts'
 import { nativeZstdCompress, nativeZstdDecompress } from './zstd-native.ts'
@@ -55,12 +55,12 @@ export class ZstdDecoder {
       const result = nativeZstdDecompress(bytes, scratch.maxBytes)
       if (result !== undefined) return result
     }
-    return this.portable(bytes, scratch)
+    return this.decompressPortable(bytes, scratch)
   }
 
   /** Like `decompress`, but never uses node:zlib. */
-  portable(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-    return decodeWhole(this.blocks(bytes, scratch), scratch)
+  decompressPortable(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
+    return decodeAll(this.blocks(bytes, scratch), scratch)
   }
 
   *blocks(bytes: Uint8Array, scratch: Scratch): Decoding {

@@ -18,7 +18,7 @@ import { describeNodes } from './nodes.ts'
 import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { generateSample } from './sample.ts'
-import { live, outcomes, recordsPage, wholeRecord } from './records.ts'
+import { live, outcomes, recordsPage, readFullRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
@@ -66,7 +66,7 @@ export const calls: CallTable = {
   emptyTopic,
   copyRecords,
   records: recordsPage,
-  record: wholeRecord,
+  record: readFullRecord,
   outcomes,
   live,
   search,

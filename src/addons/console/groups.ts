@@ -95,11 +95,11 @@ export async function getGroupStats(
     session,
     found.flatMap(({ topics }) => topics),
   )
-  const figures = found.map(async ({ own, ...group }) => ({
+  const stats = found.map(async ({ own, ...group }) => ({
     ...group,
     ...totalOf(await lagsIn(session, group.topics, own, logs)),
   }))
-  return Promise.all(figures)
+  return Promise.all(stats)
 }
 
 function topicsOf(places: GroupPositions, members: readonly DescribedMember[] = []): string[] {

@@ -210,5 +210,5 @@ async function recover(
   const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
   scan.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
   if (!error.isRetriable || !(await scan.backoff.wait())) throw error
-  client.forget(topic)
+  client.invalidateTopic(topic)
 }

@@ -15,7 +15,7 @@ const MAX_TEXT_BYTES = 1024
 const MAX_HEX_BYTES = 128
 const MAX_HEADERS = 50
 /** Truncation can split a UTF-8 character, leaving up to this many of its bytes at the end. */
-const MAX_CUT_BYTES = 3
+const MAX_PARTIAL_CHARACTER_BYTES = 3
 
 export function rowOf(record: PlacedRecord, decoding?: RecordDecoder): RecordRow {
   const decoded = decoding?.record(record)
@@ -64,8 +64,8 @@ function inText(bytes: Uint8Array): ContentPreview | undefined {
   if (length <= MAX_TEXT_BYTES) {
     if (isUtf8(bytes)) return { text: textOf(bytes), bytes: length }
   } else {
-    for (let cut = 0; cut <= MAX_CUT_BYTES; cut++) {
-      const head = bytes.subarray(0, MAX_TEXT_BYTES - cut)
+    for (let dropped = 0; dropped <= MAX_PARTIAL_CHARACTER_BYTES; dropped++) {
+      const head = bytes.subarray(0, MAX_TEXT_BYTES - dropped)
       if (isUtf8(head)) return { text: textOf(head), bytes: length, isCut: true }
     }
   }

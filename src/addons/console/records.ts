@@ -119,7 +119,7 @@ async function withOutcomes(
   })
 }
 
-export async function wholeRecord(
+export async function readFullRecord(
   session: ClusterSession,
   { topic, partition, offset, decoders }: RecordLocation & WithDecoders,
 ): Promise<FullRecord> {
@@ -134,7 +134,7 @@ export async function wholeRecord(
       until: new Map([[partition, offset + 1]]),
       count: 1,
       row: (record) => ({
-        ...whole(record),
+        ...toFullRecord(record),
         ...(decoders && { decoded: decoding.record(record) }),
       }),
     }),
@@ -150,7 +150,7 @@ export async function wholeRecord(
   )
 }
 
-export function whole(record: PlacedRecord): FullRecord {
+export function toFullRecord(record: PlacedRecord): FullRecord {
   const { partition, offset, timestamp, key, value, headers } = record
   return {
     partition,

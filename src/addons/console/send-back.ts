@@ -5,7 +5,7 @@ import { deadLetterOf, MAX_SENT_BACK, originalHeaders } from './dead-letter.ts'
 import { ConsoleError } from './errors.ts'
 import { outgoing } from './produce.ts'
 import type { RecordLocation, SendBackRequest, WriteResult } from './record-contract.ts'
-import { whole } from './records.ts'
+import { toFullRecord } from './records.ts'
 import { writeInOrder } from './write-in-order.ts'
 
 /** Writes nothing unless all records are committed dead letters from the topic `to`. */
@@ -35,7 +35,7 @@ async function originalOf(
     from: new Map([[partition, offset]]),
     until: new Map([[partition, offset + 1]]),
     count: 1,
-    row: (record) => ({ ...whole(record), transaction: record.transaction ?? 'committed' }),
+    row: (record) => ({ ...toFullRecord(record), transaction: record.transaction ?? 'committed' }),
   })
   const [record] = rows
   const name = `The record at offset ${offset} of ${topic}-${partition}`

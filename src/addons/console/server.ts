@@ -4,7 +4,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
+import { endResponse, disconnectSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { addressOf, ClusterSession, type ConsoleOptions } from './cluster-session.ts'
 import { calls } from './calls.ts'
@@ -148,7 +148,7 @@ async function handleApiCall(
     )
   }
   const requested = await bodyOf(request, response)
-  const signal = goneSignal(request, response)
+  const signal = disconnectSignal(request, response)
   const call = calls[name as keyof Calls] as (
     session: ClusterSession,
     requested: unknown,

@@ -9,7 +9,7 @@ import {
   type OutgoingRecord,
   partitionOfKey,
   produce,
-  type Produced,
+  type ProduceResult,
 } from '../../client/index.ts'
 import { estimatedSize } from '../../client/produce.ts'
 import type { ProducedTo, WriteFailure, WriteResult } from './contract.ts'
@@ -77,7 +77,7 @@ async function writeQueue(client: Client, topic: string, queue: Numbered[]): Pro
     const batch = batchAt(queue, at, max)
     try {
       const [{ partition, baseOffset: offset, count }] = (await produce(client, topic, batch)) as [
-        Produced,
+        ProduceResult,
       ]
       written.push({ partition, offset, count })
       at += batch.length

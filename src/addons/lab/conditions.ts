@@ -30,15 +30,15 @@ import { standardCheck } from './old-spellings.ts'
 /** The result of a check, or an error message if the check is not recognized. */
 export type Verdict = boolean | { readonly problem: string }
 
-export function holds(sentence: string, view: View): Verdict {
-  const standard = standardCheck(sentence)
+export function holds(condition: string, view: View): Verdict {
+  const standard = standardCheck(condition)
   for (const [form, test] of FORMS) {
     const found = form.exec(standard)
     if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
   }
   return {
     problem:
-      `Unknown check “${sentence}”. ` +
+      `Unknown check “${condition}”. ` +
       'See docs/reference/lesson-files.md for the supported checks.',
   }
 }

@@ -74,8 +74,9 @@ export function processingStatusOf(
   place: string,
   { times, heldBy }: WorkRow,
 ): ProcessingStatus {
-  const cut = place.lastIndexOf('/')
-  const isCommitted = Number(place.slice(cut + 1)) < (view.offsets.get(place.slice(0, cut)) ?? 0)
+  const slashAt = place.lastIndexOf('/')
+  const isCommitted =
+    Number(place.slice(slashAt + 1)) < (view.offsets.get(place.slice(0, slashAt)) ?? 0)
   if (times > 0) return isCommitted ? 'settled' : 'ahead'
   if (!isCommitted) return 'held'
   const isHeld = [...view.clients.values()].some((one) => one.name === heldBy && isAlive(one))

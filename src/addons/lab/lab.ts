@@ -67,7 +67,7 @@ interface Reader {
 export class Lab {
   readonly #setup: Setup
   readonly #cluster: Cluster
-  readonly #book = new TableStore()
+  readonly #tableStore = new TableStore()
   readonly #observer: Observer
   readonly #disks: readonly DiskObserver[]
   readonly #traffic: Traffic
@@ -81,24 +81,24 @@ export class Lab {
   #admin: TopicAdmin | undefined
   #requests = 0
   #events = 0
-  #beganAt = 0
+  #startedAt = 0
 
   private constructor(setup: Setup) {
     this.#setup = setup
     const { seed, settings = [] } = setup
     this.#cluster = new Cluster({ nodes: NODES.length, seed, set: [...SETTINGS, ...settings] })
     this.#cluster.wires.delayMs = delayMs
-    this.#observer = new Observer(this.#cluster, this.#book, NODES)
-    this.#disks = NODES.map((id) => new DiskObserver(this.#cluster, this.#book, id))
+    this.#observer = new Observer(this.#cluster, this.#tableStore, NODES)
+    this.#disks = NODES.map((id) => new DiskObserver(this.#cluster, this.#tableStore, id))
     const controllers = new Set(NODES.map(controllerPort))
     this.#traffic = new Traffic(this.#cluster.wires, {
       isQuorum: (port) => controllers.has(port),
       sent: (message) => {
-        const at = this.#sinceBegin(message.sentAt)
-        const due = message.due === null ? null : this.#sinceBegin(message.due)
-        this.#book.set('messages', String(message.id), { ...message, sentAt: at, due })
+        const at = this.#sinceStart(message.sentAt)
+        const due = message.due === null ? null : this.#sinceStart(message.due)
+        this.#tableStore.set('messages', String(message.id), { ...message, sentAt: at, due })
       },
-      ended: (id) => this.#book.set('messages', String(id), undefined),
+      ended: (id) => this.#tableStore.set('messages', String(id), undefined),
     })
   }
 
@@ -114,7 +114,7 @@ export class Lab {
 
   /** Virtual milliseconds since the run began. */
   get now(): number {
-    return this.#sinceBegin(this.#cluster.clock.monotonic())
+    return this.#sinceStart(this.#cluster.clock.monotonic())
   }
 
   get events(): number {
@@ -122,20 +122,20 @@ export class Lab {
   }
 
   get view(): View {
-    return this.#book.view
+    return this.#tableStore.view
   }
 
   /** The virtual time of the next scheduled event. */
   get nextAt(): number {
-    return this.#sinceBegin(this.#cluster.clock.nextAlarm() ?? Infinity)
+    return this.#sinceStart(this.#cluster.clock.nextAlarm() ?? Infinity)
   }
 
   /**
    * Returns the initial state as an event that creates every row. Later events carry only changes.
    */
   begin(): LabEvent {
-    this.#book.takeChanges()
-    return { number: this.#events, at: this.now, changes: this.#book.everything() }
+    this.#tableStore.takeChanges()
+    return { number: this.#events, at: this.now, changes: this.#tableStore.everything() }
   }
 
   /** Executes the next event. */
@@ -174,8 +174,8 @@ export class Lab {
     return this.#traffic.decode(message)
   }
 
-  #sinceBegin(time: number): number {
-    return time - this.#beganAt
+  #sinceStart(time: number): number {
+    return time - this.#startedAt
   }
 
   #observe(): void {
@@ -186,7 +186,7 @@ export class Lab {
   #played(act?: Action): LabEvent {
     this.#events++
     this.#observe()
-    const changes = this.#book.takeChanges()
+    const changes = this.#tableStore.takeChanges()
     return { number: this.#events, at: this.now, changes, ...(act === undefined ? {} : { act }) }
   }
 
@@ -204,10 +204,10 @@ export class Lab {
         })
     }
     await this.#until(() => left === 0)
-    const isWhole = (): boolean =>
+    const isHealthy = (): boolean =>
       this.#cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
-    await this.#until(isWhole)
-    this.#beganAt = this.#cluster.clock.monotonic()
+    await this.#until(isHealthy)
+    this.#startedAt = this.#cluster.clock.monotonic()
   }
 
   async #until(isTrue: () => boolean): Promise<void> {
@@ -246,11 +246,12 @@ export class Lab {
       case 'cut':
       case 'mend':
         this.#cluster.wires[act.do === 'cut' ? 'cut' : 'restore'](act.from, act.to)
-        this.#book.set('cuts', `${act.from}>${act.to}`, act.do === 'cut' ? true : undefined)
+        this.#tableStore.set('cuts', `${act.from}>${act.to}`, act.do === 'cut' ? true : undefined)
         return
       case 'lose': {
-        const message = this.#book.get('messages', String(act.message))
-        if (this.#traffic.lose(act.message)) this.#book.set('lost', String(act.message), message)
+        const message = this.#tableStore.get('messages', String(act.message))
+        if (this.#traffic.lose(act.message))
+          this.#tableStore.set('lost', String(act.message), message)
         return
       }
       case 'create':
@@ -271,7 +272,7 @@ export class Lab {
 
   #find(replica: string, offset: number): void {
     const lookup = lookUp(this.view, filesOf(this.view, replica).filter(isSegment), offset)
-    if (lookup !== undefined) this.#book.set('found', `${replica}/${offset}`, true)
+    if (lookup !== undefined) this.#tableStore.set('found', `${replica}/${offset}`, true)
   }
 
   #doTo(id: number, what: NodeAction): void {
@@ -297,9 +298,9 @@ export class Lab {
           ? { kind: 'fail', code: 'ENOSPC' }
           : undefined,
       )
-      const row = this.#book.get('nodes', String(id))
+      const row = this.#tableStore.get('nodes', String(id))
       if (row !== undefined) {
-        this.#book.set('nodes', String(id), { ...row, diskIsFull: what === 'fill' })
+        this.#tableStore.set('nodes', String(id), { ...row, diskIsFull: what === 'fill' })
       }
     }
   }
@@ -313,7 +314,7 @@ export class Lab {
   #write(act: Extract<Action, { readonly do: 'write' }>): void {
     const { id, client } = this.#process(PRODUCER, 'producer')
     const { batchBytes } = this.#setup
-    this.#producer ??= new ManualProducer({ id, client, book: this.#book, batchBytes })
+    this.#producer ??= new ManualProducer({ id, client, tableStore: this.#tableStore, batchBytes })
     const { transaction: name } = act
     this.#producer.write(act, name === undefined ? undefined : this.#transaction(name))
   }
@@ -355,7 +356,7 @@ export class Lab {
   #transact(name: string, step: 'begin' | 'commit' | 'abort'): void {
     const transaction = this.#transaction(name)
     const [key, row] = [...this.view.clients].find(([, client]) => client.name === name)!
-    const change = (state: string): void => this.#book.set('clients', key, { ...row, state })
+    const change = (state: string): void => this.#tableStore.set('clients', key, { ...row, state })
     if (step === 'begin') {
       change('open')
       transaction.begin().catch(() => change('failed'))
@@ -373,9 +374,9 @@ export class Lab {
     const known = this.#transactions.get(name)
     if (known !== undefined) return known
     const { client } = this.#process(TRANSACTIONS + this.#transactions.size, name)
-    const made = new TransactionClient(client, name)
-    this.#transactions.set(name, made)
-    return made
+    const created = new TransactionClient(client, name)
+    this.#transactions.set(name, created)
+    return created
   }
 
   #consume(act: Extract<Action, { readonly do: 'consume' | 'stream' }>): void {
@@ -407,7 +408,8 @@ export class Lab {
     if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
     const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
     const tally =
-      this.#tallies.get(`${group}/${topic}`) ?? new ProcessingTracker(this.#book, group, topic)
+      this.#tallies.get(`${group}/${topic}`) ??
+      new ProcessingTracker(this.#tableStore, group, topic)
     this.#tallies.set(`${group}/${topic}`, tally)
     const consumer = new Application({ client, act, memberId, tally, changed })
     this.#consumers.set(name, { id, consumer, topic })
@@ -415,13 +417,16 @@ export class Lab {
 
   #tune(act: Extract<Action, { readonly do: 'tune' }>): void {
     for (const { id, consumer } of this.#consumers.values()) {
-      const isMember = this.#book.get('clients', String(id))?.group === act.group
+      const isMember = this.#tableStore.get('clients', String(id))?.group === act.group
       if (isMember && consumer instanceof Application) consumer.tune(act)
     }
   }
 
   #changeClient(id: number, now: Partial<ClientRow>): void {
-    this.#book.set('clients', String(id), { ...this.#book.get('clients', String(id))!, ...now })
+    this.#tableStore.set('clients', String(id), {
+      ...this.#tableStore.get('clients', String(id))!,
+      ...now,
+    })
   }
 
   #endConsumer(name: string, how: 'leave' | 'crash'): void {
@@ -454,9 +459,13 @@ export class Lab {
       }),
     }
     const row = { ...about, what: describeAction(act), state: 'sent', error: null } as const
-    this.#book.set('requests', id, row)
+    this.#tableStore.set('requests', id, row)
     void response.then((error) =>
-      this.#book.set('requests', id, { ...row, state: error === null ? 'done' : 'refused', error }),
+      this.#tableStore.set('requests', id, {
+        ...row,
+        state: error === null ? 'done' : 'refused',
+        error,
+      }),
     )
   }
 
@@ -479,15 +488,15 @@ export class Lab {
   #process(id: number, name: string | null): ClientProcess {
     const known = this.#processes.get(id)
     if (known !== undefined) return known
-    const made = startClient(this.#cluster, { id, name: name ?? 'admin', nodes: NODES })
-    this.#processes.set(id, made)
+    const created = startClient(this.#cluster, { id, name: name ?? 'admin', nodes: NODES })
+    this.#processes.set(id, created)
     if (name !== null) {
       const kind = id >= CONSUMERS ? 'consumer' : id === STEADY_PRODUCER ? 'steady' : 'producer'
       const about = { group: null, reads: {}, seen: [], table: null }
       const row = { kind, name, state: 'running', ...about } as const
-      this.#book.set('clients', String(id), row)
+      this.#tableStore.set('clients', String(id), row)
     }
-    return made
+    return created
   }
 }
 

@@ -16,7 +16,7 @@ const LINGER_MS = 5
 export interface ManualProducerOptions {
   readonly id: number
   readonly client: Client
-  readonly book: TableStore
+  readonly tableStore: TableStore
   /** The value of batch.size. If undefined, records without a key are distributed round-robin. */
   readonly batchBytes: number | undefined
 }
@@ -43,26 +43,26 @@ export class ManualProducer {
 
   /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
   refresh(topic: string): void {
-    this.#options.client.forget(topic)
+    this.#options.client.invalidateTopic(topic)
     this.#producer = this.#newProducer()
   }
 
   #newProducer(): Producer {
     return new Producer({
       client: this.#options.client,
-      trouble: (why) => this.#onRetriableError(why),
+      onRetriableError: (why) => this.#onRetriableError(why),
     })
   }
 
   #write(act: Write, transaction: TransactionClient | undefined): void {
-    const { book, client } = this.#options
+    const { tableStore, client } = this.#options
     const { topic, key, value, idempotent } = act
     const id = String(++this.#writes)
     const timestamp = client.clock.now()
     const acks = transaction === undefined ? act.acks : 'all'
     const about = { client: this.#options.id, topic, key, value, acks, partition: -1, offset: -1 }
     const made = transaction === undefined && { timestamp }
-    book.set('writes', id, { ...about, ...made, error: null, state: 'sending' })
+    tableStore.set('writes', id, { ...about, ...made, error: null, state: 'sending' })
     const written = (where: Partial<WriteRow> = {}): void =>
       this.#change(id, { ...where, state: 'acknowledged', error: null })
     const failed = (error: unknown): void =>
@@ -77,7 +77,7 @@ export class ManualProducer {
       this.#linger(() =>
         this.#producer.send(topic, record, (error) => {
           this.#sending.delete(id)
-          if (error === null) written(this.#placeOf(book.get('writes', id)!))
+          if (error === null) written(this.#placeOf(tableStore.get('writes', id)!))
           else failed(error)
         }),
       )
@@ -91,10 +91,12 @@ export class ManualProducer {
   }
 
   #recordOf({ topic, key, value }: Write, timestamp: number): ProducerRecord {
-    const { book, batchBytes } = this.#options
+    const { tableStore, batchBytes } = this.#options
     const bytes = value === null ? null : Buffer.from(value)
     const record = { key: key === null ? null : Buffer.from(key), value: bytes, timestamp }
-    const count = [...book.view.partitions.values()].filter((one) => one.topic === topic).length
+    const count = [...tableStore.view.partitions.values()].filter(
+      (one) => one.topic === topic,
+    ).length
     if (key !== null || batchBytes === undefined || count === 0) return record
     const before = this.#keyless.get(topic) ?? 0
     this.#keyless.set(topic, before + (bytes?.length ?? 0))
@@ -111,7 +113,7 @@ export class ManualProducer {
 
   /** Finds a write's partition and offset by searching the logs. */
   #placeOf({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
-    const { records, partitions } = this.#options.book.view
+    const { records, partitions } = this.#options.tableStore.view
     for (const [place, record] of records) {
       if (record.timestamp !== timestamp || record.value !== value || record.key !== key) continue
       const [, name = '', offset] = place.split('/')
@@ -130,7 +132,7 @@ export class ManualProducer {
   }
 
   #change(id: string, now: Partial<WriteRow>): void {
-    const { book } = this.#options
-    book.set('writes', id, { ...book.get('writes', id)!, ...now })
+    const { tableStore } = this.#options
+    tableStore.set('writes', id, { ...tableStore.get('writes', id)!, ...now })
   }
 }

@@ -1,5 +1,5 @@
 // Finds a record that the learner wrote with a typo, and that the step's checks will never accept.
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import type { Lesson, Step } from './lesson.ts'
 import type { View } from './tables.ts'
 
@@ -34,5 +34,5 @@ function plain(text: string): string {
 
 function resembles(written: string, expected: string): boolean {
   if (written === expected) return true
-  return expected.length >= MIN_TYPO_LENGTH && nearest(written, [expected]) !== undefined
+  return expected.length >= MIN_TYPO_LENGTH && closestMatch(written, [expected]) !== undefined
 }

@@ -47,7 +47,7 @@ interface Readable {
 
 export class Observer {
   readonly #cluster: Cluster
-  readonly #book: TableStore
+  readonly #tableStore: TableStore
   readonly #nodes: readonly number[]
   readonly #known = new Map<string, LogSnapshot>()
   /** The latest records that were truncated or overwritten in each log, by log key. */
@@ -58,9 +58,9 @@ export class Observer {
   readonly #rounds = new Map<number, number>()
   #image: unknown
 
-  constructor(cluster: Cluster, book: TableStore, nodes: readonly number[]) {
+  constructor(cluster: Cluster, tableStore: TableStore, nodes: readonly number[]) {
     this.#cluster = cluster
-    this.#book = book
+    this.#tableStore = tableStore
     this.#nodes = nodes
   }
 
@@ -72,22 +72,22 @@ export class Observer {
   /** Cuts a node's logs in the tables back to what is on its disk. Call it after a power loss. */
   observeDisk(id: number): void {
     const disk = this.#cluster.disk(id)!
-    for (const name of this.#book.view.partitions.keys()) {
+    for (const name of this.#tableStore.view.partitions.keys()) {
       const key = `${id}/${name}`
-      const [log, known] = [this.#book.get('logs', key), this.#known.get(key)]
+      const [log, known] = [this.#tableStore.get('logs', key), this.#known.get(key)]
       if (log === undefined || known === undefined) continue
       const end = Math.max(log.start, endOnDisk(disk, name))
       if (end >= log.end) continue
       const unsynced: Record<number, RecordRow> = {}
       for (let offset = end; offset < log.end; offset++) {
-        const record = this.#book.get('records', `${key}/${offset}`)
+        const record = this.#tableStore.get('records', `${key}/${offset}`)
         if (record !== undefined) unsynced[offset] = record
         this.#noteDropped(key, offset)
-        this.#book.set('records', `${key}/${offset}`, undefined)
+        this.#tableStore.set('records', `${key}/${offset}`, undefined)
       }
       const highWatermark = Math.min(end, log.highWatermark)
       const segments = log.segments.filter((base) => base <= end)
-      this.#book.set('logs', key, {
+      this.#tableStore.set('logs', key, {
         ...log,
         ...this.#dropped.get(key),
         end,
@@ -103,36 +103,36 @@ export class Observer {
     const image = this.#cluster.metadata
     if (image === undefined || image === this.#image) return
     this.#image = image
-    const gone = new Set(this.#book.view.partitions.keys())
+    const gone = new Set(this.#tableStore.view.partitions.keys())
     for (const { name: topic, partitions } of image.topicsByName.values()) {
       for (const partition of partitions) {
         const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
         const how = partition.leaderRecoveryState !== 0 && { isUnclean: true as const }
         const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
-        this.#book.set('partitions', `${topic}-${index}`, row)
+        this.#tableStore.set('partitions', `${topic}-${index}`, row)
         gone.delete(`${topic}-${index}`)
       }
     }
-    for (const name of gone) this.#book.set('partitions', name, undefined)
+    for (const name of gone) this.#tableStore.set('partitions', name, undefined)
     this.#observeSettings(image)
   }
 
   #observeSettings(image: MetadataImage): void {
-    const gone = new Set(this.#book.view.settings.keys())
+    const gone = new Set(this.#tableStore.view.settings.keys())
     const observe = (owner: string, settings: ReadonlyMap<string, string>): void => {
       for (const [key, value] of settings) {
-        this.#book.set('settings', `${owner} ${key}`, value)
+        this.#tableStore.set('settings', `${owner} ${key}`, value)
         gone.delete(`${owner} ${key}`)
       }
     }
     observe('*', image.config(RESOURCE_BROKER, ''))
     for (const topic of image.topicsByName.keys())
       observe(topic, image.config(RESOURCE_TOPIC, topic))
-    for (const key of gone) this.#book.set('settings', key, undefined)
+    for (const key of gone) this.#tableStore.set('settings', key, undefined)
   }
 
   #observeNode(id: number, node: SimulatedNode | undefined): void {
-    const before = this.#book.get('nodes', String(id))
+    const before = this.#tableStore.get('nodes', String(id))
     const state = stateOf(node)
     const diskIsFull = before?.diskIsFull ?? false
     const parts = node?.parts
@@ -141,12 +141,18 @@ export class Observer {
     if (!isOpen) {
       const last = { epoch: before?.epoch ?? 0, votedFor: before?.votedFor ?? -1 }
       this.#rounds.delete(id)
-      this.#book.set('nodes', String(id), { ...last, role: 'none', leader: -1, state, diskIsFull })
+      this.#tableStore.set('nodes', String(id), {
+        ...last,
+        role: 'none',
+        leader: -1,
+        state,
+        diskIsFull,
+      })
       return
     }
     const { role, epoch, leaderId: leader, votedId: votedFor, highWatermark } = raftClient.quorum
     const row = { state, role: role.name, epoch, leader, votedFor, diskIsFull }
-    this.#book.set('nodes', String(id), { ...row, ...this.#electionOf(id, role, before) })
+    this.#tableStore.set('nodes', String(id), { ...row, ...this.#electionOf(id, role, before) })
     const { log: copy, quorum } = raftClient
     const [start, end] = [copy.startOffset, quorum.logEnd.offset]
     const committed = Math.max(0, highWatermark)
@@ -154,7 +160,7 @@ export class Observer {
     const read = (offset: number): Buffer => bytesOf(copy.read(offset, READ_BYTES))
     const log = { start, end, bytes: 0, isLed: role.name === 'leader', read }
     if (this.#hasChanged(`${id}/${METADATA}`, signature, log)) {
-      this.#book.set('logs', `${id}/${METADATA}`, {
+      this.#tableStore.set('logs', `${id}/${METADATA}`, {
         state: role.name === 'leader' ? 'leader' : 'follower',
         epoch,
         start,
@@ -203,7 +209,7 @@ export class Observer {
     if (!this.#hasChanged(`${id}/${name}`, signature, { start, end, bytes, isLed, read })) return
     const segments = Array.from(log.segments(), ({ baseOffset }) => baseOffset)
     const row = { state, epoch, start, end, highWatermark, lastStable: lastStableOffset, segments }
-    this.#book.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
+    this.#tableStore.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
   }
 
   /** Reads any new records into the tables, and returns whether the log has changed. */
@@ -219,7 +225,7 @@ export class Observer {
     for (let offset = known.start; offset < known.end; offset++) {
       const isGone = offset < log.start || offset >= log.end
       if (offset >= log.end) this.#noteDropped(key, offset)
-      if (isGone) this.#book.set('records', `${key}/${offset}`, undefined)
+      if (isGone) this.#tableStore.set('records', `${key}/${offset}`, undefined)
     }
     if (from < log.end) this.#readFrom(key, from, log)
     Object.assign(known, { start: log.start, end: log.end, bytes: log.bytes, signature })
@@ -231,7 +237,7 @@ export class Observer {
    * metadata log and __consumer_offsets are ignored.
    */
   #noteDropped(key: string, offset: number): void {
-    const record = this.#book.get('records', `${key}/${offset}`)
+    const record = this.#tableStore.get('records', `${key}/${offset}`)
     if (record === undefined || kindOf(key) !== 'clients') return
     const { dropped = [] } = this.#dropped.get(key) ?? {}
     this.#dropped.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
@@ -240,7 +246,7 @@ export class Observer {
   /** Returns false if the last record that was read has since been replaced. */
   #endsAsBefore(key: string, known: LogSnapshot, log: Readable): boolean {
     if (known.end === 0 || known.end > log.end || known.end <= log.start) return true
-    const last = this.#book.get('records', `${key}/${known.end - 1}`)
+    const last = this.#tableStore.get('records', `${key}/${known.end - 1}`)
     const rows = rowsIn(log.read(known.end - 1), kindOf(key))
     const now = rows.find(({ offset }) => offset === known.end - 1)
     return now === undefined || last?.epoch === now.row.epoch
@@ -254,12 +260,12 @@ export class Observer {
       const first = next
       const rows = rowsIn(bytes, kindOf(key)).filter(({ offset }) => offset >= first)
       // A compacted batch keeps its last offset even if its last records were removed.
-      if (rows.length === 0) this.#book.set('records', `${key}/${next++}`, undefined)
+      if (rows.length === 0) this.#tableStore.set('records', `${key}/${next++}`, undefined)
       for (const { offset, row, change } of rows) {
-        for (; next < offset; next++) this.#book.set('records', `${key}/${next}`, undefined)
-        const before = this.#book.get('records', `${key}/${offset}`)
+        for (; next < offset; next++) this.#tableStore.set('records', `${key}/${next}`, undefined)
+        const before = this.#tableStore.get('records', `${key}/${offset}`)
         if (before?.epoch !== row.epoch) this.#noteDropped(key, offset)
-        this.#book.set('records', `${key}/${offset}`, row)
+        this.#tableStore.set('records', `${key}/${offset}`, row)
         next = offset + 1
         // Ignore followers, because one that is catching up would replay outdated group state.
         if (change === undefined || !log.isLed) continue
@@ -267,7 +273,7 @@ export class Observer {
         else this.#changeGroup(change)
       }
     }
-    for (; next < log.end; next++) this.#book.set('records', `${key}/${next}`, undefined)
+    for (; next < log.end; next++) this.#tableStore.set('records', `${key}/${next}`, undefined)
   }
 
   #changeMember({ name, memberId, clientId, reads }: MemberChange): void {
@@ -275,22 +281,25 @@ export class Observer {
       this.#clientIds.set(memberId, clientId)
       return
     }
-    const { generation, members } = this.#book.get('groups', name) ?? { generation: 0, members: {} }
+    const { generation, members } = this.#tableStore.get('groups', name) ?? {
+      generation: 0,
+      members: {},
+    }
     const client = this.#clientIds.get(memberId) ?? memberId
     const own = reads?.topics.flatMap(({ topicId, partitions }) => {
       const topic = this.#cluster.metadata?.topicsById.get(topicId)?.name ?? topicId
       return partitions.map((partition) => `${topic}-${partition}`)
     })
     const now = Object.entries({ ...members, [client]: own })
-    this.#book.set('groups', name, {
+    this.#tableStore.set('groups', name, {
       generation: Math.max(generation, reads?.epoch ?? 0),
       members: Object.fromEntries(now.flatMap(([id, places]) => (places ? [[id, places]] : []))),
     })
   }
 
   #changeGroup(change: Exclude<GroupChange, MemberChange>): void {
-    if (change.kind === 'offset') this.#book.set('offsets', change.key, change.offset)
-    else this.#book.set('groups', change.name, change.row)
+    if (change.kind === 'offset') this.#tableStore.set('offsets', change.key, change.offset)
+    else this.#tableStore.set('groups', change.name, change.row)
   }
 }
 

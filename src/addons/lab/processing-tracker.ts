@@ -6,26 +6,26 @@ import type { TableStore, WorkRow } from './tables.ts'
 const UNTOUCHED: WorkRow = { times: 0, heldBy: null, isOvertaken: false }
 
 export class ProcessingTracker {
-  readonly #book: TableStore
+  readonly #tableStore: TableStore
   readonly #prefix: string
   /** The timestamp of the newest processed record of each key. */
   readonly #newest = new Map<string, number>()
 
-  constructor(book: TableStore, group: string, topic: string) {
-    this.#book = book
+  constructor(tableStore: TableStore, group: string, topic: string) {
+    this.#tableStore = tableStore
     this.#prefix = `${group}/${topic}`
   }
 
   hold(record: ConsumedRecord, consumer: string): void {
     const place = this.#placeOf(record)
-    const row = this.#book.get('work', place) ?? UNTOUCHED
-    this.#book.set('work', place, { ...row, heldBy: consumer })
+    const row = this.#tableStore.get('work', place) ?? UNTOUCHED
+    this.#tableStore.set('work', place, { ...row, heldBy: consumer })
   }
 
   finish(record: ConsumedRecord, consumer: string): void {
     const place = this.#placeOf(record)
-    const { times, heldBy, isOvertaken } = this.#book.get('work', place) ?? UNTOUCHED
-    this.#book.set('work', place, {
+    const { times, heldBy, isOvertaken } = this.#tableStore.get('work', place) ?? UNTOUCHED
+    this.#tableStore.set('work', place, {
       times: times + 1,
       heldBy: heldBy === consumer ? null : heldBy,
       isOvertaken: times === 0 ? this.#isOvertaken(record) : isOvertaken,

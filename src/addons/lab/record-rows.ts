@@ -64,8 +64,8 @@ export function rowsIn(bytes: Uint8Array, kind: LogKind): NumberedRow[] {
         return { offset: batch.baseOffset + i, row: { ...row, ...controlText(type) } }
       })
     }
-    const whole = batch.buffer.subarray(batch.start, batch.end)
-    const records = decodeRecords(whole, codecs, MAX_BYTES)
+    const batchBytes = batch.buffer.subarray(batch.start, batch.end)
+    const records = decodeRecords(batchBytes, codecs, MAX_BYTES)
     if (!Array.isArray(records)) throw new Error(`Cannot decode a record batch: ${records.error}`)
     return records.map((record) => {
       const { offset, timestamp } = record

@@ -5,7 +5,7 @@ import type { LabEvent } from './events.ts'
 import { TableStore, type View } from './tables.ts'
 
 export class Recording {
-  readonly #book = new TableStore()
+  readonly #tableStore = new TableStore()
   readonly #events: LabEvent[] = []
   readonly #acts: RecordedAction[] = []
   /** The number of events that are applied to the displayed state. */
@@ -18,7 +18,7 @@ export class Recording {
   }
 
   get view(): View {
-    return this.#book.view
+    return this.#tableStore.view
   }
 
   /** The index of the first event that is not applied yet. */
@@ -53,7 +53,7 @@ export class Recording {
   }
 
   showEvents(count: number): void {
-    while (this.#shown < count) this.#book.play(this.#events[this.#shown++]!.changes)
-    while (this.#shown > count) this.#book.revert(this.#events[--this.#shown]!.changes)
+    while (this.#shown < count) this.#tableStore.play(this.#events[this.#shown++]!.changes)
+    while (this.#shown > count) this.#tableStore.revert(this.#events[--this.#shown]!.changes)
   }
 }

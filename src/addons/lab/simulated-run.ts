@@ -7,7 +7,7 @@ import { simulate } from '../../simulation/simulation.ts'
 import { TableStore } from './tables.ts'
 
 export class SimulatedRun {
-  readonly #book = new TableStore()
+  readonly #tableStore = new TableStore()
   #cluster: Cluster | undefined
   #observer: Observer | undefined
   #events = 0
@@ -40,15 +40,15 @@ export class SimulatedRun {
   }
 
   begin(): LabEvent {
-    this.#book.takeChanges()
-    return { number: 0, at: this.now, changes: this.#book.everything() }
+    this.#tableStore.takeChanges()
+    return { number: 0, at: this.now, changes: this.#tableStore.everything() }
   }
 
   /** Executes the next event. Throws if the simulation has detected a failure. */
   async step(): Promise<LabEvent> {
     await this.#next(this.#resume)
     if (this.#failure !== undefined) throw this.#failure
-    return { number: ++this.#events, at: this.now, changes: this.#book.takeChanges() }
+    return { number: ++this.#events, at: this.now, changes: this.#tableStore.takeChanges() }
   }
 
   passTo(at: number): void {
@@ -65,7 +65,7 @@ export class SimulatedRun {
   #observe(cluster: Cluster, nodes: number): Promise<void> {
     const ids = Array.from({ length: nodes }, (_, i) => i + 1)
     this.#cluster = cluster
-    this.#observer ??= new Observer(cluster, this.#book, ids)
+    this.#observer ??= new Observer(cluster, this.#tableStore, ids)
     this.#observer.observe()
     return new Promise((resolve) => {
       this.#resume = resolve

@@ -46,7 +46,7 @@ export class SteadyProducer {
 
   /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
   refresh(topic: string): void {
-    this.#client.forget(topic)
+    this.#client.invalidateTopic(topic)
     this.#producer = new Producer({ client: this.#client })
   }
 

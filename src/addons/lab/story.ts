@@ -41,16 +41,17 @@ type Tone = 'act' | 'good' | 'bad' | 'plain'
 /** Returns the narration for an event. `view` is the state after the event. */
 export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] {
   const moments: Moment[] = []
-  const say: Say = (text, tone = 'plain', isNews = false) => {
+  const report: Report = (text, tone = 'plain', isNews = false) => {
     moments.push({ at, text, tone, isNews })
   }
-  if (act !== undefined && act.do !== 'nothing') say(t`You: ${describeWithTopic(act, view)}`, 'act')
+  if (act !== undefined && act.do !== 'nothing')
+    report(t`You: ${describeWithTopic(act, view)}`, 'act')
   if (act?.do === 'tear' && !changes.some(({ table }) => table === 'batches')) {
-    say(t`Node ${act.node} had no unflushed batch, so no write was torn`)
+    report(t`Node ${act.node} had no unflushed batch, so no write was torn`)
   }
   for (const change of changes) {
     const narrate = NARRATORS[change.table] as Narrator | undefined
-    narrate?.(change, view, say)
+    narrate?.(change, view, report)
   }
   return moments
 }
@@ -64,8 +65,8 @@ function describeWithTopic(act: Action, view: View): string {
   return hasOthers ? t`${words}, to ${act.topic}` : words
 }
 
-type Say = (text: string, tone?: Tone, isNews?: boolean) => void
-type Narrator = (change: Change, view: View, say: Say) => void
+type Report = (text: string, tone?: Tone, isNews?: boolean) => void
+type Narrator = (change: Change, view: View, report: Report) => void
 type Rows<Name extends keyof Tables> = {
   readonly key: string
   readonly before: Tables[Name] | undefined
@@ -73,82 +74,86 @@ type Rows<Name extends keyof Tables> = {
 }
 
 const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
-  nodes: ({ key, before, after }: Rows<'nodes'>, view: View, say: Say): void => {
+  nodes: ({ key, before, after }: Rows<'nodes'>, view: View, report: Report): void => {
     if (before === undefined || after === undefined) return
-    narrateNode(key, [before, after], view, say)
+    narrateNode(key, [before, after], view, report)
   },
-  partitions: ({ key, before, after }: Rows<'partitions'>, view: View, say: Say): void => {
+  partitions: ({ key, before, after }: Rows<'partitions'>, view: View, report: Report): void => {
     if (after === undefined) return
     if (isInternal(key)) {
-      if (after.leader !== before?.leader) narrateCoordinator(after, view, say)
-    } else if (before !== undefined) narratePartition(key, [before, after], view, say)
-    else if (after.leader < 0) say(t`Partition ${key} was created, but has no leader`, 'bad')
-    else say(t`Partition ${key} was created with node ${after.leader} as its leader`)
+      if (after.leader !== before?.leader) narrateCoordinator(after, view, report)
+    } else if (before !== undefined) narratePartition(key, [before, after], view, report)
+    else if (after.leader < 0) report(t`Partition ${key} was created, but has no leader`, 'bad')
+    else report(t`Partition ${key} was created with node ${after.leader} as its leader`)
   },
-  logs: ({ key, before, after }: Rows<'logs'>, view: View, say: Say): void => {
+  logs: ({ key, before, after }: Rows<'logs'>, view: View, report: Report): void => {
     const [, name = ''] = key.split('/')
     if (isInternal(name) || before === undefined || after === undefined) return
-    if (after.unsynced === undefined) narrateLog(key, [before, after], view, say)
-    else narratePowerLoss(key, Object.values(after.unsynced), view, say)
+    if (after.unsynced === undefined) narrateLog(key, [before, after], view, report)
+    else narratePowerLoss(key, Object.values(after.unsynced), view, report)
   },
-  records: ({ key, before, after }: Rows<'records'>, view: View, say: Say): void => {
+  records: ({ key, before, after }: Rows<'records'>, view: View, report: Report): void => {
     if (before === undefined) return
     const [node, name, offset] = key.split('/')
-    if (name !== METADATA) return narrateRemovedRecord(key, before, after, { view, say })
+    if (name !== METADATA) return narrateRemovedRecord(key, before, after, { view, report })
     // A snapshot replaces the records before the log start offset.
     if (Number(offset) < (view.logs.get(`${node}/${name}`)?.start ?? 0)) return
-    say(
+    report(
       t`Node ${node} truncated the uncommitted record ${valueOf(before)} of term ${before.epoch} from its metadata log`,
       'bad',
       true,
     )
   },
-  batches: ({ key, after }: Rows<'batches'>, _view: View, say: Say): void => {
+  batches: ({ key, after }: Rows<'batches'>, _view: View, report: Report): void => {
     if (after?.isTorn !== true) return
     const [node, name] = key.split('/')
-    say(t`Only a part of the last batch of ${name} reached the disk of node ${node}`, 'bad', true)
+    report(
+      t`Only a part of the last batch of ${name} reached the disk of node ${node}`,
+      'bad',
+      true,
+    )
   },
-  files: ({ key, before, after }: Rows<'files'>, _view: View, say: Say): void => {
+  files: ({ key, before, after }: Rows<'files'>, _view: View, report: Report): void => {
     if (after?.recovery === undefined || before?.recovery !== undefined) return
     const [node, name] = key.split('/')
     const { position } = after.recovery
-    say(
+    report(
       t`Node ${node} found a batch with a wrong CRC in ${name}, and truncated the segment at position ${position}`,
       'good',
       true,
     )
   },
-  writes: ({ before, after }: Rows<'writes'>, _view: View, say: Say): void => {
-    if (after !== undefined) narrateWrite(before, after, say)
+  writes: ({ before, after }: Rows<'writes'>, _view: View, report: Report): void => {
+    if (after !== undefined) narrateWrite(before, after, report)
   },
-  requests: ({ after }: Rows<'requests'>, _view: View, say: Say): void => {
+  requests: ({ after }: Rows<'requests'>, _view: View, report: Report): void => {
     if (after === undefined || after.state === 'sent') return
     const what = translated(after.what)
-    if (after.error === null) say(t`Done: ${what}`, 'good')
-    else say(t`Kafka rejected the request to ${what}: ${translated(after.error)}`, 'bad', true)
+    if (after.error === null) report(t`Done: ${what}`, 'good')
+    else report(t`Kafka rejected the request to ${what}: ${translated(after.error)}`, 'bad', true)
   },
-  lost: ({ after }: Rows<'lost'>, _view: View, say: Say): void => {
+  lost: ({ after }: Rows<'lost'>, _view: View, report: Report): void => {
     if (after === undefined) return
-    say(t`The message “${translated(after.text)}” was lost because its connection broke`, 'bad')
+    report(t`The message “${translated(after.text)}” was lost because its connection broke`, 'bad')
   },
-  groups: ({ key, after }: Rows<'groups'>, _view: View, say: Say): void => {
+  groups: ({ key, after }: Rows<'groups'>, _view: View, report: Report): void => {
     const isFirst = after?.generation === 0 || Object.keys(after?.members ?? {}).length === 0
     if (after !== undefined && !isFirst)
-      say(t`Group ${key} has a new partition assignment: ${describeAssignment(after)}`)
+      report(t`Group ${key} has a new partition assignment: ${describeAssignment(after)}`)
   },
-  clients: ({ before, after }: Rows<'clients'>, view: View, say: Say): void => {
-    if (before !== undefined && after !== undefined) narrateClient([before, after], view, say)
+  clients: ({ before, after }: Rows<'clients'>, view: View, report: Report): void => {
+    if (before !== undefined && after !== undefined) narrateClient([before, after], view, report)
   },
-  work: ({ key, before, after }: Rows<'work'>, view: View, say: Say): void => {
+  work: ({ key, before, after }: Rows<'work'>, view: View, report: Report): void => {
     if (after === undefined || after.times <= (before?.times ?? 0)) return
     const [group = '', name = '', offset = ''] = key.split('/')
     const record = view.records.get(`${view.partitions.get(name)?.leader}/${name}/${offset}`)
     if (record === undefined) return
     const what = valueOf(record)
     if (after.times > 1)
-      say(t`Duplicate: group ${group} has now processed ${what} ${after.times} times`, 'bad')
+      report(t`Duplicate: group ${group} has now processed ${what} ${after.times} times`, 'bad')
     else if (after.isOvertaken) {
-      say(
+      report(
         t`Out of order: group ${group} processed ${what} after a newer record with the same key`,
         'bad',
         true,
@@ -157,24 +162,25 @@ const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
   },
 }
 
-function narrateWrite(before: WriteRow | undefined, after: WriteRow, say: Say): void {
+function narrateWrite(before: WriteRow | undefined, after: WriteRow, report: Report): void {
   const what = valueOf(after)
   const why = translated(after.error ?? '')
   // The error is retriable, so the write is still pending.
   if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
-    if (after.error === UNREACHED) say(t`The producer got no response for ${what} and is retrying`)
-    else say(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
+    if (after.error === UNREACHED)
+      report(t`The producer got no response for ${what} and is retrying`)
+    else report(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
   }
   if (after.state === before?.state) return
   if (after.state === 'acknowledged') {
     if (after.acks === '0')
-      say(t`The producer sent ${what} with acks=0, so it does not wait for an acknowledgment`)
-    else say(t`The producer received the acknowledgment for ${what}`, 'good')
+      report(t`The producer sent ${what} with acks=0, so it does not wait for an acknowledgment`)
+    else report(t`The producer received the acknowledgment for ${what}`, 'good')
   }
   if (after.state !== 'failed') return
-  if (after.error !== UNREACHED) say(t`Writing ${what} failed: ${why}`, 'bad', true)
+  if (after.error !== UNREACHED) report(t`Writing ${what} failed: ${why}`, 'bad', true)
   else
-    say(
+    report(
       t`The producer gave up on ${what} without a response. The record may still have been written`,
       'bad',
       true,
@@ -184,31 +190,32 @@ function narrateWrite(before: WriteRow | undefined, after: WriteRow, say: Say): 
 function narrateClient(
   [before, after]: readonly [ClientRow, ClientRow],
   view: View,
-  say: Say,
+  report: Report,
 ): void {
   const { name, settings, state } = after
   if (after.kind === 'producer' && state !== before.state) {
     if (state === 'committed')
-      say(
+      report(
         t`Transaction ${name} is committed, so read_committed consumers can read its records`,
         'good',
       )
     if (state === 'aborted')
-      say(t`Transaction ${name} is aborted, so read_committed consumers skip its records`)
-    if (state === 'failed') say(t`Transaction ${name} failed. Begin a new transaction`, 'bad', true)
+      report(t`Transaction ${name} is aborted, so read_committed consumers skip its records`)
+    if (state === 'failed')
+      report(t`Transaction ${name} failed. Begin a new transaction`, 'bad', true)
   }
   if (settings === undefined) return
-  if (isAlive(before) && !isAlive(after)) narrateSkipped(name, view, say)
+  if (isAlive(before) && !isAlive(after)) narrateSkipped(name, view, report)
   if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
     const ms = settings.pollIntervalMs
-    say(
+    report(
       t`${name} did not poll within max.poll.interval.ms (${ms} ms), so it left its group`,
       'bad',
       true,
     )
   }
   if ((after.refusedCommits ?? 0) > (before.refusedCommits ?? 0)) {
-    say(
+    report(
       t`The coordinator rejected the offset commit of ${name}, which is no longer a group member`,
       'bad',
       true,
@@ -218,24 +225,24 @@ function narrateClient(
     if (partition in before.reads) continue
     const committed = view.offsets.get(`${settings.group}/${partition}`)
     if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
-      say(
+      report(
         t`${name} resets its position in ${partition} because the committed offset is no longer in the log`,
         'bad',
       )
     } else if (committed !== undefined) {
-      say(t`${name} starts reading ${partition} at offset ${next}, the group's committed offset`)
+      report(t`${name} starts reading ${partition} at offset ${next}, the group's committed offset`)
     } else if (settings.startsAt === 'latest') {
-      say(
+      report(
         t`${name} starts reading ${partition} at the log end (offset ${next}) because the group has no committed offset`,
       )
     } else
-      say(
+      report(
         t`${name} starts reading ${partition} at the earliest offset because the group has no committed offset`,
       )
   }
 }
 
-function narrateSkipped(name: string, view: View, say: Say): void {
+function narrateSkipped(name: string, view: View, report: Report): void {
   const count = [...view.work].filter(([place, row]) => {
     return row.heldBy === name && processingStatusOf(view, place, row) === 'missed'
   }).length
@@ -244,14 +251,14 @@ function narrateSkipped(name: string, view: View, say: Say): void {
     count === 1
       ? t`${name} committed a record that it never processed, so its group skips that record`
       : t`${name} committed ${count} records that it never processed, so its group skips them`
-  say(text, 'bad', true)
+  report(text, 'bad', true)
 }
 
-function narrateCoordinator(partition: PartitionRow, view: View, say: Say): void {
+function narrateCoordinator(partition: PartitionRow, view: View, report: Report): void {
   for (const group of groupsIn(view)) {
     if (offsetsPartitionOf(view, group) !== partition) continue
-    if (partition.leader < 0) say(t`Group ${group} has no coordinator`, 'bad')
-    else say(t`Node ${partition.leader} is the coordinator of group ${group}`)
+    if (partition.leader < 0) report(t`Group ${group} has no coordinator`, 'bad')
+    else report(t`Node ${partition.leader} is the coordinator of group ${group}`)
   }
 }
 
@@ -259,46 +266,46 @@ function narrateNode(
   id: string,
   [before, after]: readonly [NodeRow, NodeRow],
   view: View,
-  say: Say,
+  report: Report,
 ): void {
   if (after.state === 'running' && before.state === 'starting')
-    say(t`Node ${id} is ready to serve clients`, 'good')
+    report(t`Node ${id} is ready to serve clients`, 'good')
   if (after.state === 'failed' && before.state !== 'failed')
-    say(t`Node ${id} stopped after a fatal error`, 'bad')
+    report(t`Node ${id} stopped after a fatal error`, 'bad')
   const { failedVotes = 0, votes } = after
-  if (failedVotes > (before.failedVotes ?? 0)) narrateFailedRound(id, before, view, say)
+  if (failedVotes > (before.failedVotes ?? 0)) narrateFailedRound(id, before, view, report)
   // A starting node also requests votes until it discovers the controller, which is not news.
   const isExpected = after.state === 'starting' && controllerOf(view) !== undefined
   if (votes !== undefined && before.votes === undefined && !isExpected) {
-    say(t`Node ${id} cannot reach a controller, so it asks for pre-votes`)
+    report(t`Node ${id} cannot reach a controller, so it asks for pre-votes`)
   }
   if (after.role === before.role) return
   if (after.role === 'candidate') {
-    say(t`Node ${id} is a candidate in term ${after.epoch} and asks for votes`)
+    report(t`Node ${id} is a candidate in term ${after.epoch} and asks for votes`)
   }
   if (after.role === 'leader') {
     const term = after.epoch
-    say(t`Node ${id} was elected controller by a majority in term ${term}`, 'good', true)
+    report(t`Node ${id} was elected controller by a majority in term ${term}`, 'good', true)
   }
   if (after.role === 'resigned' && after.state === 'running') {
-    say(t`Node ${id} lost contact with the majority and resigned as controller`, 'bad', true)
+    report(t`Node ${id} lost contact with the majority and resigned as controller`, 'bad', true)
   }
 }
 
 /** Narrates a pre-vote or an election that has timed out. `round` is the node just before that. */
-function narrateFailedRound(id: string, round: NodeRow, view: View, say: Say): void {
+function narrateFailedRound(id: string, round: NodeRow, view: View, report: Report): void {
   const [got, all] = [round.votes?.granted.length ?? 1, view.nodes.size]
   const isRejected = (round.votes?.rejected.length ?? 0) > 0
   const isFirst = (round.failedVotes ?? 0) === 0
   if (round.role === 'candidate') {
     // A candidate has already won the pre-vote, so a node that rejects it has voted for another.
-    say(
+    report(
       isRejected
         ? t`Node ${id} got ${got} of ${all} votes. The vote was split, so this election has no winner`
         : t`Node ${id} got ${got} of ${all} votes, because no other node responded`,
     )
   } else if (controllerOf(view) === undefined) {
-    say(
+    report(
       t`Node ${id} got ${got} of ${all} pre-votes. Without a majority, no metadata can be committed`,
       'bad',
       isFirst,
@@ -308,7 +315,7 @@ function narrateFailedRound(id: string, round: NodeRow, view: View, say: Say): v
     const text = isRejected
       ? t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because the other nodes already follow a controller`
       : t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because no other node responded`
-    say(text, 'bad', true)
+    report(text, 'bad', true)
   }
 }
 
@@ -316,25 +323,28 @@ function narratePartition(
   name: string,
   [before, after]: readonly [PartitionRow, PartitionRow],
   view: View,
-  say: Say,
+  report: Report,
 ): void {
   const { leader, epoch } = after
   if (leader !== before.leader) {
     const why = reasonOf(before.leader, after, view)
     if (leader < 0)
-      say(t`${why}, and no other replica was in sync, so ${name} has no leader`, 'bad', true)
+      report(t`${why}, and no other replica was in sync, so ${name} has no leader`, 'bad', true)
     else {
       const text = t`${why}, so the controller elected node ${leader} as the leader of ${name} (leader epoch ${epoch})`
-      say(text, 'good', true)
+      report(text, 'good', true)
     }
   }
   for (const node of before.inSync) {
     // A partition without a leader takes no writes, and the message above has explained why.
     if (leader < 0 || after.inSync.includes(node)) continue
-    say(t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`, 'bad')
+    report(
+      t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`,
+      'bad',
+    )
   }
   for (const node of after.inSync) {
-    if (!before.inSync.includes(node)) say(t`Node ${node} rejoined the ISR of ${name}`, 'good')
+    if (!before.inSync.includes(node)) report(t`Node ${node} rejoined the ISR of ${name}`, 'good')
   }
 }
 
@@ -363,14 +373,14 @@ function narrateLog(
   key: string,
   [before, after]: readonly [LogRow, LogRow],
   view: View,
-  say: Say,
+  report: Report,
 ): void {
   const [node = '', name = ''] = key.split('/')
   if (after.start > before.start) {
-    say(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
+    report(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
   }
   if (after.state === 'leader' && before.state !== 'leader')
-    narrateLostWrites(node, name, view, say)
+    narrateLostWrites(node, name, view, report)
   // Narrate only the leader's high watermark, because the followers learn it later.
   if (after.state !== 'leader' || after.highWatermark <= before.highWatermark) return
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)
@@ -380,11 +390,16 @@ function narrateLog(
   const count = view.partitions.get(name)?.inSync.length ?? 0
   const what = valueOf(last)
   if (count === 1)
-    say(t`${what} counts as replicated because the leader is the only in-sync replica`, 'good')
-  else say(t`${what} is replicated to all ${count} in-sync replicas`, 'good')
+    report(t`${what} counts as replicated because the leader is the only in-sync replica`, 'good')
+  else report(t`${what} is replicated to all ${count} in-sync replicas`, 'good')
 }
 
-function narratePowerLoss(key: string, gone: readonly RecordRow[], view: View, say: Say): void {
+function narratePowerLoss(
+  key: string,
+  gone: readonly RecordRow[],
+  view: View,
+  report: Report,
+): void {
   const [node = ''] = key.split('/')
   const records = gone.filter(({ marker }) => marker === null)
   const [only] = records
@@ -393,11 +408,11 @@ function narratePowerLoss(key: string, gone: readonly RecordRow[], view: View, s
     records.length === 1
       ? t`Node ${node} lost ${valueOf(only)}, which had not been flushed to disk`
       : t`Node ${node} lost ${records.length} records that had not been flushed to disk`
-  say(text, 'bad', true)
+  report(text, 'bad', true)
   for (const write of view.writes.values()) {
     const isGone = records.some((record) => isOf(write, record)) && !hasCopy(write, view)
     if (!isGone || !isLost(write, view)) continue
-    say(
+    report(
       t`${valueOf(write)} was acknowledged but is lost, because no replica has it on disk`,
       'bad',
       true,
@@ -413,7 +428,7 @@ function hasCopy(write: WriteRow, view: View): boolean {
 }
 
 /** Narrates records that the previous leader acknowledged but the new leader never received. */
-function narrateLostWrites(node: string, name: string, view: View, say: Say): void {
+function narrateLostWrites(node: string, name: string, view: View, report: Report): void {
   const epoch = view.logs.get(`${node}/${name}`)!.epoch
   const last = [...view.nodes.keys()].find((id) => {
     const log = view.logs.get(`${id}/${name}`)
@@ -424,7 +439,7 @@ function narrateLostWrites(node: string, name: string, view: View, say: Say): vo
     if (record === undefined || !isOf(write, record)) continue
     const what = valueOf(write)
     const text = t`${what} is lost: it was acknowledged, but the new leader, node ${node}, never received it`
-    say(text, 'bad', true)
+    report(text, 'bad', true)
   }
 }
 
@@ -432,7 +447,7 @@ function narrateRemovedRecord(
   key: string,
   before: RecordRow,
   after: RecordRow | undefined,
-  { view, say }: { readonly view: View; readonly say: Say },
+  { view, report }: { readonly view: View; readonly report: Report },
 ): void {
   const [node = '', name = '', offset = ''] = key.split('/')
   const log = view.logs.get(`${node}/${name}`)
@@ -442,8 +457,8 @@ function narrateRemovedRecord(
   if (isSame) return
   const what = valueOf(before)
   if (after === undefined && Number(offset) < log.end) {
-    if (before.value === null) return say(t`Compaction on node ${node} removed ${what}`)
-    return say(
+    if (before.value === null) return report(t`Compaction on node ${node} removed ${what}`)
+    return report(
       t`Compaction on node ${node} removed ${what} because a newer record has the same key`,
     )
   }
@@ -453,7 +468,7 @@ function narrateRemovedRecord(
   const cut = t`Node ${node} truncated ${what} from its log because the leader does not have that record`
   const isLast = acknowledgedWrite !== undefined && !hasCopy(acknowledgedWrite, view)
   const text = isLast ? t`${cut}. That was the last copy, so the record is permanently lost` : cut
-  say(text, 'bad', acknowledgedWrite !== undefined)
+  report(text, 'bad', acknowledgedWrite !== undefined)
 }
 
 function valueOf({ key, value }: Pick<RecordRow, 'key' | 'value'>): string {

@@ -32,7 +32,7 @@ export function streamWork({ client, from, to, makes, changed }: StreamOptions):
     async begin(partitions) {
       table = new StreamTable(from, to, makes)
       const count = (await client.topic(from)).partitions.length
-      client.forget(to)
+      client.invalidateTopic(to)
       for await (const records of consume(client, to, { codecs })) {
         for (const { key, value } of records) {
           if (key === null || !partitions.includes(partitionOfKey(key, count))) continue

@@ -88,7 +88,7 @@ export class TopicAdmin {
     return this.#retry(errors.NONE, async () => {
       const offsets: GroupOffsets = new Map()
       for (const topic of topics) {
-        this.#client.forget(topic)
+        this.#client.invalidateTopic(topic)
         const { partitions } = await this.#client.topic(topic)
         const indexes = partitions.map(({ partitionIndex }) => partitionIndex)
         offsets.set(topic, await listOffsets(this.#client, topic, indexes, EARLIEST))

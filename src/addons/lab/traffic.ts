@@ -28,7 +28,7 @@ export interface TrafficWatch {
 }
 
 interface Kept {
-  readonly parcel: Packet
+  readonly packet: Packet
   readonly bytes: Buffer
   readonly apiKey: number
   readonly version: number
@@ -46,7 +46,7 @@ export class Traffic implements NetworkObserver {
     string,
     { readonly apiKey: number; readonly version: number }
   >()
-  readonly #byParcel = new Map<Packet, number[]>()
+  readonly #byPacket = new Map<Packet, number[]>()
   /**
    * The messages in flight before begin() is called. They are decoded only when they are reported.
    */
@@ -61,20 +61,20 @@ export class Traffic implements NetworkObserver {
     wires.watch = this
   }
 
-  left(parcel: Packet): void {
+  left(packet: Packet): void {
     const ids: number[] = []
-    for (const frame of this.#frames(parcel)) {
-      const head = parcel.isRequest ? this.#request(parcel, frame) : this.#respond(parcel, frame)
+    for (const frame of this.#frames(packet)) {
+      const head = packet.isRequest ? this.#request(packet, frame) : this.#respond(packet, frame)
       if (head === undefined) continue
       const id = this.#nextId++
       ids.push(id)
-      this.#keep(id, { parcel, bytes: frame, ...head })
+      this.#keep(id, { packet, bytes: frame, ...head })
       const sentAt = this.#wires.clock.monotonic()
-      const describe = (): Message => this.#describe({ id, sentAt }, parcel, frame, head)
+      const describe = (): Message => this.#describe({ id, sentAt }, packet, frame, head)
       if (this.#unreported === undefined) this.#watch.sent(describe())
       else this.#unreported.set(id, describe)
     }
-    if (ids.length > 0) this.#byParcel.set(parcel, ids)
+    if (ids.length > 0) this.#byPacket.set(packet, ids)
   }
 
   /** Starts reporting messages, beginning with those that are already in flight. */
@@ -84,21 +84,21 @@ export class Traffic implements NetworkObserver {
     for (const describe of unreported.values()) this.#watch.sent(describe())
   }
 
-  arrived(parcel: Packet): void {
-    this.#ended(parcel, 'arrived')
+  arrived(packet: Packet): void {
+    this.#ended(packet, 'arrived')
   }
 
-  lost(parcel: Packet): void {
-    this.#ended(parcel, 'lost')
+  lost(packet: Packet): void {
+    this.#ended(packet, 'lost')
   }
 
   /**
    * Breaks the connection that carries a message. Returns false if the message is not in flight.
    */
   lose(id: number): boolean {
-    const parcel = this.#kept.get(id)?.parcel
-    if (parcel === undefined || !this.#byParcel.has(parcel)) return false
-    this.#wires.lose(parcel)
+    const packet = this.#kept.get(id)?.packet
+    if (packet === undefined || !this.#byPacket.has(packet)) return false
+    this.#wires.lose(packet)
     return true
   }
 
@@ -106,8 +106,8 @@ export class Traffic implements NetworkObserver {
   decode(id: number): { readonly version: number; readonly body: unknown } | undefined {
     const kept = this.#kept.get(id)
     if (kept === undefined) return undefined
-    const { bytes, apiKey, version, parcel } = kept
-    return { version, body: readable(bodyOf(bytes, apiKey, version, parcel.isRequest)) }
+    const { bytes, apiKey, version, packet } = kept
+    return { version, body: readable(bodyOf(bytes, apiKey, version, packet.isRequest)) }
   }
 
   #keep(id: number, kept: Kept): void {
@@ -115,18 +115,18 @@ export class Traffic implements NetworkObserver {
     if (this.#kept.size > MAX_KEPT) this.#kept.delete(id - MAX_KEPT)
   }
 
-  #ended(parcel: Packet, outcome: 'arrived' | 'lost'): void {
-    for (const id of this.#byParcel.get(parcel) ?? []) {
+  #ended(packet: Packet, outcome: 'arrived' | 'lost'): void {
+    for (const id of this.#byPacket.get(packet) ?? []) {
       if (this.#unreported === undefined) this.#watch.ended(id, outcome)
       else this.#unreported.delete(id)
     }
-    this.#byParcel.delete(parcel)
+    this.#byPacket.delete(packet)
   }
 
-  #frames(parcel: Packet): Buffer[] {
-    const way = `${parcel.connection} ${parcel.isRequest}`
+  #frames(packet: Packet): Buffer[] {
+    const way = `${packet.connection} ${packet.isRequest}`
     const before = this.#rest.get(way)
-    let bytes = before === undefined ? parcel.bytes : Buffer.concat([before, parcel.bytes])
+    let bytes = before === undefined ? packet.bytes : Buffer.concat([before, packet.bytes])
     const frames: Buffer[] = []
     while (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
       const end = 4 + bytes.readInt32BE(0)
@@ -138,16 +138,16 @@ export class Traffic implements NetworkObserver {
     return frames
   }
 
-  #request(parcel: Packet, frame: Buffer): Head {
+  #request(packet: Packet, frame: Buffer): Head {
     const head = { apiKey: 0, apiVersion: 0, correlationId: 0, clientId: null }
     readRequestHeaderInto(head, new Reader(frame))
     const { apiKey, apiVersion: version, correlationId } = head
-    this.#pendingRequests.set(`${parcel.connection} ${correlationId}`, { apiKey, version })
+    this.#pendingRequests.set(`${packet.connection} ${correlationId}`, { apiKey, version })
     return { apiKey, version }
   }
 
-  #respond(parcel: Packet, frame: Buffer): Head | undefined {
-    const key = `${parcel.connection} ${frame.readInt32BE(0)}`
+  #respond(packet: Packet, frame: Buffer): Head | undefined {
+    const key = `${packet.connection} ${frame.readInt32BE(0)}`
     const request = this.#pendingRequests.get(key)
     this.#pendingRequests.delete(key)
     return request
@@ -155,15 +155,15 @@ export class Traffic implements NetworkObserver {
 
   #describe(
     { id, sentAt }: Pick<Message, 'id' | 'sentAt'>,
-    parcel: Packet,
+    packet: Packet,
     frame: Buffer,
     { apiKey, version }: Head,
   ): Message {
-    const { from, to, isRequest, due } = parcel
+    const { from, to, isRequest, due } = packet
     const body = bodyOf(frame, apiKey, version, isRequest)
     const { text, isRoutine } = summaryOf(apiKey, isRequest, body)
     const code = firstError(body)
-    const isQuorum = this.#watch.isQuorum(parcel.port)
+    const isQuorum = this.#watch.isQuorum(packet.port)
     return {
       id,
       from,

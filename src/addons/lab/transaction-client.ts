@@ -57,7 +57,7 @@ export class TransactionClient {
 
   write(topic: string, record: Pick<NewRecord, 'key' | 'value'>): Promise<Written> {
     return this.#next(async () => {
-      this.#client.forget(topic)
+      this.#client.invalidateTopic(topic)
       const { partitions } = await this.#repeat(() => this.#client.topic(topic))
       const { key } = record
       const partition = key === null ? 0 : partitionOfKey(key, partitions.length)
@@ -94,7 +94,7 @@ export class TransactionClient {
     const response = await this.#client.send(Produce, draft, { to: to ?? 'any', version: 11 })
     const result = response.responses[0]!.partitionResponses[0]!
     if (result.errorCode !== errors.NONE) {
-      this.#client.forget(topic)
+      this.#client.invalidateTopic(topic)
       throw new KafkaError(result.errorCode, name)
     }
     this.#sequences.set(name, baseSequence + 1)

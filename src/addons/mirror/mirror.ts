@@ -350,7 +350,7 @@ export class Mirror {
     for (const line of leftOut) this.#warnOnce(line)
     const held = copies.find(({ problem }) => problem?.isPermanent === false)
     const [awaited] = topics.awaited
-    const [trouble] = this.#refreshErrors.values()
+    const [refreshError] = this.#refreshErrors.values()
     const lagging = copies.filter(({ problem }) => problem?.isPermanent !== true)
     return {
       ...this.#copied,
@@ -360,7 +360,7 @@ export class Mirror {
       lag: lagging.reduce((sum, { lag }) => sum + lag, 0),
       hasInitialData: this.#hasGroups,
       waitsFor:
-        trouble ??
+        refreshError ??
         (held && `${held.name}: ${held.problem!.text}`) ??
         (awaited &&
           `the source cluster has not returned metadata or configuration for topic ${awaited}`),

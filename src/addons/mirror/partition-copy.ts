@@ -186,7 +186,7 @@ export class PartitionCopy {
     const isSized = this.topic.isLimited && this.#context.maxBytes < Infinity
     const isFar = end - Math.max(log.end, this.#floor) > SAMPLED_OFFSETS
     if (isSized && isFar) this.#phase = 'sizing'
-    else await this.#begin(log)
+    else await this.#start(log)
   }
 
   fetchOffset(log: MirroredLog): number {
@@ -251,15 +251,15 @@ export class PartitionCopy {
       const fitting = Math.ceil((this.#context.maxBytes * offsets) / bytes)
       this.#floor = Math.max(this.#floor, this.#sourceEnd - fitting)
     }
-    await this.#begin(log)
+    await this.#start(log)
   }
 
   /** Decides whether to start from scratch, check the last batch, or continue copying. */
-  async #begin(log: MirroredLog): Promise<void> {
+  async #start(log: MirroredLog): Promise<void> {
     const isSuspect = this.#stepBack > 0
     const isGone = log.end <= this.#sourceStart
     const isUseless = log.end < this.#floor || (isSuspect && (log.isEmpty || isGone))
-    if (isUseless) await log.cut(this.#floor, 'all')
+    if (isUseless) await log.truncate(this.#floor, 'all')
     this.#reached = log.end
     this.#last = log.isEmpty || isGone ? undefined : log.batchFrom(log.end - 1)
     if (this.#last !== undefined) this.#phase = 'checking'
@@ -292,7 +292,7 @@ export class PartitionCopy {
 
   async #handleDivergence(log: MirroredLog): Promise<void> {
     await this.#truncate(log, log.end - Math.max(1, this.#stepBack))
-    await this.#begin(log)
+    await this.#start(log)
   }
 
   /** Truncates the local log to the start of the batch that contains `offset`. */
@@ -305,7 +305,7 @@ export class PartitionCopy {
     const from = Math.max(0, Math.min(offset, log.batchFrom(offset)?.baseOffset ?? offset))
     this.#stepBack = 2 * Math.max(this.#stepBack, 1)
     this.#caughtUpTo = 0
-    await log.cut(from, 'end')
+    await log.truncate(from, 'end')
   }
 
   async #copy(
@@ -319,7 +319,7 @@ export class PartitionCopy {
       // A batch cannot be split, so the log restarts at its base offset. The log start offset is
       // advanced at the end of this method.
       this.#floor = Math.max(this.#floor, log.start)
-      await log.cut(first.baseOffset, 'all')
+      await log.truncate(first.baseOffset, 'all')
     }
     const to = isExhausted ? this.#sourceEnd : (batches.at(-1)?.nextOffset ?? log.end)
     if (this.#mayKeepDeletedKeys(log, batches, to)) {
@@ -337,7 +337,7 @@ export class PartitionCopy {
     }
     this.#reached = isExhausted ? this.#sourceEnd : log.end
     const isSized = this.topic.isLimited && first !== undefined
-    log.moveStartTo(Math.max(this.#floor, isSized ? log.startWithin(maxBytes) : 0))
+    log.moveStartTo(Math.max(this.#floor, isSized ? log.startOffsetToFit(maxBytes) : 0))
   }
 
   /**
@@ -360,7 +360,7 @@ export class PartitionCopy {
     this.invalidatePosition()
     this.#caughtUpTo = 0
     this.#reached = this.#floor
-    await log.cut(this.#floor, 'all')
+    await log.truncate(this.#floor, 'all')
   }
 
   #warnOfSlowPass(): void {

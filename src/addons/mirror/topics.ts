@@ -192,7 +192,7 @@ export class MirroredTopics {
       known.epochs.map(async (_, index) => {
         const log = this.#options.target.log(name, index, known.localId)
         const from = Math.min(aborted.get(index) ?? Infinity, log?.firstOpenOffset() ?? Infinity)
-        if (log !== undefined && from < log.end) await log.cut(from, 'end')
+        if (log !== undefined && from < log.end) await log.truncate(from, 'end')
       }),
     )
     known.aborted = []

@@ -44,7 +44,7 @@ const STOP_TIMEOUT_MS = 5000
 
 /** Starts the bridge. It connects to the MQTT broker only after Kafka is reachable. */
 export function startBridge(options: BridgeOptions): RunningBridge {
-  const { clock, say, routes, mqtt, failed } = options
+  const { clock, log, routes, mqtt, failed } = options
   const format = loadPacketFormat()
   let isStopped = false
   let remote: RemoteBroker | undefined
@@ -62,13 +62,13 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     ...mqtt,
     clock,
     format,
-    filters: filtersOf(inward(routes), say),
+    filters: filtersOf(inward(routes), log),
     echoFilter,
     retains: routesOut.some(({ retain }) => retain),
     forwarder,
-    say,
+    logLine: log,
     failed,
-    log: new ConnectionLog({ ...mqtt, routes, stalls, say }),
+    log: new ConnectionLog({ ...mqtt, routes, stalls, log }),
   }
   void kafka.reachable().then((isReached) => {
     if (!isReached || isStopped) return
@@ -82,7 +82,7 @@ export function startBridge(options: BridgeOptions): RunningBridge {
         forwarder,
         stalls,
         markOf,
-        say,
+        log,
       })
     }
     remote = new RemoteBroker({ ...remoteOptions, outbound })
@@ -103,18 +103,20 @@ export function startBridge(options: BridgeOptions): RunningBridge {
  * Returns the filters to subscribe to. Filters covered by a wider filter are omitted, because a
  * broker may send a message once for each matching subscription.
  */
-function filtersOf(routes: readonly Route[], say: LogCallback): string[] {
+function filtersOf(routes: readonly Route[], log: LogCallback): string[] {
   const all = [...new Map(routes.map((route) => [route.share + route.filter, route])).values()]
   const isInside = (one: Route, other: Route): boolean =>
     other !== one && other.share === one.share && covers(other.filter, one.filter)
   const widest = all.filter((one) => !all.some((other) => isInside(one, other)))
   for (const [index, { filter }] of widest.entries()) {
-    const twin = widest.slice(index + 1).find((other) => overlap(filter, other.filter))?.filter
-    if (twin === undefined) continue
-    say(
+    const overlapping = widest
+      .slice(index + 1)
+      .find((other) => overlap(filter, other.filter))?.filter
+    if (overlapping === undefined) continue
+    log(
       'warn',
       'The MQTT broker may deliver messages twice if their MQTT topic matches both of the ' +
-        `filters ${filter} and ${twin}`,
+        `filters ${filter} and ${overlapping}`,
     )
   }
   return widest.map(({ share, filter }) => share + filter)

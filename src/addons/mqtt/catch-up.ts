@@ -15,7 +15,7 @@ import { type FanoutContext, offering } from './offers.ts'
 export interface CatchUpOptions extends FanoutContext {
   readonly client: Client
   /** Called when reading from Kafka keeps failing. */
-  readonly trouble?: (error: Error) => void
+  readonly onRetriableError?: (error: Error) => void
   /** Called when retention has deleted records before they were delivered to a subscriber. */
   readonly missed: (source: FeedPartition, from: number, to: number) => void
 }
@@ -62,8 +62,8 @@ export class CatchUp {
   async #sweep(source: FeedPartition, lagging: Set<Subscriber>): Promise<void> {
     const { client } = this.#options
     this.#sweeps.set(source, lagging)
-    const backoff = client.backoff(this.#options.trouble)
-    await client.pause()
+    const backoff = client.backoff(this.#options.onRetriableError)
+    await client.yieldToEventLoop()
     for (let reached = 0; !this.#isClosed;) {
       const offsets = [...unreadOffsets(source, lagging).values()]
       if (offsets.length === 0) break
@@ -77,7 +77,7 @@ export class CatchUp {
       if (range === null) {
         // Refreshing the metadata and retrying recovers from both a lost connection and a leader
         // change.
-        client.forget(source.topic)
+        client.invalidateTopic(source.topic)
         await backoff.wait(failure)
       } else {
         backoff.succeeded()

@@ -9,7 +9,7 @@ export interface ConnectionLogOptions {
   readonly clientId: string
   readonly routes: readonly AnyRoute[]
   readonly stalls: Stalls
-  readonly say: LogCallback
+  readonly log: LogCallback
 }
 
 export class ConnectionLog {
@@ -24,9 +24,9 @@ export class ConnectionLog {
   }
 
   connected(version: string): void {
-    const { stalls, say } = this.#options
+    const { stalls, log } = this.#options
     stalls.resolve('connection')
-    say('info', `Connected to the ${this.#broker}`, { version })
+    log('info', `Connected to the ${this.#broker}`, { version })
   }
 
   unreachable(reason: string): void {
@@ -61,9 +61,9 @@ export class ConnectionLog {
   }
 
   sessionLost(): void {
-    const { routes, clientId, say } = this.#options
+    const { routes, clientId, log } = this.#options
     if (inward(routes).length === 0) return
-    say(
+    log(
       'warn',
       `The ${this.#broker} has lost the session of ${clientId}, and with it ` +
         `${inputsOf(inward(routes))} since the last connection. Enable persistence on that ` +

@@ -244,7 +244,7 @@ export class Device implements CountedConnection {
       return
     }
     this.#serve(packet, this.session)
-    this.#throttleFor(this.#meter?.served(this.#elapsedMs))
+    this.#throttleFor(this.#meter?.recordRequestTime(this.#elapsedMs))
   }
 
   /**
@@ -534,7 +534,7 @@ export class Device implements CountedConnection {
     else if (!this.#creating.has(topic)) {
       if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
       this.#creating.add(topic)
-      this.#throttleFor(this.#meter?.created(partitions))
+      this.#throttleFor(this.#meter?.recordMutations(partitions))
     }
     return true
   }

@@ -20,7 +20,7 @@ export interface FeedOptions extends FanoutContext {
   readonly metadataClient: Client
   readonly retained: RetainedMessages
   /** Called when reading from Kafka keeps failing. */
-  readonly trouble?: (error: Error) => void
+  readonly onRetriableError?: (error: Error) => void
 }
 
 /** The feed's position in a topic: the next offset to offer in each partition. */
@@ -81,14 +81,14 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#options = options
     this.#retainedTopics = options.topicMapper.retainedTopics()
-    this.#backoff = options.metadataClient.backoff(options.trouble)
+    this.#backoff = options.metadataClient.backoff(options.onRetriableError)
     this.#follower = new TopicFollower({
       client: options.reading,
       codecs: new Codecs(),
-      trouble: options.trouble,
+      onRetriableError: options.onRetriableError,
       take: (partition, records) => this.#take(partition, records),
       gone: (topic) => {
-        options.metadataClient.forget(topic)
+        options.metadataClient.invalidateTopic(topic)
         // The next refresh finds out whether the topic was deleted.
         const reading = this.#topics.get(topic)
         if (reading !== undefined) reading.state = 'waiting'
@@ -263,9 +263,9 @@ export class Feed {
       topicMapper.isWanted(topic, isFirstRefresh ? this.#restoredFilters : subscriptions.filters())
     const old = this.#topics.get(topic)
     if (old?.topicId === topicId && (!isFirstRefresh || isWanted())) {
-      if (partitions.length !== old.partitionCount) this.#options.reading.forget(topic)
+      if (partitions.length !== old.partitionCount) this.#options.reading.invalidateTopic(topic)
       old.partitionCount = partitions.length
-      this.#follower.grow(topic, partitions.length)
+      this.#follower.addNewPartitions(topic, partitions.length)
       for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
       return old
     }
@@ -302,7 +302,7 @@ export class Feed {
     for (const source of this.#topics.get(topic)!.sources.values()) source.isGone = true
     this.#topics.delete(topic)
     this.#follower.remove(topic)
-    this.#options.reading.forget(topic)
+    this.#options.reading.invalidateTopic(topic)
   }
 
   async #take(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {

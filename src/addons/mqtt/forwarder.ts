@@ -297,8 +297,8 @@ export class Forwarder {
           headers = headers.filter((header) => header.key === TOPIC_HEADER)
           // Retrying an oversized message would never succeed, so store its first bytes and its
           // length instead.
-          const cut = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
-          send(value.subarray(0, KEPT_OF_LARGE_BYTES), cut)
+          const truncationReason = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
+          send(value.subarray(0, KEPT_OF_LARGE_BYTES), truncationReason)
         } else if (!isClosed(error)) {
           wait.cause = causeOf(error)
           const endWait = (): void => {

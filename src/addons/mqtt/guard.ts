@@ -30,8 +30,8 @@ export interface QuotaMeter {
   produced(bytes: number): number
   fetched(bytes: number): number
   /** Records request time. `elapsedMs` returns how long the packet took to process. */
-  served(elapsedMs: () => number): number
-  created(partitions: number): number
+  recordRequestTime(elapsedMs: () => number): number
+  recordMutations(partitions: number): number
 }
 
 export interface Guard {

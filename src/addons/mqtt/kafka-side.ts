@@ -26,8 +26,8 @@ export interface KafkaSideOptions {
   readonly prefersBootstrap?: boolean
   readonly routes: readonly AnyRoute[]
   readonly deadLetterTopic: string
-  readonly say: LogCallback
-  /** Reports a doubtful route or a dead letter. Default: a warning through `say`. */
+  readonly log: LogCallback
+  /** Reports a doubtful route or a dead letter. Default: a warning through `log`. */
   readonly warnOfMistake?: (message: string) => void
   /**
    * Returns additional fields for the traffic log line. A change in the `sent` field also triggers
@@ -66,14 +66,14 @@ export class KafkaSide {
 
   constructor(options: KafkaSideOptions) {
     this.#options = options
-    const { network, clock, bootstrap, routes, deadLetterTopic, say, unrouted, retain, written } =
+    const { network, clock, bootstrap, routes, deadLetterTopic, log, unrouted, retain, written } =
       options
     const clientId = 'samsa-mqtt'
-    const { prefersBootstrap, warnOfMistake = (message) => say('warn', message) } = options
+    const { prefersBootstrap, warnOfMistake = (message) => log('warn', message) } = options
     this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
-    this.stalls = new Stalls(this.client, say)
+    this.stalls = new Stalls(this.client, log)
     this.#producer = this.#createProducer()
-    const letters = new PeerLog(clock, (_level, line) => warnOfMistake(line))
+    const deadLetterLog = new PeerLog(clock, (_level, line) => warnOfMistake(line))
     this.forwarder = new Forwarder({
       clock,
       producer: {
@@ -86,7 +86,7 @@ export class KafkaSide {
       ...(retain === undefined ? {} : { retain }),
       ...(written === undefined ? {} : { written }),
       rejected: (topic, reason) =>
-        letters.line(
+        deadLetterLog.line(
           'warn',
           deadLetterTopic,
           `Sending a message from ${topic} to the dead-letter topic ${deadLetterTopic}: ` + reason,
@@ -125,7 +125,7 @@ export class KafkaSide {
     // The producer's topic IDs and sequence numbers are not valid after the reset.
     this.#producer.close()
     this.#producer = this.#createProducer()
-    for (const { name } of (await client.metadata(null)).topics) client.forget(name!)
+    for (const { name } of (await client.metadata(null)).topics) client.invalidateTopic(name!)
   }
 
   #createProducer(): Producer {
@@ -133,7 +133,7 @@ export class KafkaSide {
       client: this.client,
       // The forwarder applies backpressure. A rejected message would become a dead letter.
       maxPendingBytes: Infinity,
-      trouble: (error) => {
+      onRetriableError: (error) => {
         if (error !== null) this.stalls.retrying('write', error)
       },
     })
@@ -166,7 +166,7 @@ export class KafkaSide {
     this.#reportedSent = sent
     this.#reported = now
     const perSecond = Math.round(((now.received - last.received) * 1000) / REPORT_MS)
-    this.#options.say('info', 'MQTT messages', {
+    this.#options.log('info', 'MQTT messages', {
       received: now.received,
       inKafka: now.delivered,
       deadLetters: now.rejected,

@@ -7,7 +7,12 @@ import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Notifier } from '../../client/notifier.ts'
 import { asError } from '../../client/errors.ts'
-import { type Client, type ConsumedRecord, Consumer, type Polled } from '../../client/index.ts'
+import {
+  type Client,
+  type ConsumedRecord,
+  Consumer,
+  type PolledPartition,
+} from '../../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
 import { nameOf } from '../../client/topic-partition.ts'
 import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
@@ -36,7 +41,7 @@ export interface OutboundPublisherOptions {
    * be delivered back to it.
    */
   readonly markOf: (topic: string) => UserProperty | undefined
-  readonly say: LogCallback
+  readonly log: LogCallback
 }
 
 /** A record that is being published through one route. */
@@ -71,7 +76,7 @@ export class OutboundPublisher {
   readonly #consumer: Consumer
   readonly #topics: readonly string[]
   readonly #progress: ReadProgress
-  readonly #bell: Notifier
+  readonly #notifier: Notifier
   /**
    * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
    */
@@ -93,8 +98,8 @@ export class OutboundPublisher {
   /** Starts reading from Kafka immediately. */
   constructor(options: OutboundPublisherOptions) {
     this.#options = options
-    const { client, groupId, routes, stalls, say } = options
-    this.#bell = new Notifier(client.clock)
+    const { client, groupId, routes, stalls, log } = options
+    this.#notifier = new Notifier(client.clock)
     const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
     // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
     // a crash should not wait for the old member's session to time out.
@@ -104,7 +109,7 @@ export class OutboundPublisher {
       topics,
       consumer,
       stalls,
-      warn: (line) => say('warn', line),
+      warn: (line) => log('warn', line),
     })
     void this.#repeat('read', REFRESH_INTERVAL_MS, () => this.#assign())
     void this.#repeat('read', 0, () => this.#read())
@@ -148,7 +153,7 @@ export class OutboundPublisher {
       )
     }
     this.#link = null
-    this.#bell.notify()
+    this.#notifier.notify()
   }
 
   acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
@@ -179,11 +184,11 @@ export class OutboundPublisher {
     const deadline = clock.monotonic() + timeoutMs
     this.#isStopping = true
     while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
-      await this.#bell.wait(deadline)
+      await this.#notifier.wait(deadline)
     }
     const late = new Notifier(clock)
     const commit = this.#commit().catch((error: unknown) =>
-      this.#options.say(
+      this.#options.log(
         'warn',
         `Cannot commit, so the next start will repeat messages: ${asError(error).message}`,
       ),
@@ -237,7 +242,7 @@ export class OutboundPublisher {
 
   async #read(): Promise<void> {
     const { clock } = this.#options.client
-    if (!this.#hasRoom()) return this.#bell.wait(clock.monotonic() + POLL_MS)
+    if (!this.#hasRoom()) return this.#notifier.wait(clock.monotonic() + POLL_MS)
     const limits = { maxRecords: MAX_QUEUED_MESSAGES / 2, maxBytes: MAX_OUTFLOW_BYTES / 2 }
     const all = await this.#consumer
       .poll({ timeoutMs: POLL_MS, ...limits })
@@ -256,7 +261,7 @@ export class OutboundPublisher {
     return this.#open.size <= MAX_QUEUED_MESSAGES / 2 && this.#openBytes <= MAX_OUTFLOW_BYTES / 2
   }
 
-  #take({ topic: kafkaTopic, partition, records, nextOffset }: Polled): void {
+  #take({ topic: kafkaTopic, partition, records, nextOffset }: PolledPartition): void {
     const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
     for (const record of records) {
       for (const route of routes) {
@@ -329,7 +334,7 @@ export class OutboundPublisher {
     this.#options.stalls.end(outgoing.wait)
     this.#open.delete(outgoing)
     this.#openBytes -= sizeOf(outgoing.record)
-    if (this.#hasRoom() || this.#isStopping) this.#bell.notify()
+    if (this.#hasRoom() || this.#isStopping) this.#notifier.notify()
   }
 
   async #commit(): Promise<void> {

@@ -55,18 +55,18 @@ export function loadPacketFormat(): PacketFormat {
 
 function parsing(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
   const found: { packet?: Mqtt.Packet; error?: Error }[] = []
-  const make = (): Mqtt.Parser =>
+  const create = (): Mqtt.Parser =>
     library
       .parser({ protocolVersion })
       .on('packet', (packet) => found.push({ packet }))
       .on('error', (error: Error) => found.push({ error }))
-  let made = make()
+  let created = create()
   return (bytes) => {
-    made.parse(bytes)
+    created.parse(bytes)
     const { packet, error } = found.splice(0)[0] ?? {}
     if (packet !== undefined) return packet
     // A parser keeps its position in the failed packet and would misread the next client's packet.
-    made = make()
+    created = create()
     throw new MalformedPacket(error?.message ?? 'a packet is incomplete')
   }
 }

@@ -4,7 +4,7 @@
 import { Deadlines } from '../../../base/deadlines.ts'
 import type { Random } from '../../../base/random.ts'
 import { Client } from '../../client/index.ts'
-import { Gate, type Serve } from '../../net/gate.ts'
+import { ConnectionGate, type Serve } from '../../net/gate.ts'
 import type { Address, Listening } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import { ANONYMOUS } from '../../net/session.ts'
@@ -94,15 +94,15 @@ class MqttPort implements RunningMqttPort {
   readonly #devices = new Set<Device>()
   readonly #byClientId = new Map<string, Device>()
   #listening: Listening | null = null
-  #gate: Gate | undefined
+  #gate: ConnectionGate | undefined
   #lastReset: Promise<unknown> = Promise.resolve()
 
   constructor(options: MqttPortOptions) {
     this.#options = options
     this.address = options.address
-    const { clock, network, bootstrap, prefersBootstrap, say } = options
+    const { clock, network, bootstrap, prefersBootstrap, log } = options
     const peers = (this.#peers = new PeerLog(clock, (level, line) =>
-      say(level === 'debug' ? 'info' : level, line),
+      log(level === 'debug' ? 'info' : level, line),
     ))
     this.#kafka = new KafkaSide({
       ...options,
@@ -120,14 +120,14 @@ class MqttPort implements RunningMqttPort {
       subscriptions: new SubscriptionTree<Subscription>(),
     }
     const retained = (this.#retained = this.#retainedMessages(topicMapper))
-    const trouble = ({ message }: Error): void =>
-      say('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
-    const feeding = { clock, reading, metadataClient: client, retained, trouble }
+    const onRetriableError = ({ message }: Error): void =>
+      log('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
+    const feeding = { clock, reading, metadataClient: client, retained, onRetriableError }
     const feed = (this.#feed = new Feed({ ...audience, ...feeding }))
     this.#catchUp = new CatchUp({
       ...audience,
       client: reading.fork(),
-      trouble,
+      onRetriableError,
       missed: (source, from, to) => this.#missed(source, from, to),
     })
     this.#statistics = this.#statisticsOf(audience.subscriptions)
@@ -240,7 +240,7 @@ class MqttPort implements RunningMqttPort {
       return new WebSocketSniffer(socket, device.link, { origins, rejected })
     }
     const limits = guard?.gate?.()
-    const gate = (this.#gate = limits && new Gate(limits, this.#devices, serve))
+    const gate = (this.#gate = limits && new ConnectionGate(limits, this.#devices, serve))
     this.#listening = await network.listen(
       address,
       (socket) => {

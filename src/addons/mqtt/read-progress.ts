@@ -1,7 +1,12 @@
 // Follows how far the bridge has read the topics of its outbound routes. It registers a wait for
 // each partition, and warns about records that were deleted before they could be published.
 import type { FetchStatus } from '../../client/fetch-state.ts'
-import type { Consumer, Polled, TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
+import type {
+  Consumer,
+  PolledPartition,
+  TopicPartition,
+  TopicPartitionOffset,
+} from '../../client/index.ts'
 import { nameOf } from '../../client/topic-partition.ts'
 import { type Cause, causeOf } from './stall-causes.ts'
 import type { Stalls, Wait } from './stalls.ts'
@@ -67,7 +72,7 @@ export class ReadProgress {
     }
   }
 
-  polled(polled: Polled): void {
+  polled(polled: PolledPartition): void {
     const { topic, partition, fromOffset, nextOffset } = polled
     const expected = this.#offsets.get(topic)?.get(partition) ?? fromOffset
     this.moveTo({ topic, partition, offset: nextOffset })

@@ -43,7 +43,7 @@ export interface RemoteBrokerOptions {
   readonly retains: boolean
   readonly forwarder: Forwarder
   readonly outbound?: OutboundPublisher | undefined
-  readonly say: LogCallback
+  readonly logLine: LogCallback
   readonly log: ConnectionLog
   /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
   readonly failed: (message: string) => void
@@ -215,7 +215,8 @@ export class RemoteBroker {
   }
 
   #connect(): void {
-    const { network, clock, format, address, forwarder, webSocket, filters, say } = this.#options
+    const { network, clock, format, address, forwarder, webSocket, filters, logLine } =
+      this.#options
     this.#state = 'connecting'
     const link = new PacketLink({
       clock,
@@ -234,7 +235,7 @@ export class RemoteBroker {
       isBusy: () => forwarder.traffic().waiting > 0,
       removed: (filter) => {
         this.#copies.unsubscribed(filter)
-        say('info', `Unsubscribed from ${filter}, which no route needs`)
+        logLine('info', `Unsubscribed from ${filter}, which no route needs`)
       },
     })
     this.#intake = new Intake(link, forwarder)
@@ -397,13 +398,13 @@ export class RemoteBroker {
   }
 
   #ready(): void {
-    const { echoFilter, say, log, outbound } = this.#options
+    const { echoFilter, logLine, log, outbound } = this.#options
     const link = this.#link!
     for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
       const why =
         'the bridge also publishes there, and with MQTT 3.1.1 it cannot tell its own messages ' +
         'from others'
-      say('warn', `Ignoring incoming messages on ${filter}: ${why}`)
+      logLine('warn', `Ignoring incoming messages on ${filter}: ${why}`)
     }
     this.#hasSubscribed = true
     this.#isSessionSubscribed = true

@@ -32,7 +32,7 @@ async function readUntilQuiet(client: Client, devices: ReadonlySet<Device>): Pro
   const isAnyPaused = (): boolean => [...devices].some((device) => device.isPaused())
   while (client.clock.monotonic() < deadline) {
     const [before, wasPaused] = [received(), isAnyPaused()]
-    for (let tick = 0; tick < QUIET_TICKS; tick++) await client.pause()
+    for (let tick = 0; tick < QUIET_TICKS; tick++) await client.yieldToEventLoop()
     if (wasPaused) await client.sleep(1)
     else if (received() === before) return
   }

@@ -251,7 +251,7 @@ export class Sessions {
         ? NO_OFFSETS
         : new Map(undelivered.map((source) => [source, source.next]))
     const startReplays: (() => void)[] = []
-    const made = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
+    const subscriptions = Array.from(grants, ([filter, { retainHandling, ...options }]) => {
       const old = session.subscriptions.get(filter)
       const { since = here, isRestored = false, replayed = new Map() } = old ?? {}
       const subscription = { ...options, subscriber: session, filter, since, isRestored, replayed }
@@ -266,7 +266,7 @@ export class Sessions {
     })
     await feed.subscribed([...grants.keys()].map(withoutShare))
     for (const start of startReplays) start()
-    for (const subscription of made) this.#unsettled.delete(subscription)
+    for (const subscription of subscriptions) this.#unsettled.delete(subscription)
     await this.#changed(session)
   }
 

@@ -55,7 +55,7 @@ export class TopicProbe {
     try {
       const { topics } = await this.#client.metadata(names)
       // Other users of the client expect a cached topic to have its leaders.
-      for (const name of names) this.#client.forget(name)
+      for (const name of names) this.#client.invalidateTopic(name)
       this.#topics = new Map(topics.map((topic) => [topic.name, topic]))
       this.#failure = undefined
     } catch (error) {

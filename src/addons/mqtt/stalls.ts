@@ -69,7 +69,7 @@ const MAX_ERRORS = 100
 export class Stalls {
   readonly #clock: Clock
   readonly #probe: TopicProbe
-  readonly #say: (level: 'info' | 'warn', message: string) => void
+  readonly #log: (level: 'info' | 'warn', message: string) => void
   /** Oldest first. The limits on buffered messages also limit this set. */
   readonly #waits = new Set<Wait>()
   readonly #stalls = new Map<string, Stall>()
@@ -80,10 +80,10 @@ export class Stalls {
   #alarm: Alarm | undefined
   #isClosed = false
 
-  constructor(client: Client, say: (level: 'info' | 'warn', message: string) => void) {
+  constructor(client: Client, log: (level: 'info' | 'warn', message: string) => void) {
     this.#clock = client.clock
     this.#probe = new TopicProbe(client)
-    this.#say = say
+    this.#log = log
   }
 
   begin(activity: Activity, name: string, input = '', cause?: Cause): Wait {
@@ -117,12 +117,12 @@ export class Stalls {
     if (causes.has(causeKey) || this.#isClosed) return
     if (causes.size === MAX_ERRORS) causes.clear()
     this.#reported.set(subject, causes.add(causeKey))
-    this.#say('warn', message)
+    this.#log('warn', message)
   }
 
   /** Logs the message only if the subject has had a warning. */
   resolve(subject: string, message?: string): void {
-    if (this.#reported.delete(subject) && message !== undefined) this.#say('info', message)
+    if (this.#reported.delete(subject) && message !== undefined) this.#log('info', message)
   }
 
   close(): void {

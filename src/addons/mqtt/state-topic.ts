@@ -53,7 +53,7 @@ export class StateTopic {
   /** The queued save, which has not taken its snapshot yet. */
   #next: Promise<void> | null = null
   #alarm: Alarm | null = null
-  #trouble: string | null = null
+  #stallReason: string | null = null
   #isClosed = false
   #isSuspended = false
 
@@ -156,7 +156,7 @@ export class StateTopic {
         this.#isThere = true
       }
       await Promise.all(changed.toSorted().map((key) => this.#write(key, now.get(key))))
-      this.#trouble = null
+      this.#stallReason = null
     } catch (error) {
       const { message } = asError(error)
       const isDeleted = this.#isMissing
@@ -171,10 +171,10 @@ export class StateTopic {
           `Topic ${SESSIONS_TOPIC} was deleted. Recreating it with the sessions that are ` +
             'held in memory',
         )
-      else if (message !== this.#trouble && !this.#hasClosed()) {
+      else if (message !== this.#stallReason && !this.#hasClosed()) {
         warn(`Cannot save MQTT sessions, so they will be lost on restart: ${message}`)
       }
-      this.#trouble = isDeleted ? null : message
+      this.#stallReason = isDeleted ? null : message
     }
   }
 

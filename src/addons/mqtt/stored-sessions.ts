@@ -75,12 +75,12 @@ export function readSession(text: string): StoredSession | undefined {
   if (typeof user !== 'string' || !isStoredOffsets(owed) || !Array.isArray(subscriptions)) {
     return undefined
   }
-  const areWhole = subscriptions.every((one: Record<string, unknown> | null) => {
+  const areValid = subscriptions.every((one: Record<string, unknown> | null) => {
     const { filter, qos, since, id = 0 } = one ?? {}
     const isQos = qos === 0 || qos === 1 || qos === 2
     return typeof filter === 'string' && isQos && isStoredOffsets(since) && isCount(id)
   })
-  return areWhole ? (found as unknown as StoredSession) : undefined
+  return areValid ? (found as unknown as StoredSession) : undefined
 }
 
 /** Parses a `share/` value. Returns undefined if it does not have the expected format. */

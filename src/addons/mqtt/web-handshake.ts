@@ -44,9 +44,9 @@ export function respondToHandshake(head: string, origins: readonly string[]): Ha
       'the request must have Sec-WebSocket-Version 13 and a valid Sec-WebSocket-Key',
     )
   }
-  const stranger = disallowedOrigin(headers, origins)
-  if (stranger !== undefined) {
-    const site = stranger.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^!-~]/g, '?')
+  const rejectedOrigin = disallowedOrigin(headers, origins)
+  if (rejectedOrigin !== undefined) {
+    const site = rejectedOrigin.slice(0, MAX_QUOTED_CHARACTERS).replaceAll(/[^!-~]/g, '?')
     const advice = 'allow it with samsa start --mqtt-origin'
     return reject('403 Forbidden', `the origin ${site} is not allowed; ${advice}`)
   }

@@ -110,7 +110,7 @@ export function bytesIn(base64: string): { readonly base64: string } {
  * Parses a non-negative integer. Accepts the formats that spreadsheets produce, such as 1,234,567
  * and 12.00.
  */
-function wholeNumberIn(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
   const digits = /^\d{1,3}([,.'\u2019\s]\d{3}){2,}$/.test(text) ? text.replaceAll(/\D/g, '') : text
   const number = Number(/^(\d+)([.,]0{1,2})?$/.exec(digits)?.[1])
   return Number.isSafeInteger(number) ? number : undefined
@@ -124,7 +124,7 @@ function textIn(value: unknown): string {
 export function partitionIn(value: unknown): number | null {
   const text = textIn(value)
   if (text === '') return null
-  const partition = wholeNumberIn(text)
+  const partition = parseInteger(text)
   if (partition !== undefined) return partition
   throw new ImportFormatError(`the partition is ${text}, but must be a non-negative integer`)
 }
@@ -140,7 +140,7 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
   // Kafka uses -1 for no timestamp.
   if (text === '' || text === '-1') return null
   if (/^-\d+([.,]\d+)?$/.test(text)) throw new ImportFormatError(before1970(text))
-  const time = wholeNumberIn(text) ?? parseDate(text)
+  const time = parseInteger(text) ?? parseDate(text)
   if (time >= 0) return time
   if (time < 0) throw new ImportFormatError(before1970(text))
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)

@@ -1,6 +1,6 @@
 // Parses Samsa's own record format, in JSON or CSV. If a file is in another format, the error names
 // the options that would read it.
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'
@@ -111,7 +111,7 @@ export function ownCsvParser(head: CsvHead, warn: Warn): Parser<FileRecord> {
 }
 
 function unknownColumn(name: string, line: number): ImportFormatError {
-  const near = nearest(name.toLowerCase(), [...FIELDS])
+  const near = closestMatch(name.toLowerCase(), [...FIELDS])
   const advice = near ? `Did you mean ${near}?` : `Expected one of ${[...FIELDS].join(', ')}.`
   return new ImportFormatError(
     `Unknown column "${name}". ${advice} In the table ` +

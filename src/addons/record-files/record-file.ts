@@ -60,11 +60,11 @@ export function fileReader(options: ReadOptions): FileReader {
       bytes = beginning.length === 0 ? chunk : Buffer.concat([beginning, chunk])
       if (!isLast && !canDetectLayout(bytes, options.form, state === 'slow'))
         return void (beginning = Buffer.from(bytes))
-      const isWhole = isLast && bytes.length <= CHUNK_BYTES
+      const isEntireFile = isLast && bytes.length <= CHUNK_BYTES
       read =
         options.form.format === 'avro'
           ? avroReader(options)
-          : textReader(bytes.subarray(0, CHUNK_BYTES), isWhole, options)
+          : textReader(bytes.subarray(0, CHUNK_BYTES), isEntireFile, options)
     }
     for (let at = 0; at === 0 || at < bytes.length; at += CHUNK_BYTES) {
       yield* read(bytes.subarray(at, at + CHUNK_BYTES), isLast && at + CHUNK_BYTES >= bytes.length)
@@ -72,7 +72,7 @@ export function fileReader(options: ReadOptions): FileReader {
   }
 }
 
-function textReader(start: Buffer, isWhole: boolean, options: ReadOptions): FileReader {
+function textReader(start: Buffer, isEntireFile: boolean, options: ReadOptions): FileReader {
   checkIsText(start)
   if (isAvroFile(start)) {
     throw new ImportFormatError('The file is an Avro container file.', undefined, {
@@ -85,7 +85,7 @@ function textReader(start: Buffer, isWhole: boolean, options: ReadOptions): File
   const format = declared === 'records' && isKcatDump(beginning) ? 'kcat' : declared
   const isBinary = format === 'kcat' && encoding === 'utf-8'
   const form = { ...options.form, format }
-  const parse = parserOf({ beginning, isWhole, isBinary }, { ...options, form })
+  const parse = parserOf({ beginning, isWhole: isEntireFile, isBinary }, { ...options, form })
   const decode = chunkDecoder(encoding)
   let skipped = isBinary && hasUtf8Mark(start) ? 3 : 0
   return function* (chunk, isLast) {

@@ -41,18 +41,18 @@ const NUMBER_OR_DATE = /^[-+]?\d[\d.,:/T Z+-]*$/
 
 /**
  * Returns undefined if the table is empty. `beginning` is the start of the file, or all of it if
- * `isWhole` is set. Throws ImportFormatError.
+ * `isEntireFile` is set. Throws ImportFormatError.
  */
 export function tableHeadIn(
-  { beginning, isWhole }: { readonly beginning: string; readonly isWhole: boolean },
+  { beginning, isWhole: isEntireFile }: { readonly beginning: string; readonly isWhole: boolean },
   form: RecordForm,
   warn: Warn,
 ): TableHead | undefined {
-  if (isWhole && beginning.trim() === '') return undefined
+  if (isEntireFile && beginning.trim() === '') return undefined
   const named = declaredSeparator(/^.*/.exec(beginning)![0])
   const firstLine = form.headerLine ?? (named === undefined ? 1 : 2)
   const sample = (separator: string): Row[] => {
-    return rowsOf(fromLine(beginning, firstLine), isWhole, new CsvRows(separator, firstLine))
+    return rowsOf(fromLine(beginning, firstLine), isEntireFile, new CsvRows(separator, firstLine))
   }
   const isPlaced = form.headerLine !== undefined || form.columns !== undefined
   const read = (separator: string) => readingOf(separator, sample(separator), isPlaced)
@@ -70,9 +70,10 @@ export function tableHeadIn(
   }
   const { separator, first, skipped } = reading
   const hasHeader = form.columns === undefined || form.headerLine !== undefined
-  const titles = hasHeader ? first.cells.map(({ text }) => text.trim()) : undefined
-  if (!isPlaced) checkHeader(titles!, first.line)
-  const names = form.columns ?? titles!.slice(0, titles!.findLastIndex((title) => title !== '') + 1)
+  const columnNames = hasHeader ? first.cells.map(({ text }) => text.trim()) : undefined
+  if (!isPlaced) checkHeader(columnNames!, first.line)
+  const names =
+    form.columns ?? columnNames!.slice(0, columnNames!.findLastIndex((title) => title !== '') + 1)
   checkUnique(names, first.line)
   if (form.columns === undefined) checkFilled(names, reading)
   for (const { cells, line } of skipped) {
@@ -84,7 +85,7 @@ export function tableHeadIn(
   }
   const later = first.cells.slice(1).filter((cell) => !cell.isQuoted && cell.text !== '')
   const isPadded = later.length > 0 && later.every(({ text }) => text.startsWith(' '))
-  return { separator, names, titles, line: first.line, isPadded }
+  return { separator, names, titles: columnNames, line: first.line, isPadded }
 }
 
 /**
@@ -96,7 +97,7 @@ export function hasClearHead(beginning: string, form: RecordForm): boolean {
   if (head instanceof ImportFormatError) {
     return fromLine(beginning, (form.headerLine ?? 1) + SAMPLE_ROWS + 1) !== ''
   }
-  const { separator, line, names, titles } = head
+  const { separator, line, names, titles: columnNames } = head
   const rows = rowsOf(fromLine(beginning, line), false, new CsvRows(separator, line))
   const isPlaced = form.headerLine !== undefined || form.columns !== undefined
   if (rows.length === SAMPLE_ROWS || (isPlaced && form.separator !== undefined)) return true
@@ -104,7 +105,7 @@ export function hasClearHead(beginning: string, form: RecordForm): boolean {
   const complete = rows.filter(
     ({ cells }) => cells.length >= names.length && filledWidth(cells) <= names.length,
   )
-  return complete.length > Math.max(titles === undefined ? 0 : 1, rows.length / 2)
+  return complete.length > Math.max(columnNames === undefined ? 0 : 1, rows.length / 2)
 }
 
 /** Returns the text from the start of a line on. */
@@ -114,10 +115,10 @@ export function fromLine(text: string, line: number): string {
   return text.slice(ends.lastIndex)
 }
 
-function rowsOf(text: string, isWhole: boolean, parser: CsvRows): Row[] {
+function rowsOf(text: string, isEntireFile: boolean, parser: CsvRows): Row[] {
   const rows: Row[] = []
   try {
-    for (const row of parser.push(text, isWhole)) {
+    for (const row of parser.push(text, isEntireFile)) {
       if (!row.cells.every(isEmptyCell) && rows.push(row) === SAMPLE_ROWS) break
     }
   } catch (error) {
@@ -189,14 +190,14 @@ function bestOf(
 }
 
 /** A first row of data that was taken for the header would be lost. */
-function checkHeader(titles: readonly string[], line: number): void {
-  const data = titles.find((title) => NUMBER_OR_DATE.test(title))
+function checkHeader(columnNames: readonly string[], line: number): void {
+  const data = columnNames.find((title) => NUMBER_OR_DATE.test(title))
   if (data === undefined) return
   throw new ImportFormatError(
     `This row has the cell ${excerpt(data)}, so it may be data and not a header row. If it is the ` +
       `header, set the header line to ${line}. If not, name the columns.`,
     line,
-    { columns: titles.slice(0, 20).map((_, i) => `column${i + 1}`) },
+    { columns: columnNames.slice(0, 20).map((_, i) => `column${i + 1}`) },
   )
 }
 

@@ -141,7 +141,7 @@ export class SchemasTopic {
    */
   async #found(client: Client): Promise<TopicMetadata | undefined> {
     const { topic } = this.#options
-    client.forget(topic)
+    client.invalidateTopic(topic)
     const found = await client.topic(topic).catch((error: unknown) => {
       const { errorCode } = error as Partial<KafkaError>
       if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
@@ -231,7 +231,7 @@ export class SchemasTopic {
     let count = 0
     for (const { records, batch, hasMore } of decodedParts(bytes, this.#codecs)) {
       for (const record of records) {
-        if (++count % SLICE === 0) await this.#reader.pause()
+        if (++count % SLICE === 0) await this.#reader.yieldToEventLoop()
         if (position !== this.#position) return false
         if (record.offset >= position.offset) this.#apply(record)
       }

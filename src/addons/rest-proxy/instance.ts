@@ -7,7 +7,7 @@ import type { Client } from '../../client/client.ts'
 import { type ConsumedRecord, LATEST, listOffsets } from '../../client/consume.ts'
 import { Consumer } from '../../client/consumer.ts'
 import { asError } from '../../client/errors.ts'
-import type { Polled } from '../../client/fetcher.ts'
+import type { PolledPartition } from '../../client/fetcher.ts'
 import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import { RestError } from '../../net/rest/exchange.ts'
@@ -91,7 +91,7 @@ export class Instance {
     const warn = (message: string) => (error: Error) =>
       log.warn(message, { group: groupId, instance: name, error: error.message })
     this.consumer = new Consumer({
-      trouble: warn('A REST consumer cannot read from Kafka, retrying'),
+      onRetriableError: warn('A REST consumer cannot read from Kafka, retrying'),
       uncommitted: warn('A REST consumer could not commit its offsets'),
       client,
       codecs,
@@ -260,7 +260,7 @@ export class Instance {
    * Decodes polled records and seeks back to those that are not returned. A record that cannot be
    * decoded blocks its partition. Its error is thrown only if there is nothing else to return.
    */
-  async #deliver(polled: readonly Polled[], signal: AbortSignal): Promise<string[]> {
+  async #deliver(polled: readonly PolledPartition[], signal: AbortSignal): Promise<string[]> {
     const texts: string[] = []
     let length = 0
     let restError: Error | undefined
@@ -274,7 +274,7 @@ export class Instance {
           break
         }
         length += text.length
-        if (texts.push(text) % RECORDS_PER_TICK === 0) await this.#client.pause()
+        if (texts.push(text) % RECORDS_PER_TICK === 0) await this.#client.yieldToEventLoop()
       }
     }
     if (signal.aborted) {

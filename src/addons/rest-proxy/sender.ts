@@ -49,7 +49,7 @@ interface ProducerState {
   readonly topics: Set<string>
   /** The number of `send` calls that have not completed. */
   calls: number
-  trouble: Error | null
+  retriableError: Error | null
 }
 
 export class Sender {
@@ -97,7 +97,9 @@ export class Sender {
       const finish = (): void => {
         left = -1
         alarm.cancel()
-        resolve(responses.map((response) => response ?? deliveryTimeoutError(producing.trouble)))
+        resolve(
+          responses.map((response) => response ?? deliveryTimeoutError(producing.retriableError)),
+        )
         if (--producing.calls === 0 && producing !== this.#current) this.#end(producing)
       }
       const alarm = clock.at(clock.monotonic() + DELIVERY_MS, () => {
@@ -121,14 +123,14 @@ export class Sender {
 
   #begin(): ProducerState {
     const client = this.#client.fork()
-    const trouble = (error: Error | null): void => void (producing.trouble = error)
-    const producer = new Producer({ client, trouble, metadataMaxAgeMs: METADATA_MS })
+    const onRetriableError = (error: Error | null): void => void (producing.retriableError = error)
+    const producer = new Producer({ client, onRetriableError, metadataMaxAgeMs: METADATA_MS })
     const producing: ProducerState = {
       producer,
       client,
       topics: new Set(),
       calls: 0,
-      trouble: null,
+      retriableError: null,
     }
     this.#all.add(producing)
     return producing
@@ -151,8 +153,8 @@ function failure(error: Error): RestError {
   return toRestError(error) ?? new RestError(500, error.message)
 }
 
-function deliveryTimeoutError(trouble: Error | null): RestError {
-  const why = trouble === null ? '' : ` (${trouble.message})`
+function deliveryTimeoutError(retriableError: Error | null): RestError {
+  const why = retriableError === null ? '' : ` (${retriableError.message})`
   const late = `Kafka did not acknowledge the record within ${DELIVERY_MS / 1000} s${why}.`
   return new RestError(TRY_AGAIN, `${late} The record may still have been written.`)
 }

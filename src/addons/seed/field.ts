@@ -1,7 +1,7 @@
 // Reads seed.yaml field by field. Every error names the file and the line. An error in a field also
 // names the field's path.
 import { isTooDeep } from '../../../base/json-nesting.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Document, LineCounter } from './bundled-yaml.ts'
 
@@ -264,7 +264,7 @@ export class Field {
 
 /** Returns a sentence that suggests the nearest of the known names, or lists them. */
 export function suggestion(name: string, known: readonly string[]): string {
-  const near = nearest(name, known)
+  const near = closestMatch(name, known)
   if (near !== undefined) return `Did you mean ${near}?`
   if (known.length === 0) return `Declare it in seed.yaml.`
   return `Expected one of ${known.slice(0, 10).join(', ')}${known.length > 10 ? ', ...' : '.'}`

@@ -85,7 +85,7 @@ export async function recreateTopics(
           `Cannot delete topic ${name}: ${errorMessage ?? errorName(errorCode)}`,
         )
       }
-      client.forget(name)
+      client.invalidateTopic(name)
       if (await createTopic(client, topic, 0, log)) break
       if (attempt < MAX_ATTEMPTS) continue
       throw new StartFailure(
@@ -122,5 +122,5 @@ export async function waitForTopics(
   for (const { nodeId } of (await client.metadata([])).brokers) {
     while (!(await isCurrent(nodeId))) if (!(await backoff.wait())) break
   }
-  for (const name of names) client.forget(name)
+  for (const name of names) client.invalidateTopic(name)
 }

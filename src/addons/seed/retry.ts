@@ -7,5 +7,5 @@ export function withRetries<Result>(
   topic: string,
   request: () => Promise<Result>,
 ): Promise<Result> {
-  return client.retry(request, { onRetry: () => client.forget(topic) })
+  return client.retry(request, { onRetry: () => client.invalidateTopic(topic) })
 }

@@ -505,9 +505,13 @@ export class KafkaStreams {
       // A source's `reset` applies only if there is no committed offset. Applying it to an
       // out-of-range offset could skip existing records.
       reset: () => 'earliest',
-      trouble: (error) => monitor.noteError(error, 'open'),
+      onRetriableError: (error) => monitor.noteError(error, 'open'),
     })
-    const producing = { client, metadataMaxAgeMs, trouble: this.#onProducerError.bind(this) }
+    const producing = {
+      client,
+      metadataMaxAgeMs,
+      onRetriableError: this.#onProducerError.bind(this),
+    }
     const producer = new Producer({ ...producing, client: client.fork() })
     const worker: Worker = new Worker({
       topology,
@@ -631,7 +635,7 @@ export class KafkaStreams {
         kept: { store, replica },
         prepare: this.#prepare,
         fail: (error) => this.#fail(error),
-        trouble: (error) =>
+        onRetriableError: (error) =>
           error === null
             ? this.#monitor.end(id)
             : this.#monitor.begin(waits.readWait(id, source.topics, error)),

@@ -1,7 +1,7 @@
 // Names the most likely cause of a failed test in one sentence. The rules are ordered by the
 // strength of their evidence, and each sentence states only what the timeline shows.
 import { plural } from '../../../base/number-text.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { type Diagnosis, recordText, type ShownEvent, type Timeline } from './document.ts'
 import { clipped, positionText } from './events.ts'
 import { covers, hasTakenEffect, pathOf } from './record-path.ts'
@@ -284,7 +284,7 @@ function similarTopic({ events, records, lanes }: Timeline): Diagnosis | undefin
   const written = new Set(records.map(({ topic }) => topic))
   if ([...polled].some((topic) => written.has(topic))) return undefined
   for (const topic of written) {
-    const similar = nearest(topic, polled)
+    const similar = closestMatch(topic, polled)
     if (similar === undefined) continue
     const reader = polls.find(({ topics }) => topics?.includes(similar))!
     return {

@@ -101,13 +101,16 @@ function diagnosisOf(source: TraceSource, timeline: Timeline): Diagnosis | undef
 }
 
 function limitNotices(omitted: number, timelines: readonly Timeline[]): string[] {
-  const isCut = (payload: ShownPayload | null): boolean =>
+  const isTruncated = (payload: ShownPayload | null): boolean =>
     typeof payload === 'object' && /, (first|truncated)/.test(payload?.note ?? '')
   const cut = timelines
     .flatMap(({ records }) => records)
     .filter(
       ({ key, value, headers = [], omittedHeaders }) =>
-        isCut(key) || isCut(value) || omittedHeaders || headers.some(([, one]) => isCut(one)),
+        isTruncated(key) ||
+        isTruncated(value) ||
+        omittedHeaders ||
+        headers.some(([, one]) => isTruncated(one)),
     )
   return [
     omitted > 0 &&

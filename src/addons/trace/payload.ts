@@ -17,16 +17,16 @@ export function shownPayload(payload: Payload | null): ShownPayload | null {
     const text = clipped(decoded.json, MAX_PAYLOAD_BYTES)
     return { text, note: text === decoded.json ? decoded.format : `${decoded.format}, truncated` }
   }
-  const isWhole = bytes.length === size
-  if (isWhole && PLAIN_ASCII.test(bytes)) return bytes
+  const isComplete = bytes.length === size
+  if (isComplete && PLAIN_ASCII.test(bytes)) return bytes
   const buffer = Buffer.from(bytes, 'latin1')
   // The decoder holds back a character that the limit has split.
   const text = new StringDecoder().write(buffer)
-  const complete = isWhole ? buffer : buffer.subarray(0, Buffer.byteLength(text))
+  const complete = isComplete ? buffer : buffer.subarray(0, Buffer.byteLength(text))
   const part = (shown: number): string =>
     `${shown < size ? `first ${shown.toLocaleString('en-US')} of ` : ''}${plural(size, 'byte')}`
   if (isUtf8(complete) && !CONTROL_CHARACTER.test(text)) {
-    return isWhole ? text : { text, note: `Text, ${part(bytes.length)}` }
+    return isComplete ? text : { text, note: `Text, ${part(bytes.length)}` }
   }
   const start = buffer.subarray(0, MAX_HEX_BYTES)
   const problem = decoded !== undefined && 'problem' in decoded ? `. ${decoded.problem}` : ''

@@ -72,7 +72,7 @@ export class BoundListeners {
 
   /** Resolves the host names in per-address connection limits. Never rejects. */
   async resolveNames(): Promise<void> {
-    await Promise.all([this.#env?.count.prepare(), this.#env?.rates.prepare()])
+    await Promise.all([this.#env?.count.resolveHostNames(), this.#env?.rates.resolveHostNames()])
   }
 
   /** Starts reading requests on the controller listeners or on the client listeners. */
@@ -90,7 +90,7 @@ export class BoundListeners {
   }
 
   /** Replaces the certificate that a listener presents to new connections. */
-  renew(name: string, tls: ServerTls): void {
+  replaceCertificate(name: string, tls: ServerTls): void {
     this.#listeners.find(({ config }) => config.name === name)?.listener.renew(tls)
   }
 
@@ -122,15 +122,15 @@ export class BoundListeners {
   }
 
   isController(name: string): boolean {
-    return this.#named(name)?.isController === true
+    return this.#listenerByName(name)?.isController === true
   }
 
   /** Whether the listener advertises to each client the address that the client connected to. */
   advertisesConnectionAddress(name: string): boolean {
-    return this.#named(name)?.advertised === null
+    return this.#listenerByName(name)?.advertised === null
   }
 
-  #named(name: string): ListenerConfig | undefined {
+  #listenerByName(name: string): ListenerConfig | undefined {
     return this.#listeners.find(({ config }) => config.name === name)?.config
   }
 }

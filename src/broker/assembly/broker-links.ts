@@ -23,7 +23,7 @@ export interface BrokerLinkDeps {
   note(line: string): void
 }
 
-interface Opened {
+interface OpenLink {
   readonly link: Link
   readonly address: Address
 }
@@ -35,7 +35,7 @@ export class BrokerLinks implements BrokerCalls {
   readonly #deps: BrokerLinkDeps
   readonly #pool = new BufferPool()
   /** The open connections, keyed by broker ID and purpose. */
-  readonly #links = new Map<string, Opened>()
+  readonly #links = new Map<string, OpenLink>()
   #isStopped = false
 
   constructor(deps: BrokerLinkDeps) {

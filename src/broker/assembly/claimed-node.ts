@@ -110,7 +110,7 @@ export async function claimNode(
   await names.prepare(connectionLimits(layers()).exceptions)
   await bind()
   for (const { name } of config.listeners) {
-    certificates?.watch(name, (tls) => listeners.renew(name, tls))
+    certificates?.watch(name, (tls) => listeners.replaceCertificate(name, tls))
   }
 
   const { controllers, others } = found
@@ -118,7 +118,7 @@ export async function claimNode(
   const clusterId = await env.abortable(chooseClusterId(clientOptions, inspection, controllers))
   const { identity, logDirectories } = openDirectories(env, others, { clusterId, users })
   let loaded: LoadedDirectory | undefined =
-    inspection.unchanged() ?? loadDirectory(fs, directory, identity, expected)
+    inspection.loadedIfUnchanged() ?? loadDirectory(fs, directory, identity, expected)
   const serveWith = (given: RequestServer): void => {
     server = given
   }

@@ -20,7 +20,7 @@ import {
 } from './unreachable-controllers.ts'
 
 /** The DescribeCluster endpoint type for a request sent to a controller listener. */
-const CONTROLLERS = 2
+const CONTROLLER_ENDPOINT_TYPE = 2
 const MAX_RESPONSE_BYTES = 1024 * 1024
 /**
  * The request timeout. A new node that is looking for the cluster ID accepts connections but does
@@ -81,7 +81,7 @@ function requestClusterId(
   const pool = new BufferPool()
   const draft = () => ({
     includeClusterAuthorizedOperations: false,
-    endpointType: CONTROLLERS,
+    endpointType: CONTROLLER_ENDPOINT_TYPE,
     includeFencedBrokers: false,
   })
   return new Promise((resolve) => {

@@ -134,7 +134,7 @@ function quorumNetwork(deps: ClusterDeps, addresses: Map<number, Address>): Quor
       return seeds
     },
     isKnown: (id) => addresses.has(id),
-    learn(id, address) {
+    recordAddress(id, address) {
       if (!isFixed || !controllers.voters.has(id)) addresses.set(id, address)
     },
     follow(ofLog) {
@@ -230,7 +230,7 @@ export function controllersOf(
   if (formatted.some(([id]) => id === nodeId)) return { voters: new Map(formatted), bootstrap: [] }
   const bootstrap = config.get('controller.quorum.bootstrap.servers').map((text) => addressOf(text))
   if (!isController(config)) return { voters: new Map(), bootstrap }
-  const others = bootstrap.filter((address) => !isOwn(config, address))
+  const others = bootstrap.filter((address) => !isOwnControllerAddress(config, address))
   if (formatted.length > 0) return { voters: new Map(formatted), bootstrap: others }
   const joins = ofDirectory === 'none' && config.get('controller.quorum.auto.join.enable')
   if ((joins || ofDirectory === 'others') && others.length > 0) {
@@ -247,7 +247,7 @@ export function controllersOf(
   return { voters: new Map([[nodeId, ownAddress(config)]]), bootstrap: [] }
 }
 
-function isOwn({ listeners }: BrokerConfig, { host, port }: Address): boolean {
+function isOwnControllerAddress({ listeners }: BrokerConfig, { host, port }: Address): boolean {
   const isLocal = (name: string): boolean => ['localhost', '127.0.0.1', '::1'].includes(name)
   return listeners.some(({ isController: isOfController, advertised, ...bound }) => {
     const own = advertised ?? bound

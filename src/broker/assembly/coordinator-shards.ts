@@ -22,19 +22,20 @@ export class CoordinatorShards {
 
   /** Starts a shard for each partition of the coordinators' topics that this broker leads. */
   start(): void {
-    this.follow(this.#elections.keys())
+    this.updateShards(this.#elections.keys())
   }
 
   /** Updates the shards after the metadata of these topics has changed. */
-  follow(topics: Iterable<string>): void {
-    for (const topic of topics) this.#elections.get(topic)?.follow(this.#partitions.ofTopic(topic))
+  updateShards(topics: Iterable<string>): void {
+    for (const topic of topics)
+      this.#elections.get(topic)?.updateShards(this.#partitions.ofTopic(topic))
   }
 
   /**
    * Returns the callback that the coordinator of `topic` calls when a shard violates an invariant
    * or cannot read its log.
    */
-  failedIn(topic: string): (partition: number, error: unknown) => void {
+  failureHandlerFor(topic: string): (partition: number, error: unknown) => void {
     return (partition, error) => {
       this.#env.log.error(`the coordinator of ${topic}-${partition} stopped: ${String(error)}`)
       this.#elections.get(topic)?.stopped(partition)

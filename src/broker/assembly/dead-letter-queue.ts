@@ -13,8 +13,8 @@ import {
   type DeadLetterTopic,
   deadLetterBatch,
   type DeadLetterSource,
-  type Original,
-  originalsAt,
+  type OriginalRecord,
+  readOriginals,
   validateDeadLetterTopic,
 } from '../share/dead-letters.ts'
 import type { SharePartitionKey } from '../share/persister.ts'
@@ -48,11 +48,11 @@ export class DeadLetterWriter implements DeadLetterQueue {
     this.#node = node
   }
 
-  enqueue(from: SharePartitionKey, letters: DeadLetters, done: () => void): void {
+  enqueue(from: SharePartitionKey, deadLetters: DeadLetters, done: () => void): void {
     const { groupId, topicId, partition } = from
     const topic = this.#node.metadata.image().topicsById.get(topicId)?.name ?? topicId
-    const source = { ...letters, groupId, topic, partition, topicId }
-    this.#write({ ...source, next: letters.firstOffset, attempts: 0, done })
+    const source = { ...deadLetters, groupId, topic, partition, topicId }
+    this.#write({ ...source, next: deadLetters.firstOffset, attempts: 0, done })
   }
 
   #write(delivery: Delivery): void {
@@ -63,12 +63,17 @@ export class DeadLetterWriter implements DeadLetterQueue {
     if (image === undefined) return this.#create(topic.name, delivery)
     const layers = node.configLayers()
     const config = topicConfig(layers, node.metadata.image().config(RESOURCE_TOPIC, topic.name))
-    const { bytes, next } = deadLetterBatch(delivery, delivery.next, this.#originals(delivery), {
-      maxBytes: config['max.message.bytes'],
-      now: node.clock.now(),
-    })
+    const { bytes, next } = deadLetterBatch(
+      delivery,
+      delivery.next,
+      this.#readOriginals(delivery),
+      {
+        maxBytes: config['max.message.bytes'],
+        now: node.clock.now(),
+      },
+    )
     this.#produce(image, delivery.partition % image.partitions.length, bytes, (errorCode) => {
-      if (errorCode !== errors.NONE) return this.#again(delivery, errorCode)
+      if (errorCode !== errors.NONE) return this.#retryOrGiveUp(delivery, errorCode)
       delivery.next = next
       delivery.attempts = 0
       if (next > delivery.lastOffset) delivery.done()
@@ -95,10 +100,15 @@ export class DeadLetterWriter implements DeadLetterQueue {
    * copies records to its dead-letter topic. Later batches are read when their dead letters are
    * written.
    */
-  #originals({ groupId, topic, partition, next }: Delivery): ReadonlyMap<number, Original> {
+  #readOriginals({
+    groupId,
+    topic,
+    partition,
+    next,
+  }: Delivery): ReadonlyMap<number, OriginalRecord> {
     if (!this.#node.groupConfig(groupId)['errors.deadletterqueue.copy.record.enable']) return NONE
     const source = this.#node.partitions.get(topic, partition)
-    return source === undefined ? NONE : originalsAt(source, next)
+    return source === undefined ? NONE : readOriginals(source, next)
   }
 
   #create(name: string, delivery: Delivery): void {
@@ -112,7 +122,7 @@ export class DeadLetterWriter implements DeadLetterQueue {
     this.#node.metadata.call('createTopics', request, (response) => {
       const errorCode = 'rejected' in response ? response.rejected : response.topics[0]!.errorCode
       const isThere = errorCode === errors.NONE || errorCode === errors.TOPIC_ALREADY_EXISTS
-      this.#again(delivery, isThere ? errors.LEADER_NOT_AVAILABLE : errorCode)
+      this.#retryOrGiveUp(delivery, isThere ? errors.LEADER_NOT_AVAILABLE : errorCode)
     })
   }
 
@@ -141,7 +151,7 @@ export class DeadLetterWriter implements DeadLetterQueue {
     })
   }
 
-  #again(delivery: Delivery, errorCode: number): void {
+  #retryOrGiveUp(delivery: Delivery, errorCode: number): void {
     const { clock, deadlines } = this.#node
     if (!RETRIABLE_ERRORS.has(errorCode) || ++delivery.attempts >= MAX_ATTEMPTS) {
       return this.#giveUp(delivery, errorName(errorCode))
@@ -154,7 +164,7 @@ export class DeadLetterWriter implements DeadLetterQueue {
   }
 
   #giveUp({ groupId, topic, partition, done }: Delivery, why: string): void {
-    this.#node.notices.once(
+    this.#node.notices.logOnce(
       `share group '${groupId}' gave up on records of ${topic}-${partition}, but they could ` +
         `not be written to a dead letter topic: ${why}`,
     )
@@ -162,4 +172,4 @@ export class DeadLetterWriter implements DeadLetterQueue {
   }
 }
 
-const NONE: ReadonlyMap<number, Original> = new Map()
+const NONE: ReadonlyMap<number, OriginalRecord> = new Map()

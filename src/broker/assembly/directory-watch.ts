@@ -20,7 +20,7 @@ export interface DirectoryWatchDeps extends BrokerEnvironment {
   readonly partitions: ReplicaManager
   layers(): ConfigLayers
   /** Sends the next heartbeat immediately. */
-  beatNow(): void
+  sendHeartbeatNow(): void
   /** Stops the broker because of a fatal error. */
   fail(why: string): void
 }
@@ -40,7 +40,7 @@ export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
   let isRunning = false
   const follow = (topics: Iterable<string>): void => {
     // A standalone node with a single log directory has nothing to report.
-    if (!isRunning || !(metadata.controller.hasOthers() || partitions.directories.areSeveral))
+    if (!isRunning || !(metadata.controller.mayBeRemote() || partitions.directories.areSeveral))
       return
     for (const name of topics) {
       for (const each of metadata.image().topicsByName.get(name)?.partitions ?? []) {
@@ -56,7 +56,7 @@ export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
       follow(metadata.image().topicsByName.keys())
     },
     published: (_image, { topics }) =>
-      partitions.whenSettled(() => follow(topics.map(({ name }) => name))),
+      partitions.whenApplied(() => follow(topics.map(({ name }) => name))),
     stop() {
       isRunning = false
     },
@@ -82,7 +82,7 @@ export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
         reports.forceReport(staying, () => {
           directory.isFailureHeldBack = false
           metadata.self.directoriesMayHaveChanged()
-          deps.beatNow()
+          deps.sendHeartbeatNow()
         }),
       )
       // Until the controller learns of the failure, partitions keep a leader that cannot serve
@@ -113,7 +113,7 @@ function reportsOf(deps: DirectoryWatchDeps): DirectoryReports {
       // the replica as lost, or the broker would stay leader forever.
       const isElected = leader === nodeId && leaderRecoveryState === RECOVERING
       if (isElected && partitions.directories.isLost({ topic, index })) return LOST
-      return partitions.toAssign(topic, index, topicId)
+      return partitions.directoryToReport(topic, index, topicId)
     },
     assignReplicas(request, respond) {
       metadata.controller.submit('assignReplicasToDirs', request, ALL_PERMISSIONS, respond)

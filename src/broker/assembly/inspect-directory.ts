@@ -30,7 +30,7 @@ export interface Inspection {
    */
   records(): LoadedDirectory['records']
   /** Returns the data that was already loaded, or undefined if the files have changed since. */
-  unchanged(): LoadedDirectory | undefined
+  loadedIfUnchanged(): LoadedDirectory | undefined
 }
 
 /**
@@ -44,14 +44,14 @@ export function inspectDirectory(
   expected: ExpectedQuorum = {},
 ): Inspection {
   try {
-    const before = stampOf(fs, directory)
+    const before = fingerprintOf(fs, directory)
     const found = before === undefined ? undefined : identityOf(fs, directory, nodeId)
     const loaded = before === undefined ? undefined : inspect(fs, directory, { found, expected })
     return {
       owner: found,
       voters: found === undefined ? 'none' : votersIn(loaded?.scanned),
       records: () => loaded?.records ?? [],
-      unchanged: () => (stampOf(fs, directory) === before ? loaded : undefined),
+      loadedIfUnchanged: () => (fingerprintOf(fs, directory) === before ? loaded : undefined),
     }
   } catch (error) {
     throw directoryFailure(directory, error)
@@ -97,7 +97,7 @@ function inspect(
  * Returns a fingerprint that changes with every write to the metadata log, or undefined if the
  * directory does not exist.
  */
-function stampOf(fs: FileSystem, directory: string): string | undefined {
+function fingerprintOf(fs: FileSystem, directory: string): string | undefined {
   if (fs.stat(directory) === undefined) return undefined
   const path = join(directory, METADATA_DIRECTORY)
   const names = fs.stat(path) === undefined ? [] : fs.readdir(path)

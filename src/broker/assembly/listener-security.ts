@@ -18,11 +18,11 @@ import type { Network } from '../../net/network.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import {
   distinguishedName,
-  type MapName,
+  type PrincipalMapper,
   principalMapping,
 } from '../../security/certificate-principal.ts'
 import { type ReadFile, storeReader } from '../../security/configured-stores.ts'
-import { serverTls, startingTls } from '../../security/listener-tls.ts'
+import { serverTls, startupTls } from '../../security/listener-tls.ts'
 import { withRejectionLog } from '../../security/rejection-log.ts'
 import { loginModule, MECHANISMS, SaslError, saslListener } from '../../security/sasl-listener.ts'
 import { type SaslListener, SaslSession } from '../../security/sasl-session.ts'
@@ -80,7 +80,7 @@ export function checkListeners(
   for (const listener of config.listeners) {
     const { name, protocol } = listener
     withListenerErrors(listener, () => {
-      if (protocol.endsWith('SSL')) serverTls(startingTls(layers, name, storeReader(fs)).tls)
+      if (protocol.endsWith('SSL')) serverTls(startupTls(layers, name, storeReader(fs)).tls)
       if (!protocol.startsWith('SASL')) return
       saslListener(name, listenerValues(staticLayers(config), name), {
         clock,
@@ -114,7 +114,7 @@ function securityForListener(
 ): ListenerSecurity {
   const value = listenerValues(staticLayers(env.config), name)
   const line = (host: string, why: string): void =>
-    env.peers.turnedAway(
+    env.peers.reportRejected(
       { host, clientId: null, software: null, reason: why },
       `connection from ${host} on ${name} rejected: ${why}`,
     )
@@ -123,7 +123,7 @@ function securityForListener(
   if (protocol === 'SASL_SSL') warnOfUnusedClientAuth(env, name)
   if (protocol === 'SSL') {
     const map = principalMapping(value('ssl.principal.mapping.rules'))
-    return { tls, admit: (connection) => nameByCertificate(connection, map) }
+    return { tls, admit: (connection) => setCertificatePrincipal(connection, map) }
   }
   const secretKey = env.config.get('delegation.token.secret.key')
   const ofTokens = secretKey ? tokenCredentials(secretKey, env.random) : undefined
@@ -148,7 +148,7 @@ function warnOfUnusedClientAuth({ config, log }: BrokerEnvironment, listener: st
   )
 }
 
-function nameByCertificate(connection: Connection, map: MapName): void {
+function setCertificatePrincipal(connection: Connection, map: PrincipalMapper): void {
   const { peerCertificate } = connection.socket
   if (peerCertificate === undefined) return
   try {

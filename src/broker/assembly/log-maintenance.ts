@@ -8,7 +8,7 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { Retention } from '../partition/retention.ts'
 import { PeriodicLogTasks } from '../partition/periodic-log-tasks.ts'
 import type { BrokerEnvironment } from './environment.ts'
-import { upkeepIntervals } from './upkeep-intervals.ts'
+import { maintenanceIntervals } from './upkeep-intervals.ts'
 
 export interface LogMaintenanceOptions extends BrokerEnvironment {
   readonly partitions: ReplicaManager
@@ -42,7 +42,7 @@ export function createLogMaintenance(options: LogMaintenanceOptions): LogMainten
   const upkeep = new PeriodicLogTasks({
     ...options,
     producerIdExpirationMs: () => effectiveValue(options.layers(), 'producer.id.expiration.ms'),
-    ...upkeepIntervals(config),
+    ...maintenanceIntervals(config),
   })
   const all = [upkeep, retention, cleaner]
   return {

@@ -19,7 +19,7 @@ export interface LogTriggerDeps {
    * Wakes the requests that wait for the partition. Called after its log is cleared, rolled or
    * reopened, and after a failed attempt to clear or roll it.
    */
-  touched(partition: Partition): void
+  wakeWaiters(partition: Partition): void
   /**
    * Called after all records of these topics were removed, which invalidates the groups' offsets in
    * them.
@@ -31,19 +31,19 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
   return {
     roll: (topic, partition) =>
       attempt(() => {
-        const found = chosen(deps, topic, partition)
+        const found = selectReplicas(deps, topic, partition)
         // When rolling all topics, skip the partitions that other brokers lead.
         const own = topic === undefined ? found.filter(({ state }) => state !== 'follower') : found
         return { segments: rollAll(deps, own) }
       }),
     retain: (topic, partition) =>
       attempt(() => {
-        const partitions = chosen(deps, topic, partition)
+        const partitions = selectReplicas(deps, topic, partition)
         return new Promise((resolve) => deps.maintenance.retention.run(partitions, resolve))
       }),
     compact: (topic, partition) =>
       attempt(() => {
-        const partitions = chosen(deps, topic, partition)
+        const partitions = selectReplicas(deps, topic, partition)
         if (!partitions.every(({ settings }) => settings.compacted)) {
           throw new Error(`Cannot compact ${topic}: its cleanup.policy does not include 'compact'.`)
         }
@@ -55,13 +55,15 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
         })
       }),
     reopen: (topic, partition) =>
-      attempt(() => ({ partitions: reopenAll(deps, chosen(deps, topic, partition)) })),
+      attempt(() => ({ partitions: reopenAll(deps, selectReplicas(deps, topic, partition)) })),
     clear: (topic) =>
-      attempt(() => ({ partitions: clearAll(deps, chosen(deps, topic).filter(isOfUsers)) })),
+      attempt(() => ({
+        partitions: clearAll(deps, selectReplicas(deps, topic).filter(isUserPartition)),
+      })),
   }
 }
 
-function isOfUsers({ topic }: Partition): boolean {
+function isUserPartition({ topic }: Partition): boolean {
   return !isInternalTopic(topic)
 }
 
@@ -73,7 +75,7 @@ function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numbe
     topics.set(name, { name, id })
     if (partition.log.logEndOffset === 0) continue
     const failure = partition.clear()
-    deps.touched(partition)
+    deps.wakeWaiters(partition)
     if (failure !== undefined) throw failure
     cleared++
   }
@@ -88,7 +90,7 @@ function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numb
   const fenced = partitions.filter(({ state }) => state === 'failed')
   for (const partition of fenced) {
     deps.partitions.reopen(partition)
-    deps.touched(partition)
+    deps.wakeWaiters(partition)
   }
   return fenced.length
 }
@@ -98,7 +100,7 @@ function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numb
  * partition. Throws if the broker is not running, or has no replica of the given topic or
  * partition.
  */
-function chosen(deps: LogTriggerDeps, topic?: string, index?: number): Partition[] {
+function selectReplicas(deps: LogTriggerDeps, topic?: string, index?: number): Partition[] {
   if (!deps.isRunning()) throw new Error('The broker is not running.')
   const partitions = deps.partitions
   const found = topic === undefined ? [...partitions.all()] : partitions.ofTopic(topic)
@@ -120,7 +122,7 @@ function rollAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number
       throw new Error(`Cannot roll a new segment for ${name}: ${errorName(unusable)}.`)
     const before = log.segmentCount
     const failure = log.roll()
-    deps.touched(partition)
+    deps.wakeWaiters(partition)
     if (failure !== undefined) throw failure
     rolled += log.segmentCount - before
   }

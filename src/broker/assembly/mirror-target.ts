@@ -6,7 +6,7 @@ import { assert } from '../../../base/assert.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import type { Truncated } from '../../../storage/log/log.ts'
+import type { TruncationScope } from '../../../storage/log/log.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
@@ -35,7 +35,7 @@ const PRODUCER_ID_RANGE = 1e12
  * The active segment is rolled once it holds this many deleted bytes, so that its file can be
  * removed later.
  */
-const ROLLED_FROM_BYTES = 1024 * 1024
+const ROLL_THRESHOLD_BYTES = 1024 * 1024
 
 export class MirrorTarget {
   /** The names of the topics that clients may not write to. */
@@ -139,7 +139,7 @@ export class MirroredLog {
    * Returns the lowest start offset at which the log fits into `maxBytes`. The last batch is always
    * kept.
    */
-  startWithin(maxBytes: number): number {
+  startOffsetToFit(maxBytes: number): number {
     const { log } = this.#partition
     if (log.sizeInBytes() <= maxBytes) return this.start
     const segments = log.segments()
@@ -197,9 +197,9 @@ export class MirroredLog {
    * Removes the records from `offset` onward if `removed` is 'end', or all records if it is 'all'.
    * The next record is written at `offset`.
    */
-  async cut(offset: number, removed: Truncated): Promise<void> {
+  async truncate(offset: number, removed: TruncationScope): Promise<void> {
     const partition = this.#partition
-    const failure = partition.cut(offset, removed)
+    const failure = partition.truncate(offset, removed)
     this.#node.scheduler.dirty(partition)
     if (failure !== undefined) throw failure
     // Write the checkpoints before the log grows again. Otherwise recovery would assume that the
@@ -222,10 +222,10 @@ export class MirroredLog {
     const start = Math.min(offset, partition.highWatermark)
     if (start <= this.start || partition.check(-1) !== errors.NONE) return
     partition.deleteRecordsBefore(start)
-    if (log.segments().active().positionOf(start) >= ROLLED_FROM_BYTES) log.roll()
+    if (log.segments().active().positionOf(start) >= ROLL_THRESHOLD_BYTES) log.roll()
     this.#node.scheduler.dirty(partition)
     // There is no need to wait. If the new start offset is not checkpointed, the next run of the
     // mirror sets it again.
-    this.#node.retention.startsMoved([partition], () => undefined)
+    this.#node.retention.checkpointStartOffsets([partition], () => undefined)
   }
 }

@@ -14,14 +14,14 @@ import {
   nameChangeError,
   ownCertificate,
 } from '../../security/certificate-change.ts'
-import { outdatedPart } from '../../security/certificate-strength.ts'
+import { describeWeakness } from '../../security/certificate-strength.ts'
 import { type ReadFile, storeReader } from '../../security/configured-stores.ts'
 import {
-  listenerStamp,
+  listenerFingerprint,
   type ListenerTls,
   nodeTls,
   serverTls,
-  startingTls,
+  startupTls,
 } from '../../security/listener-tls.ts'
 import { StoreError } from '../../security/stores.ts'
 import type { BrokerEnvironment } from './environment.ts'
@@ -56,7 +56,7 @@ interface ListenerStores {
 
 export class NodeCertificates implements Certificates {
   readonly #env: BrokerEnvironment
-  readonly #read: ReadFile
+  readonly #readFile: ReadFile
   /** The TLS state of each listener, keyed by its upper-case name. */
   readonly #stores = new Map<string, ListenerStores>()
   #layers: ConfigLayers
@@ -64,7 +64,7 @@ export class NodeCertificates implements Certificates {
   /** `layers` includes the changes that AlterConfigs made before this startup. */
   constructor(env: BrokerEnvironment, layers: ConfigLayers) {
     this.#env = env
-    this.#read = storeReader(env.configFiles ?? env.fs)
+    this.#readFile = storeReader(env.configFiles ?? env.fs)
     this.#layers = layers
   }
 
@@ -85,7 +85,7 @@ export class NodeCertificates implements Certificates {
     renew(serverTls(stores.inUse))
   }
 
-  follow(layers: ConfigLayers): void {
+  applyConfig(layers: ConfigLayers): void {
     const { brokerOverrides, clusterOverrides } = this.#layers
     if (
       layers.brokerOverrides === brokerOverrides &&
@@ -97,7 +97,7 @@ export class NodeCertificates implements Certificates {
     this.#refresh()
   }
 
-  changeFault(after: Overrides, names: readonly string[]): string | undefined {
+  validateChange(after: Overrides, names: readonly string[]): string | undefined {
     // Reload first, because a trust store file may have just been replaced.
     this.#refresh()
     const layers = { ...this.#layers, brokerOverrides: after }
@@ -115,7 +115,7 @@ export class NodeCertificates implements Certificates {
     return undefined
   }
 
-  concerns(names: readonly string[]): boolean {
+  isAffectedBy(names: readonly string[]): boolean {
     return this.#listenersOf(names).length > 0
   }
 
@@ -126,8 +126,8 @@ export class NodeCertificates implements Certificates {
   }
 
   #loadInitial(name: string): ListenerStores {
-    const stamp = this.#stamp(name)
-    const { tls: inUse, passedOver } = startingTls(this.#layers, name, this.#read)
+    const stamp = this.#fingerprint(name)
+    const { tls: inUse, passedOver } = startupTls(this.#layers, name, this.#readFile)
     const [found, rejection] = [passedOver ?? inUse, passedOver?.message]
     if (rejection !== undefined) {
       this.#env.log.warn(
@@ -136,17 +136,17 @@ export class NodeCertificates implements Certificates {
       )
     }
     const stores = { inUse, own: ownCertificate(inUse), stamp, found, rejection, watchers: [] }
-    if (this.#stores.size === 0) this.#checkFilesLater()
+    if (this.#stores.size === 0) this.#scheduleFileCheck()
     this.#stores.set(name, stores)
     this.#warnIfOutdated(name, inUse)
     this.#warnIfExpired(name, stores)
     return stores
   }
 
-  #checkFilesLater(): void {
+  #scheduleFileCheck(): void {
     const { clock, deadlines } = this.#env
     deadlines.set(clock.monotonic() + FILE_CHECK_MS, () => {
-      this.#checkFilesLater()
+      this.#scheduleFileCheck()
       this.#refresh()
       for (const [name, stores] of this.#stores) this.#warnIfExpired(name, stores)
     })
@@ -154,7 +154,7 @@ export class NodeCertificates implements Certificates {
 
   #refresh(): void {
     for (const [name, stores] of this.#stores) {
-      const stamp = this.#stamp(name)
+      const stamp = this.#fingerprint(name)
       if (stamp !== stores.stamp) {
         stores.stamp = stamp
         stores.found = this.#load(name, this.#layers)
@@ -231,15 +231,15 @@ export class NodeCertificates implements Certificates {
 
   #load(name: string, layers: ConfigLayers): ListenerTls | StoreError {
     try {
-      return nodeTls(layers, name, this.#read)
+      return nodeTls(layers, name, this.#readFile)
     } catch (error) {
       if (error instanceof StoreError) return error
       throw error
     }
   }
 
-  #stamp(name: string): string {
-    return listenerStamp(listenerValues(this.#layers, name), this.#read)
+  #fingerprint(name: string): string {
+    return listenerFingerprint(listenerValues(this.#layers, name), this.#readFile)
   }
 
   /**
@@ -249,15 +249,15 @@ export class NodeCertificates implements Certificates {
   #warnIfExpired(name: string, { own }: ListenerStores): void {
     const lapse = own && validityError(own, this.#env.clock.now())
     if (lapse === undefined) return
-    this.#env.notices.once(
+    this.#env.notices.logOnce(
       `listener ${name} presents a certificate that clients will reject: ${lapse}`,
     )
   }
 
   #warnIfOutdated(name: string, { chain = [], trusted = [] }: ListenerTls): void {
-    const outdated = [...chain, ...trusted].map(outdatedPart).find((part) => part !== undefined)
+    const outdated = [...chain, ...trusted].map(describeWeakness).find((part) => part !== undefined)
     if (outdated === undefined) return
-    this.#env.notices.once(
+    this.#env.notices.logOnce(
       `listener ${name}: ${outdated}, which clients that use OpenSSL may reject. While its ` +
         'stores contain such a certificate, this listener accepts SHA-1 signatures and ' +
         '1024-bit keys, as Java does',

@@ -47,7 +47,7 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
       'Number of fetch sessions evicted from the cache',
       [[{}, node.fetchSessions.evicted]],
     ),
-    ...ONLY_IN_APACHE.map((name) => {
+    ...APACHE_ONLY_METRICS.map((name) => {
       return gauge(name, 'Always 0. This metric exists only for compatibility with Apache Kafka', [
         [{}, 0],
       ])
@@ -57,7 +57,7 @@ export async function nodeMetrics(of: MetricSources): Promise<MetricFamily[]> {
 
 const RUNNING = 3
 
-const ONLY_IN_APACHE = [
+const APACHE_ONLY_METRICS = [
   'kafka_network_requestchannel_requestqueuesize',
   'kafka_network_requestchannel_responsequeuesize',
   'kafka_network_acceptor_acceptorblockedpercent',
@@ -189,34 +189,35 @@ function partitionLabels({ topic, index }: Partition): {
   return { topic, partition: index }
 }
 
-const TRAFFIC: readonly (readonly [name: string, key: keyof TopicTraffic, help: string])[] = [
-  ['messagesin', 'recordsIn', 'Records written by clients'],
-  ['bytesin', 'bytesIn', 'Bytes written by clients'],
-  ['bytesout', 'bytesOut', 'Bytes read by clients'],
+const TRAFFIC_METRICS: readonly (readonly [name: string, key: keyof TopicTraffic, help: string])[] =
   [
-    'totalproducerequests',
-    'produced',
-    'Number of record batches that clients have sent, including rejected batches',
-  ],
-  [
-    'totalfetchrequests',
-    'fetched',
-    'Number of fetches by clients and followers, including rejected fetches',
-  ],
-  [
-    'failedproducerequests',
-    'failedProduced',
-    'Number of writes that failed with an unexpected error',
-  ],
-  [
-    'failedfetchrequests',
-    'failedFetched',
-    'Number of fetches that failed with an unexpected error',
-  ],
-]
+    ['messagesin', 'recordsIn', 'Records written by clients'],
+    ['bytesin', 'bytesIn', 'Bytes written by clients'],
+    ['bytesout', 'bytesOut', 'Bytes read by clients'],
+    [
+      'totalproducerequests',
+      'produced',
+      'Number of record batches that clients have sent, including rejected batches',
+    ],
+    [
+      'totalfetchrequests',
+      'fetched',
+      'Number of fetches by clients and followers, including rejected fetches',
+    ],
+    [
+      'failedproducerequests',
+      'failedProduced',
+      'Number of writes that failed with an unexpected error',
+    ],
+    [
+      'failedfetchrequests',
+      'failedFetched',
+      'Number of fetches that failed with an unexpected error',
+    ],
+  ]
 
 function topicMetrics({ traffic }: Telemetry): MetricFamily[] {
-  return TRAFFIC.map(([name, key, help]) => {
+  return TRAFFIC_METRICS.map(([name, key, help]) => {
     const samples = Array.from(traffic, ([topic, each]): Sample => [{ topic }, each[key]])
     return counter(`kafka_server_brokertopicmetrics_${name}persec`, help, samples)
   })
@@ -279,7 +280,7 @@ function minFetchRate(
   replicas: ReplicationManager | undefined,
   now: number,
 ): number {
-  const found = Array.from(replicas?.fetches() ?? [], ([leader, count]) => {
+  const found = Array.from(replicas?.fetchCounts() ?? [], ([leader, count]) => {
     return rates.since(`fetches from ${leader}`, count, now)
   })
   return found.length === 0 ? 0 : minOf(found)

@@ -92,11 +92,11 @@ export function nodeOf(
     quotas: clientQuotas(quotaEnv, (name) => listeners.isController(name)),
     leaderThrottle: replicationThrottle('leader', quotaEnv),
     metadata,
-    replicaFetched: (partition) => replicas?.fetched(partition),
+    replicaFetched: (partition) => replicas?.onFollowerFetch(partition),
     quorum: deps.metadata.server,
     releaseCap: like === null ? null : new ReleaseCap(like),
     handlersOn: (listener) => (listeners.isController(listener) ? controllerHandlers : ofClients),
-    ...ofListeners(listeners),
+    ...listenerAccessors(listeners),
     ownEndpoint: (listener) =>
       listeners.endpoints(listeners.isController(listener)).find(({ name }) => name === listener)!,
     supportedFeatures: [...SUPPORTED_FEATURES].map(([name, range]) => ({ name, ...range })),
@@ -122,7 +122,7 @@ function fetchSessionsOf({ config, clock, random }: BrokerEnvironment): FetchSes
   )
 }
 
-function ofListeners(
+function listenerAccessors(
   listeners: ClaimedNode['listeners'],
 ): Pick<
   Node,

@@ -53,7 +53,7 @@ export function openMetadata(
       network: toControllers,
       identity,
       controllers,
-      note: (line) => env.notices.once(line),
+      note: (line) => env.notices.logOnce(line),
     }),
     logDirectories: () =>
       partitions.directories.all.map(({ id, path, isOnline, isFailureHeldBack }) => ({
@@ -61,14 +61,14 @@ export function openMetadata(
         isOnline: isOnline || isFailureHeldBack,
         isCordoned: partitions.directories.isCordoned(path),
       })),
-    mayForget: () => !isBroker(config) || partitions.mayForgetDeleted(),
+    mayTakeSnapshot: () => !isBroker(config) || partitions.mayForgetDeleted(),
     controllerEndpoints: listeners.endpoints(
       true,
       ownHost(controllers, identity.nodeId, env.network),
     ),
     voterEndpoints: listeners.endpoints(true, env.network.hostName ?? 'localhost'),
     failed,
-    starved: (log, failure) => partitions.resourceWaiter.add(log, failure),
+    outOfSpace: (log, failure) => partitions.resourceWaiter.add(log, failure),
     sessionExpired: (brokerId, why) => env.log.info(`fencing broker ${brokerId}: ${why}`),
     report: (report) => env.log.warn(`${report.what}: ${report.file}`),
   })
@@ -108,7 +108,7 @@ export function metadataForHandlers(
 ): Node['metadata'] {
   return {
     image: () => metadata.image(),
-    isActive: () => metadata.controller.isHere(),
+    isActive: () => metadata.controller.isLocal(),
     queryQuorum: (request, by, respond) => metadata.controller.describeQuorum(request, by, respond),
     changeVoters: (kind, request, by, respond) =>
       metadata.controller.changeVoters(kind, request, by, respond),
@@ -117,8 +117,8 @@ export function metadataForHandlers(
       metadata.controller.submit(kind, request, by, respond)
       scheduler.schedule()
     },
-    callHere: (kind, request, respond, by = ALL_PERMISSIONS) => {
-      metadata.submitHere(kind, request, by, respond)
+    callLocally: (kind, request, respond, by = ALL_PERMISSIONS) => {
+      metadata.submitLocally(kind, request, by, respond)
       scheduler.schedule()
     },
   }

@@ -78,7 +78,7 @@ export class OtherDirectories {
    * The meta.properties of each usable directory, keyed by path. The value is undefined if the
    * directory is not formatted yet.
    */
-  readonly #found = new Map<string, MetaProperties | undefined>()
+  readonly #metaByPath = new Map<string, MetaProperties | undefined>()
   #hasOffline = false
 
   /** Inspects the directories without writing to them. Throws StartFailure. */
@@ -88,21 +88,21 @@ export class OtherDirectories {
       try {
         const found = identityOf(env.fs, path, undefined)
         if (found === undefined) rejectUnknownFiles(env.fs, path)
-        this.#found.set(path, found)
+        this.#metaByPath.set(path, found)
       } catch (error) {
-        this.#failed(path, error)
+        this.#markOffline(path, error)
       }
     }
   }
 
   /** Whether any directory is configured besides the one that holds the metadata log. */
   get areConfigured(): boolean {
-    return this.#hasOffline || this.#found.size > 0
+    return this.#hasOffline || this.#metaByPath.size > 0
   }
 
   /** The meta.properties of the first formatted directory. */
   get owner(): MetaProperties | undefined {
-    return [...this.#found.values()].find((found) => found !== undefined)
+    return [...this.#metaByPath.values()].find((found) => found !== undefined)
   }
 
   /**
@@ -112,7 +112,7 @@ export class OtherDirectories {
   check(own: Partial<MetaProperties>): void {
     const { nodeId = this.owner?.nodeId, clusterId = this.owner?.clusterId } = own
     const seen = new Map<Uuid | undefined, string>([[own.directoryId, this.#env.directory]])
-    for (const [path, found] of this.#found) {
+    for (const [path, found] of this.#metaByPath) {
       if (found === undefined) continue
       if (found.nodeId !== nodeId || found.clusterId !== clusterId) {
         throw new StartFailure(
@@ -121,10 +121,10 @@ export class OtherDirectories {
             'from log.dirs.',
         )
       }
-      const twin = found.directoryId && seen.get(found.directoryId)
-      if (twin !== undefined) {
+      const duplicate = found.directoryId && seen.get(found.directoryId)
+      if (duplicate !== undefined) {
         throw new StartFailure(
-          `${twin} and ${path} have the same directory ID, ${found.directoryId}. They are ` +
+          `${duplicate} and ${path} have the same directory ID, ${found.directoryId}. They are ` +
             'the same directory, or one is a copy of the other. Remove one of them from ' +
             'log.dirs.',
         )
@@ -139,7 +139,7 @@ export class OtherDirectories {
    */
   rejectOrphanedPartitions(): void {
     const { fs, directory } = this.#env
-    for (const [path, found] of this.#found) {
+    for (const [path, found] of this.#metaByPath) {
       const partition = found && partitionIn(fs, path)
       if (partition === undefined) continue
       throw new StartFailure(
@@ -156,12 +156,12 @@ export class OtherDirectories {
    * marked offline instead. Otherwise throws StartFailure if a directory cannot be locked.
    */
   async lock(components: Components): Promise<void> {
-    for (const path of this.#found.keys()) {
+    for (const path of this.#metaByPath.keys()) {
       try {
         const lock = await claimDataDirectory(this.#env.fs, path)
         await components.start([{ name: `the lock on ${path}`, stop: () => lock.release() }])
       } catch (error) {
-        this.#failed(path, error)
+        this.#markOffline(path, error)
       }
     }
   }
@@ -199,23 +199,23 @@ export class OtherDirectories {
   #open(path: string, { clusterId, nodeId }: OpenedIdentity) {
     const { fs, random } = this.#env
     const offline = { id: undefined, epoch: undefined }
-    if (!this.#found.has(path)) return offline
+    if (!this.#metaByPath.has(path)) return offline
     try {
-      const known = this.#found.get(path)?.directoryId
+      const known = this.#metaByPath.get(path)?.directoryId
       const id = known ?? randomUuid(random)
       if (known === undefined) writeMetaProperties(fs, path, { clusterId, nodeId, directoryId: id })
       const epoch = readCleanShutdown(fs, path)
       removeCleanShutdown(fs, path)
       return { id, epoch }
     } catch (error) {
-      this.#failed(path, error)
+      this.#markOffline(path, error)
       return offline
     }
   }
 
-  #failed(path: string, error: unknown): void {
+  #markOffline(path: string, error: unknown): void {
     if (!isDiskFailure(error)) throw error
-    this.#found.delete(path)
+    this.#metaByPath.delete(path)
     this.#hasOffline = true
     const { message } = (error instanceof StartFailure ? error.cause : error) as Error
     this.#env.log.error(`the log directory ${path} is offline until the next start: ${message}`)

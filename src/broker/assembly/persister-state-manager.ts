@@ -44,7 +44,7 @@ const RETRY_TIMEOUT_MS = 30_000
  * The queue limit per share partition. The queue is normally short, because the partition leader
  * waits for responses.
  */
-const MAX_WAITING = 10_000
+const MAX_QUEUED_CALLS = 10_000
 
 const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.COORDINATOR_NOT_AVAILABLE,
@@ -61,7 +61,7 @@ export class PersisterStateManager implements SharePersister, ShareStateClient {
    * in flight.
    */
   readonly #queues = new Map<string, Call[]>()
-  readonly #waits = new Map<Deadline, () => void>()
+  readonly #retryTimers = new Map<Deadline, () => void>()
   #isStopped = false
 
   constructor(node: Node) {
@@ -77,7 +77,7 @@ export class PersisterStateManager implements SharePersister, ShareStateClient {
     const call: Call = { kind, of, request, callbacks: [callbacks] }
     const key = coordinatorKey(of)
     const queue = this.#queues.get(key)
-    if (this.#isStopped || (queue !== undefined && queue.length >= MAX_WAITING)) {
+    if (this.#isStopped || (queue !== undefined && queue.length >= MAX_QUEUED_CALLS)) {
       return respond(call, errorResponse(kind, of.partition, UNAVAILABLE))
     }
     if (queue !== undefined) {
@@ -109,8 +109,8 @@ export class PersisterStateManager implements SharePersister, ShareStateClient {
   /** Fails all calls that are waiting for a retry. */
   stop(): void {
     this.#isStopped = true
-    const waits = [...this.#waits]
-    this.#waits.clear()
+    const waits = [...this.#retryTimers]
+    this.#retryTimers.clear()
     for (const [deadline, resume] of waits) {
       this.#node.deadlines.cancel(deadline)
       resume()
@@ -143,11 +143,11 @@ export class PersisterStateManager implements SharePersister, ShareStateClient {
       if (isFinal || clock.monotonic() + waitMs > until) return done(response)
       const again = { until, waitMs: Math.min(2 * waitMs, MAX_BACKOFF_MS) }
       const resume = (): void => {
-        this.#waits.delete(deadline)
+        this.#retryTimers.delete(deadline)
         this.#attempt(call, again, done)
       }
       const deadline = deadlines.set(clock.monotonic() + waitMs, resume)
-      this.#waits.set(deadline, resume)
+      this.#retryTimers.set(deadline, resume)
     })
   }
 

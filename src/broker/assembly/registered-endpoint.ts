@@ -13,7 +13,7 @@ export function registeredEndpoint(
   boundPort: number,
   ownHost = '127.0.0.1',
 ): EndpointImage {
-  const named = isWildcard(config.host) ? ownHost : reachable(config.host)
+  const named = isWildcard(config.host) ? ownHost : localhostToIpv4(config.host)
   const { host, port } = config.advertised ?? { host: named, port: 0 }
   return {
     name: config.name,
@@ -23,6 +23,6 @@ export function registeredEndpoint(
   }
 }
 
-function reachable(host: string): string {
+function localhostToIpv4(host: string): string {
   return host === 'localhost' ? '127.0.0.1' : host
 }

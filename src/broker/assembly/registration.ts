@@ -35,7 +35,7 @@ const RETRY_BACKOFF_MS = 10
  * when it was last the only unfenced broker. Without this delay, brokers whose disks are all full
  * would hand leadership back and forth forever.
  */
-const YIELD_DELAY_MS = 30_000
+const SELF_FENCE_DELAY_MS = 30_000
 
 export interface MembershipOptions extends ProbeDeps {
   readonly metadata: Metadata
@@ -72,7 +72,7 @@ export interface Membership {
    * Sends the next heartbeat immediately, if this broker sends heartbeats. Call this when the
    * result of the `lacksReplica` option has changed, or a log directory has failed.
    */
-  fitnessChanged(): void
+  healthChanged(): void
   /**
    * True if `leave` runs before the client listeners close, so that the node keeps serving until
    * other nodes have taken over its leaderships.
@@ -87,7 +87,7 @@ export function membership(options: MembershipOptions): Membership {
   // If the quorum has ever had other voters, the controller expects heartbeats from every broker.
   const wasFirst = startedAsSoleVoter(controllers, metadata.self.brokerId)
   if (!wasFirst || !metadata.isOnlyController()) return heartbeatMembership(options)
-  return metadata.controller.hasOthers()
+  return metadata.controller.mayBeRemote()
     ? initiallyStandaloneMembership(options)
     : standaloneMembership(options)
 }
@@ -116,7 +116,7 @@ function initiallyStandaloneMembership(options: MembershipOptions): Membership {
       return now.leavesFirst
     },
     leave: () => now.leave(),
-    fitnessChanged: () => now.fitnessChanged(),
+    healthChanged: () => now.healthChanged(),
     stop: () => now.stop(),
   }
 }
@@ -173,7 +173,7 @@ function standaloneMembership(options: MembershipOptions): Membership {
         metadata.self.leave(() => resolve(), later)
         scheduler.schedule()
       }),
-    fitnessChanged: () => undefined,
+    healthChanged: () => undefined,
     stop: () => {
       isMember = false
     },
@@ -189,8 +189,8 @@ function controllerOnlyMembership({ metadata }: MembershipOptions): Membership {
     join: () => Promise.resolve(),
     serve: () => Promise.resolve(),
     leavesFirst: true,
-    leave: () => metadata.handOver(),
-    fitnessChanged: () => undefined,
+    leave: () => metadata.transferLeadership(),
+    healthChanged: () => undefined,
     stop: () => undefined,
   }
 }
@@ -203,7 +203,7 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
   const { metadata, clock, deadlines, config, replaced } = options
   const { brokerId } = metadata.self
   const request = epoch === undefined ? metadata.self.registration(selfOf(options)) : undefined
-  const shouldYield = yieldCheck(options)
+  const shouldYield = createSelfFenceCheck(options)
   /** Called once an image contains this broker's registration. */
   let arrived: (() => void) | undefined
   metadata.onImage(() => {
@@ -222,10 +222,10 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
     directories: () => metadata.self.directories(),
     heartbeatMs: config.get('broker.heartbeat.interval.ms'),
     registrationMs: config.get('initial.broker.registration.timeout.ms'),
-    isFit: () => !shouldYield(),
+    isHealthy: () => !shouldYield(),
     replaced,
   })
-  metadata.controller.whenHeartbeatsLost(() => lifecycle.beatNow())
+  metadata.controller.whenHeartbeatsLost(() => lifecycle.sendHeartbeatNow())
   if (epoch !== undefined) lifecycle.adopt(epoch)
   return {
     join: () =>
@@ -256,9 +256,9 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
         })
       }
       lifecycle.stop()
-      await metadata.handOver()
+      await metadata.transferLeadership()
     },
-    fitnessChanged: () => lifecycle.beatNow(),
+    healthChanged: () => lifecycle.sendHeartbeatNow(),
     stop: () => lifecycle.stop(),
   }
 }
@@ -276,7 +276,7 @@ async function explainedFailure(options: MembershipOptions, errorCode: number): 
  * partitions it cannot write. The last unfenced broker keeps serving, so that clients can still
  * read and can delete topics to free space.
  */
-function yieldCheck(options: MembershipOptions): () => boolean {
+function createSelfFenceCheck(options: MembershipOptions): () => boolean {
   const { metadata, clock } = options
   const { brokerId } = metadata.self
   let staysUntil = -Infinity
@@ -284,7 +284,7 @@ function yieldCheck(options: MembershipOptions): () => boolean {
     if (!options.lacksReplica()) return false
     const brokers = [...metadata.image().brokers.values()]
     const hasOthers = brokers.some(({ id, fenced }) => id !== brokerId && !fenced)
-    if (!hasOthers) staysUntil = clock.monotonic() + YIELD_DELAY_MS
+    if (!hasOthers) staysUntil = clock.monotonic() + SELF_FENCE_DELAY_MS
     return clock.monotonic() >= staysUntil
   }
 }

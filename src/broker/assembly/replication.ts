@@ -45,7 +45,7 @@ export function isrLimits(image: MetadataImage, config: BrokerConfig): IsrLimits
 
 export function replication(deps: ReplicationDeps): ReplicationManager | undefined {
   const { metadata, partitions, config, clock, deadlines, network, scheduler } = deps
-  if (!metadata.controller.hasOthers()) return undefined
+  if (!metadata.controller.mayBeRemote()) return undefined
   const pool = new BufferPool()
   const listener = interBrokerListener(config)
   return new ReplicationManager({

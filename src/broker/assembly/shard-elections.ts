@@ -37,7 +37,7 @@ export interface ShardElectionDeps {
 
 export class ShardElections {
   readonly #deps: ShardElectionDeps
-  readonly #led = new Map<number, LedShard>()
+  readonly #ledShards = new Map<number, LedShard>()
 
   constructor(deps: ShardElectionDeps) {
     this.#deps = deps
@@ -47,12 +47,12 @@ export class ShardElections {
    * Updates the shards so that they match `partitions`, the partitions of the internal topic that
    * this broker now leads.
    */
-  follow(partitions: readonly Partition[]): void {
-    const gone = new Set(this.#led.keys())
+  updateShards(partitions: readonly Partition[]): void {
+    const gone = new Set(this.#ledShards.keys())
     for (const partition of partitions) {
       const { index, leaderEpoch } = partition
       gone.delete(index)
-      const led = this.#led.get(index)
+      const led = this.#ledShards.get(index)
       if (led?.partition !== partition) {
         this.#elect({ partition, leaderEpoch, stops: 0, electedAt: 0 })
       } else if (led.leaderEpoch !== leaderEpoch) {
@@ -61,7 +61,7 @@ export class ShardElections {
       }
     }
     for (const index of gone) {
-      this.#led.delete(index)
+      this.#ledShards.delete(index)
       this.#deps.shards.resign(index)
     }
   }
@@ -72,14 +72,14 @@ export class ShardElections {
    * permanently.
    */
   stopped(index: number): void {
-    const led = this.#led.get(index)
+    const led = this.#ledShards.get(index)
     if (led === undefined) return
     const { clock, deadlines } = this.#deps
     const now = clock.monotonic()
     if (now - led.electedAt > MAX_BACKOFF_MS) led.stops = 0
     const wait = Math.min(INITIAL_BACKOFF_MS * 2 ** led.stops++, MAX_BACKOFF_MS)
     deadlines.set(now + wait, () => {
-      const isStillOurs = this.#led.get(index) === led && led.partition.state === 'leader'
+      const isStillOurs = this.#ledShards.get(index) === led && led.partition.state === 'leader'
       if (isStillOurs) this.#elect(led)
     })
   }
@@ -88,7 +88,7 @@ export class ShardElections {
     const { shards, scheduler, clock } = this.#deps
     const { partition } = led
     led.electedAt = clock.monotonic()
-    this.#led.set(partition.index, led)
+    this.#ledShards.set(partition.index, led)
     shards.elect(partition.index, new PartitionShardLog(partition, scheduler))
   }
 
@@ -97,7 +97,7 @@ export class ShardElections {
    * while the shard was running.
    */
   reopened(partition: Partition): void {
-    const led = this.#led.get(partition.index)
+    const led = this.#ledShards.get(partition.index)
     const { leaderEpoch, state } = partition
     if (led?.partition === partition) this.#elect(led)
     else if (state === 'leader') this.#elect({ partition, leaderEpoch, stops: 0, electedAt: 0 })
@@ -108,7 +108,7 @@ export class ShardElections {
    * waiting for a commit.
    */
   fenced(partition: Partition): void {
-    if (this.#led.get(partition.index)?.partition === partition) {
+    if (this.#ledShards.get(partition.index)?.partition === partition) {
       this.#deps.shards.resign(partition.index)
     }
   }

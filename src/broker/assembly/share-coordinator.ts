@@ -36,7 +36,7 @@ export function shareCoordinator(deps: ShareDeps): ShareCoordinatorService {
       const partition = partitions.get(SHARE_GROUP_STATE_TOPIC, index)
       if (partition?.state !== 'leader') return
       partition.deleteRecordsBefore(beforeOffset)
-      retention.startsMoved([partition], () => undefined)
+      retention.checkpointStartOffsets([partition], () => undefined)
     },
     maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
     commitTimeoutMs: config.get('share.coordinator.write.timeout.ms'),

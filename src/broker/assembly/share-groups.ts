@@ -8,7 +8,7 @@ import { DeadLetterWriter } from './dead-letter-queue.ts'
 /** The maximum total number of partitions in all share sessions. */
 const MAX_SESSION_PARTITIONS = 1_000_000
 /** The share.version level that introduced the dead letter queue. */
-const DEAD_LETTERS_SINCE = 2
+const DEAD_LETTER_FEATURE_LEVEL = 2
 
 /**
  * `nodeNow` is a getter, because the `Node` is built from the components that this function
@@ -18,7 +18,7 @@ export function shareGroups(
   { clock, deadlines }: Pick<Node, 'clock' | 'deadlines'>,
   nodeNow: () => Node,
 ): Pick<Node, 'shares' | 'shareSessions'> {
-  let letters: DeadLetterWriter | undefined
+  let deadLetterWriter: DeadLetterWriter | undefined
   const shares = new SharePartitionManager({
     clock,
     deadlines,
@@ -28,8 +28,8 @@ export function shareGroups(
     },
     deadLetters: {
       enqueue(...record) {
-        letters ??= new DeadLetterWriter(nodeNow())
-        letters.enqueue(...record)
+        deadLetterWriter ??= new DeadLetterWriter(nodeNow())
+        deadLetterWriter.enqueue(...record)
       },
     },
     rulesOf: (groupId) => rulesOf(nodeNow(), groupId),
@@ -56,6 +56,6 @@ function rulesOf(node: Node, groupId: string): ShareRules {
     lockDurationMs: config['share.record.lock.duration.ms'],
     isRenewEnabled: config['share.renew.acknowledge.enable'],
     hasDeadLetters:
-      level >= DEAD_LETTERS_SINCE && config['errors.deadletterqueue.topic.name'] !== '',
+      level >= DEAD_LETTER_FEATURE_LEVEL && config['errors.deadletterqueue.topic.name'] !== '',
   }
 }

@@ -52,8 +52,8 @@ export function registrationFailure(errorCode: number, cause: unknown, advice = 
  */
 export function resourceFailure(fs: FileSystem, directory: string, error: unknown): unknown {
   const shortage = shortageOf(error)
-  const isTold = error instanceof StartFailure && !(error.cause instanceof LogFailure)
-  if (shortage === undefined || isTold) return error
+  const isExplained = error instanceof StartFailure && !(error.cause instanceof LogFailure)
+  if (shortage === undefined || isExplained) return error
   if (shortage === 'descriptors') {
     const message = 'This process has too many open files. Raise the limit with ulimit -n.'
     return new StartFailure(message, 1, error)

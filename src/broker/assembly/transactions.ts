@@ -84,6 +84,6 @@ function markerSender(node: Node): TransactionMarkerChannelManager {
       if (brokerId === node.id) writeMarkers(node, marker, partitions, done)
       else toOthers.write(request, done)
     },
-    note: (line) => notices.once(line),
+    note: (line) => notices.logOnce(line),
   })
 }

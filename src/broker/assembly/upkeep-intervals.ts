@@ -2,7 +2,7 @@
 import type { BrokerConfig } from '../../config/load.ts'
 import type { PeriodicLogTasksOptions } from '../partition/periodic-log-tasks.ts'
 
-export function upkeepIntervals(
+export function maintenanceIntervals(
   config: BrokerConfig,
 ): Pick<PeriodicLogTasksOptions, 'expirationCheckMs' | 'checkpointMs'> {
   return {

@@ -8,7 +8,7 @@ import type { Reader } from './reader.ts'
 /** A consumer starts to fetch within this time of an offset lookup. Admin clients never do. */
 const FIRST_FETCH_MS = 5000
 /** The connections of a process that exits are closed within this time. */
-const EXIT_MS = 1000
+const PROCESS_EXIT_WINDOW_MS = 1000
 /** No request compares more claims or readers than this. In a larger pool, groups stay unknown. */
 export const MAX_COMPARED = 32
 
@@ -85,8 +85,8 @@ export class Attribution {
   /** By group. A claim stays until its consumer has closed all its connections. */
   readonly #claims = new Map<string, readonly Claim[]>()
   /** By client ID: the vacant pools, and the open readers that started without a claim. */
-  readonly #vacant = new Index<Pool>()
-  readonly #strays = new Index<Reader>()
+  readonly #vacantPools = new Index<Pool>()
+  readonly #unclaimedReaders = new Index<Reader>()
 
   claimsOf(group: string): readonly Claim[] {
     return this.#claims.get(group) ?? []
@@ -100,7 +100,7 @@ export class Attribution {
 
   /** Returns the client's readers that may belong to the group, unless there are too many. */
   readersOf({ group, peer }: Omit<Claimant, 'memberId'>): Reader[] {
-    const readers = this.#straysOf(peer).filter(({ pool }) => pool.claims.size === 0)
+    const readers = this.#unclaimedReadersOf(peer).filter(({ pool }) => pool.claims.size === 0)
     for (const { by, pool } of this.claimsOf(group)) {
       if (pool.isCrowded || !mayBeSameClient(by.peer, peer)) continue
       for (const reader of pool.readers) readers.push(reader)
@@ -145,21 +145,23 @@ export class Attribution {
    * members do after the broker has restarted.
    */
   adopt(by: Claimant, offset: number, now: number): void {
-    if (this.#strays.isEmpty) return
+    if (this.#unclaimedReaders.isEmpty) return
     for (const { pool } of this.claimsOf(by.group)) if (pool.openReaders > 0) return
     const owner = this.ownerOf(by.group)
-    const strays = this.#straysOf(by.peer).filter(({ group, reached, deliveries, servedAt }) => {
-      if (group !== undefined) return false
-      if (owner === undefined && by.memberId !== '') return reached >= offset
-      // An admin client or a member that has not fetched yet may commit too, so the reader must
-      // have received the committed record.
-      const isProgress = !owner || (offset > (owner.resumedAt ?? -1) && servedAt > owner.at)
-      return isProgress && deliveries.count(offset - 1) > 0
-    })
+    const strays = this.#unclaimedReadersOf(by.peer).filter(
+      ({ group, reached, deliveries, servedAt }) => {
+        if (group !== undefined) return false
+        if (owner === undefined && by.memberId !== '') return reached >= offset
+        // An admin client or a member that has not fetched yet may commit too, so the reader must
+        // have received the committed record.
+        const isProgress = !owner || (offset > (owner.resumedAt ?? -1) && servedAt > owner.at)
+        return isProgress && deliveries.count(offset - 1) > 0
+      },
+    )
     if (strays.length === 0) return
     const claim = this.#claim(by, now)
     claim.isAssigned = by.memberId !== ''
-    const pool = merged([claim.pool, ...strays.map((one) => one.pool)])
+    const pool = mergePools([claim.pool, ...strays.map((one) => one.pool)])
     pool.hasRivals = pool.openReaders > pool.liveClaims
   }
 
@@ -168,12 +170,12 @@ export class Attribution {
     const known = peer.readsFor === undefined ? undefined : this.ownerOf(peer.readsFor)
     if (known !== undefined && mayBeSameClient(known.by.peer, peer)) return known.pool
     let pools: Pool[] = []
-    for (const pool of this.#vacant.get(peer.clientId)) {
+    for (const pool of this.#vacantPools.get(peer.clientId)) {
       const isExpected = (one: Claim): boolean => one.isAssigned || now - one.at <= FIRST_FETCH_MS
       if (pool.isVacant && mayHave(pool, isExpected)) pools.push(pool)
-      else this.#vacant.delete(peer.clientId, pool)
+      else this.#vacantPools.delete(peer.clientId, pool)
     }
-    if (pools.length > MAX_COMPARED) return merged(pools)
+    if (pools.length > MAX_COMPARED) return mergePools(pools)
     const having = (fits: (claim: Claim) => boolean): Pool[] =>
       pools.filter((pool) => mayHave(pool, fits))
     pools = having(({ by }) => mayBeSameClient(by.peer, peer))
@@ -186,19 +188,19 @@ export class Attribution {
       ({ isAssigned }) => isAssigned,
     ]
     for (const fits of preferences) if (having(fits).length > 0) pools = having(fits)
-    return merged(pools)
+    return mergePools(pools)
   }
 
   opened(reader: Reader): void {
     reader.pool.take([], [reader])
-    if (reader.pool.claims.size === 0) this.#strays.add(reader.peer.clientId, reader)
+    if (reader.pool.claims.size === 0) this.#unclaimedReaders.add(reader.peer.clientId, reader)
   }
 
   closed(reader: Reader): void {
     reader.isOpen = false
     reader.pool.openReaders--
-    this.#strays.delete(reader.peer.clientId, reader)
-    this.#list(reader.pool, reader.peer)
+    this.#unclaimedReaders.delete(reader.peer.clientId, reader)
+    this.#updateVacantIndex(reader.pool, reader.peer)
     for (const claim of reader.claims) if (!claim.isLive) this.release(claim)
   }
 
@@ -207,7 +209,7 @@ export class Attribution {
     const { pool, by } = claim
     pool.liveClaims -= Number(claim.isLive)
     claim.isLive = false
-    this.#list(pool, by.peer)
+    this.#updateVacantIndex(pool, by.peer)
     if (by.peer.isOpen) return
     const isExcess = pool.claims.size > MAX_COMPARED + 1
     if (isExcess) pool.claims.delete(claim)
@@ -233,13 +235,13 @@ export class Attribution {
     if (claims.some(({ by }) => mayBeSameClient(by.peer, peer))) return false
     peer.readsFor = undefined
     new Pool().take([], [reader])
-    this.#list(pool, peer)
-    this.#strays.add(peer.clientId, reader)
-    const strays = this.#strays.get(peer.clientId)
+    this.#updateVacantIndex(pool, peer)
+    this.#unclaimedReaders.add(peer.clientId, reader)
+    const strays = this.#unclaimedReaders.get(peer.clientId)
     for (const one of strays.size > MAX_COMPARED ? [reader] : strays) {
       if (one.pool.claims.size > 0 || !(one.peer.service || one.peer.isServicePending)) continue
       this.poolFor(one.peer, one.startOffset, now).take([], [one])
-      if (one.pool.claims.size > 0) this.#strays.delete(peer.clientId, one)
+      if (one.pool.claims.size > 0) this.#unclaimedReaders.delete(peer.clientId, one)
     }
     return true
   }
@@ -248,7 +250,7 @@ export class Attribution {
   settleSurvivor(reader: Reader): void {
     const { pool, claims, activeAt } = reader
     if (pool.hasRivals) return
-    const alive = claims.filter(({ by }) => by.peer.closedAt + EXIT_MS > activeAt)
+    const alive = claims.filter(({ by }) => by.peer.closedAt + PROCESS_EXIT_WINDOW_MS > activeAt)
     if (alive.length === 1) this.#split(pool, alive, [reader])
     // A claimant that was no member, and has left, may have been an admin client.
     else if (claims.length === 1) pool.hasRivals = claims[0]!.by.memberId === ''
@@ -270,7 +272,8 @@ export class Attribution {
     )
     const undecided = new Pool().take([], earlier)
     for (const claim of pool.claims) undecided.claims.add(claim)
-    for (const part of [new Pool().take(claims, readers), pool]) this.#list(part, readers[0]!.peer)
+    for (const part of [new Pool().take(claims, readers), pool])
+      this.#updateVacantIndex(part, readers[0]!.peer)
   }
 
   #claim(by: Claimant, now: number): Claim {
@@ -290,18 +293,18 @@ export class Attribution {
     by.peer.claims.add(claim)
     const claims = this.claimsOf(by.group)
     if (!claims.includes(claim)) this.#claims.set(by.group, claims.concat(claim))
-    this.#list(claim.pool, by.peer)
+    this.#updateVacantIndex(claim.pool, by.peer)
     // A response may be completed after its connection has closed.
     if (!by.peer.isOpen) this.release(claim)
   }
 
-  #list(pool: Pool, { clientId }: Peer): void {
-    if (pool.isVacant) this.#vacant.add(clientId, pool)
-    else this.#vacant.delete(clientId, pool)
+  #updateVacantIndex(pool: Pool, { clientId }: Peer): void {
+    if (pool.isVacant) this.#vacantPools.add(clientId, pool)
+    else this.#vacantPools.delete(clientId, pool)
   }
 
-  #straysOf(peer: Peer): Reader[] {
-    const strays = this.#strays.get(peer.clientId)
+  #unclaimedReadersOf(peer: Peer): Reader[] {
+    const strays = this.#unclaimedReaders.get(peer.clientId)
     if (strays.size === 0 || strays.size > MAX_COMPARED) return []
     return [...strays].filter((reader) => mayBeSameClient(reader.peer, peer))
   }
@@ -314,7 +317,7 @@ function mayHave(pool: Pool, fits: (claim: Claim) => boolean): boolean {
 }
 
 /** Moves the smaller pools into the largest, so that a claim rarely moves twice. */
-function merged(pools: readonly Pool[]): Pool {
+function mergePools(pools: readonly Pool[]): Pool {
   const largest = pools.reduce((max, one) => (one.claims.size > max.claims.size ? one : max))
   for (const pool of pools) if (pool !== largest) largest.take(pool.claims, pool.readers)
   return largest

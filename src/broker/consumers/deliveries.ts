@@ -28,7 +28,7 @@ export class Deliveries {
     }
   }
 
-  absorb(other: Deliveries): void {
+  mergeFrom(other: Deliveries): void {
     this.exactFrom = Math.max(this.exactFrom, other.exactFrom)
     for (const { from, to, times } of other.#ranges) this.add(from, to, times)
   }

@@ -2,7 +2,7 @@
 // arrives, and those in the past tense once the outcome is known. `now` is a monotonic time.
 import type { Socket } from '../../net/network.ts'
 import type { Claimant } from './attribution.ts'
-import type { Joining, Member } from './members.ts'
+import type { PendingJoin, Member } from './members.ts'
 import type { TrackedPartition } from './partitions.ts'
 import type { Peer } from './peer.ts'
 import type { Reader } from './reader.ts'
@@ -19,20 +19,20 @@ export interface Commit extends Claimant {
 export interface ConsumerListener {
   connected?(peer: Peer, socket: Socket): void
   disconnected?(peer: Peer): void
-  subscribes?(peer: Peer, topics: readonly string[]): void
-  joins?(peer: Peer, joining: Joining): void
+  onSubscribe?(peer: Peer, topics: readonly string[]): void
+  onJoinRequest?(peer: Peer, joining: PendingJoin): void
   joined?(member: Member): void
   assigned?(member: Member): void
-  leaves?(member: Member, reason: string | null): void
+  onLeave?(member: Member, reason: string | null): void
   /** The coordinator has responded that it no longer knows the member. */
   evicted?(member: Member): void
   /** A client has looked up the group's committed offset, which is -1 if there is none. */
   lookedUp?(by: Claimant, partition: TrackedPartition, offset: number): void
-  /** Called for a connection's first Fetch from a partition, before `fetches`. */
-  starts?(reader: Reader, topicId: string): void
-  fetches?(reader: Reader, now: number): void
+  /** Called for a connection's first Fetch from a partition, before `onFetchRequest`. */
+  onFirstFetch?(reader: Reader, topicId: string): void
+  onFetchRequest?(reader: Reader, now: number): void
   /** Called for each response without an error, before the reader's `servedFrom` is updated. */
   fetched?(reader: Reader, hasRecords: boolean, logStartOffset: number, now: number): void
-  commits?(commit: Commit): void
+  onCommitRequest?(commit: Commit): void
   committed?(commit: Commit): void
 }

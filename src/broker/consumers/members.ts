@@ -26,7 +26,7 @@ export const MEMBER_APIS: ReadonlyMap<string, Member['protocol']> = new Map([
   ['ShareGroupHeartbeat', 'share'],
 ])
 
-export interface Joining {
+export interface PendingJoin {
   readonly group: string
   /** The topics that the member subscribes to by name. */
   topics: readonly string[]
@@ -37,7 +37,7 @@ export interface Joining {
 }
 
 /** All times are monotonic. */
-export interface Member extends Joining {
+export interface Member extends PendingJoin {
   readonly memberId: string
   readonly protocol: 'classic' | 'consumer' | 'streams' | 'share'
   /** The connection of its latest group request. */
@@ -71,7 +71,7 @@ export class Members {
   readonly byId = new Map<string, Member>()
   readonly #disconnected = new Set<Member>()
   /** The subscriptions of the joins in progress, whose bytes do not last until the response. */
-  readonly #joining = new WeakMap<MemberRequest, Joining>()
+  readonly #pendingJoins = new WeakMap<MemberRequest, PendingJoin>()
   readonly #listeners: readonly ConsumerListener[]
 
   constructor(listeners: readonly ConsumerListener[]) {
@@ -86,14 +86,14 @@ export class Members {
         const member = this.#find({ groupId: group, memberId })
         if (member === undefined) continue
         this.#remove(member)
-        for (const one of this.#listeners) one.leaves?.(member, reason)
+        for (const one of this.#listeners) one.onLeave?.(member, reason)
       }
       return undefined
     }
     const protocol = protocolType === 'consumer' ? request.protocols?.[0] : undefined
     if (peer.library === 'unknown' && protocol?.name === KAFKAJS_ASSIGNOR) peer.library = 'kafkajs'
     const topics = protocol ? subscribedTopics(protocol.metadata) : request.subscribedTopicNames
-    if (topics) for (const one of this.#listeners) one.subscribes?.(peer, topics)
+    if (topics) for (const one of this.#listeners) one.onSubscribe?.(peer, topics)
     if (api === 'JoinGroup' || memberEpoch === 0) {
       const { rebalanceTimeoutMs: requested = -1 } = request
       const rebalanceTimeoutMs = requested < 0 ? sessionTimeoutMs : requested
@@ -103,8 +103,8 @@ export class Members {
         sessionTimeoutMs,
         rebalanceTimeoutMs,
       }
-      this.#joining.set(request, joining)
-      for (const one of this.#listeners) one.joins?.(peer, joining)
+      this.#pendingJoins.set(request, joining)
+      for (const one of this.#listeners) one.onJoinRequest?.(peer, joining)
     }
     const member = this.#find(request)
     if (member && topics) member.topics = topics
@@ -146,7 +146,7 @@ export class Members {
         assignment: [],
       })
     member.heartbeatIntervalMs = response.heartbeatIntervalMs || member.heartbeatIntervalMs
-    const joining = this.#joining.get(request)
+    const joining = this.#pendingJoins.get(request)
     Object.assign(member, joining)
     if (joining !== undefined) for (const one of this.#listeners) one.joined?.(member)
     return member

@@ -19,7 +19,7 @@ export class Meter {
   }
 
   /** Takes over the counts of another meter. */
-  absorb(other: Meter, now: number): void {
+  mergeFrom(other: Meter, now: number): void {
     this.#advance(now)
     other.#advance(now)
     this.#current += other.#current

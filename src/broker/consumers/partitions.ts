@@ -11,10 +11,10 @@ const SWEEP_PARTITIONS = 500
 const MAX_OPEN_READERS = 50_000
 const MAX_CLOSED_READERS = 1000
 export const MAX_CLOSED_READERS_PER_PARTITION = 32
-const MAX_LISTINGS = 32
+const MAX_OFFSET_LOOKUPS = 32
 
 /** A client's last ListOffsets request, which names no group. */
-interface Listing {
+interface OffsetLookup {
   readonly at: number
   /** The last end offset that it was given, and the age of the last record at that time. */
   readonly end: { readonly offset: number; readonly ageMs: number } | undefined
@@ -27,7 +27,7 @@ export class TrackedPartition {
   readonly open = new Set<Reader>()
   readonly closed = new Set<Reader>()
   /** By client ID. */
-  readonly listings = new Map<string, Listing>()
+  readonly listings = new Map<string, OffsetLookup>()
   /** Lower offsets may have been received by consumers that are no longer listed. */
   forgottenBelow = 0
   /** The highest position that an application can have obtained from the broker. */
@@ -48,7 +48,7 @@ export class TrackedPartition {
     return [...this.closed, ...this.open]
   }
 
-  reach({ isTool }: Peer, position: number): void {
+  updateMaxPosition({ isTool }: Peer, position: number): void {
     if (position > this.maxPosition && !isTool) this.maxPosition = position
   }
 
@@ -57,8 +57,8 @@ export class TrackedPartition {
     const ageMs = this.appendedOffset < offset ? at - this.appendedAt : Infinity
     const end = isEnd ? { offset, ageMs } : listings.get(peer.clientId)?.end
     listings.set(peer.clientId, { at, end })
-    if (listings.size > MAX_LISTINGS) listings.delete(listings.keys().next().value!)
-    this.reach(peer, offset)
+    if (listings.size > MAX_OFFSET_LOOKUPS) listings.delete(listings.keys().next().value!)
+    this.updateMaxPosition(peer, offset)
   }
 }
 
@@ -97,7 +97,7 @@ export class TrackedPartitions {
   get(image: MetadataImage, topic: TopicImage, index: number): TrackedPartition | undefined {
     const known = this.ofTopic(topic).get(index)
     if (known !== undefined || topic.partitions[index] === undefined) return known
-    if (!this.#hasRoom(image)) return this.#ignore()
+    if (!this.#hasRoom(image)) return this.#markFull()
     const tracked = this.#topics.get(topic.name) ?? { id: topic.id, partitions: new Map() }
     const partition = new TrackedPartition(topic.name, index)
     tracked.partitions.set(index, partition)
@@ -108,7 +108,7 @@ export class TrackedPartitions {
 
   openReader(peer: Peer, partition: TrackedPartition, pool: Pool): Reader | undefined {
     if (!peer.isOpen) return undefined
-    if (this.#open >= MAX_OPEN_READERS) return this.#ignore()
+    if (this.#open >= MAX_OPEN_READERS) return this.#markFull()
     this.#open++
     return open(peer, partition, pool)
   }
@@ -153,7 +153,7 @@ export class TrackedPartitions {
     partition.appendedAt = -Infinity
   }
 
-  #ignore(): undefined {
+  #markFull(): undefined {
     this.isFull = true
     return undefined
   }

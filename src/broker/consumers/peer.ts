@@ -39,10 +39,10 @@ const LIBRARIES: readonly (readonly [Library, RegExp])[] = [
  */
 const TOOLS = /^samsa(-|$)/
 /** The default client IDs of the commands with which users look at a topic. */
-const VIEWERS = /^(samsa-cli|console-consumer|perf-consumer-client)$/
+const VIEWER_CLIENT_IDS = /^(samsa-cli|console-consumer|perf-consumer-client)$/
 const BYSTANDERS = /^samsa-(console|mirror|seed)$/
 /** Samsa's commands, MQTT port and REST proxy are not listed, because they act for the user. */
-const OWN_IDS = /^samsa-(console|registry|testing|seed|mirror|cluster)$/
+const INTERNAL_CLIENT_IDS = /^samsa-(console|registry|testing|seed|mirror|cluster)$/
 
 /** Longer client IDs and software names are shortened, and longer group IDs are not checked. */
 export const MAX_NAME_LENGTH = 255
@@ -98,8 +98,8 @@ export class Peer implements Identity {
   constructor({ clientId, connection, node }: Exchange, clock: Clock) {
     const { softwareName } = connection
     const { software } = softwareOf(connection)
-    this.clientId = shortened(clientId ?? '')
-    this.software = software && shortened(software)
+    this.clientId = truncateName(clientId ?? '')
+    this.software = software && truncateName(software)
     this.host = hostName(connection.socket.remote.host)
     this.timestamp = clock.now()
     this.openedAt = clock.monotonic()
@@ -107,10 +107,11 @@ export class Peer implements Identity {
     const name = softwareName === 'unknown' ? this.clientId : softwareName
     this.library = LIBRARIES.find(([, pattern]) => pattern.test(name))?.[0] ?? 'unknown'
     this.isTool =
-      this.library === 'samsa' && (TOOLS.test(this.clientId) || VIEWERS.test(this.clientId))
+      this.library === 'samsa' &&
+      (TOOLS.test(this.clientId) || VIEWER_CLIENT_IDS.test(this.clientId))
     this.isBystander = this.isTool && BYSTANDERS.test(this.clientId)
-    this.isViewer = this.isBystander || (this.isTool && VIEWERS.test(this.clientId))
-    this.isOwn = OWN_IDS.test(this.clientId)
+    this.isViewer = this.isBystander || (this.isTool && VIEWER_CLIENT_IDS.test(this.clientId))
+    this.isOwn = INTERNAL_CLIENT_IDS.test(this.clientId)
     this.isUnchecked = isOfNode(clientId) || this.clientId.length > MAX_NAME_LENGTH
     this.managesOwnCommits =
       this.library === 'samsa' || /-StreamThread-\d+-consumer$/.test(this.clientId)
@@ -139,7 +140,7 @@ function hostName(address: string): string {
 }
 
 /** Copies the characters, because a slice would keep the long string alive. */
-function shortened(text: string): string {
+function truncateName(text: string): string {
   if (text.length <= MAX_NAME_LENGTH) return text
   return [...text.slice(0, MAX_NAME_LENGTH).split(''), '…'].join('')
 }

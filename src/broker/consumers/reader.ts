@@ -74,7 +74,7 @@ export class Reader {
     return this.claims.some(({ committedOffset }) => committedOffset > this.startOffset)
   }
 
-  fetches(offset: number, now: number): void {
+  recordFetch(offset: number, now: number): void {
     if (this.startOffset < 0) this.startOffset = this.lowestStart = offset
     if (this.servedFrom >= 0 && offset < this.fetchOffset) this.hasRewound = true
     if (offset < this.servedUpTo) this.fetchedBehindAt = now
@@ -156,8 +156,8 @@ export class Reader {
       this.lowestStart = earlier.lowestStart
       this.hadNoOffset = earlier.hadNoOffset
     }
-    earlier.deliveries.absorb(this.deliveries)
+    earlier.deliveries.mergeFrom(this.deliveries)
     this.deliveries = earlier.deliveries
-    this.meter.absorb(earlier.meter, timestamp)
+    this.meter.mergeFrom(earlier.meter, timestamp)
   }
 }

@@ -60,15 +60,15 @@ export class ConsumerTracker {
 
   /** Returns whether `responded` should be called for the request. */
   arrived(exchange: Exchange, { name }: Api, request: unknown): boolean {
-    const peer = this.#enter(exchange)
+    const peer = this.#markActive(exchange)
     if (peer.isOwn) return false
     switch (name) {
       case 'Fetch':
-        return this.#fetches(peer, request as never)
+        return this.#onFetchRequest(peer, request as never)
       case 'OffsetCommit':
       case 'TxnOffsetCommit':
-        this.#eachCommit(peer, request as never, (commit) => {
-          for (const one of this.listeners) one.commits?.(commit)
+        this.#forEachCommit(peer, request as never, (commit) => {
+          for (const one of this.listeners) one.onCommitRequest?.(commit)
         })
         return true
       case 'ListOffsets':
@@ -85,13 +85,13 @@ export class ConsumerTracker {
   }
 
   responded(exchange: Exchange, { name }: Api, request: unknown, response: unknown): void {
-    const peer = this.#enter(exchange)
+    const peer = this.#markActive(exchange)
     if (peer.isOwn) return
     switch (name) {
       case 'Fetch':
-        return this.#fetched(peer, response as never)
+        return this.#onFetchResponse(peer, response as never)
       case 'ShareFetch':
-        return this.#acquired(peer, request as never, response as never)
+        return this.#onShareFetchResponse(peer, request as never, response as never)
       case 'ListOffsets':
         return this.#onListOffsets(peer, request as never, response as never)
       case 'OffsetFetch':
@@ -111,7 +111,7 @@ export class ConsumerTracker {
     }
   }
 
-  #enter(exchange: Exchange): Peer {
+  #markActive(exchange: Exchange): Peer {
     const peer = this.peerOf(exchange)
     peer.activeAt = this.clock.monotonic()
     this.#image = exchange.node.metadata.image()
@@ -139,31 +139,36 @@ export class ConsumerTracker {
     for (const claim of peer.claims) {
       if (claim.isAssigned && claim.by.memberId === memberId) claim.attribution.release(claim)
     }
-    this.#each(assignment, ({ attribution }) => attribution.assigned(by, peer.activeAt))
+    this.#forEachPartition(assignment, ({ attribution }) => attribution.assigned(by, peer.activeAt))
   }
 
-  #fetches(peer: Peer, request: RequestOf<typeof Fetch>): boolean {
-    if (isOfFollower(request)) return false
+  #onFetchRequest(peer: Peer, request: RequestOf<typeof Fetch>): boolean {
+    if (isFollowerFetch(request)) return false
     peer.isReadCommitted = request.isolationLevel === 1
-    this.#each(request.topics, (partition, { fetchOffset }, topicId) => {
-      this.#fetchesFrom(peer, partition, fetchOffset, topicId)
+    this.#forEachPartition(request.topics, (partition, { fetchOffset }, topicId) => {
+      this.#onPartitionFetch(peer, partition, fetchOffset, topicId)
     })
     return true
   }
 
-  #fetchesFrom(peer: Peer, partition: TrackedPartition, offset: number, topicId: string): void {
-    partition.reach(peer, offset)
-    const reader = peer.readers.get(partition) ?? this.#open(peer, partition, offset)
+  #onPartitionFetch(
+    peer: Peer,
+    partition: TrackedPartition,
+    offset: number,
+    topicId: string,
+  ): void {
+    partition.updateMaxPosition(peer, offset)
+    const reader = peer.readers.get(partition) ?? this.#openReader(peer, partition, offset)
     if (reader === undefined) return
     const isFirst = reader.fetchOffset < 0
-    reader.fetches(offset, peer.activeAt)
+    reader.recordFetch(offset, peer.activeAt)
     for (const one of this.listeners) {
-      if (isFirst) one.starts?.(reader, topicId)
-      one.fetches?.(reader, peer.activeAt)
+      if (isFirst) one.onFirstFetch?.(reader, topicId)
+      one.onFetchRequest?.(reader, peer.activeAt)
     }
   }
 
-  #open(peer: Peer, partition: TrackedPartition, offset: number): Reader | undefined {
+  #openReader(peer: Peer, partition: TrackedPartition, offset: number): Reader | undefined {
     const pool = partition.attribution.poolFor(peer, offset, peer.activeAt)
     const reader = this.partitions.openReader(peer, partition, pool)
     if (reader === undefined) return undefined
@@ -179,20 +184,20 @@ export class ConsumerTracker {
     return reader
   }
 
-  #fetched(peer: Peer, { responses }: ResponseDraft<typeof Fetch>): void {
+  #onFetchResponse(peer: Peer, { responses }: ResponseDraft<typeof Fetch>): void {
     const now = peer.activeAt
     let timestamp: number | undefined
-    this.#each(responses, (partition, fetched, topicId) => {
+    this.#forEachPartition(responses, (partition, fetched, topicId) => {
       const { errorCode, records, highWatermark, logStartOffset = -1 } = fetched
       let reader = peer.readers.get(partition)
       if (errorCode === errors.OFFSET_OUT_OF_RANGE) reader?.outOfRange()
       if (errorCode !== errors.NONE) return
-      partition.reach(peer, highWatermark)
+      partition.updateMaxPosition(peer, highWatermark)
       if (reader === undefined || reader.fetchOffset < 0) {
         // The fetch session began before a reset, or before the tracker was loaded.
         const { fetchOffset } = (records ?? {}) as Partial<ServedRecords>
         if (fetchOffset === undefined) return
-        this.#fetchesFrom(peer, partition, fetchOffset, topicId)
+        this.#onPartitionFetch(peer, partition, fetchOffset, topicId)
         if ((reader = peer.readers.get(partition)) === undefined) return
       }
       reader.activeAt = now
@@ -207,12 +212,12 @@ export class ConsumerTracker {
   }
 
   /** A ShareFetch request names its group. */
-  #acquired(
+  #onShareFetchResponse(
     peer: Peer,
     { groupId: group }: RequestOf<typeof ShareFetch>,
     { responses }: ResponseDraft<typeof ShareFetch>,
   ): void {
-    this.#each(responses, (partition, shared) => {
+    this.#forEachPartition(responses, (partition, shared) => {
       if (group === null || shared.acquiredRecords.length === 0) return
       let reader = peer.readers.get(partition)
       if (reader?.group !== group) {
@@ -230,10 +235,10 @@ export class ConsumerTracker {
     response: ResponseDraft<typeof ListOffsets>,
   ): void {
     const ends = new Set<TrackedPartition>()
-    this.#each(request.topics, (partition, { timestamp }) => {
+    this.#forEachPartition(request.topics, (partition, { timestamp }) => {
       if (timestamp === LATEST_TIMESTAMP) ends.add(partition)
     })
-    this.#each(response.topics, (one, { errorCode, offset = -1 }) => {
+    this.#forEachPartition(response.topics, (one, { errorCode, offset = -1 }) => {
       if (errorCode === errors.NONE)
         one.recordListOffsets(peer, offset, ends.has(one), peer.activeAt)
     })
@@ -250,7 +255,7 @@ export class ConsumerTracker {
     for (const { groupId: group, topics } of [single, ...(response.groups ?? [])]) {
       if (group === '' || group.length > MAX_NAME_LENGTH) continue
       const by = { group, memberId: '', peer }
-      this.#each(topics, (partition, { errorCode, committedOffset }) => {
+      this.#forEachPartition(topics, (partition, { errorCode, committedOffset }) => {
         if (errorCode !== errors.NONE) return
         if (!isOfAdmin && peer.claims.size < MAX_CLAIMS_PER_CONNECTION) {
           partition.attribution.lookedUp(by, committedOffset, peer.activeAt)
@@ -268,13 +273,13 @@ export class ConsumerTracker {
     const rejected = new Set<TrackedPartition>()
     let errorCode: number = errors.NONE
     if (response.topics.some(({ partitions }) => partitions.some((one) => one.errorCode))) {
-      this.#each(response.topics, (partition, result) => {
+      this.#forEachPartition(response.topics, (partition, result) => {
         errorCode ||= result.errorCode
         if (result.errorCode !== errors.NONE) rejected.add(partition)
       })
     }
     if (!request.transactionalId) this.members.responded(peer, '', request, { errorCode })
-    this.#eachCommit(peer, request, (commit) => {
+    this.#forEachCommit(peer, request, (commit) => {
       const { partition, offset, isTransactional } = commit
       if (rejected.has(partition)) return
       partition.attribution.committed(commit, offset, isTransactional, peer.activeAt)
@@ -282,17 +287,17 @@ export class ConsumerTracker {
     })
   }
 
-  #eachCommit(peer: Peer, request: CommitRequest, visit: (commit: Commit) => void): void {
+  #forEachCommit(peer: Peer, request: CommitRequest, visit: (commit: Commit) => void): void {
     const { groupId: group, memberId, topics } = request
     if (group.length > MAX_NAME_LENGTH) return
     const isTransactional = request.transactionalId !== undefined
     const isAlone = topics.length === 1 && topics[0]!.partitions.length === 1
-    this.#each(topics, (partition, { committedOffset: offset }) => {
+    this.#forEachPartition(topics, (partition, { committedOffset: offset }) => {
       visit({ group, memberId, peer, partition, offset, isTransactional, isAlone })
     })
   }
 
-  #each<Entry extends PartitionEntry>(
+  #forEachPartition<Entry extends PartitionEntry>(
     topics: readonly TopicEntry<Entry>[],
     visit: (partition: TrackedPartition, entry: Entry, topicId: string) => void,
   ): void {
@@ -309,7 +314,7 @@ export class ConsumerTracker {
   }
 }
 
-export function isOfFollower({ replicaId, replicaState }: RequestOf<typeof Fetch>): boolean {
+export function isFollowerFetch({ replicaId, replicaState }: RequestOf<typeof Fetch>): boolean {
   return replicaId >= 0 || replicaState.replicaId >= 0
 }
 

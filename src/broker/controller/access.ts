@@ -34,7 +34,7 @@ export function replayAccess(state: MetadataState, record: AccessRecord): void {
       return
     case 'UserScramCredentialRecord': {
       const { name, mechanism } = record.value
-      state.scramCredentials.set(scramKey(name, mechanism), copied(record.value))
+      state.scramCredentials.set(scramKey(name, mechanism), copyScramRecord(record.value))
       if (touched !== undefined) touched.scram = true
       return
     }
@@ -74,7 +74,9 @@ export function scramKey(name: string, mechanism: number): string {
  * Copies the byte fields, which are views into the batch and would keep the whole batch in memory.
  * `Buffer.slice` would not copy them.
  */
-function copied(body: ValueOf<'UserScramCredentialRecord'>): ValueOf<'UserScramCredentialRecord'> {
+function copyScramRecord(
+  body: ValueOf<'UserScramCredentialRecord'>,
+): ValueOf<'UserScramCredentialRecord'> {
   return {
     ...body,
     salt: Buffer.from(body.salt),

@@ -39,7 +39,7 @@ const DENY = 2
 const ALLOW = 3
 const WILDCARD = '*'
 
-const LAST = {
+const MAX_CODES = {
   resourceType: Math.max(...Object.values(RESOURCE_TYPES)),
   patternType: PREFIXED,
   operation: Math.max(...Object.values(OPERATIONS)),
@@ -88,7 +88,7 @@ function validateAcl(acl: Creation): ApiError | undefined {
     return invalid(`The only valid name for the CLUSTER resource is ${CLUSTER_NAME}`)
   }
   if (resourceName === '') return invalid('Invalid empty resource name')
-  if (!isDefinite('resourceType', resourceType)) {
+  if (!isConcreteCode('resourceType', resourceType)) {
     return invalid(`Invalid resourceType ${resourceType === ANY ? 'ANY' : 'UNKNOWN'}`)
   }
   if (resourcePatternType !== LITERAL && resourcePatternType !== PREFIXED) {
@@ -98,7 +98,7 @@ function validateAcl(acl: Creation): ApiError | undefined {
     ])
     return invalid(`Invalid patternType ${names.get(resourcePatternType) ?? 'UNKNOWN'}`)
   }
-  if (!isDefinite('operation', operation)) {
+  if (!isConcreteCode('operation', operation)) {
     return invalid(`Invalid operation ${operation === ANY ? 'ANY' : 'UNKNOWN'}`)
   }
   if (permissionType !== DENY && permissionType !== ALLOW) {
@@ -126,8 +126,8 @@ function validateHost(host: string, allowsNetworks: boolean): ApiError | undefin
     : undefined
 }
 
-function isDefinite(field: keyof typeof LAST, code: number): boolean {
-  return code > ANY && code <= LAST[field]
+function isConcreteCode(field: keyof typeof MAX_CODES, code: number): boolean {
+  return code > ANY && code <= MAX_CODES[field]
 }
 
 function invalid(text: string): ApiError {
@@ -140,7 +140,7 @@ export function deleteAcls(
 ): { readonly records: readonly MetadataRecord[]; readonly response: DeleteAclsResponse } {
   const removed = new Set<string>()
   const filterResults = filters.map((filter): DeleteAclsResponse['filterResults'][number] => {
-    const { code, message } = unknownPart(filter) ?? NO_ERROR
+    const { code, message } = unknownFieldError(filter) ?? NO_ERROR
     const matching = code === errors.NONE ? matchingAcls(state, filter) : []
     const results = matching.map(({ id, ...acl }) => {
       removed.add(id)
@@ -162,9 +162,9 @@ export function deleteAcls(
   return { records, response: { throttleTimeMs: 0, filterResults } }
 }
 
-function unknownPart(filter: AclFilter): ApiError | undefined {
-  const isKnown = (field: keyof typeof LAST, code: number): boolean =>
-    code > UNKNOWN && code <= LAST[field]
+function unknownFieldError(filter: AclFilter): ApiError | undefined {
+  const isKnown = (field: keyof typeof MAX_CODES, code: number): boolean =>
+    code > UNKNOWN && code <= MAX_CODES[field]
   const { resourceTypeFilter, patternTypeFilter, operation, permissionType } = filter
   if (!isKnown('resourceType', resourceTypeFilter) || !isKnown('patternType', patternTypeFilter)) {
     return invalid('Unknown patternFilter.')

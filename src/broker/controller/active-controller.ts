@@ -47,7 +47,7 @@ export interface ActiveControllerOptions {
   isOpen(): boolean
   /** Returns false once this node's metadata log has failed or been closed. */
   isReadable(): boolean
-  submitHere<Kind extends CallKind>(
+  submitLocally<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
     by: Caller,
@@ -67,7 +67,7 @@ export class ActiveController {
   }
 
   /** Whether this node is the active controller, and therefore authorizes requests itself. */
-  isHere(): boolean {
+  isLocal(): boolean {
     return this.#remote === undefined || this.#options.raft.isLeader()
   }
 
@@ -75,7 +75,7 @@ export class ActiveController {
    * Whether this node is configured for a cluster, so that the active controller may be another
    * node.
    */
-  hasOthers(): boolean {
+  mayBeRemote(): boolean {
     return this.#remote !== undefined
   }
 
@@ -88,11 +88,11 @@ export class ActiveController {
     const options = this.#options
     const remote = this.#remote
     const { version, client } = by
-    if (remote !== undefined && !this.isHere() && options.isReadable()) {
+    if (remote !== undefined && !this.isLocal() && options.isReadable()) {
       return remote.call(kind, request, respond, { version, client })
     }
     const requestedAt = options.clock.monotonic()
-    options.submitHere(kind, request, by, (response) => {
+    options.submitLocally(kind, request, by, (response) => {
       const isLost = 'rejected' in response && response.rejected === errors.NOT_CONTROLLER
       // This node lost leadership while handling the request, so retry on the next leader. That
       // leader may or may not have the request's records.
@@ -107,8 +107,8 @@ export class ActiveController {
     request: RequestTo<'brokerHeartbeat'>,
     respond: ControllerCallback<ResponseTo<'brokerHeartbeat'>>,
   ): void {
-    if (this.#remote === undefined || this.isHere()) {
-      this.#options.submitHere('brokerHeartbeat', request, ALL_PERMISSIONS, respond)
+    if (this.#remote === undefined || this.isLocal()) {
+      this.#options.submitLocally('brokerHeartbeat', request, ALL_PERMISSIONS, respond)
     } else this.#remote.heartbeat(request, respond)
   }
 
@@ -126,7 +126,7 @@ export class ActiveController {
     by: Pick<Caller, 'client' | 'version'>,
     respond: ControllerCallback<DescribeQuorumResponse>,
   ): void {
-    if (this.#remote === undefined || this.isHere()) respond(this.#options.describeQuorum(request))
+    if (this.#remote === undefined || this.isLocal()) respond(this.#options.describeQuorum(request))
     else this.#remote.call('describeQuorum', request, respond, by)
   }
 
@@ -141,7 +141,7 @@ export class ActiveController {
   }
 
   /** Call this when the quorum leader changes. */
-  changed(): void {
+  leaderChanged(): void {
     this.#remote?.leaderChanged()
   }
 

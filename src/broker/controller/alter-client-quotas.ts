@@ -16,13 +16,13 @@ type Result = AlterClientQuotasResponse['entries'][number]
 /** The maximum value of each integer quota. Quotas that allow fractions map to undefined. */
 type Limits = Readonly<Record<string, number | undefined>>
 
-const OF_CLIENTS: Limits = {
+const CLIENT_QUOTA_LIMITS: Limits = {
   producer_byte_rate: Number.MAX_SAFE_INTEGER,
   consumer_byte_rate: Number.MAX_SAFE_INTEGER,
   request_percentage: undefined,
   controller_mutation_rate: undefined,
 }
-const OF_ADDRESSES: Limits = { connection_creation_rate: 0x7fff_ffff }
+const IP_QUOTA_LIMITS: Limits = { connection_creation_rate: 0x7fff_ffff }
 const ENTITY_TYPES = ['user', 'client-id', 'ip']
 
 export function alterClientQuotas(
@@ -69,7 +69,7 @@ function alter(state: MetadataState, { entity, ops }: Alteration): MetadataRecor
       if (known?.has(key)) records.push(record(entity, { key, value: 0, remove }))
       continue
     }
-    const fault = valueFault(limits, key, value)
+    const fault = valueError(limits, key, value)
     if (fault !== undefined) return reject(fault)
     if (known?.get(key) !== value) records.push(record(entity, { key, value, remove }))
   }
@@ -86,15 +86,15 @@ function limitsOf(entity: Alteration['entity']): Limits | ApiError {
       return reject(`The ${entityType} name of a quota entity must not be empty.`)
   }
   const address = entity.find(({ entityType }) => entityType === 'ip')
-  if (address === undefined) return OF_CLIENTS
+  if (address === undefined) return CLIENT_QUOTA_LIMITS
   if (entity.length > 1)
     return reject('An ip quota entity cannot be combined with user or client-id.')
   const { entityName } = address
-  if (entityName === null || /^([\w.:%-]+|\[[\w.:%]+\])$/.test(entityName)) return OF_ADDRESSES
+  if (entityName === null || /^([\w.:%-]+|\[[\w.:%]+\])$/.test(entityName)) return IP_QUOTA_LIMITS
   return reject(`${entityName} is not a valid IP address or host name.`)
 }
 
-function valueFault(limits: Limits, key: string, value: number): string | undefined {
+function valueError(limits: Limits, key: string, value: number): string | undefined {
   if (!Object.hasOwn(limits, key)) return `${key} is not a valid quota key for this type of entity.`
   if (!(value > 0)) return `${key} must be greater than 0.`
   const max = limits[key]

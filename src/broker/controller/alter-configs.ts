@@ -12,7 +12,7 @@ import {
   type ConfigResource,
   configsOf,
   DELETE,
-  listAfter,
+  applyListOperation,
   SET,
   SUBTRACT,
 } from './configs.ts'
@@ -33,7 +33,7 @@ import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import type { ConfigValidators } from './validators.ts'
 
-const CORDONED = 'cordoned.log.dirs'
+const CORDONED_DIRS_KEY = 'cordoned.log.dirs'
 
 export interface ConfigsDecision {
   readonly records: readonly MetadataRecord[]
@@ -119,7 +119,7 @@ function alterResources(
       const how = { validators: context.validators, newResource: false }
       const outcome = changeConfigs(state, resource, changes, how)
       error = outcome.error
-      if (error === NO_ERROR) error = denial ?? controllersError(state, resource, changes)
+      if (error === NO_ERROR) error = denial ?? controllerOnlyError(state, resource, changes)
       if (error === NO_ERROR) pushAll(records, outcome.records)
     }
     return { errorCode: error.code, errorMessage: error.message, resourceType, resourceName }
@@ -208,12 +208,12 @@ function authorizationError(
 }
 
 /** Runs the checks that only Kafka's controller makes, which come after authorization. */
-function controllersError(
+function controllerOnlyError(
   state: MetadataState,
   resource: ConfigResource,
   changes: ConfigChanges,
 ): ApiError {
-  const isCordon = resource.type === RESOURCE_BROKER && changes.has(CORDONED)
+  const isCordon = resource.type === RESOURCE_BROKER && changes.has(CORDONED_DIRS_KEY)
   if (isCordon && !cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
   return minIsrChangeError(state, resource, changes) ?? NO_ERROR
 }
@@ -223,16 +223,17 @@ function controllersError(
  * not know a broker's directories, so it allows removing paths from the list but not adding any.
  */
 function newCordonError(state: MetadataState, resource: AlteredResource): ApiError | undefined {
-  const change = resource.configs.find(({ name }) => name === CORDONED)
+  const change = resource.configs.find(({ name }) => name === CORDONED_DIRS_KEY)
   if (change === undefined || change.operation === DELETE || change.value === null) return undefined
   if (!cordonsDirectories(metadataVersionOf(state))) return NO_CORDON
-  const before = configsOf(state, RESOURCE_BROKER, resource.resourceName).get(CORDONED) ?? ''
+  const before =
+    configsOf(state, RESOURCE_BROKER, resource.resourceName).get(CORDONED_DIRS_KEY) ?? ''
   const { operation, value } = change
-  const after = operation === SET ? value : listAfter(before, operation, value)
+  const after = operation === SET ? value : applyListOperation(before, operation, value)
   const cordoned = pathsIn(before)
   if (pathsIn(after).every((path) => cordoned.includes(path))) return undefined
   const text =
-    `A request sent directly to a controller can only remove directories from ${CORDONED}. ` +
+    `A request sent directly to a controller can only remove directories from ${CORDONED_DIRS_KEY}. ` +
     'To add a directory, send the request to the broker that owns the directory.'
   return apiError(errors.INVALID_CONFIG, text)
 }

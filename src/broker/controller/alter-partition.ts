@@ -8,7 +8,7 @@ import type { AlterPartitionRequest, AlterPartitionResponse } from './messages.t
 import { electionOf, isActive, partitionChange } from './partition-change.ts'
 import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
-import { changed } from './topics.ts'
+import { applyChangeRecord } from './topics.ts'
 import type { ConfigValidators } from './validators.ts'
 
 type PartitionRequest = AlterPartitionRequest['topics'][number]['partitions'][number]
@@ -40,7 +40,7 @@ export function alterPartition(
       })
       if (record === undefined) return successResult(partition)
       records.push(record)
-      const after = changed(partition, record.value)
+      const after = applyChangeRecord(partition, record.value)
       // Completing a reassignment can move the leadership. The change is still applied, but the
       // requesting broker has to learn the new state from the metadata.
       return after.leader === brokerId

@@ -12,7 +12,7 @@ import type {
   ListPartitionReassignmentsResponse,
 } from './messages.ts'
 import { electionOf, partitionChange } from './partition-change.ts'
-import { isReassigning, reverted, startReassignment } from './reassignment.ts'
+import { isReassigning, revertReassignment, startReassignment } from './reassignment.ts'
 import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 import type { ConfigValidators } from './validators.ts'
@@ -36,10 +36,10 @@ export function alterPartitionReassignments(
       const partition = topic?.partitions[partitionIndex]
       const outcome =
         topic === undefined || partition === undefined
-          ? missing(topic, name, partitionIndex)
+          ? unknownPartition(topic, name, partitionIndex)
           : replicas === null
             ? cancelReassignment(state, { topic, partition }, validators)
-            : begin(state, partition, { replicas, allowReplicationFactorChange })
+            : reassignPartition(state, partition, { replicas, allowReplicationFactorChange })
       if ('record' in outcome && outcome.record !== undefined) records.push(outcome.record)
       const { code, message } = 'error' in outcome ? outcome.error : NO_ERROR
       return { partitionIndex, errorCode: code, errorMessage: message }
@@ -55,7 +55,7 @@ export function alterPartitionReassignments(
   return { records, response }
 }
 
-function missing(topic: TopicImage | undefined, name: string, index: number): Outcome {
+function unknownPartition(topic: TopicImage | undefined, name: string, index: number): Outcome {
   const text =
     topic === undefined
       ? `Unable to find a topic named ${name}.`
@@ -63,7 +63,7 @@ function missing(topic: TopicImage | undefined, name: string, index: number): Ou
   return { error: apiError(errors.UNKNOWN_TOPIC_OR_PARTITION, text) }
 }
 
-function begin(
+function reassignPartition(
   state: MetadataState,
   partition: PartitionImage,
   request: {
@@ -99,7 +99,7 @@ function cancelReassignment(
   if (!isReassigning(partition)) {
     return { error: apiError(errors.NO_REASSIGNMENT_IN_PROGRESS, null) }
   }
-  const { assignment, isr, isUnclean } = reverted(partition)
+  const { assignment, isr, isUnclean } = revertReassignment(partition)
   const election = electionOf(state, topic.name, validators)
   if (isUnclean && election !== 'unclean') {
     const text =

@@ -34,10 +34,10 @@ export function alterUserScramCredentials(
   const note = (name: string, outcome: ApiError | MetadataRecord): void => {
     const before = outcomes.get(name)
     if (before === undefined) outcomes.set(name, outcome)
-    else if (!('code' in before)) outcomes.set(name, TWICE)
+    else if (!('code' in before)) outcomes.set(name, DUPLICATE_USER_ERROR)
   }
-  for (const deletion of deletions) note(deletion.name, deleted(state, deletion))
-  for (const upsertion of upsertions) note(upsertion.name, upserted(state, upsertion))
+  for (const deletion of deletions) note(deletion.name, deletionRecord(state, deletion))
+  for (const upsertion of upsertions) note(upsertion.name, upsertionRecord(state, upsertion))
   const results = Array.from(outcomes, ([user, outcome]) => {
     const { code, message } = 'code' in outcome ? outcome : NO_ERROR
     return { user, errorCode: code, errorMessage: message }
@@ -46,7 +46,10 @@ export function alterUserScramCredentials(
   return { records, response: { throttleTimeMs: 0, results } }
 }
 
-function deleted(state: MetadataState, { name, mechanism }: Deletion): ApiError | MetadataRecord {
+function deletionRecord(
+  state: MetadataState,
+  { name, mechanism }: Deletion,
+): ApiError | MetadataRecord {
   const error = userError(state, name, mechanism)
   if (error !== undefined) return error
   if (!state.scramCredentials.has(scramKey(name, mechanism))) {
@@ -56,7 +59,7 @@ function deleted(state: MetadataState, { name, mechanism }: Deletion): ApiError 
   return newRecord('RemoveUserScramCredentialRecord', 0, { name, mechanism })
 }
 
-function upserted(state: MetadataState, upsertion: Upsertion): ApiError | MetadataRecord {
+function upsertionRecord(state: MetadataState, upsertion: Upsertion): ApiError | MetadataRecord {
   const { name, mechanism, iterations, salt, saltedPassword } = upsertion
   const error = userError(state, name, mechanism)
   if (error !== undefined) return error
@@ -86,7 +89,7 @@ function userError(state: MetadataState, name: string, mechanism: number): ApiEr
   return apiError(errors.UNSUPPORTED_SASL_MECHANISM, 'Unknown SCRAM mechanism')
 }
 
-const TWICE = apiError(
+const DUPLICATE_USER_ERROR = apiError(
   errors.DUPLICATE_RESOURCE,
   'A user credential cannot be altered twice in the same request',
 )

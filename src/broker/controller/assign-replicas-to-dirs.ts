@@ -43,7 +43,7 @@ export function assignReplicasToDirs(
           return { partitionIndex, errorCode: errors.NOT_LEADER_OR_FOLLOWER }
         }
         const election = electionOf(state, topic.name, validators)
-        const record = assigned(state, partition, { brokerId, directory: id, election })
+        const record = assignmentRecord(state, partition, { brokerId, directory: id, election })
         if (record !== undefined) records.push(record)
         return { partitionIndex, errorCode: errors.NONE }
       }),
@@ -52,7 +52,7 @@ export function assignReplicasToDirs(
   return { records, response: { throttleTimeMs: 0, errorCode: errors.NONE, directories } }
 }
 
-function assigned(
+function assignmentRecord(
   state: MetadataState,
   partition: PartitionImage,
   to: {

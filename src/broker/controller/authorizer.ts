@@ -13,7 +13,7 @@ import * as words from '../../../protocol/acls.ts'
 import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'
 import type { Connection } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
-import { HOST_PROGRAM, type Principal } from '../../net/session.ts'
+import { HOST_APPLICATION, type Principal } from '../../net/session.ts'
 import type { MetadataImage } from './image.ts'
 import type { ValueOf } from './records.ts'
 import type { DeniedOperation } from './denial-log.ts'
@@ -32,7 +32,7 @@ export const RESOURCE_TYPES = codesOf(
 )
 
 /** The names of the resource types in Apache Kafka's authorizer log. */
-const IN_LOG: { readonly [Type in ResourceType]: string } = {
+const RESOURCE_LOG_NAMES: { readonly [Type in ResourceType]: string } = {
   TOPIC: 'Topic',
   GROUP: 'Group',
   CLUSTER: 'Cluster',
@@ -48,8 +48,8 @@ const OPERATION_ALL = words.OPERATIONS.indexOf('ALL')
 const LITERAL = words.PATTERN_TYPES.indexOf('LITERAL')
 const ALLOW = words.PERMISSIONS.indexOf('ALLOW')
 const WILDCARD = '*'
-const EVERYONE = 'User:*'
-const EVERYTHING = setOf(Object.keys(OPERATIONS) as Operation[])
+const WILDCARD_PRINCIPAL = 'User:*'
+const ALL_OPERATIONS = setOf(Object.keys(OPERATIONS) as Operation[])
 
 /** The maximum number of topics whose permissions are cached per connection. */
 const MAX_CACHED_TOPICS = 64
@@ -90,9 +90,9 @@ export interface Permissions {
 
 export class Authorizer {
   readonly #options: AuthorizerOptions
-  #rules = NOTHING_KNOWN
+  #rules = EMPTY_RULES
   #source: MetadataImage['acls'] | undefined
-  readonly #ofConnections = new WeakMap<Connection, Permissions>()
+  readonly #byConnection = new WeakMap<Connection, Permissions>()
 
   constructor(options: AuthorizerOptions) {
     this.#options = options
@@ -100,30 +100,30 @@ export class Authorizer {
 
   /** Returns the permissions of the client on this connection. */
   permissionsOn(connection: Connection): Permissions {
-    const known = this.#ofConnections.get(connection)
+    const known = this.#byConnection.get(connection)
     // Authentication changes the principal, which invalidates the cached permissions.
     if (known?.principal === connection.principal) return known
-    const made = this.permissionsOf(
+    const created = this.permissionsOf(
       connection.principal,
       javaAddress(connection.socket.remote.host),
     )
-    this.#ofConnections.set(connection, made)
-    return made
+    this.#byConnection.set(connection, created)
+    return created
   }
 
   permissionsOf(principal: Principal, host: string): Permissions {
     const name = nameOf(principal)
-    const isOwn = principal.type === HOST_PROGRAM.type
+    const isOwn = principal.type === HOST_APPLICATION.type
     const isSuperUser = isOwn || this.#options.superUsers.has(name)
     /**
      * Caches the allowed operations per topic, because producers and consumers use the same topics
      * repeatedly.
      */
     const known = new Map<string, number>()
-    let rules = NOTHING_KNOWN
+    let rules = EMPTY_RULES
     const operationsOn = (type: ResourceType, resource: string): number => {
-      if (isSuperUser) return EVERYTHING
-      const current = this.#current()
+      if (isSuperUser) return ALL_OPERATIONS
+      const current = this.#currentRules()
       if (type !== 'TOPIC') return current.operationsOn({ name, host }, type, resource)
       if (current !== rules) known.clear()
       rules = current
@@ -143,22 +143,28 @@ export class Authorizer {
       isAuthorized,
       authorize(operation, type, resource) {
         if (isAuthorized(operation, type, resource)) return true
-        rejected?.({ principal: name, host, operation, resourceType: IN_LOG[type], resource })
+        rejected?.({
+          principal: name,
+          host,
+          operation,
+          resourceType: RESOURCE_LOG_NAMES[type],
+          resource,
+        })
         return false
       },
       authorizeByResourceType: (operation, type) =>
         // Kafka first checks a made-up resource name in order to detect super users.
         isAuthorized(operation, type, 'hardcode') ||
-        this.#current().authorizeByResourceType({ name, host }, operation, type),
+        this.#currentRules().authorizeByResourceType({ name, host }, operation, type),
       operationsOn,
     }
   }
 
   /** Returns the compiled rules, recompiling them if the ACLs have changed. */
-  #current(): Rules {
+  #currentRules(): Rules {
     const { acls, offset } = this.#options.image()
     // Allow nothing until the first image is published, because the ACLs are unknown.
-    if (offset < 0) return NOTHING_KNOWN
+    if (offset < 0) return EMPTY_RULES
     if (acls !== this.#source) {
       this.#rules = new Rules(acls.values(), this.#options.allowsUnlisted)
       this.#source = acls
@@ -211,7 +217,7 @@ class Patterns {
       rules.push(rule)
     }
     if (acl.permissionType === ALLOW) rule.allowed |= impliedBy(acl.operation)
-    else rule.denied |= acl.operation === OPERATION_ALL ? EVERYTHING : 1 << acl.operation
+    else rule.denied |= acl.operation === OPERATION_ALL ? ALL_OPERATIONS : 1 << acl.operation
   }
 
   /** Visits the rules of every pattern that matches the name. */
@@ -240,10 +246,10 @@ class Rules {
   constructor(acls: Iterable<Acl>, allowsUnlisted: boolean) {
     this.#patternsByType = allowsUnlisted ? new Map() : undefined
     for (const acl of acls) {
-      const ofType = entry(this.#byType, acl.resourceType, () => new Map<string, Patterns>())
-      entry(ofType, acl.principal, () => new Patterns()).add(acl)
+      const ofType = getOrCreate(this.#byType, acl.resourceType, () => new Map<string, Patterns>())
+      getOrCreate(ofType, acl.principal, () => new Patterns()).add(acl)
       if (this.#patternsByType !== undefined) {
-        entry(this.#patternsByType, acl.resourceType, () => new Patterns()).add(acl)
+        getOrCreate(this.#patternsByType, acl.resourceType, () => new Patterns()).add(acl)
       }
     }
   }
@@ -254,13 +260,14 @@ class Rules {
     for (const patterns of this.#patternsFor(by, type)) {
       patterns.visit(resource, (rules) => {
         for (const rule of rules) {
-          if (!isFrom(by.host, rule)) continue
+          if (!matchesHost(by.host, rule)) continue
           allowed |= rule.allowed
           denied |= rule.denied
         }
       })
     }
-    if (this.#patternsByType !== undefined && !this.#isListed(type, resource)) return EVERYTHING
+    if (this.#patternsByType !== undefined && !this.#hasAclFor(type, resource))
+      return ALL_OPERATIONS
     return allowed & ~denied
   }
 
@@ -269,8 +276,8 @@ class Rules {
     const denied = new Patterns()
     const bit = 1 << OPERATIONS[operation]
     for (const patterns of this.#patternsFor(by, type)) {
-      collect(patterns, (rule) => isFrom(by.host, rule) && (rule.allowed & bit) !== 0, allowed)
-      collect(patterns, (rule) => isFrom(by.host, rule) && (rule.denied & bit) !== 0, denied)
+      collect(patterns, (rule) => matchesHost(by.host, rule) && (rule.allowed & bit) !== 0, allowed)
+      collect(patterns, (rule) => matchesHost(by.host, rule) && (rule.denied & bit) !== 0, denied)
     }
     if (denied.literal.has(WILDCARD)) return false
     if (allowed.literal.has(WILDCARD)) return true
@@ -289,10 +296,12 @@ class Rules {
   #patternsFor(by: Caller, type: ResourceType): Patterns[] {
     const ofType = this.#byType.get(RESOURCE_TYPES[type])
     if (ofType === undefined) return []
-    return [ofType.get(by.name), ofType.get(EVERYONE)].filter((found) => found !== undefined)
+    return [ofType.get(by.name), ofType.get(WILDCARD_PRINCIPAL)].filter(
+      (found) => found !== undefined,
+    )
   }
 
-  #isListed(type: ResourceType, resource: string): boolean {
+  #hasAclFor(type: ResourceType, resource: string): boolean {
     let isFound = false
     this.#patternsByType?.get(RESOURCE_TYPES[type])?.visit(resource, () => {
       isFound = true
@@ -301,7 +310,7 @@ class Rules {
   }
 }
 
-const NOTHING_KNOWN = new Rules([], false)
+const EMPTY_RULES = new Rules([], false)
 
 function collect(from: Patterns, fits: (rule: Rule) => boolean, into: Patterns): void {
   for (const [name, rules] of from.literal) if (rules.some(fits)) into.literal.set(name, [])
@@ -312,7 +321,7 @@ function collect(from: Patterns, fits: (rule: Rule) => boolean, into: Patterns):
   }
 }
 
-function isFrom(host: string, { host: wanted, network }: Rule): boolean {
+function matchesHost(host: string, { host: wanted, network }: Rule): boolean {
   if (wanted === WILDCARD || wanted === host) return true
   return network !== undefined && isInNetwork(host, network)
 }
@@ -328,7 +337,7 @@ function networkOf(host: string): AclNetwork | undefined {
  */
 function impliedBy(operation: number): number {
   const { READ, WRITE, DELETE, ALTER, DESCRIBE, ALTER_CONFIGS, DESCRIBE_CONFIGS } = OPERATIONS
-  if (operation === OPERATION_ALL) return EVERYTHING
+  if (operation === OPERATION_ALL) return ALL_OPERATIONS
   const own = 1 << operation
   if ([READ, WRITE, DELETE, ALTER].some((code) => code === operation)) return own | (1 << DESCRIBE)
   return operation === ALTER_CONFIGS ? own | (1 << DESCRIBE_CONFIGS) : own
@@ -342,12 +351,12 @@ export function nameOf({ type, name }: Principal): string {
   return `${type}:${name}`
 }
 
-function entry<K, V>(map: Map<K, V>, key: K, make: () => V): V {
+function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   const known = map.get(key)
   if (known !== undefined) return known
-  const made = make()
-  map.set(key, made)
-  return made
+  const created = make()
+  map.set(key, created)
+  return created
 }
 
 function codesOf<Word extends string>(

@@ -18,13 +18,13 @@ export interface SessionLimits {
 
 export class BrokerHeartbeatManager {
   /** The monotonic time at which each session expires, by broker ID. */
-  readonly #ends = new Map<number, number>()
+  readonly #expiryTimes = new Map<number, number>()
   /**
    * For each broker in controlled shutdown, the log end offset after its leaderships were moved.
    */
-  readonly #leftAt = new Map<number, number>()
+  readonly #shutdownOffsets = new Map<number, number>()
   /** The brokers whose last heartbeat has not been answered yet. */
-  readonly #waiting = new Set<number>()
+  readonly #awaitingResponse = new Set<number>()
   /** For each broker whose session was shortened, the event that caused it. */
   readonly #shortenedBy = new Map<number, string>()
   readonly #limits: SessionLimits
@@ -38,8 +38,8 @@ export class BrokerHeartbeatManager {
    * `predecessor`, has probably exited or hung, so the broker on that node gets only the reconnect
    * timeout.
    */
-  begin(state: MetadataState, now: number, predecessor: number): void {
-    for (const { id, fenced } of state.brokers.values()) if (!fenced) this.heard(id, now)
+  startSessions(state: MetadataState, now: number, predecessor: number): void {
+    for (const { id, fenced } of state.brokers.values()) if (!fenced) this.renewSession(id, now)
     this.disconnected(predecessor, now, 'its node was replaced as the active controller')
   }
 
@@ -48,26 +48,26 @@ export class BrokerHeartbeatManager {
    * waits for the response before it sends the next heartbeat.
    */
   heartbeatArrived(brokerId: number, now: number): void {
-    this.heard(brokerId, now)
-    this.#waiting.add(brokerId)
+    this.renewSession(brokerId, now)
+    this.#awaitingResponse.add(brokerId)
   }
 
   responded(brokerId: number, now: number): void {
-    if (this.#waiting.delete(brokerId)) this.heard(brokerId, now)
+    if (this.#awaitingResponse.delete(brokerId)) this.renewSession(brokerId, now)
   }
 
-  heard(brokerId: number, now: number): void {
+  renewSession(brokerId: number, now: number): void {
     const { sessionMs, ownBroker } = this.#limits
     this.#shortenedBy.delete(brokerId)
-    this.#ends.set(brokerId, brokerId === ownBroker ? Infinity : now + sessionMs)
+    this.#expiryTimes.set(brokerId, brokerId === ownBroker ? Infinity : now + sessionMs)
   }
 
   /** Shortens the session after the broker's side closed its heartbeat connection. */
   disconnected(brokerId: number, now: number, event = 'its connection closed'): void {
-    this.#waiting.delete(brokerId)
-    const end = this.#ends.get(brokerId)
+    this.#awaitingResponse.delete(brokerId)
+    const end = this.#expiryTimes.get(brokerId)
     if (end === undefined || end <= now + this.#limits.reconnectMs) return
-    this.#ends.set(brokerId, now + this.#limits.reconnectMs)
+    this.#expiryTimes.set(brokerId, now + this.#limits.reconnectMs)
     this.#shortenedBy.set(brokerId, event)
   }
 
@@ -84,17 +84,17 @@ export class BrokerHeartbeatManager {
    * Records that the metadata up to `endOffset` moves the leaderships away from a broker that is
    * shutting down.
    */
-  leaves(brokerId: number, endOffset: number): void {
-    this.#leftAt.set(brokerId, endOffset)
+  recordShutdownOffset(brokerId: number, endOffset: number): void {
+    this.#shutdownOffsets.set(brokerId, endOffset)
   }
 
   /** Whether every active broker has fetched the records that moved this broker's leaderships. */
-  isNoticed(
+  isShutdownPropagated(
     { brokers }: MetadataState,
     brokerId: number,
     fetchedEnd: (brokerId: number) => number,
   ): boolean {
-    const endOffset = this.#leftAt.get(brokerId) ?? 0
+    const endOffset = this.#shutdownOffsets.get(brokerId) ?? 0
     for (const { id, fenced, inControlledShutdown } of brokers.values()) {
       if (!fenced && !inControlledShutdown && fetchedEnd(id) < endOffset) return false
     }
@@ -102,7 +102,9 @@ export class BrokerHeartbeatManager {
   }
 
   isAlive(brokerId: number, now: number): boolean {
-    return this.#waiting.has(brokerId) || (this.#ends.get(brokerId) ?? -Infinity) > now
+    return (
+      this.#awaitingResponse.has(brokerId) || (this.#expiryTimes.get(brokerId) ?? -Infinity) > now
+    )
   }
 
   /**
@@ -110,20 +112,21 @@ export class BrokerHeartbeatManager {
    * brokers that are already fenced.
    */
   nextExpired(state: MetadataState, now: number): number | undefined {
-    const ended = [...this.#ends]
-      .filter(([id, end]) => end <= now && !this.#waiting.has(id))
+    const ended = [...this.#expiryTimes]
+      .filter(([id, end]) => end <= now && !this.#awaitingResponse.has(id))
       .toSorted(([, a], [, b]) => a - b)
     for (const [id] of ended) {
       if (state.brokers.get(id)?.fenced === false) return id
-      this.#ends.delete(id)
+      this.#expiryTimes.delete(id)
     }
     return undefined
   }
 
   /** Returns the monotonic time at which the next session expires, or Infinity if there is none. */
-  nextEnd(): number {
+  nextExpiryTime(): number {
     let next = Infinity
-    for (const [id, end] of this.#ends) if (end < next && !this.#waiting.has(id)) next = end
+    for (const [id, end] of this.#expiryTimes)
+      if (end < next && !this.#awaitingResponse.has(id)) next = end
     return next
   }
 }

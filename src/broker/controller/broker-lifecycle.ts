@@ -27,7 +27,7 @@ export interface LifecycleOptions {
    * Returns false while this broker cannot write a replicated partition and should be fenced, so
    * that other brokers take over its leaderships.
    */
-  isFit(): boolean
+  isHealthy(): boolean
   /** How long registration is retried (initial.broker.registration.timeout.ms). */
   readonly registrationMs: number
   /**
@@ -67,12 +67,12 @@ export class BrokerLifecycleManager {
    * True if another heartbeat was requested while one was in flight, so the next one must follow
    * immediately.
    */
-  #isDue = false
+  #isHeartbeatDue = false
   /** True if the controller keeps this broker fenced although it is ready to serve. */
-  #isHeldBack = false
-  #next: Deadline | undefined
+  #isKeptFenced = false
+  #heartbeatTimer: Deadline | undefined
   /** Called when the controller has granted the requested state. */
-  #granted: (() => void) | undefined
+  #onGranted: (() => void) | undefined
 
   constructor(options: LifecycleOptions) {
     this.#options = options
@@ -120,16 +120,16 @@ export class BrokerLifecycleManager {
    * Sends a heartbeat immediately, for example because the controller may consider this broker
    * dead.
    */
-  beatNow(): void {
+  sendHeartbeatNow(): void {
     if (this.#epoch < 0 || this.#target === 'gone') return
-    this.#cancel()
+    this.#cancelHeartbeat()
     this.#sendHeartbeat()
   }
 
   stop(): void {
     this.#target = 'gone'
-    this.#granted = undefined
-    this.#cancel()
+    this.#onGranted = undefined
+    this.#cancelHeartbeat()
   }
 
   #register(attempt: {
@@ -159,21 +159,21 @@ export class BrokerLifecycleManager {
 
   #setTarget(target: 'serving' | 'leaving', done: () => void): void {
     this.#target = target
-    this.#granted = done
-    this.#cancel()
+    this.#onGranted = done
+    this.#cancelHeartbeat()
     this.#sendHeartbeat()
   }
 
   #sendHeartbeat(): void {
     if (this.#target === 'gone') return
     if (this.#isInFlight) {
-      this.#isDue = true
+      this.#isHeartbeatDue = true
       return
     }
     this.#isInFlight = true
-    this.#isDue = false
+    this.#isHeartbeatDue = false
     const target = this.#target
-    const isFit = this.#options.isFit()
+    const isFit = this.#options.isHealthy()
     const request = {
       brokerId: this.#options.brokerId,
       brokerEpoch: this.#epoch,
@@ -187,12 +187,14 @@ export class BrokerLifecycleManager {
       if (this.#target === 'gone') return
       if (!('rejected' in response)) {
         this.#onResponse(target, response)
-        this.#isHeldBack = target === 'serving' && isFit && response.isFenced
+        this.#isKeptFenced = target === 'serving' && isFit && response.isFenced
       }
-      if (this.#isDue) return this.#sendHeartbeat()
+      if (this.#isHeartbeatDue) return this.#sendHeartbeat()
       // Retry soon if the heartbeat reached no active controller, because a newly elected
       // controller expects a prompt heartbeat.
-      this.#later('rejected' in response || response.errorCode === errors.NOT_CONTROLLER)
+      this.#scheduleHeartbeat(
+        'rejected' in response || response.errorCode === errors.NOT_CONTROLLER,
+      )
     })
   }
 
@@ -208,23 +210,23 @@ export class BrokerLifecycleManager {
     if (response.errorCode !== errors.NONE || target !== this.#target) return
     const isGranted = target === 'leaving' ? response.shouldShutDown : !response.isFenced
     if (!isGranted || target === 'fenced') return
-    const granted = this.#granted
-    this.#granted = undefined
+    const granted = this.#onGranted
+    this.#onGranted = undefined
     if (target === 'leaving') this.stop()
     granted?.()
   }
 
-  #later(isLookingForController: boolean): void {
+  #scheduleHeartbeat(isLookingForController: boolean): void {
     const { clock, deadlines, heartbeatMs } = this.#options
-    const isHurried = isLookingForController || this.#isHeldBack || this.#granted !== undefined
+    const isHurried = isLookingForController || this.#isKeptFenced || this.#onGranted !== undefined
     if (this.#target === 'gone') return
     const waitMs = isHurried ? Math.min(FAST_HEARTBEAT_MS, heartbeatMs) : heartbeatMs
-    this.#cancel()
-    this.#next = deadlines.set(clock.monotonic() + waitMs, () => this.#sendHeartbeat())
+    this.#cancelHeartbeat()
+    this.#heartbeatTimer = deadlines.set(clock.monotonic() + waitMs, () => this.#sendHeartbeat())
   }
 
-  #cancel(): void {
-    if (this.#next !== undefined) this.#options.deadlines.cancel(this.#next)
-    this.#next = undefined
+  #cancelHeartbeat(): void {
+    if (this.#heartbeatTimer !== undefined) this.#options.deadlines.cancel(this.#heartbeatTimer)
+    this.#heartbeatTimer = undefined
   }
 }

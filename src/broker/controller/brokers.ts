@@ -57,16 +57,22 @@ export function replayBroker(state: MetadataState, record: BrokerRecord): void {
       return
     case 'UnregisterBrokerRecord': {
       const { brokerId, brokerEpoch } = record.value
-      registered(state, brokerId, brokerEpoch)
+      requireBroker(state, brokerId, brokerEpoch)
       state.brokers.delete(brokerId)
       state.touched?.brokers.add(brokerId)
       return
     }
     case 'FenceBrokerRecord':
-      setBroker(state, { ...registered(state, record.value.id, record.value.epoch), fenced: true })
+      setBroker(state, {
+        ...requireBroker(state, record.value.id, record.value.epoch),
+        fenced: true,
+      })
       return
     case 'UnfenceBrokerRecord':
-      setBroker(state, { ...registered(state, record.value.id, record.value.epoch), fenced: false })
+      setBroker(state, {
+        ...requireBroker(state, record.value.id, record.value.epoch),
+        fenced: false,
+      })
       return
     case 'BrokerRegistrationChangeRecord':
       changeBroker(state, record.value)
@@ -99,7 +105,7 @@ function brokerOf(body: ValueOf<'RegisterBrokerRecord'>): BrokerImage {
 }
 
 function changeBroker(state: MetadataState, body: ValueOf<'BrokerRegistrationChangeRecord'>): void {
-  const before = registered(state, body.brokerId, body.brokerEpoch)
+  const before = requireBroker(state, body.brokerId, body.brokerEpoch)
   setBroker(state, {
     ...before,
     fenced: body.fenced === 0 ? before.fenced : body.fenced === FENCE,
@@ -109,7 +115,7 @@ function changeBroker(state: MetadataState, body: ValueOf<'BrokerRegistrationCha
   })
 }
 
-function registered(state: MetadataState, id: number, epoch: number): BrokerImage {
+function requireBroker(state: MetadataState, id: number, epoch: number): BrokerImage {
   const broker = state.brokers.get(id)
   assert(broker?.epoch === epoch, `broker ${id} is not registered with epoch ${epoch}`)
   return broker

@@ -48,7 +48,7 @@ import {
 import { type Call, call, type ServedApi } from './call.ts'
 import { createPartitions } from './create-partitions.ts'
 import { createTopics } from './create-topics.ts'
-import { createToken, expireToken, renewToken, type Requested } from './delegation-tokens.ts'
+import { createToken, expireToken, renewToken, type WithRequester } from './delegation-tokens.ts'
 import { deleteTopics } from './delete-topics.ts'
 import { electLeaders } from './elections.ts'
 import { enableElrRecords } from './eligible-leaders.ts'
@@ -62,8 +62,8 @@ import { upgradesKraftVersion, updateFeatures } from './update-features.ts'
  * part of the message.
  */
 const tokenCall: <A extends Api>(
-  ...row: Parameters<typeof call<A, Requested<RequestOf<A>>>>
-) => Call<A, Requested<RequestOf<A>>> = call
+  ...row: Parameters<typeof call<A, WithRequester<RequestOf<A>>>>
+) => Call<A, WithRequester<RequestOf<A>>> = call
 
 const ROWS = {
   createTopics: call(CreateTopics, '2-7', {
@@ -258,10 +258,14 @@ const ROWS = {
     right: 'CLUSTER_ACTION',
     decide(state, request, { options, sessions }) {
       const fetchedEnd = (id: number): number => options.fetchedEnd(id)
-      const isNoticed = (): boolean => sessions.isNoticed(state, request.brokerId, fetchedEnd)
+      const isNoticed = (): boolean =>
+        sessions.isShutdownPropagated(state, request.brokerId, fetchedEnd)
       const decided = brokerHeartbeat(state, request, { validators: options.validators, isNoticed })
       if (request.wantShutDown && decided.records.length > 0) {
-        sessions.leaves(request.brokerId, options.nextOffset() + decided.records.length)
+        sessions.recordShutdownOffset(
+          request.brokerId,
+          options.nextOffset() + decided.records.length,
+        )
       }
       return decided
     },

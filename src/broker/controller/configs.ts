@@ -35,15 +35,15 @@ export function replayConfig(state: MetadataState, body: ValueOf<'ConfigRecord'>
   }
   if (values.size === 0) resources.delete(body.resourceName)
   else resources.set(body.resourceName, values)
-  touch(state, body.resourceType, body.resourceName)
+  markChanged(state, body.resourceType, body.resourceName)
 }
 
 /** Removes the configuration of a deleted topic. The log has no separate record for this. */
 export function dropConfigs(state: MetadataState, type: number, name: string): void {
-  if (state.configs.get(type)?.delete(name) === true) touch(state, type, name)
+  if (state.configs.get(type)?.delete(name) === true) markChanged(state, type, name)
 }
 
-function touch(state: MetadataState, type: number, name: string): void {
+function markChanged(state: MetadataState, type: number, name: string): void {
   state.touched?.configs.set(`${type}/${name}`, { type, name })
 }
 
@@ -80,7 +80,7 @@ export function changeConfigs(
         return { error: apiError(errors.INVALID_CONFIG, text), records: [] }
       }
       const base = before ?? validators.defaultValue(resource.type, name) ?? ''
-      next = listAfter(base, operation, value ?? '')
+      next = applyListOperation(base, operation, value ?? '')
     }
     // Broker configurations are written even if unchanged, because this makes brokers reload their
     // key stores.
@@ -97,12 +97,12 @@ export function changeConfigs(
   const error =
     resourceNameError(resource) ??
     validators.validate(resource, after, current) ??
-    existence(state, resource, how)
+    missingResourceError(state, resource, how)
   return error === NO_ERROR ? { error, records } : { error, records: [] }
 }
 
 /** Returns the list that results from an APPEND or SUBTRACT operation. */
-export function listAfter(current: string, operation: number, value: string): string {
+export function applyListOperation(current: string, operation: number, value: string): string {
   const items = current.split(',').filter((item) => item !== '')
   for (const item of value.split(',')) {
     const at = items.indexOf(item)
@@ -123,7 +123,7 @@ function resourceNameError({ type, name }: ConfigResource): ApiError | undefined
   return apiError(errors.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${invalid}`)
 }
 
-function existence(
+function missingResourceError(
   state: MetadataState,
   { type, name }: ConfigResource,
   how: { readonly newResource: boolean },

@@ -86,8 +86,8 @@ export function controllerMachine<Token>(
   let sessions = new BrokerHeartbeatManager(options.sessions)
   /** Reschedules the session timer for the next session expiry. */
   function scheduleSessionCheck(): Effect<Token, ControllerResponse>[] {
-    const at = sessions.nextEnd()
-    return at === Infinity ? [] : [{ kind: 'timer', key: SESSIONS, at }]
+    const at = sessions.nextExpiryTime()
+    return at === Infinity ? [] : [{ kind: 'timer', key: SESSION_TIMER, at }]
   }
   return {
     name: 'controller',
@@ -100,10 +100,10 @@ export function controllerMachine<Token>(
       const now = context.monotonic
       switch (input.kind) {
         case 'loaded': {
-          sessions.begin(state, now, options.predecessor())
+          sessions.startSessions(state, now, options.predecessor())
           const elections = [
-            scheduleElections(options, BALANCE, now),
-            scheduleElections(options, UNCLEAN_LEADERS, now),
+            scheduleElections(options, LEADER_BALANCE_TIMER, now),
+            scheduleElections(options, UNCLEAN_ELECTION_TIMER, now),
           ].flat()
           const effects = [
             ...scheduleSessionCheck(),
@@ -114,13 +114,13 @@ export function controllerMachine<Token>(
         }
         case 'timer': {
           if (input.key === TOKEN_SWEEP) return sweepTokens(state, options.tokens, context)
-          if (input.key !== SESSIONS) return runElections(state, options, input.key, now)
+          if (input.key !== SESSION_TIMER) return runElections(state, options, input.key, now)
           // Fence one broker at a time, because each fencing depends on the state that the previous
           // one left.
           const expired = sessions.nextExpired(state, now)
           if (expired === undefined) return { records: [], effects: scheduleSessionCheck() }
           options.sessionExpired?.(expired, sessions.describeExpiry(expired))
-          const again = { kind: 'timer' as const, key: SESSIONS, at: now }
+          const again = { kind: 'timer' as const, key: SESSION_TIMER, at: now }
           return {
             records: fenceExpiredBroker(state, expired, options.validators),
             effects: [again],
@@ -152,9 +152,9 @@ export function controllerMachine<Token>(
 }
 
 /** The timer keys. */
-const SESSIONS = 'sessions'
-const BALANCE = 'preferred leaders'
-const UNCLEAN_LEADERS = 'unclean leaders'
+const SESSION_TIMER = 'sessions'
+const LEADER_BALANCE_TIMER = 'preferred leaders'
+const UNCLEAN_ELECTION_TIMER = 'unclean leaders'
 const NEXT_PASS_MS = 10
 
 function scheduleElections(
@@ -163,7 +163,7 @@ function scheduleElections(
   now: number,
 ): Effect<never, never>[] {
   const { balanceMs, uncleanMs } = options.elections
-  const at = now + (key === BALANCE ? balanceMs : uncleanMs)
+  const at = now + (key === LEADER_BALANCE_TIMER ? balanceMs : uncleanMs)
   return at === Infinity ? [] : [{ kind: 'timer', key, at }]
 }
 
@@ -173,7 +173,9 @@ function scheduleElections(
  */
 function runElections(state: MetadataState, options: ControllerOptions, key: string, now: number) {
   const records =
-    key === BALANCE ? balanceLeaders(state) : electUncleanLeaders(state, options.validators)
+    key === LEADER_BALANCE_TIMER
+      ? balanceLeaders(state)
+      : electUncleanLeaders(state, options.validators)
   const isMore = records.length === MAX_ELECTIONS
   const atOnce = { kind: 'timer' as const, key, at: now + NEXT_PASS_MS }
   return { records, effects: isMore ? [atOnce] : scheduleElections(options, key, now) }

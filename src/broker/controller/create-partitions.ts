@@ -6,11 +6,11 @@ import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import {
   type CreationPermissions,
-  deadAssignmentError,
+  noActiveBrokerError,
   manualAssignmentError,
   MAX_PARTITIONS_PER_REQUEST,
   newPartition,
-  place,
+  placePartitions,
 } from './create-topics.ts'
 import type { TopicImage } from './image.ts'
 import type { CreatePartitionsRequest, CreatePartitionsResponse } from './messages.ts'
@@ -18,9 +18,9 @@ import { quotaError } from './mutation-quota.ts'
 import type { MetadataRecord } from './records.ts'
 import type { MetadataState } from './state.ts'
 
-type GrowingTopic = CreatePartitionsRequest['topics'][number]
+type CreatePartitionsTopic = CreatePartitionsRequest['topics'][number]
 
-export interface GrowthContext {
+export interface CreatePartitionsContext {
   readonly random: Random
   readonly permissions: CreationPermissions
 }
@@ -28,7 +28,7 @@ export interface GrowthContext {
 export function createPartitions(
   state: MetadataState,
   request: CreatePartitionsRequest,
-  context: GrowthContext,
+  context: CreatePartitionsContext,
 ): { readonly records: readonly MetadataRecord[]; readonly response: CreatePartitionsResponse } {
   const counts = new Map<string, number>()
   for (const { name } of request.topics) counts.set(name, (counts.get(name) ?? 0) + 1)
@@ -51,7 +51,7 @@ export function createPartitions(
   const tooMany = tooManyPartitions(state, single)
   const records: MetadataRecord[] = []
   for (const topic of single) {
-    const grown = tooMany ?? grow(state, topic, context)
+    const grown = tooMany ?? addPartitions(state, topic, context)
     const { code, message } = Array.isArray(grown) ? NO_ERROR : grown
     if (Array.isArray(grown)) pushAll(records, grown)
     results.push({ name: topic.name, errorCode: code, errorMessage: message })
@@ -64,7 +64,7 @@ export function createPartitions(
 
 function tooManyPartitions(
   state: MetadataState,
-  topics: readonly GrowingTopic[],
+  topics: readonly CreatePartitionsTopic[],
 ): ApiError | undefined {
   let total = 0
   for (const { name, count } of topics) {
@@ -76,10 +76,10 @@ function tooManyPartitions(
   return apiError(errors.POLICY_VIOLATION, text)
 }
 
-function grow(
+function addPartitions(
   state: MetadataState,
-  requested: GrowingTopic,
-  { random, permissions }: GrowthContext,
+  requested: CreatePartitionsTopic,
+  { random, permissions }: CreatePartitionsContext,
 ): MetadataRecord[] | ApiError {
   const topic = state.topicsByName.get(requested.name)
   if (topic === undefined) {
@@ -107,13 +107,14 @@ function grow(
 function assign(
   state: MetadataState,
   topic: TopicImage,
-  requested: GrowingTopic,
+  requested: CreatePartitionsTopic,
   random: Random,
 ): (readonly number[])[] | ApiError {
   const first = topic.partitions.length
   const additional = requested.count - first
   const factor = topic.partitions[0]!.replicas.length
-  if (requested.assignments === null) return place(state, { count: additional, factor }, random)
+  if (requested.assignments === null)
+    return placePartitions(state, { count: additional, factor }, random)
   if (requested.assignments.length !== additional) {
     const text =
       `Attempted to add ${additional} additional partition(s), ` +
@@ -125,7 +126,7 @@ function assign(
     const index = first + assignment.length
     const error =
       manualAssignmentError(state, { brokerIds, factor }) ??
-      deadAssignmentError(state, { index, brokerIds })
+      noActiveBrokerError(state, { index, brokerIds })
     if (error !== undefined) return error
     assignment.push(brokerIds)
   }

@@ -61,12 +61,12 @@ export function createTopics(
     ({ name }) => names.get(name) === 1 && name !== CLUSTER_METADATA_TOPIC && mayCreate(name),
   )
   const tooMany = tooManyPartitions(creatable, context.validators)
-  const spellings = context.ignoresCase ? spellingsOf(state) : undefined
+  const spellings = context.ignoresCase ? namesByLowerCase(state) : undefined
   for (const topic of creatable) {
     const outcome =
-      tooMany ?? spellingError(spellings, topic.name) ?? createTopic(state, topic, context)
+      tooMany ?? caseCollisionError(spellings, topic.name) ?? createTopic(state, topic, context)
     if ('code' in outcome) {
-      topics.push(failed(topic.name, outcome))
+      topics.push(errorResult(topic.name, outcome))
       continue
     }
     topics.push(outcome.result)
@@ -92,15 +92,15 @@ function rejectedNames(
   const repeated = names.filter((name) => counts.get(name)! > 1)
   const single = names.filter((name) => counts.get(name) === 1)
   const duplicates = inHashMapOrder(repeated, stringHash).map((name) =>
-    failed(name, apiError(errors.INVALID_REQUEST, 'Duplicate topic name.')),
+    errorResult(name, apiError(errors.INVALID_REQUEST, 'Duplicate topic name.')),
   )
   const rejected = inHashMapOrder(single, stringHash).flatMap((name) => {
     if (name === CLUSTER_METADATA_TOPIC) {
       const text = `Creation of internal topic ${name} is prohibited.`
-      return failed(name, apiError(errors.INVALID_REQUEST, text))
+      return errorResult(name, apiError(errors.INVALID_REQUEST, text))
     }
     if (mayCreate(name)) return []
-    return failed(name, apiError(errors.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.'))
+    return errorResult(name, apiError(errors.TOPIC_AUTHORIZATION_FAILED, 'Authorization failed.'))
   })
   return [...duplicates, ...rejected]
 }
@@ -109,12 +109,12 @@ function rejectedNames(
  * Maps the lower-case form of each topic name to its actual spelling. This includes
  * __cluster_metadata, because it also has a directory.
  */
-function spellingsOf(state: MetadataState): Map<string, string> {
+function namesByLowerCase(state: MetadataState): Map<string, string> {
   const names = [CLUSTER_METADATA_TOPIC, ...state.topicsByName.keys()]
   return new Map(names.map((name) => [name.toLowerCase(), name]))
 }
 
-function spellingError(
+function caseCollisionError(
   spellings: ReadonlyMap<string, string> | undefined,
   name: string,
 ): ApiError | undefined {
@@ -175,7 +175,7 @@ function createTopic(
     newPartition(state, { topicId, index, replicas }),
   )
   return {
-    result: created(topic.name, topicId, { assignment, overrides, context }),
+    result: successResult(topic.name, topicId, { assignment, overrides, context }),
     records: [
       newRecord('TopicRecord', 0, { name: topic.name, topicId }),
       ...(configs?.records ?? []),
@@ -223,11 +223,11 @@ function assign(
   const count = numPartitions === -1 ? validators.defaultPartitions() : numPartitions
   const factor =
     replicationFactor === -1 ? validators.defaultReplicationFactor() : replicationFactor
-  return place(state, { count, factor }, random)
+  return placePartitions(state, { count, factor }, random)
 }
 
 /** Assigns replicas for `count` partitions, or returns INVALID_REPLICATION_FACTOR. */
-export function place(
+export function placePartitions(
   state: MetadataState,
   { count, factor }: { readonly count: number; readonly factor: number },
   random: Random,
@@ -259,7 +259,7 @@ function assignManually(state: MetadataState, topic: CreatableTopic): Assignment
     }
     const error =
       manualAssignmentError(state, { brokerIds, factor }) ??
-      deadAssignmentError(state, { index: partitionIndex, brokerIds })
+      noActiveBrokerError(state, { index: partitionIndex, brokerIds })
     if (error !== undefined) return error
     factor = brokerIds.length
     byIndex.set(partitionIndex, brokerIds)
@@ -311,7 +311,7 @@ export function manualAssignmentError(
 }
 
 /** Returns an error if none of the brokers is active, because a new partition needs a leader. */
-export function deadAssignmentError(
+export function noActiveBrokerError(
   state: { readonly brokers: ReadonlyMap<number, BrokerImage> },
   { index, brokerIds }: { readonly index: number; readonly brokerIds: readonly number[] },
 ): ApiError | undefined {
@@ -351,7 +351,7 @@ export function newPartition(
   })
 }
 
-function created(
+function successResult(
   name: string,
   topicId: Uuid,
   what: {
@@ -375,7 +375,7 @@ function created(
   }
 }
 
-function failed(name: string, { code, message }: ApiError): TopicResult {
+function errorResult(name: string, { code, message }: ApiError): TopicResult {
   return {
     name,
     topicId: ZERO_UUID,

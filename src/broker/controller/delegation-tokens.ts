@@ -39,7 +39,7 @@ export const NO_TOKENS: TokenRules = {
 }
 
 /** A request with the principal of the original client, even if another broker forwarded it. */
-export type Requested<Request> = Request & { readonly requester: Principal }
+export type WithRequester<Request> = Request & { readonly requester: Principal }
 
 interface TokenContext {
   readonly rules: TokenRules
@@ -78,7 +78,7 @@ const NO_BYTES = Buffer.alloc(0)
 
 export function createToken(
   state: MetadataState,
-  request: Requested<CreateDelegationTokenRequest>,
+  request: WithRequester<CreateDelegationTokenRequest>,
   { rules, now, random }: TokenContext,
 ): ControllerResult<CreateDelegationTokenResponse> {
   const { requester, renewers } = request
@@ -102,8 +102,8 @@ export function createToken(
   if (renewers.some(({ principalType }) => principalType !== 'User')) {
     return rejected(errors.INVALID_PRINCIPAL_TYPE)
   }
-  const maxTimestamp = later(now, shorter(rules.maxLifetimeMs, request.maxLifetimeMs))
-  const expirationTimestamp = Math.min(maxTimestamp, later(now, rules.renewMs))
+  const maxTimestamp = addSaturating(now, capDuration(rules.maxLifetimeMs, request.maxLifetimeMs))
+  const expirationTimestamp = Math.min(maxTimestamp, addSaturating(now, rules.renewMs))
   const tokenId = randomUuid(random)
   const token = {
     owner: principalText(owner),
@@ -130,21 +130,21 @@ export function createToken(
 
 export function renewToken(
   state: MetadataState,
-  request: Requested<RenewDelegationTokenRequest>,
+  request: WithRequester<RenewDelegationTokenRequest>,
   { rules, now }: TokenContext,
 ): ControllerResult<RenewDelegationTokenResponse> {
   const token = findToken(state, request, rules)
   if (typeof token === 'number') return rejectedChange(token)
-  if (isOver(token, now)) return rejectedChange(errors.DELEGATION_TOKEN_EXPIRED)
+  if (isExpired(token, now)) return rejectedChange(errors.DELEGATION_TOKEN_EXPIRED)
   if (!mayChange(token, request.requester)) {
     return rejectedChange(errors.DELEGATION_TOKEN_OWNER_MISMATCH)
   }
-  return endingAt(token, later(now, shorter(rules.renewMs, request.renewPeriodMs)))
+  return changeExpiry(token, addSaturating(now, capDuration(rules.renewMs, request.renewPeriodMs)))
 }
 
 export function expireToken(
   state: MetadataState,
-  request: Requested<ExpireDelegationTokenRequest>,
+  request: WithRequester<ExpireDelegationTokenRequest>,
   { rules, now }: TokenContext,
 ): ControllerResult<ExpireDelegationTokenResponse> {
   const token = findToken(state, request, rules)
@@ -154,10 +154,10 @@ export function expireToken(
   }
   if (request.expiryTimePeriodMs < 0) {
     const response = { throttleTimeMs: 0, errorCode: errors.NONE, expiryTimestampMs: now }
-    return { records: [removal(token)], response }
+    return { records: [removalRecord(token)], response }
   }
-  if (isOver(token, now)) return rejectedChange(errors.DELEGATION_TOKEN_EXPIRED)
-  return endingAt(token, later(now, request.expiryTimePeriodMs))
+  if (isExpired(token, now)) return rejectedChange(errors.DELEGATION_TOKEN_EXPIRED)
+  return changeExpiry(token, addSaturating(now, request.expiryTimePeriodMs))
 }
 
 /** The key of the timer that removes expired tokens. */
@@ -180,7 +180,7 @@ export function sweepTokens(
 ): { readonly records: readonly MetadataRecord[]; readonly effects: readonly SweepTimer[] } {
   const records: MetadataRecord[] = []
   for (const token of delegationTokens.values()) {
-    if (isOver(token, now)) records.push(removal(token))
+    if (isExpired(token, now)) records.push(removalRecord(token))
     if (records.length < MAX_REMOVALS) continue
     return { records, effects: [sweepAt(monotonic + NEXT_BATCH_MS)] }
   }
@@ -225,11 +225,11 @@ function mayChange({ owner, renewers }: DelegationToken, requester: Principal): 
   return owner === text || renewers.includes(text)
 }
 
-function isOver(token: DelegationToken, now: number): boolean {
+function isExpired(token: DelegationToken, now: number): boolean {
   return token.maxTimestamp < now || token.expirationTimestamp < now
 }
 
-function endingAt(
+function changeExpiry(
   token: DelegationToken,
   requested: number,
 ): ControllerResult<RenewDelegationTokenResponse & ExpireDelegationTokenResponse> {
@@ -246,15 +246,15 @@ function rejectedChange(
   return { records: [], response: { throttleTimeMs: 0, errorCode, expiryTimestampMs: 0 } }
 }
 
-function removal({ tokenId }: DelegationToken): MetadataRecord {
+function removalRecord({ tokenId }: DelegationToken): MetadataRecord {
   return newRecord('RemoveDelegationTokenRecord', 0, { tokenId })
 }
 
 /** Returns the smaller value, ignoring `requested` unless it is positive. */
-function shorter(longestMs: number, requested: number): number {
+function capDuration(longestMs: number, requested: number): number {
   return requested > 0 ? Math.min(longestMs, requested) : longestMs
 }
 
-function later(now: number, ms: number): number {
+function addSaturating(now: number, ms: number): number {
   return Math.min(now + ms, Number.MAX_SAFE_INTEGER)
 }

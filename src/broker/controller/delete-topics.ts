@@ -34,29 +34,29 @@ export function deleteTopics(
   const toDelete = new Map<Uuid, TopicImage>()
   for (const id of requested.ids) {
     const topic = state.topicsById.get(id)
-    if (topic === undefined) responses.push(failed(null, id, unknownTopicId()))
+    if (topic === undefined) responses.push(errorResult(null, id, unknownTopicId()))
     else if (permissions.mayDelete(topic.name)) toDelete.set(id, topic)
     else {
       const name = permissions.mayDescribe(topic.name) ? topic.name : null
-      responses.push(failed(name, id, notAuthorized()))
+      responses.push(errorResult(name, id, notAuthorized()))
     }
   }
   for (const name of requested.names) {
     const topic = state.topicsByName.get(name)
     const error = namedTopicError(name, topic, permissions)
-    if (error !== undefined) responses.push(failed(name, ZERO_UUID, error))
+    if (error !== undefined) responses.push(errorResult(name, ZERO_UUID, error))
     else if (topic !== undefined && !toDelete.has(topic.id)) toDelete.set(topic.id, topic)
     else if (topic !== undefined) {
       toDelete.delete(topic.id)
       const text = 'The provided topic name maps to an ID that was already supplied.'
-      responses.push(failed(name, topic.id, apiError(errors.INVALID_REQUEST, text)))
+      responses.push(errorResult(name, topic.id, apiError(errors.INVALID_REQUEST, text)))
     }
   }
   const records: MetadataRecord[] = []
   for (const { id, name, partitions } of toDelete.values()) {
     const exhausted = quotaError(mutations, partitions.length)
     if (exhausted !== undefined) {
-      responses.push(failed(name, id, exhausted))
+      responses.push(errorResult(name, id, exhausted))
       continue
     }
     records.push(newRecord('RemoveTopicRecord', 0, { topicId: id }))
@@ -86,27 +86,27 @@ function requestedTopics(
   for (const { name, topicId } of request.topics) {
     if (name === null && topicId === ZERO_UUID) {
       const text = 'Neither topic name nor id were specified.'
-      responses.push(failed(null, ZERO_UUID, apiError(errors.INVALID_REQUEST, text)))
+      responses.push(errorResult(null, ZERO_UUID, apiError(errors.INVALID_REQUEST, text)))
     } else if (name === null) ids.push(topicId)
     else if (topicId === ZERO_UUID) names.push(name)
     else {
       const text = 'You may not specify both topic name and topic id.'
-      responses.push(failed(name, topicId, apiError(errors.INVALID_REQUEST, text)))
+      responses.push(errorResult(name, topicId, apiError(errors.INVALID_REQUEST, text)))
     }
   }
-  const once = { names: split(names), ids: split(ids) }
+  const once = { names: splitDuplicates(names), ids: splitDuplicates(ids) }
   for (const name of once.names.repeated) {
     responses.push(
-      failed(name, ZERO_UUID, apiError(errors.INVALID_REQUEST, 'Duplicate topic name.')),
+      errorResult(name, ZERO_UUID, apiError(errors.INVALID_REQUEST, 'Duplicate topic name.')),
     )
   }
   for (const id of once.ids.repeated) {
-    responses.push(failed(null, id, apiError(errors.INVALID_REQUEST, 'Duplicate topic id.')))
+    responses.push(errorResult(null, id, apiError(errors.INVALID_REQUEST, 'Duplicate topic id.')))
   }
   return { names: once.names.single, ids: once.ids.single }
 }
 
-function split(values: readonly string[]): {
+function splitDuplicates(values: readonly string[]): {
   readonly single: ReadonlySet<string>
   readonly repeated: ReadonlySet<string>
 } {
@@ -128,6 +128,6 @@ function unknownTopicId(): ApiError {
   return apiError(errors.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.')
 }
 
-function failed(name: string | null, topicId: Uuid, { code, message }: ApiError): Result {
+function errorResult(name: string | null, topicId: Uuid, { code, message }: ApiError): Result {
   return { name, topicId, errorCode: code, errorMessage: message }
 }

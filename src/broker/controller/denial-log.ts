@@ -24,8 +24,8 @@ const MAX_NAME_LENGTH = 249
 export class DenialLog {
   readonly #clock: Clock
   readonly #write: (line: string) => void
-  readonly #written = new Set<string>()
-  #until = -Infinity
+  readonly #loggedInWindow = new Set<string>()
+  #windowEndsAt = -Infinity
 
   constructor(clock: Clock, write: (line: string) => void) {
     this.#clock = clock
@@ -34,26 +34,26 @@ export class DenialLog {
 
   rejected(right: DeniedOperation): void {
     const now = this.#clock.monotonic()
-    if (now >= this.#until) {
-      this.#written.clear()
-      this.#until = now + WINDOW_MS
+    if (now >= this.#windowEndsAt) {
+      this.#loggedInWindow.clear()
+      this.#windowEndsAt = now + WINDOW_MS
     }
-    if (this.#written.size >= LINES_PER_WINDOW) return
+    if (this.#loggedInWindow.size >= LINES_PER_WINDOW) return
     const line = lineOf(right)
-    if (this.#written.has(line)) return
-    this.#written.add(line)
-    const isLast = this.#written.size === LINES_PER_WINDOW
+    if (this.#loggedInWindow.has(line)) return
+    this.#loggedInWindow.add(line)
+    const isLast = this.#loggedInWindow.size === LINES_PER_WINDOW
     this.#write(isLast ? `${line} (further denials are not logged for up to a minute)` : line)
   }
 }
 
 function lineOf({ principal, host, operation, resourceType, resource }: DeniedOperation): string {
   return (
-    `Principal = ${shortened(principal)} is Denied operation = ${operation} from host = ${host} ` +
-    `on resource = ${resourceType}:LITERAL:${shortened(resource)}`
+    `Principal = ${truncateName(principal)} is Denied operation = ${operation} from host = ${host} ` +
+    `on resource = ${resourceType}:LITERAL:${truncateName(resource)}`
   )
 }
 
-function shortened(name: string): string {
+function truncateName(name: string): string {
   return name.length <= MAX_NAME_LENGTH ? name : `${name.slice(0, MAX_NAME_LENGTH)}...`
 }

@@ -38,7 +38,7 @@ export function describeQuorum(
     topicName,
     partitions: partitions.map(({ partitionIndex }) =>
       known && isLeader
-        ? described(partitionIndex, view)
+        ? describePartition(partitionIndex, view)
         : rejected(partitionIndex, known ? NOT_LEADER : UNKNOWN),
     ),
   }))
@@ -56,11 +56,11 @@ type Partition = DescribeQuorumResponse['topics'][number]['partitions'][number]
 
 type ReplicaState = Partition['currentVoters'][number]
 
-function described(partitionIndex: number, view: QuorumView): Partition {
+function describePartition(partitionIndex: number, view: QuorumView): Partition {
   const { status, monotonic } = view
   const { peers, voterIds } = status
   const observers = [...peers].filter(([id, { directoryId, fetchedAt }]) => {
-    const isOther = !voterIds.includes(id) || isOtherDisk(view, id, directoryId)
+    const isOther = !voterIds.includes(id) || hasOtherDirectoryId(view, id, directoryId)
     return isOther && monotonic - fetchedAt < OBSERVER_SESSION_MS
   })
   return {
@@ -81,14 +81,18 @@ function described(partitionIndex: number, view: QuorumView): Partition {
  * Whether a node with a voter's ID fetches with a different directory ID, for example after its
  * disk was replaced. Such a node counts as an observer.
  */
-function isOtherDisk({ voters }: QuorumView, id: number, directoryId: Uuid | undefined): boolean {
+function hasOtherDirectoryId(
+  { voters }: QuorumView,
+  id: number,
+  directoryId: Uuid | undefined,
+): boolean {
   const voter = voters?.find(({ voterId }) => voterId === id)
   return voter !== undefined && voter.voterDirectoryId !== directoryId
 }
 
 function voterState(id: number, view: QuorumView): ReplicaState {
   const progress = view.status.peers.get(id)
-  const isOther = progress !== undefined && isOtherDisk(view, id, progress.directoryId)
+  const isOther = progress !== undefined && hasOtherDirectoryId(view, id, progress.directoryId)
   const directoryId = view.voters?.find(({ voterId }) => voterId === id)?.voterDirectoryId
   return replicaState({ id, directoryId, progress: isOther ? undefined : progress }, view)
 }

@@ -61,18 +61,18 @@ function elect(
   const election = isUnclean ? 'unclean' : 'preferred'
   const record = partitionChange(state, partition, { election })
   if (record !== undefined) return { record }
-  return { error: isUnclean ? NOBODY_ELIGIBLE : PREFERRED_AWAY }
+  return { error: isUnclean ? NO_ELIGIBLE_LEADER : PREFERRED_UNAVAILABLE }
 }
 
 const NOT_NEEDED = apiError(
   errors.ELECTION_NOT_NEEDED,
   'Leader election not needed for topic partition.',
 )
-const PREFERRED_AWAY = apiError(
+const PREFERRED_UNAVAILABLE = apiError(
   errors.PREFERRED_LEADER_NOT_AVAILABLE,
   'The preferred leader was not available.',
 )
-const NOBODY_ELIGIBLE = apiError(
+const NO_ELIGIBLE_LEADER = apiError(
   errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
   'Eligible topic partition leaders are not available.',
 )

@@ -108,7 +108,7 @@ export function enableElrRecords(
   changes: readonly MetadataRecord[],
   minInsync: number,
 ): readonly MetadataRecord[] {
-  if (!changes.some(isSwitchedOn)) return []
+  if (!changes.some(enablesElr)) return []
   const minimum = (resourceName: string, value: string | null): MetadataRecord =>
     newRecord('ConfigRecord', 0, {
       resourceType: RESOURCE_BROKER,
@@ -130,6 +130,6 @@ export function enableElrRecords(
   return records
 }
 
-function isSwitchedOn({ name, value }: MetadataRecord): boolean {
+function enablesElr({ name, value }: MetadataRecord): boolean {
   return name === 'FeatureLevelRecord' && value.name === ELR_VERSION && value.featureLevel > 0
 }

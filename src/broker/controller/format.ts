@@ -5,7 +5,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
@@ -73,8 +73,8 @@ export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   const { fs, clock, random, directory, clusterId, nodeId } = options
   prepareDirectory(fs, directory)
   const directoryId = options.directoryId ?? randomUuid(random)
-  const levels = firstLevels(options.features ?? DEFAULT_FEATURES).map(([name, featureLevel]) =>
-    newRecord('FeatureLevelRecord', 0, { name, featureLevel }),
+  const levels = bootstrapFeatureLevels(options.features ?? DEFAULT_FEATURES).map(
+    ([name, featureLevel]) => newRecord('FeatureLevelRecord', 0, { name, featureLevel }),
   )
   const facts = { id: BOOTSTRAP_SNAPSHOT, lastContainedLogTimestamp: 0, voters: undefined }
   const users = (options.users ?? []).map((user) => newRecord('UserScramCredentialRecord', 0, user))
@@ -83,7 +83,7 @@ export function formatDirectory(options: FormatOptions): DirectoryIdentity {
   const own = { voterId: nodeId, voterDirectoryId: directoryId }
   const voters =
     options.initialVoters ?? (options.standalone && [{ ...own, endpoints: options.standalone }])
-  if (voters !== undefined || options.isObserver === true) writeFirstVoters(options, voters)
+  if (voters !== undefined || options.isObserver === true) writeInitialVoters(options, voters)
   const identity = { clusterId, nodeId, directoryId }
   writeMetaProperties(fs, directory, identity)
   return identity
@@ -100,7 +100,7 @@ export function formatLogDirectory(
 
 function prepareDirectory(fs: FileSystem, directory: string): void {
   rejectUnknownFiles(fs, directory)
-  makeDirectory(fs, directory)
+  createDirectory(fs, directory)
   // A leftover clean shutdown marker would wrongly tell the controller that this broker lost no
   // data.
   removeCleanShutdown(fs, directory)
@@ -112,19 +112,21 @@ const DEFAULT_FEATURES: ReadonlyMap<string, number> = featuresAtStart(NEWEST_REL
  * Returns the feature levels to write to bootstrap.checkpoint: metadata.version first, then the
  * others by name. kraft.version is omitted, because it is stored with the voters.
  */
-export function firstLevels(features: ReadonlyMap<string, number>): (readonly [string, number])[] {
+export function bootstrapFeatureLevels(
+  features: ReadonlyMap<string, number>,
+): (readonly [string, number])[] {
   const placeOf = (name: string): string => (name === METADATA_VERSION ? '' : name)
   return [...features]
     .filter(([name, level]) => name !== KRAFT_VERSION && level > 0)
     .sort(([one], [other]) => (placeOf(one) < placeOf(other) ? -1 : 1))
 }
 
-function writeFirstVoters(
+function writeInitialVoters(
   { fs, clock, directory }: FormatOptions,
   voters: FormatOptions['initialVoters'],
 ): void {
   const metadataDirectory = join(directory, METADATA_DIRECTORY)
-  makeDirectory(fs, metadataDirectory)
+  createDirectory(fs, metadataDirectory)
   const timestampMs = clock.now()
   const facts = {
     id: BOOTSTRAP_SNAPSHOT,
@@ -166,8 +168,8 @@ export function openIdentity(options: IdentityOptions): OpenedIdentity {
     const clusterId = options.clusterId ?? randomUuid(random)
     const nodeId = options.nodeId ?? DEFAULT_NODE_ID
     const features = options.features ?? DEFAULT_FEATURES
-    const made = formatDirectory({ ...options, features, clusterId, nodeId })
-    return { ...made, fresh: true, cleanShutdownEpoch: undefined }
+    const formatted = formatDirectory({ ...options, features, clusterId, nodeId })
+    return { ...formatted, fresh: true, cleanShutdownEpoch: undefined }
   }
   if (options.clusterId !== undefined && options.clusterId !== found.clusterId) {
     options.warn(

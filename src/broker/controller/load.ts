@@ -57,7 +57,7 @@ export function loadDirectory(
       checkVoters(scanned, metadataDirectory, identity, expected.voters)
     }
     const records = found.map((data) => ({
-      record: decoded(data),
+      record: decodeOrThrow(data),
       offset: data.offset,
       epoch: data.epoch,
     }))
@@ -67,7 +67,7 @@ export function loadDirectory(
     if (!isReplaced && expected.hasSeveralDirectories !== true) {
       checkDirectories(state, directory, identity)
     }
-    const bootstrapRecords = firstRecords(fs, directory, bootstrap)
+    const bootstrapRecords = readBootstrapRecords(fs, directory, bootstrap)
     return { metadataDirectory, scanned, records, bootstrapRecords }
   } catch (error) {
     if (!(error instanceof UnreadableMetadata)) throw error
@@ -79,7 +79,7 @@ export function loadDirectory(
  * Decodes a record. Throws StartFailure if this version does not support it, because records must
  * never be skipped.
  */
-export function decoded(data: DataRecord): MetadataRecord {
+export function decodeOrThrow(data: DataRecord): MetadataRecord {
   const record = decodeRecord(data.value)
   if (typeof record !== 'string') return record
   throw new StartFailure(
@@ -210,7 +210,7 @@ const LEVEL_WITHOUT_RECORD = 21
  * Reads the bootstrap records from bootstrap.checkpoint, or else from the initial snapshot, where
  * Apache Kafka 4.4 stores them.
  */
-function firstRecords(
+function readBootstrapRecords(
   fs: FileSystem,
   directory: string,
   ofFirstSnapshot: readonly DataRecord[],
@@ -218,7 +218,9 @@ function firstRecords(
   const path = join(directory, BOOTSTRAP_CHECKPOINT)
   const checkpoint = readSnapshot(fs, path)
   const records =
-    checkpoint === undefined ? ofFirstSnapshot.map(decoded) : checkpoint.records.map(decoded)
+    checkpoint === undefined
+      ? ofFirstSnapshot.map(decodeOrThrow)
+      : checkpoint.records.map(decodeOrThrow)
   const hasLevel = records.some(
     ({ name, value }) => name === 'FeatureLevelRecord' && value.name === METADATA_VERSION,
   )

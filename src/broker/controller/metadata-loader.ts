@@ -4,11 +4,11 @@
 import type { Uuid } from '../../../base/uuid.ts'
 import type { BrokerDelta, ImageDelta, MetadataImage, TopicDelta } from './image.ts'
 import type { MetadataRecord } from './records.ts'
-import { emptyState, type MetadataState, replay, type Touched } from './state.ts'
+import { emptyState, type MetadataState, replay, type ChangedEntities } from './state.ts'
 import { CONFIG_TYPES } from './snapshot-records.ts'
 import { VersionedMap } from './versioned-map.ts'
 
-export interface Published {
+export interface PublishedImage {
   readonly image: MetadataImage
   readonly delta: ImageDelta
 }
@@ -16,16 +16,16 @@ export interface Published {
 export class MetadataLoader {
   readonly #clusterId: string
   #state: MetadataState
-  readonly #touched: Touched
+  readonly #touched: ChangedEntities
   #image: MetadataImage
   #offset = -1
   #epoch = 0
 
   constructor(clusterId: string) {
     this.#clusterId = clusterId
-    this.#touched = untouched()
+    this.#touched = noChanges()
     this.#state = emptyState(<K, V>() => new VersionedMap<K, V>(), this.#touched)
-    this.#image = this.#take()
+    this.#image = this.#buildImage()
   }
 
   image(): MetadataImage {
@@ -45,7 +45,7 @@ export class MetadataLoader {
    * Resets the state before a snapshot is replayed. Anything that the snapshot does not contain is
    * reported as deleted.
    */
-  startOver(): void {
+  resetForSnapshot(): void {
     const image = this.#image
     for (const { id, name } of image.topicsById.values()) this.#touched.topics.set(id, name)
     for (const id of image.brokers.keys()) this.#touched.brokers.add(id)
@@ -69,17 +69,17 @@ export class MetadataLoader {
    * Returns the new image and its delta, or undefined if the committed position has not advanced
    * since the last image. It does not advance inside a metadata transaction.
    */
-  publish(): Published | undefined {
+  publish(): PublishedImage | undefined {
     if (this.#offset === this.#image.offset) return undefined
     const before = this.#image
-    const image = this.#take()
+    const image = this.#buildImage()
     this.#image = image
     const delta = deltaOf(this.#touched, before, image)
     reset(this.#touched)
     return { image, delta }
   }
 
-  #take(): MetadataImage {
+  #buildImage(): MetadataImage {
     const state = this.#state
     const configs = new Map<number, ReadonlyMap<string, ReadonlyMap<string, string>>>()
     for (const [type, resources] of state.configs) configs.set(type, versionOf(resources))
@@ -109,7 +109,11 @@ function versionOf<K, V>(map: ReadonlyMap<K, V>): ReadonlyMap<K, V> {
   return map instanceof VersionedMap ? (map as VersionedMap<K, V>).version() : map
 }
 
-function deltaOf(touched: Touched, before: MetadataImage, after: MetadataImage): ImageDelta {
+function deltaOf(
+  touched: ChangedEntities,
+  before: MetadataImage,
+  after: MetadataImage,
+): ImageDelta {
   const topics: TopicDelta[] = []
   for (const [id, name] of touched.topics) {
     const delta = { id, name, before: before.topicsById.get(id), after: after.topicsById.get(id) }
@@ -130,7 +134,7 @@ function deltaOf(touched: Touched, before: MetadataImage, after: MetadataImage):
   }
 }
 
-function untouched(): Touched {
+function noChanges(): ChangedEntities {
   return {
     topics: new Map<Uuid, string>(),
     brokers: new Set(),
@@ -142,7 +146,7 @@ function untouched(): Touched {
   }
 }
 
-function reset(touched: Touched): void {
+function reset(touched: ChangedEntities): void {
   touched.topics.clear()
   touched.brokers.clear()
   touched.configs.clear()

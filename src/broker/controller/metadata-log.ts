@@ -34,7 +34,7 @@ export class MetadataLog implements StateMachineLog<MetadataRecord> {
    * The number of records that takeCommitted has consumed. They are kept while a metadata
    * transaction is open.
    */
-  #taken = 0
+  #consumedCount = 0
   #lastTimestampMs = -1
 
   constructor({ loaded, ...options }: MetadataLogOptions) {
@@ -83,14 +83,14 @@ export class MetadataLog implements StateMachineLog<MetadataRecord> {
    * Drops the records from `endOffset` onward, because they could not be written or the leader does
    * not have them.
    */
-  cutOff(endOffset: number): void {
+  truncateTo(endOffset: number): void {
     this.#records = this.#records.filter(({ offset }) => offset < endOffset)
   }
 
   /** Replaces all records after a snapshot has replaced the log. */
-  replaced(records: readonly LoggedRecord[]): void {
+  replaceAll(records: readonly LoggedRecord[]): void {
     this.#records = [...records]
-    this.#taken = 0
+    this.#consumedCount = 0
   }
 
   /** Replays the published image as records, followed by the records after it. */
@@ -107,19 +107,19 @@ export class MetadataLog implements StateMachineLog<MetadataRecord> {
   }
 
   takeCommitted(highWatermark: number, take: (logged: LoggedRecord) => void): void {
-    for (; this.#taken < this.#records.length; this.#taken++) {
-      const logged = this.#records[this.#taken]!
+    for (; this.#consumedCount < this.#records.length; this.#consumedCount++) {
+      const logged = this.#records[this.#consumedCount]!
       if (logged.offset >= highWatermark) return
       take(logged)
     }
   }
 
   /** Drops the records that the newly published image contains. */
-  published(): void {
+  dropPublished(): void {
     const { offset } = this.#options.image()
     let count = 0
-    while (count < this.#taken && this.#records[count]!.offset <= offset) count++
+    while (count < this.#consumedCount && this.#records[count]!.offset <= offset) count++
     this.#records.splice(0, count)
-    this.#taken -= count
+    this.#consumedCount -= count
   }
 }

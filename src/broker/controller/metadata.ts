@@ -42,7 +42,7 @@ import type { SessionLimits } from './broker-heartbeat-manager.ts'
 import { NO_TOKENS, type TokenRules } from './delegation-tokens.ts'
 import type { OpenedIdentity } from './format.ts'
 import type { EndpointImage, ImageDelta, MetadataImage } from './image.ts'
-import { decoded, loadDirectory, type LoadedDirectory } from './load.ts'
+import { decodeOrThrow, loadDirectory, type LoadedDirectory } from './load.ts'
 import { MetadataLog } from './metadata-log.ts'
 import { OwnRegistrations, type OwnRegistrationsOptions } from './own-registrations.ts'
 import { MetadataLoader } from './metadata-loader.ts'
@@ -75,7 +75,7 @@ export interface MetadataOptions {
    * Returns false while the next startup would still need the topic deletions in the log, which a
    * snapshot does not preserve.
    */
-  mayForget?(): boolean
+  mayTakeSnapshot?(): boolean
   sessionExpired?(brokerId: number, why: string): void
   logDirectories: OwnRegistrationsOptions['logDirectories']
   /** The endpoints of this node's controller. Empty if it has no listener. */
@@ -94,7 +94,7 @@ export interface MetadataOptions {
    * Called when the log runs out of space. No requests are processed until `resume` succeeds, but
    * the published image remains valid.
    */
-  starved(log: StarvedLog, failure: unknown): void
+  outOfSpace(log: ResumableLog, failure: unknown): void
   /** Called when a response callback or another effect of the state machine throws. */
   unexpected(error: unknown): void
   report(report: LogReport): void
@@ -113,7 +113,7 @@ export interface ClusterOptions {
 /**
  * A log that ran out of disk space or file descriptors, and can be resumed once they are available.
  */
-export interface StarvedLog {
+export interface ResumableLog {
   readonly name: string
   isWaiting(): boolean
   /** Tries to resume. Returns the error if that is not possible. */
@@ -144,11 +144,11 @@ export class Metadata {
   /** Serves Raft requests from other nodes. */
   readonly server: RaftServer
   readonly #listeners: ImageListener[] = []
-  readonly #deleted = new Set<Uuid>()
+  readonly #deletedTopicIds = new Set<Uuid>()
   readonly #reserve: DiskReserve
   #hasReserve = false
   #state: 'open' | 'starved' | 'failed' | 'closed' = 'open'
-  readonly #settled: Alarm
+  readonly #snapshotTimer: Alarm
   readonly controller: ActiveController
   /** This node's registrations as a broker and as a controller. */
   readonly self: OwnRegistrations
@@ -170,13 +170,18 @@ export class Metadata {
       known ??
       loadDirectory(fs, options.directory, identity, { voters: options.cluster?.rules.voters })
     for (const { record } of loaded.records) {
-      if (record.name === 'RemoveTopicRecord') this.#deleted.add(record.value.topicId)
+      if (record.name === 'RemoveTopicRecord') this.#deletedTopicIds.add(record.value.topicId)
     }
     // The directory is about to be written to, so the clean shutdown marker no longer applies.
     removeCleanShutdown(fs, options.directory)
     this.#loader = new MetadataLoader(identity.clusterId)
     const { directoryId } = identity
-    const rules = options.cluster?.rules ?? { ...ALONE, nodeId, directoryId, voters: [nodeId] }
+    const rules = options.cluster?.rules ?? {
+      ...STANDALONE_TIMEOUTS,
+      nodeId,
+      directoryId,
+      voters: [nodeId],
+    }
     const isCaseIgnored = ignoresCase(fs, options.directory)
     this.#raft = new KafkaRaftClient({
       fs,
@@ -192,11 +197,11 @@ export class Metadata {
       limits: options.limits,
       snapshotBytes: options.snapshotBytes,
       snapshotIntervalMs: options.snapshotIntervalMs,
-      committed: (highWatermark) => this.#tryCommitted(highWatermark),
+      committed: (highWatermark) => this.#applyCommittedOrFail(highWatermark),
       leaderChanged: () => this.#leaderChanged(),
-      received: (records) => this.#received(records),
-      cutOff: (endOffset) => this.#log.cutOff(endOffset),
-      replaced: (records) => this.#replaced(records),
+      received: (records) => this.#onRecordsReceived(records),
+      truncated: (endOffset) => this.#log.truncateTo(endOffset),
+      replaced: (records) => this.#onSnapshotReceived(records),
       failed: (failure) => this.#fail(failure),
       report: (report) => options.report(report),
     })
@@ -207,7 +212,7 @@ export class Metadata {
       image: () => this.image(),
       failed: (error) => this.#fail(error),
     })
-    const kraftVersionNow = (): number => this.#raft.voters.now().kraftVersion
+    const kraftVersionNow = (): number => this.#raft.voters.latest().kraftVersion
     this.#host = new StateMachineHost({
       machine: controllerMachine<Call>({
         clusterId: identity.clusterId,
@@ -255,24 +260,24 @@ export class Metadata {
       raft: this.#raft,
       isOpen: () => this.#state === 'open',
       isReadable: () => this.#state === 'open' || this.#state === 'starved',
-      submitHere: (kind, request, by, respond) => this.submitHere(kind, request, by, respond),
+      submitLocally: (kind, request, by, respond) => this.submitLocally(kind, request, by, respond),
       describeQuorum: (request) => this.describeQuorum(request),
     })
     this.self = new OwnRegistrations({
       ...options,
       image: () => this.image(),
-      decided: () => this.#host.state().brokers.get(nodeId),
+      latestRegistration: () => this.#host.state().brokers.get(nodeId),
       submit: (kind, request, respond) =>
         this.controller.submit(kind, request, ALL_PERMISSIONS, respond),
       heartbeat: (request, respond) => this.controller.heartbeat(request, respond),
       flushNow: () => this.#flushNow(),
     })
     this.#reserve = new DiskReserve(fs, join(options.directory, RESERVE_FILE), RESERVE_BYTES)
-    if (fs.space(options.directory).usableBytes < RESERVE_BYTES) this.#reserve.giveUp()
+    if (fs.space(options.directory).usableBytes < RESERVE_BYTES) this.#reserve.release()
     this.#start()
-    this.#hasReserve = this.#reserve.keep()
+    this.#hasReserve = this.#reserve.ensure()
     const settledAt = clock.monotonic() + START_SETTLED_MS
-    this.#settled = clock.at(settledAt, () => this.#snapshotIfDue())
+    this.#snapshotTimer = clock.at(settledAt, () => this.#snapshotIfDue())
   }
 
   /** Starts the Raft client, and closes the log if that fails. */
@@ -288,12 +293,12 @@ export class Metadata {
 
   #leaderChanged(): void {
     this.#roleChanged()
-    this.controller.changed()
+    this.controller.leaderChanged()
   }
 
   #roleChanged(): void {
     if (this.#raft.isLeader()) {
-      this.#host.lead()
+      this.#host.becomeLeader()
       if (supportsControllerRegistration(this.#host.state())) this.self.registerController()
       return
     }
@@ -304,9 +309,9 @@ export class Metadata {
     if (isVoter && leaderId >= 0) this.self.ensureController()
   }
 
-  #received(records: readonly DataRecord[]): void {
+  #onRecordsReceived(records: readonly DataRecord[]): void {
     const logged = records.map((data) => ({
-      record: decoded(data),
+      record: decodeOrThrow(data),
       offset: data.offset,
       epoch: data.epoch,
     }))
@@ -314,10 +319,10 @@ export class Metadata {
   }
 
   /** Discards all state and loads the snapshot that the leader sent in place of the log. */
-  #replaced(records: readonly DataRecord[]): void {
-    this.#loader.startOver()
-    this.#log.replaced([])
-    this.#received(records)
+  #onSnapshotReceived(records: readonly DataRecord[]): void {
+    this.#loader.resetForSnapshot()
+    this.#log.replaceAll([])
+    this.#onRecordsReceived(records)
   }
 
   image(): MetadataImage {
@@ -329,7 +334,7 @@ export class Metadata {
    * snapshot.
    */
   wasDeleted(topicId: Uuid): boolean {
-    return this.#deleted.has(topicId) && !this.image().topicsById.has(topicId)
+    return this.#deletedTopicIds.has(topicId) && !this.image().topicsById.has(topicId)
   }
 
   /** Returns the error that prevents writes to the log, or undefined if there is none. */
@@ -360,7 +365,7 @@ export class Metadata {
    * Submits a request to the local controller. Fails with NOT_CONTROLLER if this node is not the
    * active controller, or with KAFKA_STORAGE_ERROR while its disk is full.
    */
-  submitHere<Kind extends CallKind>(
+  submitLocally<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
     permissions: CallPermissions,
@@ -408,7 +413,7 @@ export class Metadata {
     return describeQuorum(request, {
       status: this.#raft.status(),
       nodeId: identity.nodeId,
-      voters: this.#raft.voters.now().voters,
+      voters: this.#raft.voters.latest().voters,
       endpointsOf: (voterId) =>
         voterId === identity.nodeId
           ? controllerEndpoints
@@ -427,7 +432,7 @@ export class Metadata {
   }
 
   /** Hands leadership to another voter before shutdown, if this node is the active controller. */
-  handOver(): Promise<void> {
+  transferLeadership(): Promise<void> {
     return new Promise((resolve) => {
       if (this.#state === 'open') this.#raft.resign(resolve)
       else resolve()
@@ -440,7 +445,7 @@ export class Metadata {
    */
   close(): LogFailure | undefined {
     if (this.#state === 'closed') return undefined
-    this.#settled.cancel()
+    this.#snapshotTimer.cancel()
     this.controller.close()
     this.server.stop()
     this.#host.resign()
@@ -452,15 +457,15 @@ export class Metadata {
    * Fails the controller if records cannot be applied or a listener throws, because later records
    * would fail too.
    */
-  #tryCommitted(highWatermark: number): void {
+  #applyCommittedOrFail(highWatermark: number): void {
     try {
-      this.#committed(highWatermark)
+      this.#applyCommitted(highWatermark)
     } catch (error) {
       this.#fail(error)
     }
   }
 
-  #committed(highWatermark: number): void {
+  #applyCommitted(highWatermark: number): void {
     if (this.#state !== 'open') return
     const epoch = this.#raft.leaderEpoch()
     this.#log.takeCommitted(highWatermark, ({ record, offset, epoch: ofRecord }) =>
@@ -471,13 +476,13 @@ export class Metadata {
     // use again.
     const published = this.#raft.isCaughtUp() ? this.#loader.publish() : undefined
     if (published !== undefined) {
-      this.#log.published()
+      this.#log.dropPublished()
       for (const listener of this.#listeners) listener(published.image, published.delta)
     }
     this.#host.committed(highWatermark)
     if (published?.delta.featuresChanged === true) this.#levelChanged()
     if (published !== undefined) this.self.directoriesMayHaveChanged()
-    if (!this.#hasReserve) this.#hasReserve = this.#reserve.keep()
+    if (!this.#hasReserve) this.#hasReserve = this.#reserve.ensure()
     this.#snapshotIfDue()
   }
 
@@ -493,13 +498,13 @@ export class Metadata {
 
   #snapshotIfDue(): void {
     if (this.#state !== 'open' || !this.#raft.log.snapshotDue()) return
-    if (this.#options.mayForget?.() === false) return
+    if (this.#options.mayTakeSnapshot?.() === false) return
     const image = this.image()
     const id = { endOffset: image.offset + 1, epoch: image.epoch }
     // Skip the snapshot if the image is not newer than the latest snapshot, as on a voter that is
     // still waiting for a majority.
     if (id.endOffset <= (this.#raft.log.newestSnapshot?.endOffset ?? 0)) return
-    this.#raft.writeSnapshot(id, encoded(image), this.#log.lastTimestampMs())
+    this.#raft.writeSnapshot(id, encodeSnapshot(image), this.#log.lastTimestampMs())
   }
 
   #rejectionCode(why: RejectionReason): number {
@@ -514,10 +519,10 @@ export class Metadata {
   #resume(): unknown {
     const failure = this.#raft.resume()
     if (failure !== undefined) return failure
-    this.#log.cutOff(this.#raft.logEndOffset())
+    this.#log.truncateTo(this.#raft.logEndOffset())
     this.#state = 'open'
-    if (this.#raft.isLeader()) this.#host.lead()
-    this.#tryCommitted(this.#raft.highWatermark())
+    if (this.#raft.isLeader()) this.#host.becomeLeader()
+    this.#applyCommittedOrFail(this.#raft.highWatermark())
     this.#raft.flush()
     return undefined
   }
@@ -528,12 +533,12 @@ export class Metadata {
    */
   #awaitDiskSpace(failure: unknown): void {
     if (this.#state !== 'starved') return
-    const isGivenUp = this.#hasReserve && this.#reserve.giveUp()
+    const isGivenUp = this.#hasReserve && this.#reserve.release()
     this.#hasReserve = false
     if (isGivenUp && this.#resume() === undefined) return
     const isWaiting = (): boolean => this.#state === 'starved'
     const resume = (): unknown => this.#resume()
-    this.#options.starved({ name: 'the metadata log', isWaiting, resume }, failure)
+    this.#options.outOfSpace({ name: 'the metadata log', isWaiting, resume }, failure)
   }
 
   #fail(error: unknown): void {
@@ -563,8 +568,12 @@ const NO_SESSIONS = { sessionMs: Infinity, reconnectMs: Infinity }
  */
 const NO_ELECTIONS = { balanceMs: Infinity, uncleanMs: Infinity }
 /** The quorum timeouts of a standalone node. */
-const ALONE = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
+const STANDALONE_TIMEOUTS = {
+  electionTimeoutMs: 1000,
+  electionBackoffMaxMs: 1000,
+  fetchTimeoutMs: 2000,
+}
 
-function* encoded(image: MetadataImage): Generator<Uint8Array, void> {
+function* encodeSnapshot(image: MetadataImage): Generator<Uint8Array, void> {
   for (const record of snapshotRecords(image)) yield encodeRecord(record)
 }

@@ -30,7 +30,7 @@ export interface OwnRegistrationsOptions {
   /**
    * Returns this broker's registration in the local controller's state, which may be uncommitted.
    */
-  decided(): BrokerImage | undefined
+  latestRegistration(): BrokerImage | undefined
   submit<Kind extends CallKind>(
     kind: Kind,
     request: RequestTo<Kind>,
@@ -116,7 +116,7 @@ export class OwnRegistrations {
       registered = 'rejected' in response ? response.rejected : response.errorCode
     })
     // The registration is applied immediately, although the response waits for the commit.
-    const broker = options.decided()
+    const broker = options.latestRegistration()
     if (broker?.incarnationId === request.incarnationId) this.#brokerEpoch = broker.epoch
     this.#heartbeat(false, (response) => {
       const errorCode = 'rejected' in response ? response.rejected : response.errorCode

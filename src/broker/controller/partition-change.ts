@@ -19,7 +19,7 @@ import {
 import type { BrokerImage, PartitionImage } from './image.ts'
 import { configsOf } from './configs.ts'
 import { RESOURCE_TOPIC } from './image.ts'
-import { type Assignment, assignmentOf, completed } from './reassignment.ts'
+import { type Assignment, assignmentOf, maybeCompleteReassignment } from './reassignment.ts'
 import { newRecord, type MetadataRecord, type ValueOf } from './records.ts'
 import { directoryIn, directoryOf, hasDirectory } from './replica-directories.ts'
 import type { MetadataState } from './state.ts'
@@ -59,7 +59,7 @@ export function partitionChange(
   change: PartitionChange,
 ): Extract<MetadataRecord, { readonly name: 'PartitionChangeRecord' }> | undefined {
   const metadataVersion = metadataVersionOf(state)
-  const { assignment, isr: targetIsr } = completed(
+  const { assignment, isr: targetIsr } = maybeCompleteReassignment(
     change.assignment ?? assignmentOf(partition),
     change.isr ?? partition.isr,
   )

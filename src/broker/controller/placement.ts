@@ -2,7 +2,7 @@
 // goes round robin over the racks and over the brokers in each rack, from a random start. Unfenced
 // brokers are preferred, and the first replica is always unfenced.
 import { assert } from '../../../base/assert.ts'
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import type { BrokerImage } from './image.ts'
 
@@ -26,7 +26,7 @@ export function placeReplicas(
   const rejection = rejectionOf({ replicationFactor, all, unfenced })
   if (rejection !== undefined) return { rejection }
   const replicas: number[][] = []
-  let offset = below(random, racks.length)
+  let offset = randomBelow(random, racks.length)
   let epoch = 0
   for (let i = 0; i < partitions; i++) {
     if (epoch === unfenced && unfenced > 1) {
@@ -105,12 +105,12 @@ export function isCordoned({ directories = [], cordonedDirectories }: Candidate)
 }
 
 class Rack {
-  readonly fenced: Ring
-  readonly unfenced: Ring
+  readonly fenced: BrokerRing
+  readonly unfenced: BrokerRing
 
   constructor(fenced: number[], unfenced: number[], random: Random) {
-    this.fenced = new Ring(fenced, random)
-    this.unfenced = new Ring(unfenced, random)
+    this.fenced = new BrokerRing(fenced, random)
+    this.unfenced = new BrokerRing(unfenced, random)
   }
 
   next(epoch: number): number {
@@ -128,7 +128,7 @@ class Rack {
  * A circular list of brokers. Each partition (called an epoch) starts one broker further along and
  * gets each broker at most once.
  */
-class Ring {
+class BrokerRing {
   readonly #brokers: number[]
   #offset: number
   #index = 0
@@ -136,7 +136,7 @@ class Ring {
 
   constructor(brokers: number[], random: Random) {
     this.#brokers = brokers.toSorted((a, b) => a - b)
-    this.#offset = brokers.length === 0 ? 0 : below(random, brokers.length)
+    this.#offset = brokers.length === 0 ? 0 : randomBelow(random, brokers.length)
   }
 
   get size(): number {
@@ -162,7 +162,7 @@ class Ring {
 
 function shuffle(list: unknown[], random: Random): void {
   for (let i = list.length - 1; i > 0; i--) {
-    const j = below(random, i + 1)
+    const j = randomBelow(random, i + 1)
     ;[list[i], list[j]] = [list[j], list[i]]
   }
 }

@@ -41,7 +41,7 @@ export function startReassignment(
  * Returns the original replicas, for canceling a reassignment. If none of them is in sync, the
  * first becomes the only ISR member, which requires an unclean election.
  */
-export function reverted(partition: PartitionImage): {
+export function revertReassignment(partition: PartitionImage): {
   readonly assignment: Assignment
   readonly isr: readonly number[]
   readonly isUnclean: boolean
@@ -58,7 +58,7 @@ export function reverted(partition: PartitionImage): {
  * arguments unchanged. A move to fewer replicas waits for all that remain, so that it does not
  * shrink the ISR needlessly (KAFKA-19975).
  */
-export function completed(
+export function maybeCompleteReassignment(
   assignment: Assignment,
   isr: readonly number[],
 ): { readonly assignment: Assignment; readonly isr: readonly number[] } {

@@ -110,7 +110,7 @@ export function featuresAtStart(metadataVersion: number): Map<string, number> {
  * Returns Apache Kafka's error message if the feature level requires a newer metadata.version.
  * `metadataVersion` is the cluster's level after the update.
  */
-export function reasonAgainst(
+export function dependencyError(
   feature: string,
   level: number,
   metadataVersion: number,

@@ -60,7 +60,7 @@ export class RemoteController {
   readonly #links = new Map<string, Link>()
   /** The active controller at the last leader change, or -1 before the first. */
   #leaderId = -1
-  #open = 0
+  #inFlightCount = 0
   #isClosed = false
 
   constructor(options: RemoteControllerOptions) {
@@ -80,11 +80,12 @@ export class RemoteController {
     { version, client, requestedAt }: Origin = {},
   ): void {
     const { clock, maxOpenRequests } = this.#options
-    if (this.#open >= maxOpenRequests) return respond({ rejected: errors.REQUEST_TIMED_OUT })
-    this.#open++
+    if (this.#inFlightCount >= maxOpenRequests)
+      return respond({ rejected: errors.REQUEST_TIMED_OUT })
+    this.#inFlightCount++
     const requested = 'timeoutMs' in request ? request.timeoutMs : this.#options.timeoutMs
     const done: ControllerCallback<ResponseTo<Kind>> = (response) => {
-      this.#open--
+      this.#inFlightCount--
       respond(response)
     }
     const until = (requestedAt ?? clock.monotonic()) + requested
@@ -199,7 +200,8 @@ export class RemoteController {
         if (!('response' in result)) return again()
         const { errorCode, responseData } = result.response
         if (errorCode === errors.NOT_CONTROLLER) return again()
-        const response = responseData === null ? undefined : opened(enclosed, responseData)
+        const response =
+          responseData === null ? undefined : tryDecodeEnvelope(enclosed, responseData)
         if (response === undefined) respond({ rejected: errors.UNKNOWN_SERVER_ERROR })
         else onResponse(response as ResponseTo<Kind>)
       })
@@ -213,7 +215,10 @@ export class RemoteController {
   }
 }
 
-function opened(enclosed: Omit<ForwardedRequest, 'request'>, bytes: Uint8Array): unknown {
+function tryDecodeEnvelope(
+  enclosed: Omit<ForwardedRequest, 'request'>,
+  bytes: Uint8Array,
+): unknown {
   try {
     return decodeEnvelopeResponse(enclosed, bytes)
   } catch (error) {

@@ -16,7 +16,7 @@ import type { MutableMap } from './versioned-map.ts'
 /**
  * The entities that have changed since the last image. MetadataLoader resets this for each image.
  */
-export interface Touched {
+export interface ChangedEntities {
   readonly topics: Map<Uuid, string>
   readonly brokers: Set<number>
   /** The changed configuration resources, keyed by 'type/name'. */
@@ -43,7 +43,7 @@ export interface MetadataState {
   readonly delegationTokens: MutableMap<string, ValueOf<'DelegationTokenRecord'>>
   /** The records of the open metadata transaction, or undefined if none is open. */
   transaction: { record: MetadataRecord; offset: number }[] | undefined
-  readonly touched: Touched | undefined
+  readonly touched: ChangedEntities | undefined
   readonly newMap: <K, V>() => MutableMap<K, V>
 }
 
@@ -53,7 +53,7 @@ export interface MetadataState {
  */
 export function emptyState(
   newMap: <K, V>() => MutableMap<K, V>,
-  touched: Touched | undefined,
+  touched: ChangedEntities | undefined,
 ): MetadataState {
   return {
     topicsById: newMap(),

@@ -68,15 +68,15 @@ function partitionOf(body: ValueOf<'PartitionRecord'>): PartitionImage {
     leaderEpoch: body.leaderEpoch,
     partitionEpoch: body.partitionEpoch,
     directories: body.directories,
-    eligibleLeaderReplicas: shared(body.eligibleLeaderReplicas),
-    lastKnownElr: shared(body.lastKnownElr),
+    eligibleLeaderReplicas: orNoReplicas(body.eligibleLeaderReplicas),
+    lastKnownElr: orNoReplicas(body.lastKnownElr),
   }
 }
 
 /** A shared empty array. It saves memory, because both ELR lists are empty for most partitions. */
 const NO_REPLICAS: readonly number[] = []
 
-function shared(ids: readonly number[] | null): readonly number[] {
+function orNoReplicas(ids: readonly number[] | null): readonly number[] {
   return ids === null || ids.length === 0 ? NO_REPLICAS : ids
 }
 
@@ -85,7 +85,7 @@ function setPartition(state: MetadataState, partition: PartitionImage): void {
   assert(known !== undefined, `a partition refers to the unknown topic ID ${partition.topicId}`)
   const dense = partition.index >= 0 && partition.index <= known.partitions.length
   assert(dense, `partition ${known.name}-${partition.index} leaves a gap in the partition numbers`)
-  const topic = writable(state, known)
+  const topic = writableTopic(state, known)
   topic.partitions[partition.index] = partition
 }
 
@@ -97,7 +97,7 @@ interface WritableTopic extends TopicImage {
  * Returns a topic that is safe to modify. It is copied once per image instead of once per record,
  * because a topic can have thousands of partitions.
  */
-function writable(state: MetadataState, topic: TopicImage): WritableTopic {
+function writableTopic(state: MetadataState, topic: TopicImage): WritableTopic {
   const { touched } = state
   if (touched === undefined || touched.topics.has(topic.id)) return topic as WritableTopic
   const copy = { name: topic.name, id: topic.id, partitions: topic.partitions.slice() }
@@ -111,11 +111,11 @@ function changePartition(state: MetadataState, body: ValueOf<'PartitionChangeRec
     before !== undefined,
     `a partition change refers to the unknown partition ${body.topicId}-${body.partitionId}`,
   )
-  setPartition(state, changed(before, body))
+  setPartition(state, applyChangeRecord(before, body))
 }
 
 /** Returns the partition with the change record applied. */
-export function changed(
+export function applyChangeRecord(
   before: PartitionImage,
   body: ValueOf<'PartitionChangeRecord'>,
 ): PartitionImage {
@@ -135,8 +135,10 @@ export function changed(
     leaderEpoch: elects ? before.leaderEpoch + 1 : before.leaderEpoch,
     partitionEpoch: before.partitionEpoch + 1,
     directories: body.directories ?? before.directories,
-    eligibleLeaderReplicas: shared(body.eligibleLeaderReplicas ?? before.eligibleLeaderReplicas),
-    lastKnownElr: shared(body.lastKnownElr ?? before.lastKnownElr),
+    eligibleLeaderReplicas: orNoReplicas(
+      body.eligibleLeaderReplicas ?? before.eligibleLeaderReplicas,
+    ),
+    lastKnownElr: orNoReplicas(body.lastKnownElr ?? before.lastKnownElr),
   }
 }
 

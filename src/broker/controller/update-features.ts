@@ -12,7 +12,7 @@ import {
 import type { VersionRange } from './image.ts'
 import type { UpdateFeaturesRequest, UpdateFeaturesResponse } from './messages.ts'
 import { type MetadataRecord, newRecord } from './records.ts'
-import { FEATURE_LEVELS, reasonAgainst } from './releases.ts'
+import { FEATURE_LEVELS, dependencyError } from './releases.ts'
 import type { MetadataState } from './state.ts'
 
 /**
@@ -96,7 +96,7 @@ function reasonToReject(
   if (level > current && upgradeType !== UPGRADE) {
     return rejected("Can't downgrade to a newer version.")
   }
-  if (feature === METADATA_VERSION) return reasonNotLowered(current, level, upgradeType)
+  if (feature === METADATA_VERSION) return downgradeError(current, level, upgradeType)
   if (isKraftVersion) {
     if (level === current) return undefined
     return rejected(
@@ -106,11 +106,11 @@ function reasonToReject(
     )
   }
   if (!FEATURE_LEVELS.has(feature)) return rejected(`Feature ${feature} not found.`)
-  const reason = reasonAgainst(feature, level, context.metadataVersion)
+  const reason = dependencyError(feature, level, context.metadataVersion)
   return reason && rejected(reason)
 }
 
-function reasonNotLowered(from: number, to: number, upgradeType: number): string | undefined {
+function downgradeError(from: number, to: number, upgradeType: number): string | undefined {
   if (!LEVELS_WITH_NEW_METADATA.some((level) => level > to && level <= from)) return undefined
   const why =
     upgradeType === SAFE_DOWNGRADE

@@ -27,10 +27,10 @@ class Version<K, V> implements ReadonlyMap<K, V> {
 
   get(key: K): V | undefined {
     const kept = this.before.get(key)
-    if (kept !== undefined) return known(kept)
+    if (kept !== undefined) return unwrapAbsent(kept)
     for (let at = this.next; at !== undefined; at = at.next) {
       const later = at.before.get(key)
-      if (later !== undefined) return known(later)
+      if (later !== undefined) return unwrapAbsent(later)
     }
     return this.#live.get(key)
   }
@@ -71,7 +71,7 @@ class Version<K, V> implements ReadonlyMap<K, V> {
     // Apply the oldest version last, so that its values win.
     for (const before of chain.toReversed()) {
       for (const [key, kept] of before) {
-        const value = known(kept)
+        const value = unwrapAbsent(kept)
         if (value === undefined) copy.delete(key)
         else copy.set(key, value)
       }
@@ -80,7 +80,7 @@ class Version<K, V> implements ReadonlyMap<K, V> {
   }
 }
 
-function known<V>(kept: V | typeof ABSENT): V | undefined {
+function unwrapAbsent<V>(kept: V | typeof ABSENT): V | undefined {
   return kept === ABSENT ? undefined : kept
 }
 
@@ -99,12 +99,12 @@ export class VersionedMap<K, V> implements MutableMap<K, V> {
   }
 
   set(key: K, value: V): void {
-    this.#keep(key)
+    this.#saveOldValue(key)
     this.#live.set(key, value)
   }
 
   delete(key: K): boolean {
-    this.#keep(key)
+    this.#saveOldValue(key)
     return this.#live.delete(key)
   }
 
@@ -140,7 +140,7 @@ export class VersionedMap<K, V> implements MutableMap<K, V> {
     return this.#live.entries()
   }
 
-  #keep(key: K): void {
+  #saveOldValue(key: K): void {
     const latest = this.#latest
     if (latest === undefined || latest.before.has(key)) return
     const value = this.#live.get(key)

@@ -133,7 +133,7 @@ export class GroupCoordinatorService {
 
   /** Removes expired offsets, and empty groups that have no offsets left. */
   expire(): void {
-    this.#shards.fire(timerKey('expiry'))
+    this.#shards.fireTimer(timerKey('expiry'))
   }
 
   /** Writes tombstones for the committed offsets of deleted topics. */

@@ -80,12 +80,12 @@ export class CoordinatorShards<T extends ShardTypes> {
     this.resign(partition)
     const shard = this.#create(partition, log)
     this.#shards.set(partition, shard)
-    shard.host.lead()
+    shard.host.becomeLeader()
   }
 
   /** Called when this broker remains the partition's leader in a new leader epoch. */
   onNewLeaderEpoch(partition: number): void {
-    this.#shards.get(partition)?.host.goOn()
+    this.#shards.get(partition)?.host.continueLeading()
   }
 
   /**
@@ -111,7 +111,7 @@ export class CoordinatorShards<T extends ShardTypes> {
    */
   committed(): void {
     for (const { host, log } of this.#shards.values()) {
-      if (host.isHolding()) host.committed(log.highWatermark())
+      if (host.hasHeldEffects()) host.committed(log.highWatermark())
     }
   }
 
@@ -170,7 +170,7 @@ export class CoordinatorShards<T extends ShardTypes> {
   }
 
   /** Fires the named timer on all shards immediately. */
-  fire(timer: string): void {
+  fireTimer(timer: string): void {
     for (const { host } of this.#shards.values()) host.fire(timer)
   }
 

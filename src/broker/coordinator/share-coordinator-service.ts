@@ -93,8 +93,8 @@ export class ShareCoordinatorService {
    * instead of waiting for the timers.
    */
   prune(): void {
-    this.#shards.fire('snapshots')
-    this.#shards.fire('prune')
+    this.#shards.fireTimer('snapshots')
+    this.#shards.fireTimer('prune')
   }
 
   topicsDeleted(topicIds: readonly Uuid[]): void {

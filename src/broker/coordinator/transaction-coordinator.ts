@@ -58,7 +58,7 @@ export class TransactionCoordinator {
   /**
    * The callbacks that are waiting for a transaction's markers to be written, by transactional id.
    */
-  readonly #waiting = new Map<string, Set<() => void>>()
+  readonly #markerWaiters = new Map<string, Set<() => void>>()
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options
@@ -99,8 +99,8 @@ export class TransactionCoordinator {
 
   /** Aborts transactions that have timed out, and removes expired transactional ids. */
   expire(): void {
-    this.#shards.fire('timeouts')
-    this.#shards.fire('expiry')
+    this.#shards.fireTimer('timeouts')
+    this.#shards.fireTimer('expiry')
   }
 
   /** Returns the partition of __transaction_state that stores the transactional id. */
@@ -216,15 +216,15 @@ export class TransactionCoordinator {
         if (!isConcurrent || clock.monotonic() >= end) return onResponse(response)
         // The transaction may have completed while the reply was waiting to be committed.
         if (!this.#isEnding(transactionalId)) return attempt()
-        const waiting = this.#waiting.get(transactionalId) ?? new Set()
-        this.#waiting.set(transactionalId, waiting)
+        const waiting = this.#markerWaiters.get(transactionalId) ?? new Set()
+        this.#markerWaiters.set(transactionalId, waiting)
         const again = (): void => {
           deadlines.cancel(timeout)
           attempt()
         }
         const timeout: Deadline = deadlines.set(end, () => {
           waiting.delete(again)
-          if (waiting.size === 0) this.#waiting.delete(transactionalId)
+          if (waiting.size === 0) this.#markerWaiters.delete(transactionalId)
           onResponse(response)
         })
         waiting.add(again)
@@ -245,9 +245,9 @@ export class TransactionCoordinator {
   #onMarkersWritten(ended: EndedTransaction): void {
     const { transactionalId } = ended
     this.#shards.notify(this.partitionOf(transactionalId), { kind: 'marked', ended })
-    const waiting = this.#waiting.get(transactionalId)
+    const waiting = this.#markerWaiters.get(transactionalId)
     if (waiting === undefined) return
-    this.#waiting.delete(transactionalId)
+    this.#markerWaiters.delete(transactionalId)
     for (const again of waiting) again()
   }
 }

@@ -15,7 +15,7 @@ export class CommitBeyondFetched {
     this.#evidence = evidence
   }
 
-  commits({ peer, group, isTransactional, partition: of, offset }: Commit): void {
+  onCommitRequest({ peer, group, isTransactional, partition: of, offset }: Commit): void {
     if (offset <= of.maxPosition) return
     const readers = isTransactional ? of.readers : of.attribution.readersOf({ group, peer })
     if (!readers.some((one) => one.servedFrom >= 0 && !one.peer.isTool)) return

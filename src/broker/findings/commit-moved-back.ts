@@ -65,7 +65,7 @@ export class CommitMovedBack {
   }
 
   /** Called for each Fetch request that lists the partition. */
-  fetches({ peer, pool, partition, fetchOffset }: Reader, now: number): void {
+  onFetchRequest({ peer, pool, partition, fetchOffset }: Reader, now: number): void {
     const histories = this.#histories.get(partition)
     if (histories === undefined || pool.isCrowded) return
     // A reader without a claim may belong to any group of its client.

@@ -62,7 +62,7 @@ export class CommitOneBehind {
   }
 
   /** Called for a connection's first Fetch from a partition. */
-  starts({ claims, partition, fetchOffset }: Reader): void {
+  onFirstFetch({ claims, partition, fetchOffset }: Reader): void {
     for (const { by, resumedAt = -1 } of claims) {
       if (resumedAt < 0 || fetchOffset !== resumedAt + 1) continue
       const key = `${partition.topic}:${by.group}`

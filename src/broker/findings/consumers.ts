@@ -60,13 +60,13 @@ export class Consumers implements ConsumerListener {
     this.#movedBack.resumes(group, partition)
   }
 
-  starts(reader: Reader): void {
-    this.#oneBehind.starts(reader)
+  onFirstFetch(reader: Reader): void {
+    this.#oneBehind.onFirstFetch(reader)
   }
 
-  fetches(reader: Reader, now: number): void {
-    if (reader.hasRewound) this.#stuck.fetches(reader, now)
-    this.#movedBack.fetches(reader, now)
+  onFetchRequest(reader: Reader, now: number): void {
+    if (reader.hasRewound) this.#stuck.onFetchRequest(reader, now)
+    this.#movedBack.onFetchRequest(reader, now)
   }
 
   fetched(reader: Reader, hasRecords: boolean, logStartOffset: number, now: number): void {
@@ -80,9 +80,9 @@ export class Consumers implements ConsumerListener {
     else this.#beganAtEnd.fetchedNothing(reader, logStartOffset)
   }
 
-  commits(commit: Commit): void {
+  onCommitRequest(commit: Commit): void {
     // Tools that set offsets are not members.
-    if (commit.memberId !== '') this.#beyond.commits(commit)
+    if (commit.memberId !== '') this.#beyond.onCommitRequest(commit)
   }
 
   committed(commit: Commit): void {

@@ -17,7 +17,7 @@ import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import { type MetadataImage, type TopicImage, topicByNameOrId } from '../controller/image.ts'
 import type { AppendedBatch, Exchange, RequestObserver } from '../handlers/observer.ts'
 import type { Peer } from '../consumers/peer.ts'
-import { ConsumerTracker, isOfFollower } from '../consumers/tracker.ts'
+import { ConsumerTracker, isFollowerFetch } from '../consumers/tracker.ts'
 import { Consumers } from './consumers.ts'
 import { Evidence } from './evidence.ts'
 import { ignoredBy } from './ignored.ts'
@@ -52,7 +52,7 @@ export class FindingDetectors implements RequestObserver {
     this.#consumers = new Consumers(evidence)
     this.tracker = new ConsumerTracker(clock)
     this.tracker.listeners.push(this.#consumers, new TooSlow(evidence), {
-      subscribes(peer, names) {
+      onSubscribe(peer, names) {
         if (!peer.isTool) for (const name of names) topics.read(peer, name, false)
       },
       disconnected: (peer) => this.#partitioners.closed(peer),
@@ -222,7 +222,7 @@ export class FindingDetectors implements RequestObserver {
 
   #arrived(peer: Peer, image: MetadataImage, { name }: Api, request: unknown): boolean {
     if (name === 'CreateTopics' || name === 'DeleteTopics') return true
-    if (name === 'Fetch') return !isOfFollower(request as never)
+    if (name === 'Fetch') return !isFollowerFetch(request as never)
     if (name === 'CreatePartitions') {
       for (const requested of (request as RequestOf<typeof CreatePartitions>).topics) {
         const topic = image.topicsByName.get(requested.name)

@@ -54,7 +54,7 @@ export class StuckOnRecord {
   }
 
   /** Called for each Fetch request of a reader that has gone back. */
-  fetches(reader: Reader, now: number): void {
+  onFetchRequest(reader: Reader, now: number): void {
     const repetition = this.#repetitions.get(reader)
     if (repetition === undefined || reader.fetchOffset <= repetition.offset) return
     repetition.hasPassed = true
@@ -65,7 +65,7 @@ export class StuckOnRecord {
 
   /** Checks who has moved on, because a fetch session does not repeat an unchanged offset. */
   review(): void {
-    for (const reader of this.#reported.keys()) this.fetches(reader, reader.peer.activeAt)
+    for (const reader of this.#reported.keys()) this.onFetchRequest(reader, reader.peer.activeAt)
   }
 
   clear(): void {

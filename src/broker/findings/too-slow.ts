@@ -2,7 +2,7 @@
 // Only the Java client gives this as its reason for leaving, and only in the classic protocol. In
 // all other cases it is inferred from the timing.
 import type { ConsumerListener } from '../consumers/events.ts'
-import type { Joining, Member } from '../consumers/members.ts'
+import type { PendingJoin, Member } from '../consumers/members.ts'
 import type { Peer } from '../consumers/peer.ts'
 import type { Reader } from '../consumers/reader.ts'
 import type { Evidence } from './evidence.ts'
@@ -41,7 +41,7 @@ export class TooSlow implements ConsumerListener {
     this.#evidence = evidence
   }
 
-  leaves(member: Member, reason: string | null): void {
+  onLeave(member: Member, reason: string | null): void {
     if (member.protocol === 'streams') return
     const at = this.#evidence.clock.monotonic()
     const readers = this.#servedReaders(member)
@@ -65,7 +65,7 @@ export class TooSlow implements ConsumerListener {
    * Reports a member that rejoins after it appeared to exceed its poll interval. The rejoin rules
    * out a consumer that was simply closed.
    */
-  joins(peer: Peer, { group, topics }: Joining): void {
+  onJoinRequest(peer: Peer, { group, topics }: PendingJoin): void {
     const left = this.#departures.get(peer)
     this.#departures.delete(peer)
     if (left?.member.group !== group) return

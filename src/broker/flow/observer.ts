@@ -76,7 +76,7 @@ export class FlowObserver extends FindingDetectors {
     )
     for (const reader of [...peer.readers.values(), ...claimed]) {
       if (!reader.partition.attribution.correct(reader, clock.monotonic())) continue
-      this.traffic.starts(reader, partitions.topicIdOf(reader.partition) ?? '')
+      this.traffic.onFirstFetch(reader, partitions.topicIdOf(reader.partition) ?? '')
     }
   }
 }

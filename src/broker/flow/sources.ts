@@ -66,7 +66,7 @@ export class Sources {
     this.#attach(source)
     this.byId.delete(id)
     this.#edges -= writes.size
-    for (const [topicId, meter] of writes) this.meterOf(source, topicId)?.absorb(meter, now)
+    for (const [topicId, meter] of writes) this.meterOf(source, topicId)?.mergeFrom(meter, now)
     if (writes.size > 0) this.#aliases.set(id, source.id)
     if (this.#aliases.size > MAX_ALIASES) this.#aliases.delete(this.#aliases.keys().next().value!)
     return source

@@ -38,7 +38,7 @@ export class Traffic implements ConsumerListener {
     if (!peer.isOpen) this.disconnected(peer)
   }
 
-  starts({ peer, pool }: Reader, topicId: string): void {
+  onFirstFetch({ peer, pool }: Reader, topicId: string): void {
     if (pool.claims.size === 0) this.#sourceOf(peer, topicId, false)
   }
 

@@ -55,7 +55,7 @@ interface TopicResponse {
 const ADMIN_CLIENT_ID = '__admin_client'
 
 /** A request with more partitions is appended in time slices, between other requests. */
-const PARTITIONS_AT_ONCE = 100
+const MAX_UNSLICED_PARTITIONS = 100
 
 /**
  * Versions 0-2 are advertised for old librdkafka clients, but the dispatcher rejects them
@@ -88,7 +88,7 @@ function run(pending: PendingProduce, request: Request): Response | DeferredResp
     if (typeof write !== 'number') return pending.runInTransaction(request, write)
     rejection = write
   }
-  if (partitionsIn(topicData) > PARTITIONS_AT_ONCE) {
+  if (partitionsIn(topicData) > MAX_UNSLICED_PARTITIONS) {
     return pending.runInSlices(topicData, rejection, timeoutMs)
   }
   pending.run(topicData, rejection)
@@ -110,14 +110,14 @@ function* recordsIn(topicData: readonly TopicData[]): Generator<Buffer, void> {
 function hasTransactional({ topicData }: Request): boolean {
   for (const { partitionData } of topicData) {
     for (const { records } of partitionData) {
-      if (records !== null && startsTransactional(records)) return true
+      if (records !== null && isFirstBatchTransactional(records)) return true
     }
   }
   return false
 }
 
 /** Checks only the first batch, because a partition with a second batch is rejected anyway. */
-function startsTransactional(records: Uint8Array): boolean {
+function isFirstBatchTransactional(records: Uint8Array): boolean {
   if (records.length < RECORD_BATCH_OVERHEAD || records[MAGIC_AT] !== MAGIC_V2) return false
   return (records[ATTRIBUTES_AT + 1]! & TRANSACTIONAL_BIT) !== 0
 }
@@ -161,7 +161,8 @@ function transactionOf(context: RequestContext<Response>, request: Request): Txn
   for (const { name, topicId, partitionData } of request.topicData) {
     const topic = topicName(context, name, topicId)
     for (const { index, records } of partitionData) {
-      if (typeof topic === 'number' || records === null || !startsTransactional(records)) continue
+      if (typeof topic === 'number' || records === null || !isFirstBatchTransactional(records))
+        continue
       const { producerId, producerEpoch, baseSequence } = new BatchView(records)
       const isSame = producerId === producer.producerId && producerEpoch === producer.producerEpoch
       // The coordinator verifies only one producer per request.
@@ -195,7 +196,7 @@ class PendingProduce {
   #topics: readonly TopicResponse[] = NO_TOPICS
   /** The number of appends that are still waiting to be written or replicated. */
   #pendingAppends = 0
-  #later: DeferredResponse<Response> | null = null
+  #deferred: DeferredResponse<Response> | null = null
   #timeout: Deadline | null = null
   /** The results of validating large batches in advance, keyed by the batch. */
   #prevalidated: Map<Uint8Array, PrevalidatedBatch> | undefined
@@ -257,7 +258,7 @@ class PendingProduce {
    * its response.
    */
   #deferResponse(): DeferredResponse<Response> {
-    return (this.#later ??= this.#context.later('effects to come'))
+    return (this.#deferred ??= this.#context.defer('effects to come'))
   }
 
   /** Appends to all partitions or, if an error code is given, fails all of them with that code. */
@@ -443,8 +444,8 @@ class PendingProduce {
 
   start(timeoutMs: number): Response | DeferredResponse<Response> {
     if (this.#pendingAppends === 0 && this.#acks !== 0) return this.#respond()
-    const later = this.#later ?? this.#context.later()
-    this.#later = later
+    const later = this.#deferred ?? this.#context.defer()
+    this.#deferred = later
     // With acks=0, finish now only if no append is pending. Otherwise the request stays pending
     // until its records are written to the log, so that a following Fetch on this connection can
     // read them.
@@ -472,9 +473,9 @@ class PendingProduce {
 
   #finish(): void {
     if (this.#timeout !== null) this.#context.node.deadlines.cancel(this.#timeout)
-    if (this.#acks !== 0) this.#later?.respond(this.#respond())
+    if (this.#acks !== 0) this.#deferred?.respond(this.#respond())
     else if (this.#hasFailed()) this.#failWithoutResponse()
-    else this.#later?.skip()
+    else this.#deferred?.skip()
   }
 
   /** Records the errors that a producer with acks=0 never sees, and closes its connection. */
@@ -488,7 +489,7 @@ class PendingProduce {
       response: this.#respond(),
       topicName,
     })
-    this.#later?.close('a Produce request with acks=0 failed')
+    this.#deferred?.close('a Produce request with acks=0 failed')
   }
 
   #respond(): Response {

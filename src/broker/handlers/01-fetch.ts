@@ -113,7 +113,7 @@ class PendingFetch implements ReadWaiter {
   /** True if the request comes from an earlier process of a broker that has since restarted. */
   readonly #isStaleFollower: boolean = false
   /** True for consumers whose Fetch version allows reading from followers (KIP-392). */
-  readonly #readsFollowers: boolean
+  readonly #mayReadFromFollower: boolean
   /**
    * The high watermark of each partition when the wait began. If followers serve consumers, a
    * waiting follower gets its response as soon as a high watermark advances, instead of with the
@@ -128,7 +128,7 @@ class PendingFetch implements ReadWaiter {
    */
   readonly #throttle: ReplicationQuotaManager | undefined
   readonly #watched = new Set<Partition>()
-  #later: DeferredResponse<Response> | null = null
+  #deferred: DeferredResponse<Response> | null = null
   #isCheckScheduled = false
   #cancelTimeout: () => void = () => undefined
 
@@ -138,7 +138,7 @@ class PendingFetch implements ReadWaiter {
     this.#session = session
     this.#requested = [...session.partitions]
     this.#replicaId = replicaOf(context.version, request)
-    this.#readsFollowers = this.#replicaId < 0 && context.version >= 11
+    this.#mayReadFromFollower = this.#replicaId < 0 && context.version >= 11
     if (this.#replicaId >= 0) {
       context.meter?.exempt()
       const { leaderThrottle, metadata } = context.node
@@ -146,7 +146,7 @@ class PendingFetch implements ReadWaiter {
       const broker = metadata.image().brokers.get(this.#replicaId)
       this.#isStaleFollower =
         replicaEpoch !== -1 && broker?.fenced === false && broker.epoch > replicaEpoch
-      if (leaderThrottle.isSet()) this.#throttle = leaderThrottle
+      if (leaderThrottle.hasRateLimit()) this.#throttle = leaderThrottle
     }
     this.#maxBytes = Math.min(
       request.maxBytes,
@@ -163,15 +163,15 @@ class PendingFetch implements ReadWaiter {
 
   start(): Response | DeferredResponse<Response> {
     const read = this.#read()
-    if (this.#replicaId >= 0) this.#noteProgress(read)
-    if (this.#isEnough(read) || this.#request.maxWaitMs <= 0) return this.#respond(read)
+    if (this.#replicaId >= 0) this.#recordFollowerProgress(read)
+    if (this.#isSatisfied(read) || this.#request.maxWaitMs <= 0) return this.#respond(read)
     releaseAll(read)
     const selector = this.#context.node.config.get('replica.selector.class')
     if (this.#replicaId >= 0 && selectsByRack(selector)) {
       this.#initialHighWatermarks = read.map(({ response }) => response.highWatermark)
     }
-    const later = this.#context.later()
-    this.#later = later
+    const later = this.#context.defer()
+    this.#deferred = later
     for (const partition of this.#watched) partition.awaitRecords(this)
     const { clock, deadlines } = this.#context.node
     const at = clock.monotonic() + this.#request.maxWaitMs
@@ -183,7 +183,7 @@ class PendingFetch implements ReadWaiter {
   }
 
   /** Records the follower's progress: it has replicated everything below its fetch offsets. */
-  #noteProgress(read: readonly ReadPartition[]): void {
+  #recordFollowerProgress(read: readonly ReadPartition[]): void {
     const { scheduler, clock, partitions } = this.#context.node
     const brokerEpoch = this.#request.replicaState.replicaEpoch
     for (const { requested, response } of read) {
@@ -192,7 +192,7 @@ class PendingFetch implements ReadWaiter {
       if (partition?.replicas?.isFollower(this.#replicaId) !== true) continue
       const { fetchOffset: offset, logStartOffset } = requested
       const fetch = { replicaId: this.#replicaId, brokerEpoch, offset, logStartOffset }
-      partition.fetchedBy(fetch, clock.monotonic())
+      partition.recordFollowerFetch(fetch, clock.monotonic())
       scheduler.dirty(partition)
       this.#context.node.replicaFetched(partition)
     }
@@ -202,7 +202,7 @@ class PendingFetch implements ReadWaiter {
    * Called when a watched partition changes. Schedules one more read after all writes of this tick.
    */
   readable(): void {
-    if (this.#isCheckScheduled || this.#later === null) return
+    if (this.#isCheckScheduled || this.#deferred === null) return
     this.#isCheckScheduled = true
     this.#context.node.scheduler.afterWrites(() => {
       this.#isCheckScheduled = false
@@ -220,11 +220,11 @@ class PendingFetch implements ReadWaiter {
   }
 
   #tryComplete(isLast: boolean): void {
-    const later = this.#later
+    const later = this.#deferred
     if (later === null) return
     try {
       const read = this.#read()
-      if (isLast || this.#isEnough(read)) this.#sendResponse(read)
+      if (isLast || this.#isSatisfied(read)) this.#sendResponse(read)
       else releaseAll(read)
     } catch (error) {
       this.#context.node.unexpected(error)
@@ -234,16 +234,16 @@ class PendingFetch implements ReadWaiter {
   }
 
   #sendResponse(read: readonly ReadPartition[]): void {
-    const later = this.#later
+    const later = this.#deferred
     this.#stop()
     if (later === null) return releaseAll(read)
     later.respond(this.#respond(read))
   }
 
   #stop(): void {
-    this.#later = null
+    this.#deferred = null
     this.#cancelTimeout()
-    for (const partition of this.#watched) partition.forget(this)
+    for (const partition of this.#watched) partition.removeWaiter(this)
     this.#context.node.parked.delete(this)
   }
 
@@ -272,7 +272,7 @@ class PendingFetch implements ReadWaiter {
   }
 
   #readOne(requested: FetchPartition, maxBytes: number, minOneMessage: boolean): ReadPartition {
-    const failed = (errorCode: number): ReadPartition => this.#failed(requested, errorCode)
+    const failed = (errorCode: number): ReadPartition => this.#errorResult(requested, errorCode)
     const unknown = (errorCode: number): ReadPartition => markUnknown(failed(errorCode))
     const rejection = this.#rejection(requested.topic)
     if (requested.topic === null || rejection !== errors.NONE) return unknown(rejection)
@@ -284,15 +284,15 @@ class PendingFetch implements ReadWaiter {
       return failed(errors.INCONSISTENT_TOPIC_ID)
     }
     const { partitions } = this.#context.node
-    const partition = this.#readsFollowers
-      ? partitions.held(requested.topic, requested.partition, image.id)
+    const partition = this.#mayReadFromFollower
+      ? partitions.localReplica(requested.topic, requested.partition, image.id)
       : partitions.get(requested.topic, requested.partition, image.id)
     if (partition === undefined) {
       return failed(partitions.errorForMissingOnRead(requested.topic, requested.partition))
     }
     this.#watched.add(partition)
     // Unlike in ListOffsets, any negative epoch means that the client gave no epoch.
-    const by = this.#readsFollowers ? 'any replica' : 'leader'
+    const by = this.#mayReadFromFollower ? 'any replica' : 'leader'
     const wrongEpoch = partition.checkForReading(Math.max(-1, requested.currentLeaderEpoch), by)
     if (wrongEpoch !== errors.NONE) return failed(wrongEpoch)
     const isUnknown = this.#replicaId >= 0 && !partition.replicas?.isFollower(this.#replicaId)
@@ -307,7 +307,7 @@ class PendingFetch implements ReadWaiter {
       if (end.epoch < requested.lastFetchedEpoch || end.endOffset < requested.fetchOffset) {
         return {
           requested,
-          response: diverging(requested.partition, partition, end),
+          response: divergingResponse(requested.partition, partition, end),
           records: null,
         }
       }
@@ -318,7 +318,7 @@ class PendingFetch implements ReadWaiter {
     return empty ?? this.#readRecords(partition, requested, maxBytes, minOneMessage)
   }
 
-  #failed(requested: FetchPartition, errorCode: number): ReadPartition {
+  #errorResult(requested: FetchPartition, errorCode: number): ReadPartition {
     return {
       requested,
       response: rejected(requested.partition, errorCode, this.#context.version),
@@ -332,22 +332,22 @@ class PendingFetch implements ReadWaiter {
     maxBytes: number,
     minOneMessage: boolean,
   ): ReadPartition {
-    if (maxBytes < 0) return this.#failed(requested, errors.UNKNOWN_SERVER_ERROR)
+    if (maxBytes < 0) return this.#errorResult(requested, errors.UNKNOWN_SERVER_ERROR)
     const read = partition.read({
       offset: requested.fetchOffset,
       maxBytes,
       minOneMessage,
       isolation: this.#isolation,
     })
-    if (read.errorCode !== errors.NONE) return this.#failed(requested, read.errorCode)
+    if (read.errorCode !== errors.NONE) return this.#errorResult(requested, read.errorCode)
     const { highWatermark, lastStableOffset, logStartOffset, records } = read
     const committed = this.#isolation === 'read_committed'
     const abortedTransactions = committed
-      ? aborted(partition, requested.fetchOffset, records)
+      ? findAbortedTransactions(partition, requested.fetchOffset, records)
       : null
     if (typeof abortedTransactions === 'number') {
       records?.release()
-      return this.#failed(requested, abortedTransactions)
+      return this.#errorResult(requested, abortedTransactions)
     }
     const response: PartitionResponse = {
       partitionIndex: requested.partition,
@@ -386,13 +386,13 @@ class PendingFetch implements ReadWaiter {
    */
   #throttledResult(partition: Partition, requested: FetchPartition): ReadPartition | undefined {
     const throttle = this.#throttle
-    if (throttle?.names(partition) !== true || !throttle.isExceeded()) return undefined
+    if (throttle?.isThrottled(partition) !== true || !throttle.isExceeded()) return undefined
     const isInSync = partition.replicas?.assignment.isr.includes(this.#replicaId) === true
     if (isInSync) return undefined
     // Without an error, the fetch offset counts as the follower's progress.
     const { logStartOffset, logEndOffset } = partition.log
     if (requested.fetchOffset < logStartOffset || requested.fetchOffset > logEndOffset) {
-      return this.#failed(requested, errors.OFFSET_OUT_OF_RANGE)
+      return this.#errorResult(requested, errors.OFFSET_OUT_OF_RANGE)
     }
     return { requested, response: withoutRecords(requested.partition, partition), records: null }
   }
@@ -411,7 +411,7 @@ class PendingFetch implements ReadWaiter {
     return { requested, response, records: null }
   }
 
-  #isEnough(read: readonly ReadPartition[]): boolean {
+  #isSatisfied(read: readonly ReadPartition[]): boolean {
     if (read.every(({ isUnknown }) => isUnknown)) return true
     if (
       this.#initialHighWatermarks?.some((previous, i) => read[i]!.response.highWatermark > previous)
@@ -422,7 +422,7 @@ class PendingFetch implements ReadWaiter {
       if (isUnknown) continue
       if (hasLaterSegments) return true
       if (response.errorCode !== errors.NONE || mustSend(response)) return true
-      if (this.#replicaId >= 0 && movesStart(requested, response)) return true
+      if (this.#replicaId >= 0 && advancesLogStart(requested, response)) return true
       bytes += records?.byteLength ?? 0
     }
     return bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
@@ -432,7 +432,7 @@ class PendingFetch implements ReadWaiter {
     const { meter } = this.#context
     if (meter !== null && meter.fetched(bytesOf(found)) > 0) {
       releaseAll(found)
-      return this.#throttled()
+      return this.#throttledResponse()
     }
     if (this.#throttle !== undefined) countThrottled(this.#throttle, found)
     this.#context.whenSent(() => releaseAll(found))
@@ -466,7 +466,7 @@ class PendingFetch implements ReadWaiter {
    * Returns an empty response and leaves the session's partitions unchanged, so the consumer
    * repeats the fetch.
    */
-  #throttled(): Response {
+  #throttledResponse(): Response {
     if (this.#session.isFirst) return { errorCode: errors.NONE, sessionId: 0, responses: [] }
     const { errorCode, sessionId } = this.#session.finish([], [])
     return { errorCode, sessionId, responses: [] }
@@ -562,7 +562,7 @@ function mustSend({ divergingEpoch, preferredReadReplica }: PartitionResponse): 
  * Whether the response advances a follower's log start offset. DeleteRecords and the follower's
  * return to the ISR wait for that.
  */
-function movesStart(
+function advancesLogStart(
   requested: FetchPartition,
   { logStartOffset = -1 }: PartitionResponse,
 ): boolean {
@@ -576,7 +576,7 @@ function movesStart(
  * Builds the response that tells a follower or consumer that its log diverges from this broker's at
  * `divergingEpoch` (KIP-595). A follower then truncates its log.
  */
-function diverging(
+function divergingResponse(
   partitionIndex: number,
   partition: Partition,
   divergingEpoch: { epoch: number; endOffset: number },
@@ -601,13 +601,13 @@ function withoutRecords(partitionIndex: number, partition: Partition): Partition
  * Returns the aborted transactions that may overlap the records, or an error code. The search ends
  * at the end of the segment that was read or at the last stable offset, whichever comes first.
  */
-function aborted(
+function findAbortedTransactions(
   partition: Partition,
   offset: number,
   records: LogSlice | null,
 ): { producerId: number; firstOffset: number }[] | number {
   if (records === null || records.byteLength === 0) return []
-  const found = partition.reading<AbortedTxn[] | number>(
+  const found = partition.guardRead<AbortedTxn[] | number>(
     () => {
       // A slice never extends past the end of its segment.
       const segments = partition.log.segments()
@@ -624,7 +624,7 @@ function countThrottled(throttle: ReplicationQuotaManager, read: readonly ReadPa
   for (const { requested, records } of read) {
     if (records === null || requested.topic === null) continue
     const replica = { topic: requested.topic, index: requested.partition }
-    if (throttle.names(replica)) throttle.record(records.byteLength)
+    if (throttle.isThrottled(replica)) throttle.record(records.byteLength)
   }
 }
 

@@ -61,7 +61,7 @@ export const listOffsets = handle(ListOffsets, '1-11', (context: Context, reques
   const steps = lookUpAll(context, request, { topics: topics.allowed, duplicates, hidden })
   const step = steps.next()
   if (step.done === true) return step.value
-  const later = context.later()
+  const later = context.defer()
   context.node.partitions.prevalidations.add(partitionResponses(context, steps, later))
   return later
 })
@@ -137,7 +137,7 @@ function* lookUp(
   const notAvailable = version >= 5 ? errors.OFFSET_NOT_AVAILABLE : errors.LEADER_NOT_AVAILABLE
   if (requested.timestamp === LATEST) {
     if (behind) return rejected(requested, notAvailable)
-    return found(
+    return successResponse(
       requested,
       { offset: lastFetchable, timestamp: -1, epoch: partition.leaderEpoch },
       version,
@@ -146,13 +146,16 @@ function* lookUp(
   if (requested.timestamp === EARLIEST || requested.timestamp === EARLIEST_LOCAL) {
     const { log } = partition
     const start = { offset: log.logStartOffset, timestamp: -1, epoch: epochAtStart(log) }
-    return found(requested, start, version)
+    return successResponse(requested, start, version)
   }
   const search = searchOffset(partition, requested.timestamp)
   const next = () => search.next()
   let place: OffsetResult | undefined
   for (;;) {
-    const step = partition.reading<ReturnType<typeof next> | number>(next, (errorCode) => errorCode)
+    const step = partition.guardRead<ReturnType<typeof next> | number>(
+      next,
+      (errorCode) => errorCode,
+    )
     if (typeof step === 'number') return rejected(requested, step)
     if (step.done === true) {
       place = step.value
@@ -165,7 +168,7 @@ function* lookUp(
   if (place === undefined || place.offset >= lastFetchable) {
     return behind ? rejected(requested, notAvailable) : rejected(requested, errors.NONE)
   }
-  return found(requested, place, version)
+  return successResponse(requested, place, version)
 }
 
 /** Returns the partition, or an error code if this broker cannot list its offsets. */
@@ -180,7 +183,7 @@ export function partitionToList(
   const partition =
     servedBy(request) === 'leader'
       ? node.partitions.get(topic, partitionIndex)
-      : node.partitions.held(topic, partitionIndex)
+      : node.partitions.localReplica(topic, partitionIndex)
   if (partition === undefined) return node.partitions.errorForMissingOnRead(topic, partitionIndex)
   const failure = partition.checkForReading(currentLeaderEpoch, servedBy(request))
   return failure === errors.NONE ? partition : failure
@@ -204,16 +207,16 @@ function* searchOffset(
   const decompression = { codecs, maxDecompressedBytes: settings.decompressedMaxBytes }
   switch (timestamp) {
     case MAX_TIMESTAMP:
-      return place(yield* maxTimestampOffset(log, decompression))
+      return toOffsetResult(yield* maxTimestampOffset(log, decompression))
     case LATEST_TIERED:
     case EARLIEST_PENDING_UPLOAD:
       return { offset: -1, timestamp: -1, epoch: -1 }
     default:
-      return place(yield* offsetForTimestamp(log, timestamp, decompression))
+      return toOffsetResult(yield* offsetForTimestamp(log, timestamp, decompression))
   }
 }
 
-function place(found: TimestampOffset | undefined): OffsetResult | undefined {
+function toOffsetResult(found: TimestampOffset | undefined): OffsetResult | undefined {
   if (found === undefined) return undefined
   const { offset, timestamp, leaderEpoch: epoch } = found
   return { offset, timestamp, epoch }
@@ -228,7 +231,7 @@ function epochAtStart(log: Log): number {
   return first !== undefined && first.startOffset <= log.logStartOffset ? first.epoch : -1
 }
 
-function found(
+function successResponse(
   request: RequestedPartition,
   place: OffsetResult,
   version: number,

@@ -31,9 +31,9 @@ type Context = RequestContext<Response>
 export const metadata = handle(Metadata, '0-13', serve)
 
 function serve(context: Context, request: Request): Response | DeferredResponse<Response> {
-  const fault = badTopic(context.version, request)
+  const fault = invalidTopicResponse(context.version, request)
   if (fault !== undefined) return fault
-  const wanted = wantedTopics(context, request)
+  const wanted = requestedTopics(context, request)
   if (wanted === 'all') return describeAllTopics(context, request)
   const ids = wanted.ids.map((id) => byId(context, id))
   const { allowed, rejected } = splitTopics(context, 'DESCRIBE', wanted.names, (name) => name)
@@ -54,10 +54,10 @@ function serve(context: Context, request: Request): Response | DeferredResponse<
     const known = [...ids, ...named].map((topic) =>
       withAuthorizedOperations(context, isRequested, topic),
     )
-    return buildResponse(context, request, [...known, ...rejected.map(hidden)])
+    return buildResponse(context, request, [...known, ...rejected.map(unauthorizedTopic)])
   }
   if (!creates || missing.length === unauthorized.size) return finish()
-  const later = context.later()
+  const later = context.defer()
   const toCreate = missing.filter((name) => !unauthorized.has(name))
   autoCreate(context, toCreate, (rejections) => later.respond(finish(rejections)))
   return later
@@ -71,7 +71,7 @@ function mayCreate(context: Context, topic: string): boolean {
 /**
  * Builds the response for an unauthorized topic, which does not reveal whether the topic exists.
  */
-function hidden(name: string): TopicResponse {
+function unauthorizedTopic(name: string): TopicResponse {
   const errorCode = errors.TOPIC_AUTHORIZATION_FAILED
   return { errorCode, name, topicId: ZERO_UUID, isInternal: false, partitions: [] }
 }
@@ -141,7 +141,7 @@ function withAuthorizedOperations(
  * topics must be requested by name. From version 12 on, the request is invalid only if a topic has
  * no name and no topic has an ID, and Apache Kafka then fails with UNKNOWN_SERVER_ERROR.
  */
-function badTopic(version: number, request: Request): Response | undefined {
+function invalidTopicResponse(version: number, request: Request): Response | undefined {
   if (request.topics === null) return undefined
   const isById = request.topics.some(({ topicId }) => topicId !== ZERO_UUID)
   const isNameless = request.topics.some(({ name }) => name === null)
@@ -154,7 +154,7 @@ function badTopic(version: number, request: Request): Response | undefined {
   return { brokers: [], topics, errorCode }
 }
 
-function wantedTopics(
+function requestedTopics(
   context: Context,
   request: Request,
 ): 'all' | { ids: string[]; names: string[] } {

@@ -1,7 +1,7 @@
 // OffsetCommit: passes the offsets of existing partitions to the group coordinator.
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { mergeTopics, rejectTopic, sortTopics } from './committed-topics.ts'
+import { mergeTopics, rejectTopic, classifyTopics } from './committed-topics.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
 import { authorize } from './permissions.ts'
@@ -14,9 +14,9 @@ export const offsetCommit = handle(OffsetCommit, '2-10', (context, request) => {
     return { topics: request.topics.map(reject) }
   }
   const requested = { byId: version >= 10, by: context }
-  const sorted = sortTopics(node.metadata.image(), request.topics, requested)
+  const sorted = classifyTopics(node.metadata.image(), request.topics, requested)
   if (sorted.valid.length === 0) return { topics: sorted.rejected }
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request: { ...request, topics: sorted.valid } }
   node.groups.submit('offset-commit', request.groupId, call, ({ errorCode, response }) => {
     const results = response ?? sorted.valid.map((topic) => rejectTopic(topic, errorCode))

@@ -31,7 +31,7 @@ export const offsetFetch = handle(OffsetFetch, '1-10', (context, request) => {
     requireStable: request.requireStable,
     by: context,
   }
-  const later = context.later()
+  const later = context.defer()
   gather<OffsetFetchResponseGroup>(
     groups.map((group) => (found) => fetchGroup(scope, group, found)),
     (found) => later.respond(toResponse(version, found)),
@@ -71,7 +71,7 @@ function fetchGroup(
   scope.groups.submit('offset-fetch', group.groupId, call, ({ errorCode, response }) => {
     if (response === null) return found(groupError(group, errorCode, caller.apiVersion))
     if (response.errorCode !== errors.NONE) return found(response)
-    const fetched = topics === null ? allOf(scope, response.topics) : response.topics
+    const fetched = topics === null ? filterAuthorized(scope, response.topics) : response.topics
     const hidden = request.rejected.map((one) => noOffsets(one, errors.TOPIC_AUTHORIZATION_FAILED))
     const missing = unknown.map((topic) => noOffsets(topic, errors.UNKNOWN_TOPIC_ID))
     found({ ...response, topics: [...fetched, ...hidden, ...missing] })
@@ -79,7 +79,7 @@ function fetchGroup(
 }
 
 /** Filters the offsets down to the topics that the client is authorized to describe. */
-function allOf(
+function filterAuthorized(
   { by, image, caller }: FetchScope,
   topics: readonly OffsetFetchResponseTopic[],
 ): readonly OffsetFetchResponseTopic[] {

@@ -31,7 +31,7 @@ const TOPICS: ReadonlyMap<number, string> = new Map([
 ])
 
 /** The first version that supports the SHARE key type. */
-const SHARE_SINCE = 6
+const FIRST_SHARE_VERSION = 6
 
 export const findCoordinator = handle(
   FindCoordinator,
@@ -41,19 +41,21 @@ export const findCoordinator = handle(
     const keys = version < 4 ? [request.key] : request.coordinatorKeys
     const finish = (): Response => {
       const found = keys.map((key) => find(context, request.keyType, key))
-      return version < 4 ? single(found[0]!) : { coordinators: found.map(toCoordinatorEntry) }
+      return version < 4
+        ? toSingleKeyResponse(found[0]!)
+        : { coordinators: found.map(toCoordinatorEntry) }
     }
     const topic = TOPICS.get(request.keyType)
     const isRejected = keys.every((key) => rejection(context, request.keyType, key) !== errors.NONE)
     if (isRejected || topic === undefined || node.metadata.image().topicsByName.has(topic))
       return finish()
-    const later = context.later()
+    const later = context.defer()
     createInternalTopic(node, topic, () => later.respond(finish()))
     return later
   },
 )
 
-interface Found {
+interface CoordinatorResult {
   readonly key: string
   readonly errorCode: number
   readonly errorMessage?: string
@@ -71,7 +73,7 @@ function rejection(context: Context, keyType: number, key: string): number {
     return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
   }
   if (keyType !== SHARE) return errors.NONE
-  if (context.version < SHARE_SINCE) return errors.INVALID_REQUEST
+  if (context.version < FIRST_SHARE_VERSION) return errors.INVALID_REQUEST
   if (!authorizeOnCluster(context, 'CLUSTER_ACTION')) return errors.CLUSTER_AUTHORIZATION_FAILED
   return parseCoordinatorKey(key) === undefined ? errors.INVALID_REQUEST : errors.NONE
 }
@@ -80,12 +82,12 @@ function rejection(context: Context, keyType: number, key: string): number {
  * Returns the key in canonical form, so that all spellings of a share partition's key hash to the
  * same coordinator.
  */
-function hashedKey(keyType: number, key: string): string {
+function canonicalKey(keyType: number, key: string): string {
   const of = keyType === SHARE ? parseCoordinatorKey(key) : undefined
   return of === undefined ? key : coordinatorKey(of)
 }
 
-function find(context: Context, keyType: number, key: string): Found {
+function find(context: Context, keyType: number, key: string): CoordinatorResult {
   const rejected = rejection(context, keyType, key)
   if (rejected !== errors.NONE) return noCoordinator(key, rejected)
   const name = TOPICS.get(keyType)
@@ -95,14 +97,15 @@ function find(context: Context, keyType: number, key: string): Found {
   }
   const topic = context.node.metadata.image().topicsByName.get(name)
   if (topic === undefined) return noCoordinator(key, errors.COORDINATOR_NOT_AVAILABLE)
-  const partition = topic.partitions[partitionFor(hashedKey(keyType, key), topic.partitions.length)]
+  const partition =
+    topic.partitions[partitionFor(canonicalKey(keyType, key), topic.partitions.length)]
   const endpoint = partition === undefined ? undefined : nodeEndpoint(context, partition.leader)
   if (endpoint === undefined) return noCoordinator(key, errors.COORDINATOR_NOT_AVAILABLE)
   const { nodeId, host, port } = endpoint
   return { key, errorCode: errors.NONE, nodeId, host, port }
 }
 
-function noCoordinator(key: string, errorCode: number): Found {
+function noCoordinator(key: string, errorCode: number): CoordinatorResult {
   return { key, errorCode, nodeId: -1, host: '', port: -1 }
 }
 
@@ -114,12 +117,14 @@ const MESSAGES: ReadonlyMap<number, string> = new Map([
   [errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'Transactional Id authorization failed.'],
 ])
 
-function single({ errorCode, nodeId, host, port }: Found): Response {
+function toSingleKeyResponse({ errorCode, nodeId, host, port }: CoordinatorResult): Response {
   const errorMessage = MESSAGES.get(errorCode) ?? errorName(errorCode)
   return { errorCode, errorMessage, nodeId, host, port, coordinators: [] }
 }
 
-function toCoordinatorEntry(found: Found): NonNullable<Response['coordinators']>[number] {
+function toCoordinatorEntry(
+  found: CoordinatorResult,
+): NonNullable<Response['coordinators']>[number] {
   // This is the only authorization error for which Apache Kafka sends a message in v4 and later.
   if (found.errorCode !== errors.CLUSTER_AUTHORIZATION_FAILED) return found
   return { ...found, errorMessage: MESSAGES.get(found.errorCode)! }

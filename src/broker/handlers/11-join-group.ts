@@ -29,7 +29,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
     return failure(version, errors.INVALID_SESSION_TIMEOUT, memberId)
   }
   node.leniencies?.joins(context, groupId, sessionTimeoutMs)
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request }
   const isDelayed = memberId === '' && needsTimeForMetadata(context)
   node.groups.submit('join', groupId, call, ({ errorCode, response }) => {

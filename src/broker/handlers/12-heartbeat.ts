@@ -10,7 +10,7 @@ export const heartbeat = handle(Heartbeat, '0-4', (context, request) => {
     return { errorCode: errors.GROUP_AUTHORIZATION_FAILED }
   }
   if (request.groupId === '') return { errorCode: errors.INVALID_GROUP_ID }
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request }
   context.node.groups.submit('heartbeat', request.groupId, call, ({ errorCode, response }) => {
     // No session expires while the coordinator is loading, so the member does not need to rejoin.

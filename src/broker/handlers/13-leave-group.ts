@@ -17,7 +17,7 @@ export const leaveGroup = handle(LeaveGroup, '0-5', (context, request) => {
   if (groupId === '') return { errorCode: errors.INVALID_GROUP_ID, members: [] }
   const only = { memberId, groupInstanceId: null, reason: null }
   const members = version >= 3 ? request.members : [only]
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request: { groupId, members } }
   node.groups.submit('leave', groupId, call, ({ errorCode, response }) => {
     later.respond(response === null ? { errorCode, members: [] } : toResponse(version, response))

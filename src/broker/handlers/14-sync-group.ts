@@ -17,7 +17,7 @@ export const syncGroup = handle(SyncGroup, '0-5', (context, request) => {
   if (!authorize(context, 'READ', 'GROUP', groupId))
     return failure(errors.GROUP_AUTHORIZATION_FAILED)
   if (groupId === '') return failure(errors.INVALID_GROUP_ID)
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request }
   context.node.groups.submit('sync', groupId, call, ({ errorCode, response }) => {
     later.respond(response ?? failure(errorCode))

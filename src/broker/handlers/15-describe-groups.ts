@@ -20,7 +20,7 @@ export const describeGroups = handle(DescribeGroups, '0-6', (context, request) =
     if (group.errorCode !== errors.NONE) return group
     return { ...group, authorizedOperations: operationsOn(context, 'GROUP', group.groupId) }
   }
-  const later = context.later()
+  const later = context.defer()
   gather<Described>(
     request.groups.filter(isAllowed).map((groupId) => (found) => {
       const call = { caller, request: { groups: [groupId] } }

@@ -7,7 +7,7 @@ import { capOn } from './release-cap.ts'
 import { isAuthorized, isAuthorizedOnCluster } from './permissions.ts'
 
 export const listGroups = handle(ListGroups, '0-5', (context, request) => {
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request }
   context.node.groups.list(call, ({ errorCode, response }) => {
     // Groups from a run without samsa.like may have a type that clients can no longer describe.

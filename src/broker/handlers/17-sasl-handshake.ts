@@ -17,6 +17,6 @@ export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism 
   return failAuthentication(
     context,
     { errorCode: errors.UNSUPPORTED_SASL_MECHANISM, mechanisms },
-    context.later(),
+    context.defer(),
   )
 })

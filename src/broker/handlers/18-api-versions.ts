@@ -13,13 +13,14 @@ type Request = RequestOf<typeof ApiVersions>
 type Response = ResponseDraft<typeof ApiVersions>
 type Context = RequestContext<Response>
 
-const SOFTWARE = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
+const SOFTWARE_PATTERN = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request: Request) => {
   const { version, node, connection } = context
   if (version >= 3) {
     const { clientSoftwareName: name, clientSoftwareVersion: release } = request
-    if (!SOFTWARE.test(name) || !SOFTWARE.test(release)) return rejected(errors.INVALID_REQUEST)
+    if (!SOFTWARE_PATTERN.test(name) || !SOFTWARE_PATTERN.test(release))
+      return rejected(errors.INVALID_REQUEST)
     connection.softwareName = name
     connection.softwareVersion = release
   }
@@ -37,10 +38,10 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
   const image = node.metadata.image()
   const cap = capOn(node, connection)
   const handlers = withoutIdleTelemetry(node.handlersOn(connection.listenerName), image)
-  connection.session?.versionsTold()
+  connection.session?.onApiVersionsSent()
   return {
     errorCode: errors.NONE,
-    apiKeys: advertised(cap?.limit(handlers) ?? handlers, cap),
+    apiKeys: advertisedVersions(cap?.limit(handlers) ?? handlers, cap),
     throttleTimeMs: 0,
     // Clients before version 4 cannot read a range that starts at 0 (KAFKA-17011).
     supportedFeatures: (cap ?? node).supportedFeatures
@@ -60,7 +61,7 @@ export const apiVersions = handle(ApiVersions, '0-5', (context: Context, request
  * Returns the version ranges to advertise. Produce starts at 0, because librdkafka compresses only
  * if version 0 is in the range (KAFKA-18659).
  */
-function advertised(
+function advertisedVersions(
   handlers: readonly Handler[],
   cap: ReleaseCap | null = null,
 ): Response['apiKeys'] {
@@ -73,7 +74,7 @@ function advertised(
 
 /** Builds the version 0 response to an ApiVersions request with an unsupported version. */
 export function unsupportedVersion(own: readonly Handler[]): Response {
-  return { errorCode: errors.UNSUPPORTED_VERSION, apiKeys: advertised(own) }
+  return { errorCode: errors.UNSUPPORTED_VERSION, apiKeys: advertisedVersions(own) }
 }
 
 function rejected(errorCode: number): Response {

@@ -12,7 +12,7 @@ type Response = ResponseDraft<typeof DeleteTopics>
 
 export const deleteTopics = handleCall('deleteTopics', (context, request) => {
   if (!context.node.config.get('delete.topic.enable')) return rejected(context.version, request)
-  const later = context.later()
+  const later = context.defer()
   sendToController(context, 'deleteTopics', request)
   return later
 })

@@ -42,8 +42,8 @@ export const deleteRecords = handle(
     }))
     const response = { throttleTimeMs: 0, topics }
     if (moved.size === 0) return response
-    const later = context.later()
-    context.node.retention.startsMoved(moved.values(), (isWritten) => {
+    const later = context.defer()
+    context.node.retention.checkpointStartOffsets(moved.values(), (isWritten) => {
       if (isWritten)
         return awaitReplicas(context, { moved, timeoutMs }, () => later.respond(response))
       for (const result of moved.keys()) {

@@ -13,7 +13,7 @@ type Response = ResponseDraft<typeof InitProducerId>
 
 const NONE = -1
 /** The first version whose clients understand PRODUCER_FENCED. */
-const KNOWS_FENCED = 4
+const PRODUCER_FENCED_VERSION = 4
 
 export const initProducerId = handle(
   InitProducerId,
@@ -21,7 +21,7 @@ export const initProducerId = handle(
   (context: RequestContext<Response>, request: Request) => {
     const { node, version } = context
     const { producerId, producerEpoch, transactionalId, transactionTimeoutMs: timeoutMs } = request
-    const forbidden = forbiddenBy(context, transactionalId)
+    const forbidden = authorizationError(context, transactionalId)
     if (forbidden !== errors.NONE) return reject(forbidden)
     // A producer must send both its ID and its epoch, or neither.
     if ((producerId === NONE) !== (producerEpoch === NONE)) return reject(errors.INVALID_REQUEST)
@@ -30,7 +30,7 @@ export const initProducerId = handle(
       const isAllowed = timeoutMs > 0 && timeoutMs <= node.config.get('transaction.max.timeout.ms')
       if (!isAllowed) return reject(errors.INVALID_TRANSACTION_TIMEOUT)
     }
-    const later = context.later()
+    const later = context.defer()
     if (transactionalId === null) {
       node.producerIds.next((id) => {
         if (typeof id !== 'number') later.respond(reject(id.errorCode))
@@ -40,7 +40,8 @@ export const initProducerId = handle(
     }
     const expected = producerId === NONE ? null : { producerId, producerEpoch }
     node.transactions.initProducerId({ transactionalId, timeoutMs, expected }, (response) => {
-      const isUnknown = response.errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+      const isUnknown =
+        response.errorCode === errors.PRODUCER_FENCED && version < PRODUCER_FENCED_VERSION
       later.respond(isUnknown ? reject(errors.INVALID_PRODUCER_EPOCH) : toResponse(response))
     })
     return later
@@ -51,7 +52,10 @@ export const initProducerId = handle(
  * Returns the authorization error, or NONE. WRITE permission on any topic is enough for idempotent
  * writes (KIP-679).
  */
-function forbiddenBy(context: RequestContext<Response>, transactionalId: string | null): number {
+function authorizationError(
+  context: RequestContext<Response>,
+  transactionalId: string | null,
+): number {
   if (transactionalId !== null) {
     const isAllowed = authorize(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
     return isAllowed ? errors.NONE : errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED

@@ -16,24 +16,25 @@ type Transaction = Request['transactions'][number]
 type Result = NonNullable<Response['resultsByTransaction']>[number]
 
 /** The first version whose clients understand PRODUCER_FENCED. */
-const KNOWS_FENCED = 2
-const IN_BATCHES = 4
+const PRODUCER_FENCED_VERSION = 2
+const FIRST_BATCHED_VERSION = 4
 
 export const addPartitionsToTxn = handle(
   AddPartitionsToTxn,
   '0-5',
   (context: RequestContext<Response>, request: Request) => {
     const { version } = context
-    if (version >= IN_BATCHES && !authorizeOnCluster(context, 'CLUSTER_ACTION')) {
+    if (version >= FIRST_BATCHED_VERSION && !authorizeOnCluster(context, 'CLUSTER_ACTION')) {
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED }
     }
-    const later = context.later()
-    const transactions = version < IN_BATCHES ? [onlyTransaction(request)] : request.transactions
+    const later = context.defer()
+    const transactions =
+      version < FIRST_BATCHED_VERSION ? [onlyTransaction(request)] : request.transactions
     gather<Result>(
       transactions.map((transaction) => (done) => add(context, transaction, done)),
       (results) =>
         later.respond(
-          version < IN_BATCHES
+          version < FIRST_BATCHED_VERSION
             ? { throttleTimeMs: 0, resultsByTopicV3AndBelow: results[0]!.topicResults }
             : { throttleTimeMs: 0, resultsByTransaction: results },
         ),
@@ -61,7 +62,7 @@ function add(
   const { transactionalId, producerId, producerEpoch, verifyOnly, topics } = transaction
   const finish = (outcome: MarkerOutcome): void => done(resultOf(transaction, outcome))
   // If the request comes from a broker, that broker has already authorized its client.
-  const isClient = version < IN_BATCHES
+  const isClient = version < FIRST_BATCHED_VERSION
   if (isClient && !authorize(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
     return finish(() => errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
   }
@@ -85,11 +86,11 @@ function add(
   const partitions = topics.map(({ name, partitions: indexes }) => {
     return { topic: name, partitions: indexes }
   })
-  const clientVersion = version < IN_BATCHES ? 0 : 2
+  const clientVersion = version < FIRST_BATCHED_VERSION ? 0 : 2
   const request = { transactionalId, producerId, producerEpoch, partitions, clientVersion }
   if (verifyOnly) return node.transactions.verifyPartitions(request, finish)
   node.transactions.addPartitions(request, (errorCode) => {
-    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < PRODUCER_FENCED_VERSION
     finish(() => (isUnknown ? errors.INVALID_PRODUCER_EPOCH : errorCode))
   })
 }

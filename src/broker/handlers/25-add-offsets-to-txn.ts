@@ -7,7 +7,7 @@ import { handle } from './handler.ts'
 import { authorize } from './permissions.ts'
 
 /** The first version whose clients understand PRODUCER_FENCED. */
-const KNOWS_FENCED = 2
+const PRODUCER_FENCED_VERSION = 2
 
 export const addOffsetsToTxn = handle(AddOffsetsToTxn, '0-4', (context, request) => {
   const { node, version } = context
@@ -22,9 +22,9 @@ export const addOffsetsToTxn = handle(AddOffsetsToTxn, '0-4', (context, request)
   const partition = node.groups.partitionOf(groupId)
   const partitions = [{ topic: GROUP_METADATA_TOPIC, partitions: [partition] }]
   const requested = { transactionalId, producerId, producerEpoch, partitions, clientVersion: 0 }
-  const later = context.later()
+  const later = context.defer()
   node.transactions.addPartitions(requested, (errorCode) => {
-    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+    const isUnknown = errorCode === errors.PRODUCER_FENCED && version < PRODUCER_FENCED_VERSION
     const known = isUnknown ? errors.INVALID_PRODUCER_EPOCH : errorCode
     later.respond({ throttleTimeMs: 0, errorCode: known })
   })

@@ -8,8 +8,8 @@ import { handle } from './handler.ts'
 import { authorize } from './permissions.ts'
 
 /** The first version whose clients understand PRODUCER_FENCED. */
-const KNOWS_FENCED = 2
-const RAISES_EPOCH = 5
+const PRODUCER_FENCED_VERSION = 2
+const EPOCH_BUMP_VERSION = 5
 
 export const endTxn = handle(EndTxn, '0-5', (context, request) => {
   const { node, version } = context
@@ -18,11 +18,12 @@ export const endTxn = handle(EndTxn, '0-5', (context, request) => {
     return { throttleTimeMs: 0, ...errorResponse(errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED) }
   }
   if (transactionalId === '') return { throttleTimeMs: 0, ...errorResponse(errors.INVALID_REQUEST) }
-  const clientVersion = version >= RAISES_EPOCH ? 2 : 0
+  const clientVersion = version >= EPOCH_BUMP_VERSION ? 2 : 0
   const requested = { transactionalId, producerId, producerEpoch, isCommit, clientVersion }
-  const later = context.later()
+  const later = context.defer()
   node.transactions.end(requested, (response) => {
-    const isUnknown = response.errorCode === errors.PRODUCER_FENCED && version < KNOWS_FENCED
+    const isUnknown =
+      response.errorCode === errors.PRODUCER_FENCED && version < PRODUCER_FENCED_VERSION
     const known = isUnknown ? errorResponse(errors.INVALID_PRODUCER_EPOCH) : response
     later.respond({ throttleTimeMs: 0, ...known })
   })

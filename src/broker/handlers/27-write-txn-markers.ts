@@ -25,7 +25,7 @@ export const writeTxnMarkers = handle(
         resultOf(marker, () => errors.CLUSTER_AUTHORIZATION_FAILED)
       return { markers: markers.map(reject) }
     }
-    const later = context.later()
+    const later = context.defer()
     gather<Result>(
       markers.map((marker) => (done) => write(context, marker, done)),
       (results) => later.respond({ markers: results }),

@@ -6,7 +6,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { TxnOffsetCommitRequest } from '../coordinator/group/messages.ts'
 import { type Admission, admitWrites } from './admit-writes.ts'
-import { mergeTopics, rejectTopic, sortTopics } from './committed-topics.ts'
+import { mergeTopics, rejectTopic, classifyTopics } from './committed-topics.ts'
 import { callerOf } from './group-caller.ts'
 import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
 import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
@@ -16,33 +16,34 @@ type Request = RequestOf<typeof TxnOffsetCommit>
 type Response = ResponseDraft<typeof TxnOffsetCommit>
 type Context = RequestContext<Response>
 
-const BY_ID = 6
+const TOPIC_ID_VERSION = 6
 /** The first version whose producers can handle COORDINATOR_LOAD_IN_PROGRESS. */
-const KNOWS_LOADING = 2
+const LOAD_IN_PROGRESS_VERSION = 2
 
 export const txnOffsetCommit = handle(
   TxnOffsetCommit,
   '0-6',
   (context: Context, request: Request): Response | DeferredResponse<Response> => {
     const { node, version } = context
-    const byId = version >= BY_ID
-    const forbidden = forbiddenBy(context, request)
+    const byId = version >= TOPIC_ID_VERSION
+    const forbidden = authorizationError(context, request)
     if (forbidden !== errors.NONE) {
       return { throttleTimeMs: 0, topics: request.topics.map((one) => rejectTopic(one, forbidden)) }
     }
-    const sorted = sortTopics(node.metadata.image(), request.topics, { byId, by: context })
+    const sorted = classifyTopics(node.metadata.image(), request.topics, { byId, by: context })
     if (sorted.valid.length === 0) return { throttleTimeMs: 0, topics: sorted.rejected }
-    const later = context.later()
+    const later = context.defer()
     const valid = { ...request, topics: sorted.valid }
     commit(context, valid, (results) => {
-      const known = version >= KNOWS_LOADING ? results : results.map(withoutLoading)
+      const known =
+        version >= LOAD_IN_PROGRESS_VERSION ? results : results.map(withoutLoadingErrors)
       later.respond({ throttleTimeMs: 0, topics: mergeTopics(sorted.rejected, known, byId) })
     })
     return later
   },
 )
 
-function forbiddenBy(context: Context, { transactionalId, groupId }: Request): number {
+function authorizationError(context: Context, { transactionalId, groupId }: Request): number {
   if (!authorize(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
     return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
   }
@@ -53,7 +54,10 @@ function forbiddenBy(context: Context, { transactionalId, groupId }: Request): n
 
 type TopicResults = ReturnType<typeof rejectTopic>[]
 
-function withoutLoading({ partitions, ...topic }: TopicResults[number]): TopicResults[number] {
+function withoutLoadingErrors({
+  partitions,
+  ...topic
+}: TopicResults[number]): TopicResults[number] {
   return {
     ...topic,
     partitions: partitions.map(({ partitionIndex, errorCode }) => {

@@ -25,7 +25,7 @@ const UNKNOWN = 0
 export function closeOnUnknown<Response>(
   context: RequestContext<Response>,
 ): DeferredResponse<Response> {
-  const later = context.later()
+  const later = context.defer()
   later.close('an ACL request has a field with the value UNKNOWN')
   return later
 }

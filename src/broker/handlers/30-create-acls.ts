@@ -2,7 +2,7 @@
 import type { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
-import { sendToController, isDecidedElsewhere } from './send-to-controller.ts'
+import { sendToController, isHandledRemotely } from './send-to-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import type { DeferredResponse } from './handler.ts'
 
@@ -15,7 +15,7 @@ export const createAcls = handleCall(
       return [acl.resourceType, acl.resourcePatternType, acl.operation, acl.permissionType]
     })
     if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+    if (context.node.authorizer !== null || isHandledRemotely(context)) {
       return sendToController(context, 'createAcls', request)
     }
     return { throttleTimeMs: 0, results: request.creations.map(() => NO_AUTHORIZER) }

@@ -3,7 +3,7 @@
 import type { DeleteAcls } from '../../../protocol/api/31-delete-acls.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
-import { sendToController, isDecidedElsewhere } from './send-to-controller.ts'
+import { sendToController, isHandledRemotely } from './send-to-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import type { DeferredResponse } from './handler.ts'
 
@@ -17,7 +17,7 @@ export const deleteAcls = handleCall(
       return [resourceTypeFilter, patternTypeFilter, operation, permissionType]
     })
     if (codes.includes(0)) return closeOnUnknown(context)
-    if (context.node.authorizer !== null || isDecidedElsewhere(context)) {
+    if (context.node.authorizer !== null || isHandledRemotely(context)) {
       return sendToController(context, 'deleteAcls', request)
     }
     const filterResults = request.filters.map(() => ({ ...NO_AUTHORIZER, matchingAcls: [] }))

@@ -73,20 +73,23 @@ function describe(context: Context, request: Request, resource: Resource): Resul
  * Returns the authorization error, if any. Topics and groups have their own ACLs. All other
  * resources need permission on the cluster.
  */
-function denialOf(context: Context, { resourceType, resourceName }: Resource): Fault | undefined {
+function denialOf(
+  context: Context,
+  { resourceType, resourceName }: Resource,
+): ResourceError | undefined {
   if (resourceType === RESOURCE_TOPIC) {
     if (authorize(context, 'DESCRIBE_CONFIGS', 'TOPIC', resourceName)) return undefined
-    return fault(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
+    return resourceError(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
   }
   if (resourceType === RESOURCE_GROUP) {
     if (authorize(context, 'DESCRIBE_CONFIGS', 'GROUP', resourceName)) return undefined
-    return fault(errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.')
+    return resourceError(errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.')
   }
   if (authorizeOnCluster(context, 'DESCRIBE_CONFIGS')) return undefined
-  return fault(errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.')
+  return resourceError(errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.')
 }
 
-interface Fault {
+interface ResourceError {
   readonly errorCode: number
   readonly errorMessage: string | null
 }
@@ -94,14 +97,17 @@ interface Fault {
 function describeResource(
   context: Context,
   { resourceType, resourceName }: Resource,
-): Described[] | Fault {
+): Described[] | ResourceError {
   const { node } = context
   const image = node.metadata.image()
   const layers = node.configLayers()
   switch (resourceType) {
     case RESOURCE_TOPIC:
       if (invalidTopicName(resourceName) !== undefined) {
-        return fault(errors.INVALID_TOPIC_EXCEPTION, `Invalid topic name '${resourceName}'.`)
+        return resourceError(
+          errors.INVALID_TOPIC_EXCEPTION,
+          `Invalid topic name '${resourceName}'.`,
+        )
       }
       if (!image.topicsByName.has(resourceName)) {
         return { errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION, errorMessage: '' }
@@ -114,21 +120,25 @@ function describeResource(
       return [describeRootLogger(node.logger.rootLevel)]
     case RESOURCE_GROUP:
       if (resourceName === '')
-        return fault(errors.INVALID_REQUEST, 'The group name must not be empty.')
+        return resourceError(errors.INVALID_REQUEST, 'The group name must not be empty.')
       return describeGroupConfigs(layers, image.config(RESOURCE_GROUP, resourceName))
     case RESOURCE_CLIENT_METRICS:
       if (resourceName === '')
-        return fault(
+        return resourceError(
           errors.INVALID_REQUEST,
           'The client metrics subscription name must not be empty.',
         )
       return describeClientMetricsConfigs(image.config(RESOURCE_CLIENT_METRICS, resourceName))
     default:
-      return fault(errors.INVALID_REQUEST, `Unsupported resource type ${resourceType}.`)
+      return resourceError(errors.INVALID_REQUEST, `Unsupported resource type ${resourceType}.`)
   }
 }
 
-function describeBroker(id: number, layers: ConfigLayers, name: string): DescribedConfig[] | Fault {
+function describeBroker(
+  id: number,
+  layers: ConfigLayers,
+  name: string,
+): DescribedConfig[] | ResourceError {
   if (name === '') return describeBrokerConfigs(layers, false)
   if (!isOwnId(id, name)) return wrongBroker(id, name)
   return describeBrokerConfigs(layers, true).map(withoutThrottleDefault)
@@ -161,15 +171,15 @@ function isOwnId(id: number, name: string): boolean {
   return /^-?\d+$/.test(name) && Number(name) === id
 }
 
-function wrongBroker(id: number, name: string): Fault {
-  return fault(
+function wrongBroker(id: number, name: string): ResourceError {
+  return resourceError(
     errors.INVALID_REQUEST,
     `Unexpected broker ID '${name}': this is broker ${id}. Send the request to the broker ` +
       'that it describes.',
   )
 }
 
-function fault(errorCode: number, errorMessage: string): Fault {
+function resourceError(errorCode: number, errorMessage: string): ResourceError {
   return { errorCode, errorMessage }
 }
 

@@ -21,7 +21,7 @@ export const alterReplicaLogDirs = handle(
   (context: RequestContext<Response>, request: Request) => {
     const { node } = context
     const isAllowed = authorizeOnCluster(context, 'ALTER')
-    const later = context.later()
+    const later = context.defer()
     const results: Result[] = []
     // The work is done in time slices, because each move creates a directory and fsyncs its parent.
     function* steps(): Generator<void, void> {
@@ -55,13 +55,15 @@ function move(node: Node, requested: string, topic: string, index: number): numb
   const { partitions } = node
   const { directories } = partitions
   if (!hasFutureName(topic, index)) return errors.INVALID_TOPIC_EXCEPTION
-  const wanted = directories.absolute(requested)
-  const path = directories.paths.find((each) => isSamePath(directories.absolute(each), wanted))
+  const wanted = directories.toAbsolutePath(requested)
+  const path = directories.paths.find((each) =>
+    isSamePath(directories.toAbsolutePath(each), wanted),
+  )
   if (path === undefined) return errors.LOG_DIR_NOT_FOUND
   const target = directories.online().find((each) => each.path === path)
   if (target === undefined) return errors.KAFKA_STORAGE_ERROR
   if (directories.isCordoned(path)) return errors.INVALID_REPLICA_ASSIGNMENT
-  const partition = partitions.held(topic, index)
+  const partition = partitions.localReplica(topic, index)
   if (partition !== undefined) {
     return partitions.move(partition, target) ? errors.NONE : errors.KAFKA_STORAGE_ERROR
   }

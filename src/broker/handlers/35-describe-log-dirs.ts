@@ -25,7 +25,7 @@ export const describeLogDirs = handle(
     if (!authorizeOnCluster(context, 'DESCRIBE')) {
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, results: [] }
     }
-    const later = context.later()
+    const later = context.defer()
     const results: Result[] = []
     inSlices(context.node.clock, describe(context, request, results), (error) => {
       if (error === undefined) later.respond({ throttleTimeMs: 0, errorCode: errors.NONE, results })
@@ -43,9 +43,10 @@ function* describe(context: Context, request: Request, results: Result[]): Gener
   const { node } = context
   const { directories } = node.partitions
   for (const path of directories.paths) {
-    const logDir = directories.absolute(path)
+    const logDir = directories.toAbsolutePath(path)
     const directory = directories.online().find((each) => each.path === path)
-    const topics = directory === undefined ? [] : yield* sizes(context, request, directory)
+    const topics =
+      directory === undefined ? [] : yield* collectPartitionSizes(context, request, directory)
     const space = directory && node.partitions.spaceOf(directory)
     const isCordoned =
       cordonsDirectories(metadataVersionOf(node.metadata.image())) && directories.isCordoned(path)
@@ -57,7 +58,7 @@ function* describe(context: Context, request: Request, results: Result[]): Gener
   }
 }
 
-function* sizes(
+function* collectPartitionSizes(
   { node: { partitions }, version }: Context,
   request: Request,
   directory: LogDirectory,

@@ -15,7 +15,7 @@ export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { auth
       authBytes: NO_BYTES,
     }
   }
-  const later = context.later()
+  const later = context.defer()
   session.authenticate(authBytes, (outcome) => {
     if (outcome.kind === 'token') {
       const { token, sessionLifetimeMs } = outcome

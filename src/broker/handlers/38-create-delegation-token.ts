@@ -15,7 +15,7 @@ export const createDelegationToken = handleCall('createDelegationToken', (contex
   const requester = context.client.principal
   const rejected = (errorCode: number): Response => {
     const owner = requestedOwner(request, requester)
-    return asOf(context.version, {
+    return adaptToVersion(context.version, {
       throttleTimeMs: 0,
       errorCode,
       principalType: owner.type,
@@ -38,12 +38,12 @@ export const createDelegationToken = handleCall('createDelegationToken', (contex
     return rejected(errors.INVALID_PRINCIPAL_TYPE)
   }
   return sendToController(context, 'createDelegationToken', { ...request, requester }, (response) =>
-    asOf(context.version, response),
+    adaptToVersion(context.version, response),
   )
 })
 
 /** Removes the requester from responses below version 3, which do not have these fields. */
-function asOf<Body extends Response>(version: number, response: Body): Body {
+function adaptToVersion<Body extends Response>(version: number, response: Body): Body {
   if (version >= 3) return response
   return { ...response, tokenRequesterPrincipalType: '', tokenRequesterPrincipalName: '' }
 }

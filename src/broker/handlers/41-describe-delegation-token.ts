@@ -29,26 +29,31 @@ export const describeDelegationToken = handle(
       principalText({ type, name }),
     )
     const tokens = [...node.metadata.image().delegationTokens.values()]
-      .filter((token) => requested?.some((principal) => concerns(token, principal)) ?? true)
+      .filter(
+        (token) => requested?.some((principal) => involvesPrincipal(token, principal)) ?? true,
+      )
       .filter((token) => maySee(context, token))
-      .map((token) => described(token, secretKey, version))
+      .map((token) => describeToken(token, secretKey, version))
     return { throttleTimeMs: 0, errorCode: errors.NONE, tokens }
   },
 )
 
 function maySee(context: RequestContext<Response>, token: DelegationToken): boolean {
   return (
-    concerns(token, principalText(context.client.principal)) ||
+    involvesPrincipal(token, principalText(context.client.principal)) ||
     authorize(context, 'DESCRIBE', 'DELEGATION_TOKEN', token.tokenId) ||
     authorize(context, 'DESCRIBE_TOKENS', 'USER', token.owner)
   )
 }
 
-function concerns({ owner, requester, renewers }: DelegationToken, principal: string): boolean {
+function involvesPrincipal(
+  { owner, requester, renewers }: DelegationToken,
+  principal: string,
+): boolean {
   return principal === owner || principal === requester || renewers.includes(principal)
 }
 
-function described(
+function describeToken(
   token: DelegationToken,
   secretKey: string,
   version: number,

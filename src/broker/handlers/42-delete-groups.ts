@@ -21,10 +21,10 @@ export const deleteGroups = handle(DeleteGroups, '0-3', (context, request) => {
   const rejected = groups
     .filter((groupId) => !isAllowed(groupId))
     .map((groupId) => ({ groupId, errorCode }))
-  const later = context.later()
+  const later = context.defer()
   gather<Result>(
     groups.filter(isAllowed).map((groupId) => (found) => {
-      forgetShareStates(node, caller, groupId, (errorCode) => {
+      deleteShareStates(node, caller, groupId, (errorCode) => {
         if (errorCode !== errors.NONE) return found({ groupId, errorCode })
         const call = { caller, request: { groups: [groupId] } }
         node.groups.submit('delete', groupId, call, (outcome) => {
@@ -41,7 +41,7 @@ export const deleteGroups = handle(DeleteGroups, '0-3', (context, request) => {
  * Deletes the state of a share group's partitions, which must happen before the group itself is
  * deleted.
  */
-function forgetShareStates(
+function deleteShareStates(
   node: Node,
   caller: Caller,
   groupId: string,

@@ -2,15 +2,15 @@
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS, type RequestTo } from '../controller/calls.ts'
 import { PREFERRED, UNCLEAN } from '../controller/elections.ts'
-import { sendToController, isDecidedElsewhere, mayCall } from './send-to-controller.ts'
+import { sendToController, isHandledRemotely, mayCall } from './send-to-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import { CLUSTER_UNAUTHORIZED, type RequestError, TIMED_OUT } from '../controller/request-errors.ts'
 
 const { reject } = CALLS.electLeaders
 
 export const electLeaders = handleCall('electLeaders', (context, request) => {
-  const isPassedOn = isDecidedElsewhere(context) && request.timeoutMs > 0
-  const outcome = isPassedOn ? undefined : outcomeAtOnce(request)
+  const isPassedOn = isHandledRemotely(context) && request.timeoutMs > 0
+  const outcome = isPassedOn ? undefined : immediateError(request)
   if (outcome === undefined) return sendToController(context, 'electLeaders', request)
   return reject(
     request,
@@ -19,7 +19,7 @@ export const electLeaders = handleCall('electLeaders', (context, request) => {
   )
 })
 
-function outcomeAtOnce(request: RequestTo<'electLeaders'>): RequestError | undefined {
+function immediateError(request: RequestTo<'electLeaders'>): RequestError | undefined {
   const { topicPartitions: requested, electionType, timeoutMs } = request
   if (requested?.length === 0) return { errorCode: errors.NONE, errorMessage: null }
   if (timeoutMs <= 0) return TIMED_OUT

@@ -1,7 +1,7 @@
 // AlterPartitionReassignments: asks the controller to move partitions to other brokers (KIP-455).
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS } from '../controller/calls.ts'
-import { sendToController, isDecidedElsewhere, mayCall } from './send-to-controller.ts'
+import { sendToController, isHandledRemotely, mayCall } from './send-to-controller.ts'
 import { handleCall } from './call-handlers.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
@@ -10,7 +10,7 @@ const SUCCESS = { errorCode: errors.NONE, errorMessage: '' }
 export const alterPartitionReassignments = handleCall(
   'alterPartitionReassignments',
   (context, request) => {
-    const isPassedOn = isDecidedElsewhere(context) && request.timeoutMs > 0
+    const isPassedOn = isHandledRemotely(context) && request.timeoutMs > 0
     if (request.topics.length > 0 || isPassedOn) {
       return sendToController(context, 'alterPartitionReassignments', request)
     }

@@ -21,7 +21,7 @@ export const offsetDelete = handle(OffsetDelete, '0', (context, request) => {
   }
   const { valid, rejected } = sortTopics(node.metadata.image(), request.topics, context)
   if (groupId === '') return { errorCode: errors.INVALID_GROUP_ID, topics: [] }
-  const later = context.later()
+  const later = context.defer()
   const call = { caller: callerOf(context), request: { groupId, topics: valid } }
   node.groups.submit('offset-delete', groupId, call, ({ errorCode, response }) => {
     if (response === null) return later.respond({ errorCode, topics: [] })

@@ -25,7 +25,7 @@ export const describeClientQuotas = handle(
       const errorCode = errors.CLUSTER_AUTHORIZATION_FAILED
       return { throttleTimeMs: 0, errorCode, errorMessage: null, entries: null }
     }
-    const fault = faultOf(request.components)
+    const fault = validateFilter(request.components)
     if (fault !== undefined) return { throttleTimeMs: 0, ...fault, entries: null }
     const quotas = [...context.node.metadata.image().quotas.values()]
     const entries = quotas.filter((quota) => matches(quota, request)).map(describe)
@@ -33,12 +33,12 @@ export const describeClientQuotas = handle(
   },
 )
 
-interface Fault {
+interface FilterError {
   readonly errorCode: number
   readonly errorMessage: string
 }
 
-function faultOf(components: readonly Component[]): Fault | undefined {
+function validateFilter(components: readonly Component[]): FilterError | undefined {
   const seen = new Set<string>()
   for (const { entityType, matchType, match } of components) {
     if (entityType === '') return invalid('The entity type must not be empty.')
@@ -64,7 +64,7 @@ function faultOf(components: readonly Component[]): Fault | undefined {
   return undefined
 }
 
-function invalid(errorMessage: string): Fault {
+function invalid(errorMessage: string): FilterError {
   return { errorCode: errors.INVALID_REQUEST, errorMessage }
 }
 
@@ -87,7 +87,7 @@ function describe({ entity, values }: ClientQuotaImage): NonNullable<Response['e
     entity: entity
       .map(({ entityType, entityName }) => ({ entityType, entityName }))
       .toSorted((one, other) => (one.entityType < other.entityType ? -1 : 1)),
-    values: inMapOrder(Array.from(values, ([key, value]) => ({ key, value }))),
+    values: sortLikeJavaHashMap(Array.from(values, ([key, value]) => ({ key, value }))),
   }
 }
 
@@ -95,7 +95,9 @@ function describe({ entity, values }: ClientQuotaImage): NonNullable<Response['e
  * Sorts the entries in the iteration order of a Java HashMap that was created with capacity 0 and
  * then filled from another HashMap with the default capacity.
  */
-function inMapOrder<Entry extends { readonly key: string }>(entries: readonly Entry[]): Entry[] {
+function sortLikeJavaHashMap<Entry extends { readonly key: string }>(
+  entries: readonly Entry[],
+): Entry[] {
   const hashOf = ({ key }: Entry): number => stringHash(key)
   return inHashMapOrder(inHashMapOrder(entries, hashOf), hashOf, 2)
 }

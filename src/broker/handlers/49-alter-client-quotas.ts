@@ -14,7 +14,7 @@ type Entry = Request['entries'][number]
 type Response = ResponseDraft<typeof AlterClientQuotas>
 
 export const alterClientQuotas = handleCall('alterClientQuotas', (context, request) => {
-  const later = context.later()
+  const later = context.defer()
   const names = new Set(request.entries.flatMap((entry) => nameIn(entry) ?? []))
   // An unauthorized client must not trigger DNS lookups. The controller rejects its request.
   if (names.size === 0 || !isAuthorizedOnCluster(context, 'ALTER_CONFIGS')) {

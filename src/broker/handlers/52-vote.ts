@@ -2,8 +2,8 @@
 import { Vote } from '../../../protocol/api/52-vote.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'
-import { inVersion } from './quorum-response.ts'
-import { isNode, NODES_ONLY } from './permissions.ts'
+import { adaptToVersion } from './quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
 
 type Request = RequestOf<typeof Vote>
 type Response = ResponseDraft<typeof Vote>
@@ -12,5 +12,7 @@ export const vote = handle(
   Vote,
   '0-2',
   (context: RequestContext<Response>, request: Request): Response =>
-    isNode(context) ? inVersion(context.node.quorum.vote(request), context.version) : NODES_ONLY,
+    isNode(context)
+      ? adaptToVersion(context.node.quorum.vote(request), context.version)
+      : CLUSTER_ACTION_DENIED,
 )

@@ -2,8 +2,8 @@
 import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'
-import { inVersion } from './quorum-response.ts'
-import { isNode, NODES_ONLY } from './permissions.ts'
+import { adaptToVersion } from './quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
 
 type Request = RequestOf<typeof EndQuorumEpoch>
 type Response = ResponseDraft<typeof EndQuorumEpoch>
@@ -13,6 +13,6 @@ export const endQuorumEpoch = handle(
   '0-1',
   (context: RequestContext<Response>, request: Request): Response =>
     isNode(context)
-      ? inVersion(context.node.quorum.endEpoch(request), context.version)
-      : NODES_ONLY,
+      ? adaptToVersion(context.node.quorum.endEpoch(request), context.version)
+      : CLUSTER_ACTION_DENIED,
 )

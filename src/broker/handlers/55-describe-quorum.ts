@@ -28,7 +28,7 @@ export const describeQuorum = handle(
     if (isController) {
       return responseIn(context.version, metadata.describeQuorum(request))
     }
-    const later = context.later()
+    const later = context.defer()
     metadata.queryQuorum(request, requesterOf(context), (response) => {
       if (!('rejected' in response)) return later.respond(responseIn(context.version, response))
       const hasFailed = response.rejected === errors.UNKNOWN_SERVER_ERROR

@@ -74,7 +74,7 @@ class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unkno
   readonly #handler: Handler
   readonly #correlationId: number
   readonly #outer: Context
-  readonly #later: DeferredResponse<Response>
+  readonly #deferred: DeferredResponse<Response>
 
   constructor(outer: Context, { head, client }: DecodedEnvelope, handler: Handler) {
     const { node, connection } = outer
@@ -90,16 +90,16 @@ class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unkno
     this.#handler = handler
     this.#correlationId = head.correlationId
     this.#outer = outer
-    this.#later = outer.later()
+    this.#deferred = outer.defer()
   }
 
   serve(request: unknown): DeferredResponse<Response> {
     const result = this.#handler.serve(this, request)
     if (result !== this) this.respond(result)
-    return this.#later
+    return this.#deferred
   }
 
-  later(): DeferredResponse<unknown> {
+  defer(): DeferredResponse<unknown> {
     return this
   }
 
@@ -111,7 +111,7 @@ class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unkno
     const { api } = this.#handler
     // An Apache Kafka broker looks for another controller only if the Envelope itself fails.
     if (api === DescribeQuorum && isNotLeader(result as DescribeQuorumResponse)) return this.close()
-    const response = this.meter === null ? result : this.meter.tell(result)
+    const response = this.meter === null ? result : this.meter.setThrottleTime(result)
     const enclosed = { api, version: this.version }
     let responseData: Uint8Array
     try {
@@ -120,13 +120,13 @@ class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unkno
       // Keep the connection open, because it also carries requests of the broker and its other
       // clients.
       this.node.unexpected(error)
-      return this.#later.respond({ errorCode: errors.UNKNOWN_SERVER_ERROR })
+      return this.#deferred.respond({ errorCode: errors.UNKNOWN_SERVER_ERROR })
     }
-    this.#later.respond({ responseData, errorCode: errors.NONE })
+    this.#deferred.respond({ responseData, errorCode: errors.NONE })
   }
 
   skip(): void {
-    this.#later.skip()
+    this.#deferred.skip()
   }
 
   /**
@@ -134,10 +134,10 @@ class EnclosedRequest implements RequestContext<unknown>, DeferredResponse<unkno
    * the active controller.
    */
   close(): void {
-    this.#later.respond({ errorCode: errors.NOT_CONTROLLER })
+    this.#deferred.respond({ errorCode: errors.NOT_CONTROLLER })
   }
 
   onAbandoned(left: () => void): void {
-    this.#later.onAbandoned(left)
+    this.#deferred.onAbandoned(left)
   }
 }

@@ -3,8 +3,8 @@
 import { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type RequestContext } from './handler.ts'
-import { inVersion } from './quorum-response.ts'
-import { isNode, NODES_ONLY } from './permissions.ts'
+import { adaptToVersion } from './quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
 
 type Request = RequestOf<typeof FetchSnapshot>
 type Response = ResponseDraft<typeof FetchSnapshot>
@@ -14,6 +14,6 @@ export const fetchSnapshot = handle(
   '0-1',
   (context: RequestContext<Response>, request: Request): Response =>
     isNode(context)
-      ? inVersion(context.node.quorum.fetchSnapshot(request), context.version)
-      : NODES_ONLY,
+      ? adaptToVersion(context.node.quorum.fetchSnapshot(request), context.version)
+      : CLUSTER_ACTION_DENIED,
 )

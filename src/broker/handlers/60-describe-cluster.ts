@@ -51,7 +51,7 @@ export const describeCluster = handle(
         own === CONTROLLERS ? node.quorum.raft.quorum.leaderId : (live?.nodeId ?? node.id),
       brokers,
       ...(request.includeClusterAuthorizedOperations
-        ? { clusterAuthorizedOperations: ownOperations(context) }
+        ? { clusterAuthorizedOperations: authorizedOperations(context) }
         : {}),
     }
   },
@@ -61,7 +61,7 @@ export const describeCluster = handle(
  * Returns the client's authorized operations on the cluster, or none if it lacks DESCRIBE
  * permission.
  */
-function ownOperations(context: RequestContext<Response>): number {
+function authorizedOperations(context: RequestContext<Response>): number {
   return authorizeOnCluster(context, 'DESCRIBE')
     ? operationsOn(context, 'CLUSTER', CLUSTER_NAME)
     : 0

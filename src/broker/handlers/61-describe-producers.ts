@@ -43,7 +43,7 @@ function describe(
     const why = known === undefined ? 'The topic does not exist.' : null
     return reject(errors.UNKNOWN_TOPIC_OR_PARTITION, why)
   }
-  const partition = node.partitions.held(topic, partitionIndex)
+  const partition = node.partitions.localReplica(topic, partitionIndex)
   if (partition === undefined) return reject(node.partitions.errorForMissing(topic, partitionIndex))
   const errorCode = partition.check(-1, 'any replica')
   if (errorCode !== errors.NONE) return reject(errorCode)

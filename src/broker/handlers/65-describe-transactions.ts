@@ -14,7 +14,7 @@ export const describeTransactions = handle(
   DescribeTransactions,
   '0',
   (context: RequestContext<Response>, { transactionalIds }) => {
-    const later = context.later()
+    const later = context.defer()
     gather<Described>(
       transactionalIds.map((id) => (done) => describe(context, id, done)),
       (transactionStates) => later.respond({ throttleTimeMs: 0, transactionStates }),
@@ -29,14 +29,15 @@ function describe(
   done: (found: Described) => void,
 ): void {
   if (!authorize(context, 'DESCRIBE', 'TRANSACTIONAL_ID', transactionalId)) {
-    return done(nothing(transactionalId, errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED))
+    return done(errorDescription(transactionalId, errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED))
   }
-  if (transactionalId === '') return done(nothing(transactionalId, errors.INVALID_REQUEST))
+  if (transactionalId === '') return done(errorDescription(transactionalId, errors.INVALID_REQUEST))
   context.node.transactions.describe(transactionalId, ({ errorCode, response }) => {
-    if (errorCode !== errors.NONE) done(nothing(transactionalId, errorCode))
-    else if (response === null) done(nothing(transactionalId, errors.TRANSACTIONAL_ID_NOT_FOUND))
+    if (errorCode !== errors.NONE) done(errorDescription(transactionalId, errorCode))
+    else if (response === null)
+      done(errorDescription(transactionalId, errors.TRANSACTIONAL_ID_NOT_FOUND))
     else {
-      const described = found(transactionalId, response)
+      const described = toDescription(transactionalId, response)
       const isVisible = ({ topic }: { readonly topic: string }): boolean =>
         authorize(context, 'DESCRIBE', 'TOPIC', topic)
       done({ ...described, topics: described.topics.filter(isVisible) })
@@ -44,7 +45,7 @@ function describe(
   })
 }
 
-function found(transactionalId: string, transaction: Transaction): Described {
+function toDescription(transactionalId: string, transaction: Transaction): Described {
   return {
     errorCode: errors.NONE,
     transactionalId,
@@ -57,7 +58,7 @@ function found(transactionalId: string, transaction: Transaction): Described {
   }
 }
 
-function nothing(transactionalId: string, errorCode: number): Described {
+function errorDescription(transactionalId: string, errorCode: number): Described {
   return {
     errorCode,
     transactionalId,

@@ -22,7 +22,7 @@ export const listTransactions = handle(ListTransactions, '0-2', (context, reques
   }
   const pattern = patternOf(request.transactionalIdPattern)
   if (pattern === 'invalid') return respond(errors.INVALID_REGULAR_EXPRESSION)
-  const later = context.later()
+  const later = context.defer()
   context.node.transactions.list(request, ({ errorCode, response }) => {
     const isVisible = ({ transactionalId }: ListedTransaction): boolean =>
       authorize(context, 'DESCRIBE', 'TRANSACTIONAL_ID', transactionalId)
@@ -31,7 +31,7 @@ export const listTransactions = handle(ListTransactions, '0-2', (context, reques
     const found: ListedTransaction[] = []
     const matchFrom = (start: number): void => {
       const end = start + IDS_PER_TICK
-      const more = matching(visible.slice(start, end), pattern)
+      const more = filterByPattern(visible.slice(start, end), pattern)
       if (more === 'too slow') return later.respond(respond(errors.INVALID_REGULAR_EXPRESSION))
       pushAll(found, more)
       if (end < visible.length) context.node.clock.endOfTurn(() => matchFrom(end))
@@ -59,7 +59,7 @@ const MATCH_TIMEOUT_MS = 100
  * Filters the transactions with a time limit, because a large pattern over many IDs would block all
  * other requests.
  */
-function matching(
+function filterByPattern(
   transactions: readonly ListedTransaction[],
   pattern: TopicPattern,
 ): readonly ListedTransaction[] | 'too slow' {

@@ -22,7 +22,7 @@ export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (con
   }
   const fault = checkHeartbeat(request, version, node.groups.settings().consumerAssignors)
   if (fault !== undefined) return rejected(fault)
-  const later = context.later()
+  const later = context.defer()
   const mayDescribe = (topic: string): boolean => isAuthorized(context, 'DESCRIBE', 'TOPIC', topic)
   const call = { caller: callerOf(context), request: { ...request, mayDescribe } }
   const { groupId } = request

@@ -53,7 +53,7 @@ export const describeTopicPartitions = handle(
       if (left === 0) return page({ topicName: name, partitionIndex: 0 })
       const topic = topicsByName.get(name)
       if (topic === undefined) {
-        if (!all) topics.push(unknown(context, name))
+        if (!all) topics.push(unknownTopic(context, name))
         continue
       }
       const from = name === first && cursor !== null ? cursor.partitionIndex : 0
@@ -81,7 +81,7 @@ function rejected(name: string, errorCode: number): TopicResponse {
   return { errorCode, name, topicId: ZERO_UUID, isInternal: false, partitions: [] }
 }
 
-function unknown(context: Context, name: string): TopicResponse {
+function unknownTopic(context: Context, name: string): TopicResponse {
   const valid = invalidTopicName(name) === undefined
   return {
     errorCode: valid ? errors.UNKNOWN_TOPIC_OR_PARTITION : errors.INVALID_TOPIC_EXCEPTION,

@@ -22,7 +22,7 @@ export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, re
   }
   const fault = checkShareHeartbeat(request)
   if (fault !== undefined) return rejected(fault)
-  const later = context.later()
+  const later = context.defer()
   const caller = callerOf(context)
   node.groups.submit('share-heartbeat', groupId, { caller, request }, ({ errorCode, response }) => {
     later.respond(response?.response ?? rejected({ errorCode }))

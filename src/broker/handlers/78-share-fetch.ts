@@ -44,7 +44,7 @@ function failed(errorCode: number): Response {
 }
 
 function fetchWhenThereIsRoom(context: Context, request: Request): DeferredResponse<Response> {
-  const later = context.later()
+  const later = context.defer()
   waitForSession(context.node, later, {
     maxWaitMs: request.maxWaitMs,
     retry(maxWaitMs) {
@@ -89,7 +89,7 @@ function openSession(context: Context, request: Request): ShareSession | null | 
     indexes.map((index) => ({ topicId, index })),
   )
   const { connection } = context
-  return shareSessions.begin(
+  return shareSessions.openOrContinue(
     { ...of, partitions, forgotten },
     { id: connection.id, whenClosed: (run) => connection.whenClosed(run) },
   )
@@ -109,10 +109,10 @@ class PendingShareFetch {
   /** The session's epoch when this fetch started, after the request had advanced it. */
   readonly #epoch: number
   readonly #partitions: readonly SessionPartition[]
-  #later: DeferredResponse<Response> | null = null
-  #reading: DelayedShareFetch | undefined
-  #read: readonly SharedPartition[] | undefined
-  #acknowledged: readonly AcknowledgedPartition[] | undefined
+  #deferred: DeferredResponse<Response> | null = null
+  #delayedFetch: DelayedShareFetch | undefined
+  #readResults: readonly SharedPartition[] | undefined
+  #acknowledgeResults: readonly AcknowledgedPartition[] | undefined
   #response: Response | undefined
 
   constructor(context: Context, request: Request, session: ShareSession | null) {
@@ -128,41 +128,41 @@ class PendingShareFetch {
 
   /** `later` is the deferred response of a request that has already waited for a share session. */
   start(later: DeferredResponse<Response> | null = null): Response | DeferredResponse<Response> {
-    this.#later = later
+    this.#deferred = later
     if (hasAcknowledgements(this.#request)) {
       acknowledgeRecords(this.#context, this.#request, (outcomes) => {
-        this.#acknowledged = outcomes
+        this.#acknowledgeResults = outcomes
         this.#finish()
       })
-    } else this.#acknowledged = []
-    if (this.#request.isRenewAck || this.#session === null) this.#read = []
+    } else this.#acknowledgeResults = []
+    if (this.#request.isRenewAck || this.#session === null) this.#readResults = []
     else {
       const { groupId, memberId } = this.#session
       const request = { ...this.#request, groupId, memberId, partitions: this.#partitions }
-      this.#reading = new DelayedShareFetch(this.#context, request, (read) => {
-        this.#read = read
+      this.#delayedFetch = new DelayedShareFetch(this.#context, request, (read) => {
+        this.#readResults = read
         this.#finish()
       })
-      this.#reading.start()
+      this.#delayedFetch.start()
     }
     this.#finish()
     if (this.#response !== undefined) return this.#response
-    this.#later ??= this.#context.later()
-    this.#later.onAbandoned(() => this.#reading?.abandon())
-    return this.#later
+    this.#deferred ??= this.#context.defer()
+    this.#deferred.onAbandoned(() => this.#delayedFetch?.abandon())
+    return this.#deferred
   }
 
   #finish(): void {
-    if (this.#read === undefined || this.#acknowledged === undefined) return
+    if (this.#readResults === undefined || this.#acknowledgeResults === undefined) return
     if (this.#response !== undefined) return
-    this.#response = this.#respond(this.#read, this.#acknowledged)
+    this.#response = this.#respond(this.#readResults, this.#acknowledgeResults)
     if (this.#session === null) {
       this.#context.node.shareSessions.end({
         groupId: this.#request.groupId!,
         memberId: this.#request.memberId!,
       })
     }
-    this.#later?.respond(this.#response)
+    this.#deferred?.respond(this.#response)
   }
 
   #respond(
@@ -172,10 +172,10 @@ class PendingShareFetch {
     // The session epoch advanced while this request waited, so a later request of the same session
     // has superseded it.
     if (this.#session !== null && this.#session.epoch !== this.#epoch) {
-      for (const partition of read) partition.takeBack()
+      for (const partition of read) partition.undoAcquire()
       return failed(errors.INVALID_SHARE_SESSION_EPOCH)
     }
-    const sent = this.#unthrottled(read).filter((partition) => this.#mustSend(partition))
+    const sent = this.#applyQuota(read).filter((partition) => this.#mustSend(partition))
     const { leaderOf, nodeEndpoints } = leadersOf(this.#context, sent)
     const open = new Map(acknowledged.map((one) => [`${one.partitionIndex}:${one.topicId}`, one]))
     const partitions = sent.map((one) => {
@@ -216,7 +216,7 @@ class PendingShareFetch {
    * Returns the partitions that were read. If the client has exceeded its quota, it returns none
    * and undoes their acquisitions, so that the records can be acquired again later.
    */
-  #unthrottled(read: readonly SharedPartition[]): readonly SharedPartition[] {
+  #applyQuota(read: readonly SharedPartition[]): readonly SharedPartition[] {
     const { meter } = this.#context
     const bytes = read.reduce((sum, { records }) => sum + records.byteLength, 0)
     if (meter === null || meter.fetched(bytes) === 0) {
@@ -225,7 +225,7 @@ class PendingShareFetch {
       })
       return read
     }
-    for (const partition of read) partition.takeBack()
+    for (const partition of read) partition.undoAcquire()
     return []
   }
 

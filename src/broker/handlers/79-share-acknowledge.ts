@@ -21,7 +21,7 @@ export const shareAcknowledge = handle(ShareAcknowledge, '1-2', (context, reques
   const of = { groupId: request.groupId!, memberId: request.memberId! }
   const sessionError = shareSessions.acknowledge({ ...of, epoch })
   if (sessionError !== errors.NONE) return failed(sessionError)
-  const later = context.later()
+  const later = context.defer()
   acknowledgeRecords(context, request, (outcomes) => {
     if (epoch === FINAL_EPOCH) shareSessions.end(of)
     later.respond(responseOf(context, of.groupId, outcomes))

@@ -21,9 +21,9 @@ export const streamsGroupHeartbeat = handle(
   StreamsGroupHeartbeat,
   '0-1',
   (context: RequestContext<Response>, request: StreamsHeartbeatRequest) => {
-    const fault = faultOf(context, request)
-    if (fault !== undefined) return { ...NOTHING, ...fault }
-    const later = context.later()
+    const fault = requestErrorOf(context, request)
+    if (fault !== undefined) return { ...EMPTY_RESPONSE, ...fault }
+    const later = context.defer()
     const call = { caller: callerOf(context), request }
     const { groupId } = request
     context.node.groups.submit(
@@ -31,17 +31,17 @@ export const streamsGroupHeartbeat = handle(
       groupId,
       call,
       ({ errorCode, response: result }) => {
-        if (result === null) return later.respond({ ...NOTHING, errorCode })
+        if (result === null) return later.respond({ ...EMPTY_RESPONSE, errorCode })
         const { response, missingTopics } = result
         const status = createStreamsTopics(context, missingTopics, response)
-        later.respond({ ...NOTHING, ...response, status })
+        later.respond({ ...EMPTY_RESPONSE, ...response, status })
       },
     )
     return later
   },
 )
 
-const NOTHING: Response = {
+const EMPTY_RESPONSE: Response = {
   throttleTimeMs: 0,
   errorCode: errors.NONE,
   memberId: '',
@@ -53,7 +53,7 @@ const NOTHING: Response = {
   endpointInformationEpoch: 0,
 }
 
-function faultOf(
+function requestErrorOf(
   context: RequestContext<Response>,
   request: StreamsHeartbeatRequest,
 ): Partial<GroupError> | undefined {

@@ -2,7 +2,7 @@
 import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-describe.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { DescribedStreamsGroup } from '../coordinator/group/messages.ts'
-import { blank } from '../coordinator/group/streams/describe.ts'
+import { emptyDescription } from '../coordinator/group/streams/describe.ts'
 import { describeOwnGroups } from './described-groups.ts'
 import { callerOf } from './group-caller.ts'
 import { handle } from './handler.ts'
@@ -19,7 +19,7 @@ export const streamsGroupDescribe = handle(StreamsGroupDescribe, '0-1', (context
   const caller = callerOf(context)
   return describeOwnGroups<DescribedStreamsGroup>(context, request, {
     isServed: servesStreamsGroups(node),
-    blank,
+    blank: emptyDescription,
     describe: (groupId, found) => {
       if (groupId === '') return found(errors.INVALID_GROUP_ID, null)
       const call = { caller, request: { groups: [groupId] } }

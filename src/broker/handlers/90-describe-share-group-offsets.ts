@@ -22,7 +22,7 @@ export const describeShareGroupOffsets = handle(
   DescribeShareGroupOffsets,
   '0-1',
   (context: Context, request) => {
-    const later = context.later()
+    const later = context.defer()
     gather<Group>(
       request.groups.map((group) => (described) => describeGroup(context, group, described)),
       (groups) => later.respond({ throttleTimeMs: 0, groups }),
@@ -50,7 +50,7 @@ function describeGroup(
     const operations = topics.map((topic) => (found: (topic: Topic) => void) => {
       if (authorize(context, 'DESCRIBE', 'TOPIC', topic.topicName)) {
         describeTopic(context, { groupId, ...topic }, found)
-      } else found(hidden(topic))
+      } else found(unauthorizedTopic(topic))
     })
     return gather<Topic>(operations, (all) =>
       done({ groupId, errorCode: errors.NONE, topics: all }),
@@ -132,7 +132,7 @@ function describeTopic(
   )
 }
 
-function hidden({ topicName, partitions }: Omit<RequestedTopic, 'groupId'>): Topic {
+function unauthorizedTopic({ topicName, partitions }: Omit<RequestedTopic, 'groupId'>): Topic {
   const why = {
     ...NO_OFFSET,
     errorCode: errors.TOPIC_AUTHORIZATION_FAILED,

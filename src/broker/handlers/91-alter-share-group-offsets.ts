@@ -22,8 +22,8 @@ export const alterShareGroupOffsets = handle(
       return rejected(errors.GROUP_AUTHORIZATION_FAILED)
     if (groupId === '') return rejected(errors.INVALID_GROUP_ID)
     const topics = splitTopics(context, 'READ', request.topics, ({ topicName }) => topicName)
-    const hidden = topics.rejected.map(hide)
-    const later = context.later()
+    const hidden = topics.rejected.map(unauthorizedTopic)
+    const later = context.defer()
     const caller = callerOf(context)
     const call = { caller, request: { groupId, topics: [...topics.allowed] } }
     node.groups.submit('share-offsets-alter', groupId, call, ({ errorCode, response: outcome }) => {
@@ -59,7 +59,10 @@ function rejected(errorCode: number): Response {
   return { throttleTimeMs: 0, errorCode, responses: [] }
 }
 
-function hide({ topicName, partitions }: RequestedTopic): Response['responses'][number] {
+function unauthorizedTopic({
+  topicName,
+  partitions,
+}: RequestedTopic): Response['responses'][number] {
   const why = {
     errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
     errorMessage: 'Topic authorization failed.',

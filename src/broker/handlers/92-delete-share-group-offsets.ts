@@ -29,7 +29,7 @@ export const deleteShareGroupOffsets = handle(
       errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
       errorMessage: 'Topic authorization failed.',
     }))
-    const later = context.later()
+    const later = context.defer()
     const caller = callerOf(context)
     const call = { caller, request: { groupId, topics: [...topics.allowed] } }
     node.groups.submit(

@@ -75,14 +75,14 @@ interface UnverifiedPartition {
 function partitionsToVerify(node: Node, write: TxnWrite): UnverifiedPartition[] {
   const found: UnverifiedPartition[] = []
   for (const { topic, index, baseSequence } of write.places) {
-    const partition = served(node, topic, index)
+    const partition = servedPartition(node, topic, index)
     if (partition === undefined || hasOpenTransaction(partition, write)) continue
     found.push({ partition, baseSequence })
   }
   return found
 }
 
-function served(node: Node, topic: string, index: number): Partition | undefined {
+function servedPartition(node: Node, topic: string, index: number): Partition | undefined {
   const partition = node.partitions.get(topic, index)
   return partition?.check(-1) === errors.NONE ? partition : undefined
 }
@@ -117,7 +117,7 @@ class PendingAdmission implements WaitingWrite {
    * value is undefined if this broker was not serving the partition.
    */
   readonly #leaderships = new Map<string, Leadership | undefined>()
-  #isOver = false
+  #isFinished = false
 
   constructor(node: Node, write: TxnWrite, onAdmitted: (admission: Admission) => void) {
     this.producerId = write.producerId
@@ -131,7 +131,7 @@ class PendingAdmission implements WaitingWrite {
   start(places: readonly UnverifiedPartition[]): void {
     const { transactionalId, producerId, producerEpoch } = this.#write
     for (const { topic, index } of this.#write.places) {
-      const partition = served(this.#node, topic, index)
+      const partition = servedPartition(this.#node, topic, index)
       const leadership = partition && { partition, leaderEpoch: partition.leaderEpoch }
       this.#leaderships.set(`${topic}-${index}`, leadership)
     }
@@ -139,7 +139,7 @@ class PendingAdmission implements WaitingWrite {
     for (const { partition, baseSequence } of places) {
       const logged = partition.log.producers.get(producerId)?.epoch ?? producerEpoch
       if (logged > producerEpoch) return this.fenced()
-      const check = this.#node.verifications.begin(partition, this, baseSequence)
+      const check = this.#node.verifications.start(partition, this, baseSequence)
       if (check === undefined) return this.fenced()
       this.#checks.set(partition.name, check)
     }
@@ -154,19 +154,19 @@ class PendingAdmission implements WaitingWrite {
   }
 
   fenced(): void {
-    if (this.#isOver) return
+    if (this.#isFinished) return
     this.#release()
     this.#admit(() => errors.INVALID_PRODUCER_EPOCH)
   }
 
   #onResponse(places: readonly UnverifiedPartition[], outcome: MarkerOutcome): void {
-    if (this.#isOver) return
+    if (this.#isFinished) return
     // If the producer's previous transaction ended in the meantime, the response is outdated,
     // because it may refer to that transaction. A transient coordinator error does not count as
     // outdated: it is returned to the producer, which backs off before it retries.
     const isOutdated = places.some(
       ({ partition: { name, topic, index } }) =>
-        !this.#node.verifications.holds(this.#checks.get(name)!) &&
+        !this.#node.verifications.isCurrent(this.#checks.get(name)!) &&
         !TRANSIENT_COORDINATOR_ERRORS.has(outcome(topic, index)),
     )
     this.#release()
@@ -177,7 +177,7 @@ class PendingAdmission implements WaitingWrite {
   }
 
   #release(): void {
-    this.#isOver = true
+    this.#isFinished = true
     for (const check of this.#checks.values()) {
       if (check !== undefined) this.#node.verifications.release(check, this)
     }
@@ -202,14 +202,14 @@ class PendingAdmission implements WaitingWrite {
    */
   #errorAfterWaiting(topic: string, index: number): number | undefined {
     const name = `${topic}-${index}`
-    const partition = served(this.#node, topic, index)
+    const partition = servedPartition(this.#node, topic, index)
     const before = this.#leaderships.get(name)
     const isSame = partition === before?.partition && partition?.leaderEpoch === before?.leaderEpoch
     if (partition === undefined || !isSame) {
       return topic === GROUP_METADATA_TOPIC ? errors.NOT_COORDINATOR : errors.NOT_LEADER_OR_FOLLOWER
     }
     const check = this.#checks.get(name)
-    if (check !== undefined && this.#node.verifications.holds(check)) return undefined
+    if (check !== undefined && this.#node.verifications.isCurrent(check)) return undefined
     if (hasOpenTransaction(partition, this.#write)) return undefined
     const loggedEpoch = partition.log.producers.get(this.producerId)?.epoch ?? this.epoch
     return loggedEpoch > this.epoch ? errors.INVALID_PRODUCER_EPOCH : errors.INVALID_TXN_STATE

@@ -6,11 +6,11 @@ import { errors } from '../../../protocol/errors.ts'
 import { validateBrokerConfigs } from '../../config/dynamic.ts'
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import type { Overrides } from '../../config/layers.ts'
-import { DELETE, listAfter, SET } from '../controller/configs.ts'
+import { DELETE, applyListOperation, SET } from '../controller/configs.ts'
 import type { ResponseTo, RequestTo } from '../controller/calls.ts'
 import { RESOURCE_BROKER } from '../controller/image.ts'
 import { alterLoggers } from './alter-logger.ts'
-import { sendToController, isDecidedElsewhere } from './send-to-controller.ts'
+import { sendToController, isHandledRemotely } from './send-to-controller.ts'
 import type { DeferredResponse, RequestContext } from './handler.ts'
 import { authorizeOnCluster } from './permissions.ts'
 
@@ -30,7 +30,7 @@ export function alterOnController<K extends Kind>(
   const faults = request.resources.map((resource) => certificateRejection(context, kind, resource))
   // The error message may quote a file, and only the controller knows whether this client is
   // authorized to see it.
-  const mayBeUnauthorized = context.permissions === null && isDecidedElsewhere(context)
+  const mayBeUnauthorized = context.permissions === null && isHandledRemotely(context)
   if (mayBeUnauthorized && faults.length === 1 && faults[0] !== undefined) {
     return reportIfAuthorized(context, kind, faults[0])
   }
@@ -54,7 +54,7 @@ export function alterOnController<K extends Kind>(
       }
     }
     if (isChecked) return undefined
-    return rejectionOf(resource, node.id) ?? ownRejection(context, kind, resource)
+    return rejectionOf(resource, node.id) ?? localConfigError(context, kind, resource)
   })
   const allowed = request.resources.filter((_, i) => ownResults[i] === undefined)
   const merged = ({ responses, ...response }: Response): Response => {
@@ -101,19 +101,19 @@ function certificateRejection(
   const isOwn = resourceType === RESOURCE_BROKER && resourceName === String(node.id)
   if (!isOwn || node.certificates === undefined) return undefined
   const layers = node.configLayers()
-  const isWhole = kind === 'alterConfigs'
-  const dropped = isWhole ? layers.brokerOverrides.keys() : []
+  const replacesAll = kind === 'alterConfigs'
+  const dropped = replacesAll ? layers.brokerOverrides.keys() : []
   const names = [...configs.map(({ name }) => name), ...dropped]
-  if (!node.certificates.concerns(names)) return undefined
+  if (!node.certificates.isAffectedBy(names)) return undefined
   const rejection = (errorCode: number, errorMessage: string | null): Result => {
     return { errorCode, errorMessage, resourceType, resourceName }
   }
-  const after = altered(isWhole ? new Map() : layers.brokerOverrides, configs)
+  const after = applyAlterations(replacesAll ? new Map() : layers.brokerOverrides, configs)
   const invalid = validateBrokerConfigs(layers, after, true)
   if (invalid === undefined && !authorizeOnCluster(context, 'ALTER_CONFIGS')) {
     return rejection(errors.CLUSTER_AUTHORIZATION_FAILED, null)
   }
-  const fault = invalid ?? node.certificates.changeFault(after, names)
+  const fault = invalid ?? node.certificates.validateChange(after, names)
   return fault === undefined ? undefined : rejection(errors.INVALID_REQUEST, fault)
 }
 
@@ -121,16 +121,19 @@ function certificateRejection(
  * Validates changes to this broker's configuration, because a controller on another node does not
  * know its static settings, such as log.dirs.
  */
-function ownRejection(
+function localConfigError(
   context: RequestContext<Response>,
   kind: Kind,
   { resourceType, resourceName, configs }: Resource,
 ): Result | undefined {
   const { node } = context
   const isOwn = resourceType === RESOURCE_BROKER && resourceName === String(node.id)
-  if (!isOwn || !isDecidedElsewhere(context)) return undefined
+  if (!isOwn || !isHandledRemotely(context)) return undefined
   const layers = node.configLayers()
-  const after = altered(kind === 'alterConfigs' ? new Map() : layers.brokerOverrides, configs)
+  const after = applyAlterations(
+    kind === 'alterConfigs' ? new Map() : layers.brokerOverrides,
+    configs,
+  )
   const errorMessage = validateBrokerConfigs(layers, after, true)
   if (errorMessage === undefined) return undefined
   return { errorCode: errors.INVALID_REQUEST, errorMessage, resourceType, resourceName }
@@ -140,7 +143,7 @@ function ownRejection(
  * Returns the overrides as they will be after the controller applies the change. Rejecting a
  * malformed change is left to the controller.
  */
-function altered(before: Overrides, configs: Resource['configs']): Overrides {
+function applyAlterations(before: Overrides, configs: Resource['configs']): Overrides {
   const after = new Map(before)
   for (const config of configs) {
     const { name, value } = config
@@ -149,7 +152,7 @@ function altered(before: Overrides, configs: Resource['configs']): Overrides {
     else if (operation === SET) after.set(name, value)
     else {
       const initial = brokerKey(withoutListenerPrefix(name))?.defaultValue
-      after.set(name, listAfter(before.get(name) ?? initial ?? '', operation, value))
+      after.set(name, applyListOperation(before.get(name) ?? initial ?? '', operation, value))
     }
   }
   return after

@@ -36,12 +36,12 @@ export function appendReplicated(
 
 class ReplicationWaiter implements AppendWaiter {
   readonly requiredOffset: number
-  #written: ((errorCode: number) => void) | undefined
+  #onWritten: ((errorCode: number) => void) | undefined
   readonly #cancel: () => void
 
   constructor(node: AppendNode, requiredOffset: number, written: (errorCode: number) => void) {
     this.requiredOffset = requiredOffset
-    this.#written = written
+    this.#onWritten = written
     const { clock, deadlines, config } = node
     const at = clock.monotonic() + config.get('request.timeout.ms')
     const timeout = deadlines.set(at, () => this.#complete(errors.REQUEST_TIMED_OUT))
@@ -49,7 +49,7 @@ class ReplicationWaiter implements AppendWaiter {
   }
 
   get isCompleted(): boolean {
-    return this.#written === undefined
+    return this.#onWritten === undefined
   }
 
   settled(_: Partition, errorCode: number): void {
@@ -58,8 +58,8 @@ class ReplicationWaiter implements AppendWaiter {
   }
 
   #complete(errorCode: number): void {
-    const written = this.#written
-    this.#written = undefined
+    const written = this.#onWritten
+    this.#onWritten = undefined
     written?.(errorCode)
   }
 }

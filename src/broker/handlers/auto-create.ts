@@ -90,7 +90,7 @@ function create(
       // Another request may have created the topic first.
       if (errorCode === 0 || errorCode === errors.TOPIC_ALREADY_EXISTS) continue
       if (NON_RETRIABLE_ERRORS.has(errorCode)) rejections.set(name, errorCode)
-      node.notices.once(
+      node.notices.logOnce(
         `failed to create topic ${name} automatically: ${errorMessage ?? errorName(errorCode)}`,
       )
     }

@@ -53,8 +53,8 @@ export function handleLocally<Kind extends CallKind, Response>(
   kind: Kind,
   request: RequestTo<Kind>,
 ): DeferredResponse<Response> {
-  const later = context.later()
-  context.node.metadata.callHere(kind, request, (response) => {
+  const later = context.defer()
+  context.node.metadata.callLocally(kind, request, (response) => {
     if (!('rejected' in response)) return later.respond(response as Response)
     const why = { errorCode: response.rejected, errorMessage: null }
     later.respond(CALLS[kind].reject(request, why, context.version) as Response)

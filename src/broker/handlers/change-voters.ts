@@ -21,19 +21,21 @@ function changeVoters<Response>(
   kind: Kind,
   request: RequestTo<Kind>,
 ): DeferredResponse<Response> {
-  const later = context.later()
-  const tell = (response: { readonly errorCode: number; readonly errorMessage: string | null }) =>
-    later.respond({ throttleTimeMs: 0, ...response } as Response)
+  const later = context.defer()
+  const sendResult = (response: {
+    readonly errorCode: number
+    readonly errorMessage: string | null
+  }) => later.respond({ throttleTimeMs: 0, ...response } as Response)
   const { metadata, quorum } = context.node
   const isController = context.node.isControllerListener(context.connection.listenerName)
   const isHere = isController || metadata.isActive()
-  if (isHere && !mayCall(context, kind)) tell(CLUSTER_UNAUTHORIZED)
-  else if (isHere) quorum.changes[kind](request as never, tell)
+  if (isHere && !mayCall(context, kind)) sendResult(CLUSTER_UNAUTHORIZED)
+  else if (isHere) quorum.changes[kind](request as never, sendResult)
   else {
     metadata.changeVoters(kind, request, requesterOf(context), (response) => {
-      if (!('rejected' in response)) tell(response)
-      else if (response.rejected === errors.UNSUPPORTED_VERSION) tell(TOO_NEW)
-      else tell({ ...TIMED_OUT, errorCode: errors.REQUEST_TIMED_OUT })
+      if (!('rejected' in response)) sendResult(response)
+      else if (response.rejected === errors.UNSUPPORTED_VERSION) sendResult(TOO_NEW)
+      else sendResult({ ...TIMED_OUT, errorCode: errors.REQUEST_TIMED_OUT })
     })
   }
   return later

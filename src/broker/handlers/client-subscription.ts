@@ -46,7 +46,7 @@ export function subscriptionOf(
   const names = [...image.configNames(RESOURCE_CLIENT_METRICS)]
   const fitting = names
     .map((name) => valuesOf(image, name))
-    .filter(({ match }) => fits(match, instanceId, client))
+    .filter(({ match }) => matchesPatterns(match, instanceId, client))
   const wanted = new Set(fitting.flatMap(({ metrics }) => metrics))
   const metrics = names.length === 0 || wanted.has(ALL) ? [ALL] : [...wanted].toSorted()
   const intervalMs =
@@ -79,7 +79,7 @@ function valuesOf(image: MetadataImage, name: string): Values {
   return { metrics: list('metrics'), match: list('match'), intervalMs }
 }
 
-function fits(
+function matchesPatterns(
   patterns: readonly string[],
   instanceId: string,
   { clientId, softwareName, softwareVersion, socket }: Parameters<typeof subscriptionOf>[2],

@@ -12,7 +12,7 @@ interface CommittedTopic {
   readonly partitions: readonly { readonly partitionIndex: number }[]
 }
 
-export interface SortedTopics<Topic> {
+export interface ClassifiedTopics<Topic> {
   readonly valid: readonly Topic[]
   readonly rejected: readonly OffsetCommitResponseTopic[]
 }
@@ -21,11 +21,11 @@ export interface SortedTopics<Topic> {
  * Splits the topics into valid and rejected ones. A topic may be in both lists, with different
  * partitions. A client without READ permission cannot learn whether a topic name exists.
  */
-export function sortTopics<Topic extends CommittedTopic>(
+export function classifyTopics<Topic extends CommittedTopic>(
   image: MetadataImage,
   topics: readonly Topic[],
   request: { readonly byId: boolean; readonly by: Requester },
-): SortedTopics<Topic> {
+): ClassifiedTopics<Topic> {
   const { byId, by } = request
   const valid: Topic[] = []
   const rejected: OffsetCommitResponseTopic[] = []

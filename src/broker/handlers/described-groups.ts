@@ -19,12 +19,12 @@ interface Described<Group> {
 }
 
 /** `group` is null if the coordinator returned no description. */
-type Found<Group> = (errorCode: number, group: Group | null) => void
+type DescribeCallback<Group> = (errorCode: number, group: Group | null) => void
 
 interface GroupProtocol<Group> {
   readonly isServed: boolean
   blank(groupId: string): Group
-  describe(groupId: string, found: Found<Group>): void
+  describe(groupId: string, found: DescribeCallback<Group>): void
   topicsOf(group: Group): readonly string[]
 }
 
@@ -55,7 +55,8 @@ export function describeOwnGroups<Group extends Description>(
       [...new Set(protocol.topicsOf(group))].every((topic) =>
         isAuthorized(context, 'DESCRIBE', 'TOPIC', topic),
       )
-    if (!isVisible) return reject(groupId, errors.TOPIC_AUTHORIZATION_FAILED, HIDDEN)
+    if (!isVisible)
+      return reject(groupId, errors.TOPIC_AUTHORIZATION_FAILED, UNAUTHORIZED_TOPICS_MESSAGE)
     if (!request.includeAuthorizedOperations) return group
     return { ...group, authorizedOperations: operationsOn(context, 'GROUP', groupId) }
   }
@@ -63,7 +64,7 @@ export function describeOwnGroups<Group extends Description>(
   const rejected = groupIds
     .filter((groupId) => !isAllowed(groupId))
     .map((groupId) => reject(groupId, errors.GROUP_AUTHORIZATION_FAILED))
-  const later = context.later()
+  const later = context.defer()
   gather<Group>(
     groupIds.filter(isAllowed).map((groupId) => (found) => {
       protocol.describe(groupId, (errorCode, group) => found(group ?? reject(groupId, errorCode)))
@@ -73,4 +74,5 @@ export function describeOwnGroups<Group extends Description>(
   return later
 }
 
-const HIDDEN = 'The group has topics that the client is not authorized to describe.'
+const UNAUTHORIZED_TOPICS_MESSAGE =
+  'The group has topics that the client is not authorized to describe.'

@@ -17,7 +17,7 @@ import { Writer } from '../../../protocol/wire/writer.ts'
 import type { Permissions } from '../controller/authorizer.ts'
 import type { RequestStats } from '../../net/request-stats.ts'
 import type { Client } from '../controller/envelope.ts'
-import type { Connection, Started } from '../../net/connection.ts'
+import type { Connection, StartResult } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import type { ResponseSlot } from '../../net/response-slot.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
@@ -34,7 +34,7 @@ import type { Node } from './node.ts'
 import type { RequestObserver } from './observer.ts'
 import { capOn, type ReleaseCap } from './release-cap.ts'
 import { removedVersionHandlers } from './removed-versions.ts'
-import { failureInPlaceOf } from './error-response.ts'
+import { fallbackErrorResponse } from './error-response.ts'
 
 export interface RequestTrace {
   /** Called for each request, because the log level can change while the node runs. */
@@ -81,7 +81,7 @@ export class RequestDispatcher implements InterceptorSlot {
   /** Handlers by listener name, then by API key. */
   readonly #tables = new Map<string, readonly (Handler | undefined)[]>()
   /** The handlers of removed versions, by API key and then by version. */
-  readonly #removed: (readonly Handler[] | undefined)[] = []
+  readonly #removedVersionHandlers: (readonly Handler[] | undefined)[] = []
   readonly #trace: RequestTrace
   /**
    * The header and the reader are reused for every request, so nothing may keep a reference to
@@ -115,7 +115,7 @@ export class RequestDispatcher implements InterceptorSlot {
    * Starts the request in frame[start..end). Throws MalformedFrame for invalid bytes, which closes
    * the connection.
    */
-  start(slot: ResponseSlot<Connection>, frame: Buffer, start: number, end: number): Started {
+  start(slot: ResponseSlot<Connection>, frame: Buffer, start: number, end: number): StartResult {
     const { connection } = slot
     const { session } = connection
     if (session !== null && session.takesBareTokens) {
@@ -139,7 +139,9 @@ export class RequestDispatcher implements InterceptorSlot {
       // are checked for only here, which keeps the check off the normal path.
       const cap = capOn(this.#node, connection)
       handler =
-        cap === null ? this.#uncapped(connection, header) : this.#older(cap, handler, header)
+        cap === null
+          ? this.#uncappedHandler(connection, header)
+          : this.#handlerForVersion(cap, handler, header)
       if (!supports(handler, header.apiVersion)) {
         return this.#unsupported(slot, header, handler, rejection === undefined)
       }
@@ -165,14 +167,19 @@ export class RequestDispatcher implements InterceptorSlot {
     return pending.serve(request)
   }
 
-  #uncapped({ listenerName }: Connection, { apiKey }: ReusedHead): Handler | undefined {
+  #uncappedHandler({ listenerName }: Connection, { apiKey }: ReusedHead): Handler | undefined {
     return this.#node.handlersOn(listenerName).find(({ api }) => api.key === apiKey)
   }
 
   /** Returns the handler of a removed version that the release serves, or else `handler`. */
-  #older(cap: ReleaseCap, handler: Handler | undefined, header: ReusedHead): Handler | undefined {
+  #handlerForVersion(
+    cap: ReleaseCap,
+    handler: Handler | undefined,
+    header: ReusedHead,
+  ): Handler | undefined {
     if (handler === undefined || !cap.servesRemovedVersions(handler.api)) return handler
-    const removed = (this.#removed[header.apiKey] ??= removedVersionHandlers(handler))
+    const removed = (this.#removedVersionHandlers[header.apiKey] ??=
+      removedVersionHandlers(handler))
     return removed[header.apiVersion] ?? handler
   }
 
@@ -182,7 +189,7 @@ export class RequestDispatcher implements InterceptorSlot {
     header: ReusedHead,
     handler: Handler | undefined,
     mayRespond: boolean,
-  ): Started {
+  ): StartResult {
     const cap = capOn(this.#node, slot.connection)
     const setting = cap === null ? '' : ` with samsa.like=${cap.release}`
     if (handler === undefined) {
@@ -208,7 +215,7 @@ export class RequestDispatcher implements InterceptorSlot {
     }
     const response = unsupportedVersion([handler])
     encode(handler, 0, header.correlationId, response)
-    fill(slot, undefined)
+    fillSlot(slot, undefined)
     return 'responded'
   }
 }
@@ -275,7 +282,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   count(telemetry: Telemetry, request: unknown): void {
     const { api } = this.#handler
     this.#stats = telemetry.recordRequest(this.connection, api)
-    if (this.#stats.begin()) this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
+    if (this.#stats.countRequest())
+      this.#timing = { startedAt: this.node.clock.monotonic(), workMs: -1 }
     // Do not keep Produce and Fetch requests. Their responses name every topic, and records would
     // hold on to memory.
     if (api.key > FETCH_KEY) this.#request = request
@@ -294,11 +302,11 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     if (this.meter !== null) this.#isOrderFixed = false
   }
 
-  serve(request: unknown): Started {
+  serve(request: unknown): StartResult {
     const result = this.#handler.serve(this, request)
     if (this.#timing !== null) this.#timing.workMs = this.#elapsed(this.#timing)
     if (result === this) {
-      this.meter?.waits()
+      this.meter?.pauseTiming()
       if (this.#state === 'done') return 'responded'
       return this.#isOrderFixed ? 'pending-order-fixed' : 'pending'
     }
@@ -310,7 +318,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * Like `serve`, but first passes the request to the interceptor. The interceptor may change or
    * reject the request, and may change, delay or drop the response.
    */
-  intercept(interceptor: Interceptor, request: unknown): Started {
+  intercept(interceptor: Interceptor, request: unknown): StartResult {
     const { node, clientId, connection } = this
     const intervention = interceptor.arrived({
       api: this.#handler.api,
@@ -326,14 +334,16 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     const rejection = intervention?.reject
     if (rejection === undefined) return this.serve(request)
     if (rejection === 'hang')
-      this.#hold(Infinity, () => this.close('a fault injection rule made the request hang'))
+      this.#delayResponse(Infinity, () =>
+        this.close('a fault injection rule made the request hang'),
+      )
     else if (rejection === 'disconnect')
       this.close('a fault injection rule disconnected the client')
     else this.respond(rejection.response)
     return this.#state === 'done' ? 'responded' : 'pending'
   }
 
-  later(order?: 'effects to come'): DeferredResponse<unknown> {
+  defer(order?: 'effects to come'): DeferredResponse<unknown> {
     this.#state = 'waiting'
     if (order !== undefined) this.#isOrderFixed = false
     return this
@@ -354,11 +364,11 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
       this.#whenSent?.()
       this.close('a fault injection rule dropped the response')
     } else if (delayMs === undefined) this.#send(changed)
-    else this.#hold(delayMs, () => this.#send(changed))
+    else this.#delayResponse(delayMs, () => this.#send(changed))
   }
 
   /** Delays the response for `delayMs`, or until the broker shuts down. */
-  #hold(delayMs: number, release: () => void): void {
+  #delayResponse(delayMs: number, release: () => void): void {
     const { deadlines, clock, parked } = this.node
     this.#state = 'held'
     const due = deadlines.set(clock.monotonic() + delayMs, () => held.stop())
@@ -380,9 +390,9 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
 
   #send(result: unknown): void {
     this.#state = 'done'
-    let response = this.meter === null ? result : this.#throttled(this.meter, result)
+    let response = this.meter === null ? result : this.#applyThrottle(this.meter, result)
     try {
-      response = this.#encoded(response)
+      response = this.#encodeResponse(response)
     } catch (error) {
       // Do not throw to the caller, which may be completing other requests in the same tick.
       this.node.unexpected(error)
@@ -392,11 +402,11 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
       return
     }
     if (this.#stats !== null)
-      this.#recordResponse(this.#stats, response, out.errorCodes !== errors.NONE)
+      this.#recordResponse(this.#stats, response, responseWriter.errorCodes !== errors.NONE)
     if (this.#isObserved)
       this.node.observer?.responded(this, this.#handler.api, this.#request, response)
-    fill(this.#slot, this.#whenSent)
-    this.meter?.written()
+    fillSlot(this.#slot, this.#whenSent)
+    this.meter?.recordWriteTime()
     if (this.#traced !== null) this.#writeTrace(this.#traced, outcomeOf(response))
     this.node.scheduler.schedule()
   }
@@ -406,14 +416,14 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * response, because closing the connection would also fail its other requests, which may come
    * from another node.
    */
-  #encoded(response: unknown): unknown {
+  #encodeResponse(response: unknown): unknown {
     const version = this.#sentVersion
     try {
       encode(this.#handler, version, this.#correlationId, response)
       return response
     } catch (error) {
       this.node.unexpected(error)
-      const failure = failureInPlaceOf(this.#handler.api, version, response)
+      const failure = fallbackErrorResponse(this.#handler.api, version, response)
       encode(this.#handler, version, this.#correlationId, failure)
       return failure
     }
@@ -426,7 +436,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   #recordResponse(stats: RequestStats, response: unknown, isRejected: boolean): void {
     if (this.#timing !== null) {
       const ms = this.#elapsed(this.#timing)
-      stats.took(ms, this.#timing.workMs === -1 ? ms : this.#timing.workMs)
+      stats.recordLatency(ms, this.#timing.workMs === -1 ? ms : this.#timing.workMs)
     }
     if (!isRejected) return
     stats.rejected++
@@ -443,8 +453,8 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * Adds the throttle time to the response, and starts no further request from the connection for
    * that long.
    */
-  #throttled(meter: RequestMeter, result: unknown): unknown {
-    const response = meter.tell(result) as { readonly throttleTimeMs?: number }
+  #applyThrottle(meter: RequestMeter, result: unknown): unknown {
+    const response = meter.setThrottleTime(result) as { readonly throttleTimeMs?: number }
     if ((response.throttleTimeMs ?? 0) > 0) this.connection.throttle(response.throttleTimeMs!)
     return response
   }
@@ -483,31 +493,31 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
   }
 }
 
-/** Holds the most recently encoded response until `fill` takes it. */
-const out = new Writer()
+/** Holds the most recently encoded response until `fillSlot` takes it. */
+const responseWriter = new Writer()
 
 function encode(handler: Handler, version: number, correlationId: number, response: unknown): void {
   const api = handler.encoding
-  out.reset()
-  out.errorCodes = errors.NONE
-  const mark = beginFrame(out)
-  writeResponseHeader(out, responseHeaderVersion(api.key, version), correlationId)
+  responseWriter.reset()
+  responseWriter.errorCodes = errors.NONE
+  const mark = beginFrame(responseWriter)
+  writeResponseHeader(responseWriter, responseHeaderVersion(api.key, version), correlationId)
   // The handler's own signature checks the response type. The dispatcher treats it as unknown.
-  writer(api.response, version)(out, response as never)
-  endFrame(out, mark)
+  writer(api.response, version)(responseWriter, response as never)
+  endFrame(responseWriter, mark)
 }
 
-function fill(slot: ResponseSlot<Connection>, whenSent: (() => void) | undefined): void {
-  const from = out.takeRange()
-  if (from >= 0) slot.fillRange(out.buffer, from, out.position, whenSent)
-  else slot.fill(out.take(), whenSent)
+function fillSlot(slot: ResponseSlot<Connection>, whenSent: (() => void) | undefined): void {
+  const from = responseWriter.takeRange()
+  if (from >= 0) slot.fillRange(responseWriter.buffer, from, responseWriter.position, whenSent)
+  else slot.fill(responseWriter.take(), whenSent)
 }
 
 function supports(handler: Handler | undefined, version: number): handler is Handler {
   return handler !== undefined && version >= handler.min && version <= handler.max
 }
 
-function reject(slot: ResponseSlot<Connection>, why: string): Started {
+function reject(slot: ResponseSlot<Connection>, why: string): StartResult {
   slot.closeConnection(why)
   return 'responded'
 }

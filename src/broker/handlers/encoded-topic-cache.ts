@@ -63,7 +63,7 @@ export class EncodedTopicCache {
     const key = `${requested.version} ${requested.cacheKey}`
     const before = this.#entries.get(key)
     if (before?.image === requested.image) return before
-    const now = encode(requested, before ?? NOTHING)
+    const now = encode(requested, before ?? EMPTY_ENTRY)
     this.#entries.delete(key)
     this.#entries.set(key, now)
     if (this.#entries.size > MAX_ENTRIES) this.#entries.delete(this.#entries.keys().next().value!)
@@ -71,7 +71,7 @@ export class EncodedTopicCache {
   }
 }
 
-const NOTHING = { topics: [], ends: [], bytes: Buffer.alloc(0) } as const
+const EMPTY_ENTRY = { topics: [], ends: [], bytes: Buffer.alloc(0) } as const
 
 /** A contiguous byte range from either the previous encoding or the new one. */
 interface Run {
@@ -87,7 +87,7 @@ function encode(
   const topics = Array.from(image.topicsByName.values())
   const write = writer(MetadataTopic, version)
   const fresh = new Writer(4096)
-  const search = new Search(before.topics)
+  const search = new TopicFinder(before.topics)
   const ends: number[] = []
   const runs: Run[] = []
   let bytes = 0
@@ -122,7 +122,7 @@ function join(runs: readonly Run[], old: Buffer, fresh: Buffer, bytes: number): 
  * same order: new topics come last, and the others keep their positions. If the order differs, some
  * topics are not found and are encoded again.
  */
-class Search {
+class TopicFinder {
   readonly #topics: readonly TopicImage[]
   #next = 0
   /**

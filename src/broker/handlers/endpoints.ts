@@ -112,7 +112,7 @@ function ownAddress(
   const altered = alteredAddress(node.configLayers(), connection.listenerName)
   if (altered !== undefined) return altered
   if (!node.advertisesConnectionAddress(connection.listenerName)) return registered
-  const local = usedAddress(connection)
+  const local = connectedAddress(connection)
   const host = node.config.get('samsa.container.host')
   if (host !== null) {
     return isFromHost(connection, host) ? { host: 'localhost', port: local.port } : local
@@ -141,7 +141,7 @@ function withoutMapping(host: string): string {
  * Returns the address that the client connected to. Loopback is always reported as IPv4, because
  * clients that resolve localhost to ::1 may not support IPv6.
  */
-function usedAddress(connection: Connection): { host: string; port: number } {
+function connectedAddress(connection: Connection): { host: string; port: number } {
   const { host, port } = connection.socket.local
   const plain = withoutMapping(host)
   const loopback = plain === '::1' || plain.startsWith('127.')

@@ -12,17 +12,17 @@ type Fields = Readonly<Record<string, unknown>>
  * The fields that identify an element of a response, each with the names that it may have in
  * requests.
  */
-const NAMING: ReadonlyMap<string, readonly string[]> = new Map([
-  ...alike('name', 'topic', 'topicName', 'user', 'feature'),
-  ...alike('partitionIndex', 'partition', 'index', 'partitionId'),
-  ...['topicId', 'groupId', 'key', 'transactionalId'].flatMap((name) => alike(name)),
-  ...['resourceType', 'resourceName', 'entity'].flatMap((name) => alike(name)),
+const IDENTIFYING_FIELDS: ReadonlyMap<string, readonly string[]> = new Map([
+  ...synonyms('name', 'topic', 'topicName', 'user', 'feature'),
+  ...synonyms('partitionIndex', 'partition', 'index', 'partitionId'),
+  ...['topicId', 'groupId', 'key', 'transactionalId'].flatMap((name) => synonyms(name)),
+  ...['resourceType', 'resourceName', 'entity'].flatMap((name) => synonyms(name)),
 ])
 
 /**
  * Up to the given version, these responses repeat the top-level error for each item in the request.
  */
-const REPEATING: ReadonlyMap<string, number> = new Map([
+const PER_ITEM_ERROR_VERSIONS: ReadonlyMap<string, number> = new Map([
   ['Fetch', 12],
   ['Metadata', Infinity],
   ['ElectLeaders', Infinity],
@@ -33,7 +33,7 @@ const REPEATING: ReadonlyMap<string, number> = new Map([
  * Extracts the items for APIs whose response list does not correspond to a single list in the
  * request.
  */
-const LISTED: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new Map([
+const ITEM_EXTRACTORS: ReadonlyMap<string, (request: Fields) => readonly unknown[]> = new Map([
   [
     'AlterReplicaLogDirs',
     (request) => listIn(request, 'dirs').flatMap((dir) => listIn(dir as Fields, 'topics')),
@@ -53,7 +53,7 @@ export function errorResponseFor(
   request: unknown,
   why: RequestError,
 ): Fields {
-  const results = LISTED.get(api.name)?.(request as Fields)
+  const results = ITEM_EXTRACTORS.get(api.name)?.(request as Fields)
   return rejectionOf(api, version, results === undefined ? request : { results }, why)
 }
 
@@ -62,16 +62,18 @@ export function errorResponseFor(
  * top level or for each item. The request is no longer available by then, but the response names
  * the same items.
  */
-export function failureInPlaceOf(api: Api, version: number, response: unknown): Fields {
+export function fallbackErrorResponse(api: Api, version: number, response: unknown): Fields {
   return rejectionOf(api, version, response, FAILED)
 }
 
 function rejectionOf(api: Api, version: number, subject: unknown, why: RequestError): Fields {
-  const repeats = version <= (REPEATING.get(api.name) ?? -1)
+  const repeats = version <= (PER_ITEM_ERROR_VERSIONS.get(api.name) ?? -1)
   const respond = (struct: Kind, request: unknown): Fields => {
     const members = struct.members()!.filter((member) => isPresent(member, version))
     // A list of plain names or numbers gets one response element for each.
-    const named = isStruct(request) ? undefined : members.find(({ name }) => NAMING.has(name))
+    const named = isStruct(request)
+      ? undefined
+      : members.find(({ name }) => IDENTIFYING_FIELDS.has(name))
     const fields = isStruct(request) ? request : { [named?.name ?? '']: request }
     const hasOwnErrorCode = !repeats && members.some(({ name }) => name === 'errorCode')
     const values = members.map(
@@ -86,7 +88,7 @@ function rejectionOf(api: Api, version: number, subject: unknown, why: RequestEr
     if (!hasOwnErrorCode && Array.isArray(kind.zero()) && hasErrors(kind, version)) {
       return listIn(request, name).map((element) => respond(kind, element))
     }
-    const given = NAMING.get(name)?.map((one) => request[one])
+    const given = IDENTIFYING_FIELDS.get(name)?.map((one) => request[one])
     const same = given?.find((value) => value !== null && typeof value === typeof kind.zero())
     if (same !== undefined) return same
     if (member.default !== undefined) return member.default
@@ -95,7 +97,7 @@ function rejectionOf(api: Api, version: number, subject: unknown, why: RequestEr
   return respond(api.response.kind, subject)
 }
 
-function alike(...names: readonly string[]): [string, readonly string[]][] {
+function synonyms(...names: readonly string[]): [string, readonly string[]][] {
   return names.map((name) => [name, [name, ...names]])
 }
 

@@ -3,13 +3,13 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { inVersion } from './quorum-response.ts'
+import { adaptToVersion } from './quorum-response.ts'
 import { isNode } from './permissions.ts'
 
 type Request = RequestOf<typeof Fetch>
 type Response = ResponseDraft<typeof Fetch>
 
-const WITH_ENDPOINTS = 16
+const NODE_ENDPOINTS_VERSION = 16
 
 export const fetchMetadata = handle(
   Fetch,
@@ -18,10 +18,10 @@ export const fetchMetadata = handle(
     if (!isNode(context)) {
       return { throttleTimeMs: 0, errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, responses: [] }
     }
-    const later = context.later()
+    const later = context.defer()
     context.node.quorum.fetch(request, (response, release) => {
       if (release !== undefined) context.whenSent(release)
-      later.respond(inVersion(response, context.version, WITH_ENDPOINTS))
+      later.respond(adaptToVersion(response, context.version, NODE_ENDPOINTS_VERSION))
     })
     return later
   },

@@ -4,13 +4,13 @@
 import { assert } from '../../../base/assert.ts'
 
 /** Maps a view of the original frame to the same bytes in the copy. */
-export type Copied = (view: Buffer) => Buffer
+export type ViewMapper = (view: Buffer) => Buffer
 
 /**
  * Copies the range of one frame that covers all the given views. Returns a function that maps each
  * view to the same bytes in the copy.
  */
-export function copyOf(views: Iterable<Buffer>): Copied {
+export function copyOf(views: Iterable<Buffer>): ViewMapper {
   let frame: ArrayBufferLike | undefined
   let from = Infinity
   let to = 0

@@ -32,7 +32,7 @@ export interface RequestContext<Response> {
    * calls return the same object. With 'effects to come', the next request waits for this response
    * even if the handler has `orderIsFixed`.
    */
-  later(order?: 'effects to come'): DeferredResponse<Response>
+  defer(order?: 'effects to come'): DeferredResponse<Response>
   /** Runs `release` when the response's buffers have been sent or discarded. */
   whenSent(release: () => void): void
 }

@@ -8,7 +8,7 @@ import type { DeferredResponse, RequestContext } from './handler.ts'
 type Response = ResponseDraft<typeof DescribeConfigs>
 
 /** A string holds at most 32,767 bytes, and a code point takes up to four. */
-const PIECE = /.{1,8000}/gsu
+const CHUNK_PATTERN = /.{1,8000}/gsu
 
 /** Returns undefined if the request is not an inquiry, or if this broker takes none. */
 export function serveInquiry(
@@ -21,9 +21,9 @@ export function serveInquiry(
   if (resourceType !== INQUIRY_RESOURCE_TYPE || !resourceName.startsWith(INQUIRY_PREFIX)) {
     return undefined
   }
-  const later = context.later()
+  const later = context.defer()
   const respond = (errorCode: number, text: string): void => {
-    const configs = Array.from(text.matchAll(PIECE), ([value], i) => {
+    const configs = Array.from(text.matchAll(CHUNK_PATTERN), ([value], i) => {
       const unused = { readOnly: true, isSensitive: false, synonyms: [], documentation: null }
       return { name: String(i), value, ...unused }
     })

@@ -1,7 +1,7 @@
 // Helpers shared by SaslHandshake and SaslAuthenticate, and handling of the raw SASL tokens that
 // follow SaslHandshake version 0.
 import { errors } from '../../../protocol/errors.ts'
-import type { Connection, Started } from '../../net/connection.ts'
+import type { Connection, StartResult } from '../../net/connection.ts'
 import type { ResponseSlot } from '../../net/response-slot.ts'
 import type { Handler, DeferredResponse, RequestContext } from './handler.ts'
 import type { Node } from './node.ts'
@@ -40,7 +40,7 @@ export function rejectDuringAuthentication({ api, encoding, min, max }: Handler)
     const { node, connection, version } = context
     const reason = `the client sent a ${api.name} request before SASL authentication was complete`
     connection.session!.fail(reason)
-    const later = context.later()
+    const later = context.defer()
     if ((request as { readonly acks?: number }).acks === 0) {
       afterDelay(node, () => later.close(reason))
       return later
@@ -60,7 +60,7 @@ export function handleRawSaslToken(
   node: Node,
   slot: ResponseSlot<Connection>,
   token: Uint8Array,
-): Started {
+): StartResult {
   const { connection } = slot
   let hasResponse = false
   connection.session!.authenticate(Uint8Array.from(token), (outcome) => {

@@ -88,16 +88,16 @@ export interface ShareStateClient {
 /** The keystores and truststores that this node uses in TLS handshakes. */
 export interface Certificates {
   /** Called with the configuration of each published image. */
-  follow(layers: ConfigLayers): void
+  applyConfig(layers: ConfigLayers): void
   /** Calls the callback with a TLS listener's current settings, and again after each change. */
   watch(listener: string, renew: (tls: ServerTls) => void): void
   /** Whether any of these configuration keys affects TLS on a listener that this node uses. */
-  concerns(names: readonly string[]): boolean
+  isAffectedBy(names: readonly string[]): boolean
   /**
    * Returns an error message if the node cannot use `after` as its dynamic configuration. `names`
    * are the keys that the request alters. Reads the keystore and truststore files.
    */
-  changeFault(after: Overrides, names: readonly string[]): string | undefined
+  validateChange(after: Overrides, names: readonly string[]): string | undefined
 }
 
 export interface Node {
@@ -155,7 +155,7 @@ export interface Node {
       by?: Caller,
     ): void
     /** Like `call`, but fails with NOT_CONTROLLER if this node is not the active controller. */
-    callHere<Kind extends CallKind>(
+    callLocally<Kind extends CallKind>(
       kind: Kind,
       request: RequestTo<Kind>,
       respond: (response: ResponseTo<Kind> | { readonly rejected: number }) => void,

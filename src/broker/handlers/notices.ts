@@ -22,7 +22,7 @@ export class Notices {
   }
 
   /** Logs the line unless it was logged before or MAX_REMEMBERED lines have been logged. */
-  once(line: string): void {
+  logOnce(line: string): void {
     if (this.#logged.has(line) || this.#logged.size >= MAX_REMEMBERED) return
     this.#logged.add(line)
     this.#warn(line)
@@ -33,7 +33,7 @@ export class Notices {
    * registered one. The client may be unable to reach it.
    */
   warnOfAdvertisedAddress({ socket }: Connection, advertised: EndpointImage): void {
-    this.once(
+    this.logOnce(
       `advertising ${socket.local.host}:${advertised.port} to client ${socket.remote.host}, ` +
         'because its connection arrived at that address. Set advertised.listeners if the ' +
         'client cannot reach it.',

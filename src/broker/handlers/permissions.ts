@@ -55,7 +55,7 @@ export function isAuthorizedOnCluster(by: Requester, operation: Operation): bool
 export function isNode(context: RequestContext<never>): boolean {
   if (authorizeOnCluster(context, 'CLUSTER_ACTION')) return true
   const name = nameOf(context.client.principal)
-  context.node.notices.once(
+  context.node.notices.logOnce(
     `denied an inter-node request from ${name}, which lacks the ClusterAction permission. ` +
       'If this principal belongs to a broker or controller, add it to super.users on this ' +
       'node.',
@@ -64,7 +64,10 @@ export function isNode(context: RequestContext<never>): boolean {
 }
 
 /** The quorum's response to a sender that lacks CLUSTER_ACTION permission. */
-export const NODES_ONLY = { errorCode: errors.CLUSTER_AUTHORIZATION_FAILED, topics: [] } as const
+export const CLUSTER_ACTION_DENIED = {
+  errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
+  topics: [],
+} as const
 
 /**
  * Whether the operation is allowed on at least one resource of this type, even one that does not

@@ -10,7 +10,7 @@ export interface ProducerIdBlock {
 
 type ProducerIdResult = number | { readonly errorCode: number }
 
-type Waiting = (id: ProducerIdResult) => void
+type ProducerIdCallback = (id: ProducerIdResult) => void
 
 /** The maximum number of requests that may wait for a new block. */
 const MAX_WAITING = 10_000
@@ -20,7 +20,7 @@ export class ProducerIds {
   #next = 0
   #end = 0
   #state: 'idle' | 'allocating' = 'idle'
-  #waiting: Waiting[] = []
+  #waiters: ProducerIdCallback[] = []
 
   constructor(allocate: (done: (block: ProducerIdBlock | { errorCode: number }) => void) => void) {
     this.#allocate = allocate
@@ -30,16 +30,16 @@ export class ProducerIds {
    * Calls the callback with a new ID or an error code. The call is synchronous while the current
    * block lasts.
    */
-  next(give: Waiting): void {
+  next(give: ProducerIdCallback): void {
     if (this.#next < this.#end) {
       give(this.#next++)
       return
     }
-    if (this.#waiting.length >= MAX_WAITING) {
+    if (this.#waiters.length >= MAX_WAITING) {
       give({ errorCode: errors.COORDINATOR_LOAD_IN_PROGRESS })
       return
     }
-    this.#waiting.push(give)
+    this.#waiters.push(give)
     if (this.#state === 'idle') this.#refill()
   }
 
@@ -47,8 +47,8 @@ export class ProducerIds {
     this.#state = 'allocating'
     this.#allocate((block) => {
       this.#state = 'idle'
-      const waiting = this.#waiting
-      this.#waiting = []
+      const waiting = this.#waiters
+      this.#waiters = []
       if ('errorCode' in block) {
         for (const give of waiting) give(block)
         return

@@ -5,7 +5,7 @@
  * Removes the endpoints if `version` is below `since`, the first version of the API that has the
  * field.
  */
-export function inVersion<Response extends { readonly nodeEndpoints?: unknown }>(
+export function adaptToVersion<Response extends { readonly nodeEndpoints?: unknown }>(
   response: Response,
   version: number,
   since = 1,

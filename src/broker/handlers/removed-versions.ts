@@ -9,7 +9,7 @@ import { removedVersionsOf } from '../../../protocol/removed-versions.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Log } from '../../../storage/log/log.ts'
 import { CONSUMER, EARLIEST, LATEST, partitionToList } from './02-list-offsets.ts'
-import { rejectTopic, sortTopics } from './committed-topics.ts'
+import { rejectTopic, classifyTopics } from './committed-topics.ts'
 import type { Handler, RequestContext } from './handler.ts'
 import { authorize, splitTopics } from './permissions.ts'
 
@@ -44,7 +44,7 @@ function rejectZooKeeperCommit(
   })
   if (!authorize(context, 'READ', 'GROUP', groupId))
     return reject(errors.GROUP_AUTHORIZATION_FAILED)
-  const sorted = sortTopics(context.node.metadata.image(), topics, { byId: false, by: context })
+  const sorted = classifyTopics(context.node.metadata.image(), topics, { byId: false, by: context })
   return sorted.valid.length === 0
     ? { topics: sorted.rejected }
     : reject(errors.UNSUPPORTED_VERSION)
@@ -112,7 +112,7 @@ function lookUp(
     const readable = offsets.filter((offset) => offset <= end)
     return readable.length < offsets.length ? [end, ...readable] : offsets
   }
-  return partition.reading<number[] | number>(list, (errorCode) => errorCode)
+  return partition.guardRead<number[] | number>(list, (errorCode) => errorCode)
 }
 
 /** A segment's start has the time of the segment's last write, and the log's end has `now`. */

@@ -27,7 +27,7 @@ import {
   TOO_NEW,
 } from '../controller/request-errors.ts'
 import { ALL_PERMISSIONS, type Caller } from '../controller/active-controller.ts'
-import { HOST_PROGRAM } from '../../net/session.ts'
+import { HOST_APPLICATION } from '../../net/session.ts'
 import type { DeferredResponse, RequestContext } from './handler.ts'
 import { authorizeOnCluster } from './permissions.ts'
 
@@ -37,7 +37,7 @@ export function sendToController<Kind extends CallKind, Response>(
   request: RequestTo<Kind>,
   finish = (response: ResponseTo<Kind>): ResponseTo<Kind> => response,
 ): DeferredResponse<Response> {
-  const later = context.later()
+  const later = context.defer()
   const reject = (why: RequestError): void => {
     const response = CALLS[kind].reject(request, why, context.version)
     later.respond(finish(response as ResponseTo<Kind>) as Response)
@@ -48,7 +48,7 @@ export function sendToController<Kind extends CallKind, Response>(
     reject(CLUSTER_UNAUTHORIZED)
     return later
   }
-  if (isOutOfTime(kind, request)) {
+  if (isAlreadyTimedOut(kind, request)) {
     reject(TIMED_OUT)
     return later
   }
@@ -64,7 +64,7 @@ export function sendToController<Kind extends CallKind, Response>(
   const mutations = context.meter?.mutations({ kind, version: context.version })
   const isDirect = isFromBroker && context.isForwarded !== true
   const by = { ...requesterOf(context), mutations, isDirect }
-  if (isFromBroker) metadata.callHere(kind, request, respond, by)
+  if (isFromBroker) metadata.callLocally(kind, request, respond, by)
   else metadata.call(kind, request, respond, by)
   return later
 }
@@ -81,7 +81,7 @@ export function mayCall(context: RequestContext<never>, kind: LeaderKind): boole
  * response instead. Such a request names no topics, or only duplicate topics and
  * __cluster_metadata.
  */
-function isOutOfTime<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): boolean {
+function isAlreadyTimedOut<Kind extends CallKind>(kind: Kind, request: RequestTo<Kind>): boolean {
   if (!('timeoutMs' in request) || request.timeoutMs > 0) return false
   const repeats = new Map<string, boolean>()
   for (const name of CALLS[kind].topics?.(request) ?? []) repeats.set(name, repeats.has(name))
@@ -111,14 +111,14 @@ export function creatorOf(
   const { client, node, permissions } = context
   const version = CreateTopics.versions.max
   const named = { user: client.principal.name, clientId: client.clientId ?? '' }
-  const isOwn = client.principal === HOST_PROGRAM
+  const isOwn = client.principal === HOST_APPLICATION
   const meter = isOwn ? null : node.quotas.meterForwarded(named, CreateTopics.key)
   const mutations = meter?.mutations({ kind: 'createTopics', version })
   return { ...requesterOf({ client, permissions, version }), mutations }
 }
 
 /** Whether the request is forwarded to another node, whose configuration and ACLs then apply. */
-export function isDecidedElsewhere({
+export function isHandledRemotely({
   node,
   connection,
 }: Pick<RequestContext<unknown>, 'connection' | 'node'>): boolean {

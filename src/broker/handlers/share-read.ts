@@ -36,11 +36,11 @@ export interface SharedPartition {
   /** Frees the buffers after the records were sent. */
   release(): void
   /** Releases records that were not sent, so that other members can acquire them. */
-  takeBack(): void
+  undoAcquire(): void
 }
 
 /** Records that may be acquired. */
-interface Found {
+interface AcquirableRecords {
   readonly session: SessionPartition
   readonly partition: Partition
   readonly leader: ShareLeader
@@ -51,7 +51,7 @@ interface Found {
 
 interface ReadAttempt {
   readonly rejected: readonly SharedPartition[]
-  readonly found: readonly Found[]
+  readonly found: readonly AcquirableRecords[]
   /** Partitions that the member may acquire from, but that have no new records. */
   readonly idle: readonly SharedPartition[]
   /** True if the group may acquire more records from at least one partition. */
@@ -70,7 +70,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
    * response can report why one of them failed.
    */
   readonly #leaders = new Map<SessionPartition, ShareLeader>()
-  #isOver = false
+  #isFinished = false
   #isCheckScheduled = false
   #cancelTimeout: () => void = () => undefined
 
@@ -98,7 +98,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     const isEmpty = this.#request.partitions.length === 0 || maxRecords <= 0 || this.#maxBytes <= 0
     if (isEmpty) return this.#end([])
     this.#tryComplete(maxWaitMs <= 0)
-    if (this.#isOver) return
+    if (this.#isFinished) return
     const { clock, deadlines, parked } = this.#context.node
     const timeout = deadlines.set(clock.monotonic() + maxWaitMs, () => this.stop())
     this.#cancelTimeout = () => deadlines.cancel(timeout)
@@ -112,24 +112,24 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
 
   /** Schedules one more read after all writes of this tick. */
   readable(): void {
-    if (this.#isCheckScheduled || this.#isOver) return
+    if (this.#isCheckScheduled || this.#isFinished) return
     this.#isCheckScheduled = true
     this.#context.node.scheduler.afterWrites(() => {
       this.#isCheckScheduled = false
-      if (!this.#isOver) this.#tryComplete(false)
+      if (!this.#isFinished) this.#tryComplete(false)
     })
   }
 
   /** Responds with whatever is available. Called when maxWaitMs expires or the node shuts down. */
   stop(): void {
-    if (!this.#isOver) this.#tryComplete(true)
+    if (!this.#isFinished) this.#tryComplete(true)
   }
 
   #end(read: readonly SharedPartition[]): void {
-    if (this.#isOver) return
-    this.#isOver = true
+    if (this.#isFinished) return
+    this.#isFinished = true
     this.#cancelTimeout()
-    for (const leader of this.#leaders.values()) leader.forget(this)
+    for (const leader of this.#leaders.values()) leader.removeWaiter(this)
     this.#context.node.parked.delete(this)
     this.#done(read)
   }
@@ -147,11 +147,11 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     const look = this.#find()
     const { rejected, found, idle } = look
     const isRejected = rejected.length === this.#request.partitions.length
-    if (!isLast && !isRejected && !this.#isEnough(look)) {
+    if (!isLast && !isRejected && !this.#isSatisfied(look)) {
       for (const { records } of found) records.release()
       return
     }
-    const taken = this.#take(found)
+    const taken = this.#acquire(found)
     const isNothing = taken.every(({ acquiredRecords }) => acquiredRecords.length === 0)
     // The records that were read are aborted or held by other members. The next read starts after
     // them.
@@ -161,7 +161,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
 
   #find(): ReadAttempt {
     const rejected: SharedPartition[] = []
-    const open: Omit<Found, 'records' | 'hasLaterSegments'>[] = []
+    const open: Omit<AcquirableRecords, 'records' | 'hasLaterSegments'>[] = []
     for (const session of this.#request.partitions) {
       const led = this.#leaderOf(session)
       if (typeof led === 'number') {
@@ -174,7 +174,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
       if (records === undefined || !records.canAcquire()) continue
       open.push({ session, ...led, fetchOffset: records.nextFetchOffset() })
     }
-    const found: Found[] = []
+    const found: AcquirableRecords[] = []
     const idle: SharedPartition[] = []
     // Divide the bytes equally, so that a partition with a large backlog does not starve the
     // others.
@@ -204,7 +204,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     const partition = node.partitions.get(topic.name, index, topicId)
     if (partition === undefined) return node.partitions.errorForMissingOnRead(topic.name, index)
     // A damaged log is reported here, because the share state is not loaded for a failed log.
-    const rejection = partition.reading(
+    const rejection = partition.guardRead(
       () => partition.check(-1),
       (errorCode) => errorCode,
     )
@@ -213,17 +213,17 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     if (leader === undefined) {
       leader = node.shares.open(this.#request.groupId, partition)
       this.#leaders.set(session, leader)
-      leader.await(this)
+      leader.addWaiter(this)
     }
     return leader.failure === null ? { partition, leader } : leader.failure.errorCode
   }
 
   /** Returns the records, an error code, or undefined if there are no records. */
   #readOne(
-    one: Omit<Found, 'records' | 'hasLaterSegments'>,
+    one: Omit<AcquirableRecords, 'records' | 'hasLaterSegments'>,
     maxBytes: number,
     minOneMessage: boolean,
-  ): Found | number | undefined {
+  ): AcquirableRecords | number | undefined {
     const { partition, leader } = one
     const isolation = this.#isolation
     let { fetchOffset } = one
@@ -245,28 +245,28 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     return { ...one, fetchOffset, records, hasLaterSegments }
   }
 
-  #isEnough({ found, isOpen }: ReadAttempt): boolean {
+  #isSatisfied({ found, isOpen }: ReadAttempt): boolean {
     if (found.some(({ hasLaterSegments }) => hasLaterSegments)) return true
     const bytes = found.reduce((sum, { records }) => sum + records.byteLength, 0)
     return isOpen && bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
   }
 
-  #take(found: readonly Found[]): SharedPartition[] {
+  #acquire(found: readonly AcquirableRecords[]): SharedPartition[] {
     let left = this.#request.maxRecords
     return found.map((one) => {
-      const taken = this.#takeFrom(one, left)
+      const taken = this.#acquireFrom(one, left)
       for (const range of taken.acquiredRecords) left -= range.lastOffset - range.firstOffset + 1
       return taken
     })
   }
 
-  #takeFrom(
-    { session, partition, leader, fetchOffset, records }: Found,
+  #acquireFrom(
+    { session, partition, leader, fetchOffset, records }: AcquirableRecords,
     maxRecords: number,
   ): SharedPartition {
     const { memberId, batchSize, shareAcquireMode } = this.#request
     const until = Math.max(leader.records?.endOffset ?? 0, fetchOffset) + maxRecords
-    const batches = partition.reading<SentBatch[] | number>(
+    const batches = partition.guardRead<SentBatch[] | number>(
       () => batchesIn(records, until, this.#abortedIn(partition, fetchOffset)),
       (errorCode) => errorCode,
     )
@@ -301,7 +301,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
       records: { ...parts, batches: sent },
       acquiredRecords,
       release: () => records.release(),
-      takeBack() {
+      undoAcquire() {
         records.release()
         leader.undoAcquire(memberId, acquiredRecords)
       },
@@ -325,6 +325,6 @@ function withoutRecords(session: SessionPartition, errorCode: number): SharedPar
     records: EMPTY,
     acquiredRecords: [],
     release: () => undefined,
-    takeBack: () => undefined,
+    undoAcquire: () => undefined,
   }
 }

@@ -48,7 +48,7 @@ export function shareStateHandler<Kind extends ShareCallKind>(kind: Kind) {
     // Apache Kafka returns empty results if the group ID is empty or a topic has no partitions.
     const isEmpty = groupId === '' || topics.some(({ partitions }) => partitions.length === 0)
     if (isEmpty) return { results: [] }
-    const later = context.later()
+    const later = context.defer()
     const { shareStates } = context.node
     gather<Result<Kind>>(
       topics.map(({ topicId, partitions }) => (done) => {

@@ -94,7 +94,8 @@ class TopicCreation {
     const request = { topics: wanted, timeoutMs, validateOnly: false }
     const onResponse: ControllerCallback<ResponseTo<'createTopics'>> = (response) => {
       const until = clock.monotonic() + pauseMs
-      const failed = (name: string, message: string): void => this.#failed(name, message, until)
+      const failed = (name: string, message: string): void =>
+        this.#recordFailure(name, message, until)
       if ('rejected' in response) {
         for (const { name } of wanted)
           failed(name, `the controller rejected the request with error code ${response.rejected}`)
@@ -121,7 +122,7 @@ class TopicCreation {
       .slice(0, 3)
   }
 
-  #failed(name: string, message: string, until: number): void {
+  #recordFailure(name: string, message: string, until: number): void {
     this.#failures.set(name, { message, until })
     if (this.#failures.size <= MAX_FAILURES) return
     const [oldest] = this.#failures.keys()

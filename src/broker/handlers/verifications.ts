@@ -41,19 +41,19 @@ const MAX_FAILED = 10_000
 export class Verifications {
   readonly #guards = new Map<string, VerificationGuard>()
   /** The keys of the guards that have no waiting write, oldest first. */
-  readonly #failed = new Set<string>()
+  readonly #idleGuardKeys = new Set<string>()
 
   /**
    * Starts a verification, or returns undefined if a write with a newer epoch is waiting. The epoch
    * of a failed verification fences no write, because the coordinator may never have issued it.
    */
-  begin(partition: Partition, write: WaitingWrite, baseSequence: number): Check | undefined {
+  start(partition: Partition, write: WaitingWrite, baseSequence: number): Check | undefined {
     const { producerId, epoch, supportsEpochBump } = write
     const guard = this.#guardOf(partition, producerId)
     const others = [...guard.waiting].filter((other) => other.epoch !== epoch)
     if (others.some((other) => other.epoch > epoch)) return undefined
     guard.waiting.add(write)
-    this.#failed.delete(guard.key)
+    this.#idleGuardKeys.delete(guard.key)
     for (const other of others) other.fenced()
     const { newest } = guard
     if (newest?.epoch === epoch) {
@@ -66,7 +66,7 @@ export class Verifications {
   }
 
   /** Whether the verification is still current, because no write or marker has ended its guard. */
-  holds({ guard }: Check): boolean {
+  isCurrent({ guard }: Check): boolean {
     return this.#guards.get(guard.key) === guard
   }
 
@@ -77,9 +77,10 @@ export class Verifications {
   release(check: Check, write: WaitingWrite): void {
     const { key, waiting } = check.guard
     waiting.delete(write)
-    if (waiting.size > 0 || !this.holds(check)) return
-    this.#failed.add(key)
-    if (this.#failed.size > MAX_FAILED) this.#forget(this.#failed.values().next().value!)
+    if (waiting.size > 0 || !this.isCurrent(check)) return
+    this.#idleGuardKeys.add(key)
+    if (this.#idleGuardKeys.size > MAX_FAILED)
+      this.#forget(this.#idleGuardKeys.values().next().value!)
   }
 
   /** Ends the guard after the producer has written or its transaction has ended. */
@@ -98,7 +99,7 @@ export class Verifications {
 
   #forget(key: string): void {
     this.#guards.delete(key)
-    this.#failed.delete(key)
+    this.#idleGuardKeys.delete(key)
   }
 }
 

@@ -2,7 +2,7 @@
 // docs/contributing/internals.md). The records from each `decide` call are appended as one atomic
 // batch and applied immediately. Each response is held until the high watermark has passed all
 // records that its `decide` call saw. Reads do not wait for followers: they see the committed state.
-// If an append fails, or the leader epoch changes without a call to `goOn`, the held responses fail
+// If an append fails, or the leader epoch changes without a call to `continueLeading`, the held responses fail
 // and the state is rebuilt from the log.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
@@ -111,7 +111,7 @@ export class StateMachineHost<T extends StateMachineTypes> {
   /** Kept only for a state machine that has `read`. */
   #committed: CommittedState<T> | undefined
   /** The end offset and the monotonic time at which the last load finished. */
-  #loaded = { endOffset: 0, at: -Infinity }
+  #lastLoad = { endOffset: 0, at: -Infinity }
   /** The offset after the last record applied. */
   #endOffset = 0
   #leaderEpoch = -1
@@ -146,10 +146,10 @@ export class StateMachineHost<T extends StateMachineTypes> {
    * Loads the log and starts processing inputs in its current leader epoch. Calling it again starts
    * over.
    */
-  lead(): void {
+  becomeLeader(): void {
     if (this.#phase === 'broken') return
     this.#phase = 'idle'
-    this.#drop('not-leader')
+    this.#discardPending('not-leader')
     this.#load()
   }
 
@@ -157,16 +157,16 @@ export class StateMachineHost<T extends StateMachineTypes> {
    * Adopts a new leader epoch when this node has remained the leader. No other node wrote to the
    * log, so the state and the pending requests are kept. A load in progress starts over.
    */
-  goOn(): void {
+  continueLeading(): void {
     if (this.#phase === 'leading') this.#leaderEpoch = this.#options.log.leaderEpoch()
-    else this.lead()
+    else this.becomeLeader()
   }
 
   /** Stops processing inputs and rejects all pending requests as 'not-leader'. */
   resign(): void {
     if (this.#phase === 'broken') return
     this.#phase = 'idle'
-    this.#drop('not-leader')
+    this.#discardPending('not-leader')
   }
 
   phase(): 'idle' | 'loading' | 'leading' | 'broken' {
@@ -204,18 +204,18 @@ export class StateMachineHost<T extends StateMachineTypes> {
       assert(!this.#open.has(token), 'a token must not be submitted twice')
       this.#open.add(token)
     }
-    this.#take(input)
+    this.#enqueue(input)
   }
 
   /** Fires a scheduled timer immediately. */
   fire(key: string): void {
     if (!this.#timers.has(key)) return
-    this.#disarm(key)
-    this.#take({ kind: 'timer', key })
+    this.#cancelTimer(key)
+    this.#enqueue({ kind: 'timer', key })
   }
 
   /** Whether any effect is waiting for the high watermark. */
-  isHolding(): boolean {
+  hasHeldEffects(): boolean {
     return this.#held.length > 0
   }
 
@@ -252,11 +252,11 @@ export class StateMachineHost<T extends StateMachineTypes> {
       read = machine.read?.(views, input, context)
     } catch (error) {
       this.#open.add(token)
-      this.#break(error)
+      this.#markBroken(error)
       return true
     }
     if (read === undefined) return false
-    const { endOffset, at } = this.#loaded
+    const { endOffset, at } = this.#lastLoad
     if (log.highWatermark() < endOffset && context.monotonic - at < MAX_CATCH_UP_MS) {
       this.#reject(token, 'loading')
     } else this.#deliver({ kind: 'respond', token, response: read.response })
@@ -267,7 +267,7 @@ export class StateMachineHost<T extends StateMachineTypes> {
     this.#reject(token, this.#phase === 'loading' ? 'loading' : 'not-leader')
   }
 
-  #take(input: T['input'] | HostInput): void {
+  #enqueue(input: T['input'] | HostInput): void {
     this.#inbox.push(input)
     if (this.#running) return
     this.#running = true
@@ -278,7 +278,7 @@ export class StateMachineHost<T extends StateMachineTypes> {
         this.#step(next)
       }
     } catch (error) {
-      this.#break(error)
+      this.#markBroken(error)
     } finally {
       this.#running = false
     }
@@ -287,7 +287,7 @@ export class StateMachineHost<T extends StateMachineTypes> {
   #step(input: T['input'] | HostInput): void {
     const { machine, log } = this.#options
     if (log.leaderEpoch() !== this.#leaderEpoch) {
-      this.lead()
+      this.becomeLeader()
       return
     }
     const context = this.#context()
@@ -296,8 +296,8 @@ export class StateMachineHost<T extends StateMachineTypes> {
       const atLoad = typeof input === 'object' && input !== null && isLoaded(input)
       // Rebuilding would loop forever if the write that fails is the one made on load.
       if (atLoad)
-        this.#break(new Error(`${machine.name}: could not append to the log after loading it`))
-      else this.lead()
+        this.#markBroken(new Error(`${machine.name}: could not append to the log after loading it`))
+      else this.becomeLeader()
       return
     }
     for (const effect of decision.effects) this.#execute(effect, context.monotonic)
@@ -334,25 +334,25 @@ export class StateMachineHost<T extends StateMachineTypes> {
         return
       }
       case 'timer':
-        this.#arm(effect.key, effect.at)
+        this.#setTimer(effect.key, effect.at)
         return
       case 'cancel':
-        this.#disarm(effect.key)
+        this.#cancelTimer(effect.key)
     }
   }
 
   #hold(held: Held<T>): void {
     this.#held.push(held)
-    if (held.effect.kind === 'respond') this.#watchHeld(held.heldAt)
+    if (held.effect.kind === 'respond') this.#scheduleTimeoutCheck(held.heldAt)
   }
 
-  #watchHeld(since: number): void {
+  #scheduleTimeoutCheck(since: number): void {
     const { maxHeldMs, deadlines } = this.#options
     if (maxHeldMs === undefined || this.#timeoutCheck !== undefined) return
-    this.#timeoutCheck = deadlines.set(since + maxHeldMs, () => this.#rejectLate(maxHeldMs))
+    this.#timeoutCheck = deadlines.set(since + maxHeldMs, () => this.#rejectTimedOut(maxHeldMs))
   }
 
-  #rejectLate(maxHeldMs: number): void {
+  #rejectTimedOut(maxHeldMs: number): void {
     this.#timeoutCheck = undefined
     const until = this.#options.clock.monotonic() - maxHeldMs
     const late: T['token'][] = []
@@ -362,20 +362,20 @@ export class StateMachineHost<T extends StateMachineTypes> {
       return false
     })
     const next = this.#held.find(({ effect }) => effect.kind === 'respond')
-    if (next !== undefined) this.#watchHeld(next.heldAt)
+    if (next !== undefined) this.#scheduleTimeoutCheck(next.heldAt)
     for (const token of late) this.#reject(token, 'late')
   }
 
-  #arm(key: string, at: number): void {
-    this.#disarm(key)
+  #setTimer(key: string, at: number): void {
+    this.#cancelTimer(key)
     const timer = this.#options.deadlines.set(at, () => {
       this.#timers.delete(key)
-      this.#take({ kind: 'timer', key })
+      this.#enqueue({ kind: 'timer', key })
     })
     this.#timers.set(key, timer)
   }
 
-  #disarm(key: string): void {
+  #cancelTimer(key: string): void {
     const timer = this.#timers.get(key)
     if (timer === undefined) return
     this.#options.deadlines.cancel(timer)
@@ -428,23 +428,23 @@ export class StateMachineHost<T extends StateMachineTypes> {
         try {
           this.#apply(record, offset)
         } catch (error) {
-          this.#break(error)
+          this.#markBroken(error)
         }
       },
       (endOffset) => {
         if (build !== this.#build) return
         this.#endOffset = endOffset
-        this.#loaded = { endOffset, at: this.#options.clock.monotonic() }
+        this.#lastLoad = { endOffset, at: this.#options.clock.monotonic() }
         this.#phase = 'leading'
         const early = this.#deferredInputs
         this.#deferredInputs = []
-        this.#take({ kind: 'loaded' })
+        this.#enqueue({ kind: 'loaded' })
         for (const input of early) this.submit(input)
       },
     )
   }
 
-  #drop(why: RejectionReason): void {
+  #discardPending(why: RejectionReason): void {
     this.#build++
     for (const timer of this.#timers.values()) this.#options.deadlines.cancel(timer)
     this.#timers.clear()
@@ -458,9 +458,9 @@ export class StateMachineHost<T extends StateMachineTypes> {
     for (const token of open) this.#reject(token, why)
   }
 
-  #break(error: unknown): void {
+  #markBroken(error: unknown): void {
     this.#phase = 'broken'
-    this.#drop('not-leader')
+    this.#discardPending('not-leader')
     this.#options.broken(error)
   }
 }

@@ -141,8 +141,9 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   }
   let stamped = batch
   if (mustScan && lastScan.rebuild) {
-    const made = prevalidated?.rebuilt
-    const rebuilt = made === undefined ? rebuild(batch, target, now) : view.at(made, 0)
+    const rebuiltEarlier = prevalidated?.rebuilt
+    const rebuilt =
+      rebuiltEarlier === undefined ? rebuild(batch, target, now) : view.at(rebuiltEarlier, 0)
     if ('errorCode' in rebuilt) return rebuilt
     stamped = rebuilt
     if (stamped.sizeInBytes > settings.maxMessageBytes) return reject(errors.MESSAGE_TOO_LARGE)
@@ -215,17 +216,17 @@ export function* prevalidate(
     return !checks.isTooLarge
   })
   if (fault !== undefined) {
-    return { ...NOTHING_FOUND, rejection: rejectUndecodable({ error: fault }, log.logStartOffset) }
+    return { ...EMPTY_SCAN, rejection: rejectUndecodable({ error: fault }, log.logStartOffset) }
   }
   const rejection = evaluateScan(batch, target, records, checks)
   const { maxTimestamp, rebuild } = lastScan
   if (rejection !== undefined || !rebuild) return { rejection, maxTimestamp, rebuild }
   const rebuilt = yield* rebuildInChunks(batch, target)
   if (ArrayBuffer.isView(rebuilt)) return { rejection, maxTimestamp, rebuild, rebuilt }
-  return { ...NOTHING_FOUND, rejection: rebuilt }
+  return { ...EMPTY_SCAN, rejection: rebuilt }
 }
 
-const NOTHING_FOUND = { maxTimestamp: -1, rebuild: false }
+const EMPTY_SCAN = { maxTimestamp: -1, rebuild: false }
 
 /** Whether records must be scanned. Compaction needs keys, and recompression needs all records. */
 function mustScanRecords({ validateRecords, targetCodec, compacted }: PartitionSettings): boolean {

@@ -14,12 +14,12 @@ export function haveOffsetsChanged(
 ): boolean {
   detector.begin()
   for (const { log, highWatermark } of open) {
-    detector.note(log.checkpointableRecoveryPoint())
-    detector.note(log.logStartOffset)
-    detector.note(highWatermark)
-    detector.note(log.cleaned.upTo)
+    detector.observe(log.checkpointableRecoveryPoint())
+    detector.observe(log.logStartOffset)
+    detector.observe(highWatermark)
+    detector.observe(log.cleaned.upTo)
   }
-  detector.note(others)
+  detector.observe(others)
   return detector.end()
 }
 
@@ -34,7 +34,7 @@ export class ChangeDetector {
     this.#changed = false
   }
 
-  note(value: number): void {
+  observe(value: number): void {
     if (this.#next === this.#values.length) {
       const grown = new Float64Array(this.#values.length * 2)
       grown.set(this.#values)

@@ -60,16 +60,16 @@ export class OffsetCheckpoints {
   readonly #options: CheckpointsOptions
   readonly #isFlushUnknown: boolean
   /** The name of a partition that is about to be moved into this directory. */
-  #incoming: string | undefined
+  #incomingPartition: string | undefined
   /**
    * The non-zero entries read at startup, and the entries of partitions that were moved here, by
    * file and partition. For partitions that are open now, the files may hold newer values.
    */
-  readonly #read: ReadonlyMap<string, Map<string, number>>
+  readonly #loadedOffsets: ReadonlyMap<string, Map<string, number>>
   /** True while partitions remain to be opened. Their entries are preserved until then. */
   #isOpening = true
   /** The current content of each file, if it is known for certain. */
-  readonly #written = new Map<string, string>()
+  readonly #writtenContents = new Map<string, string>()
   /** Topics that may have non-zero entries in the files. */
   #topicsWithEntries = new Set<string>()
   /**
@@ -89,7 +89,7 @@ export class OffsetCheckpoints {
     this.#options = options
     const points = this.#readOne(RECOVERY_POINT_CHECKPOINT)
     this.#isFlushUnknown = points === undefined
-    this.#read = new Map([
+    this.#loadedOffsets = new Map([
       [RECOVERY_POINT_CHECKPOINT, points ?? new Map()],
       [HIGH_WATERMARK_CHECKPOINT, this.#readOne(HIGH_WATERMARK_CHECKPOINT) ?? new Map()],
       [LOG_START_OFFSET_CHECKPOINT, this.#readOne(LOG_START_OFFSET_CHECKPOINT) ?? new Map()],
@@ -98,7 +98,7 @@ export class OffsetCheckpoints {
   }
 
   of(name: string): CheckpointedOffsets {
-    const read = (file: string): number => this.#read.get(file)?.get(name) ?? 0
+    const read = (file: string): number => this.#loadedOffsets.get(file)?.get(name) ?? 0
     return {
       recoveryPoint: this.#isFlushUnknown ? undefined : read(RECOVERY_POINT_CHECKPOINT),
       logStartOffset: read(LOG_START_OFFSET_CHECKPOINT),
@@ -118,14 +118,15 @@ export class OffsetCheckpoints {
    */
   dropEntries(topic: string, index: number): boolean {
     let isNamed = this.#stale.has(topic)
-    for (const rows of this.#read.values()) isNamed = rows.delete(`${topic}-${index}`) || isNamed
+    for (const rows of this.#loadedOffsets.values())
+      isNamed = rows.delete(`${topic}-${index}`) || isNamed
     return isNamed
   }
 
   /** Drops the entries of a removed topic, whose name can now be reused. */
   topicRemoved({ name, partitions }: TopicImage): void {
     let isNamed = this.#background === 'writing'
-    for (const rows of this.#read.values()) {
+    for (const rows of this.#loadedOffsets.values()) {
       if (rows.size === 0) continue
       for (const { index } of partitions) isNamed = rows.delete(`${name}-${index}`) || isNamed
     }
@@ -138,13 +139,13 @@ export class OffsetCheckpoints {
    */
   writeIncoming(topic: string, index: number, ends: CheckpointedOffsets): boolean {
     const name = `${topic}-${index}`
-    this.#read.get(RECOVERY_POINT_CHECKPOINT)!.set(name, ends.recoveryPoint ?? 0)
-    this.#read.get(HIGH_WATERMARK_CHECKPOINT)!.set(name, ends.highWatermark)
-    this.#read.get(LOG_START_OFFSET_CHECKPOINT)!.set(name, ends.logStartOffset)
-    this.#read.get(CLEANER_CHECKPOINT)!.set(name, ends.cleanedOffset)
-    this.#incoming = name
+    this.#loadedOffsets.get(RECOVERY_POINT_CHECKPOINT)!.set(name, ends.recoveryPoint ?? 0)
+    this.#loadedOffsets.get(HIGH_WATERMARK_CHECKPOINT)!.set(name, ends.highWatermark)
+    this.#loadedOffsets.get(LOG_START_OFFSET_CHECKPOINT)!.set(name, ends.logStartOffset)
+    this.#loadedOffsets.get(CLEANER_CHECKPOINT)!.set(name, ends.cleanedOffset)
+    this.#incomingPartition = name
     const isWritten = this.write()
-    this.#incoming = undefined
+    this.#incomingPartition = undefined
     this.#topicsWithEntries.add(topic)
     return isWritten
   }
@@ -162,7 +163,7 @@ export class OffsetCheckpoints {
     const round = ++this.#round
     const named = new Set<string>()
     try {
-      const texts = this.#textsNow(named)
+      const texts = this.#currentContents(named)
       for (const topic of named) this.#topicsWithEntries.add(topic)
       this.#writeNow(texts)
       this.#succeeded(round, named)
@@ -180,7 +181,7 @@ export class OffsetCheckpoints {
     this.#waiting.push(onWritten)
     if (this.#background !== 'idle') return
     this.#background = 'asked'
-    this.#options.clock.endOfTurn(() => this.#begin())
+    this.#options.clock.endOfTurn(() => this.#startWrite())
   }
 
   /**
@@ -207,7 +208,7 @@ export class OffsetCheckpoints {
     this.#round++
   }
 
-  #begin(): void {
+  #startWrite(): void {
     const waiting = this.#waiting
     this.#waiting = []
     if (this.#state === 'closed') {
@@ -248,7 +249,7 @@ export class OffsetCheckpoints {
     for (const onWritten of waiting) onWritten(!this.#lastWriteFailed)
     if (this.#waiting.length === 0 || this.#background !== 'idle') return
     this.#background = 'asked'
-    this.#options.clock.endOfTurn(() => this.#begin())
+    this.#options.clock.endOfTurn(() => this.#startWrite())
   }
 
   /** Records a successful write. `named` holds the topics that now have non-zero entries. */
@@ -257,7 +258,7 @@ export class OffsetCheckpoints {
     for (const [topic, removedIn] of this.#stale) {
       if (removedIn < round) this.#stale.delete(topic)
     }
-    if (!this.#isOpening) this.#forgetRead()
+    if (!this.#isOpening) this.#dropLoadedOffsets()
     if (this.#lastWriteFailed)
       this.#options.note('info', 'writing the offset checkpoints succeeded again')
     this.#lastWriteFailed = false
@@ -277,16 +278,16 @@ export class OffsetCheckpoints {
   }
 
   /** Drops the entries read at startup. Only offline or incoming partitions still need theirs. */
-  #forgetRead(): void {
+  #dropLoadedOffsets(): void {
     const { offline } = this.#options
-    for (const rows of this.#read.values()) {
+    for (const rows of this.#loadedOffsets.values()) {
       for (const name of rows.keys()) {
-        if (!offline.has(name) && name !== this.#incoming) rows.delete(name)
+        if (!offline.has(name) && name !== this.#incomingPartition) rows.delete(name)
       }
     }
   }
 
-  #textsNow(named: Set<string>): FileContents {
+  #currentContents(named: Set<string>): FileContents {
     const steps = this.#collect(named)
     for (;;) {
       const step = steps.next()
@@ -318,8 +319,8 @@ export class OffsetCheckpoints {
     }
     for (const name of this.#unopenedPartitions(isOpen)) {
       const { recoveryPoint, logStartOffset, cleanedOffset, highWatermark } = this.of(name)
-      const cut = name.lastIndexOf('-')
-      const place = `${name.slice(0, cut)} ${name.slice(cut + 1)}`
+      const dashAt = name.lastIndexOf('-')
+      const place = `${name.slice(0, dashAt)} ${name.slice(dashAt + 1)}`
       points.push(`${place} ${recoveryPoint ?? 0}`)
       watermarks.push(`${place} ${highWatermark}`)
       starts.push(`${place} ${logStartOffset}`)
@@ -332,8 +333,8 @@ export class OffsetCheckpoints {
       [HIGH_WATERMARK_CHECKPOINT, formatCheckpoint(watermarks)],
       [TOPIC_IDS, formatTopicIds(this.#options.topicIds())],
     ])
-    const isCleanedKnown = this.#written.has(CLEANER_CHECKPOINT)
-    const hadCleaned = isCleanedKnown || this.#read.get(CLEANER_CHECKPOINT)!.size > 0
+    const isCleanedKnown = this.#writtenContents.has(CLEANER_CHECKPOINT)
+    const hadCleaned = isCleanedKnown || this.#loadedOffsets.get(CLEANER_CHECKPOINT)!.size > 0
     if (cleaned.length > 0 || hadCleaned) texts.set(CLEANER_CHECKPOINT, formatCheckpoint(cleaned))
     return texts.set(LOG_START_OFFSET_CHECKPOINT, formatCheckpoint(starts))
   }
@@ -341,33 +342,35 @@ export class OffsetCheckpoints {
   /** Returns the partitions that are not open but whose entries must be preserved. */
   #unopenedPartitions(isOpen: ReadonlySet<string>): Set<string> {
     const others = new Set(this.#options.offline)
-    if (this.#incoming !== undefined) others.add(this.#incoming)
+    if (this.#incomingPartition !== undefined) others.add(this.#incomingPartition)
     if (!this.#isOpening) return others
-    for (const rows of this.#read.values()) {
+    for (const rows of this.#loadedOffsets.values()) {
       for (const name of rows.keys()) if (!isOpen.has(name)) others.add(name)
     }
     return others
   }
 
   /** Returns the files to write in order, with `'names'` wherever the directory must be synced. */
-  #steps(texts: FileContents): string[] {
-    const changed = [...texts.keys()].filter((file) => this.#written.get(file) !== texts.get(file))
+  #writeOrder(texts: FileContents): string[] {
+    const changed = [...texts.keys()].filter(
+      (file) => this.#writtenContents.get(file) !== texts.get(file),
+    )
     const before = changed.filter((file) => file !== LOG_START_OFFSET_CHECKPOINT)
-    const steps = before.length > 0 ? [...before, NAMES] : []
-    if (before.length < changed.length) steps.push(LOG_START_OFFSET_CHECKPOINT, NAMES)
+    const steps = before.length > 0 ? [...before, SYNC_DIRECTORY] : []
+    if (before.length < changed.length) steps.push(LOG_START_OFFSET_CHECKPOINT, SYNC_DIRECTORY)
     return steps
   }
 
   #writeNow(texts: FileContents): void {
     const { fs, directory } = this.#options
     const exchanged: string[] = []
-    for (const step of this.#steps(texts)) {
-      if (step === NAMES) {
+    for (const step of this.#writeOrder(texts)) {
+      if (step === SYNC_DIRECTORY) {
         fs.syncDirectory(directory)
-        for (const file of exchanged.splice(0)) this.#written.set(file, texts.get(file)!)
+        for (const file of exchanged.splice(0)) this.#writtenContents.set(file, texts.get(file)!)
         continue
       }
-      this.#written.delete(step)
+      this.#writtenContents.delete(step)
       exchangeFile(fs, join(directory, step), texts.get(step)!)
       exchanged.push(step)
     }
@@ -378,23 +381,23 @@ export class OffsetCheckpoints {
     { isWanted, done }: { isWanted: () => boolean; done: (error: Error | null) => void },
   ): void {
     const { fs, directory } = this.#options
-    const steps = this.#steps(texts)
+    const steps = this.#writeOrder(texts)
     const exchanged: string[] = []
     const next = (error: Error | null): void => {
       if (error !== null || !isWanted()) return done(error)
       const step = steps.shift()
       if (step === undefined) return done(null)
-      if (step === NAMES) {
+      if (step === SYNC_DIRECTORY) {
         fs.syncDirectoryLater(directory, (failure) => {
           const names = exchanged.splice(0)
           if (failure === null && isWanted()) {
-            for (const file of names) this.#written.set(file, texts.get(file)!)
+            for (const file of names) this.#writtenContents.set(file, texts.get(file)!)
           }
           next(failure)
         })
         return
       }
-      this.#written.delete(step)
+      this.#writtenContents.delete(step)
       exchanged.push(step)
       const path = join(directory, step)
       // A synchronous write may run in the meantime, so background writes use a separate temporary
@@ -411,4 +414,4 @@ export class OffsetCheckpoints {
   }
 }
 
-const NAMES = 'names'
+const SYNC_DIRECTORY = 'names'

@@ -65,15 +65,15 @@ export class PartitionDirectories {
   /** Directories of deleted partitions that have not been renamed yet. */
   readonly #released = new Set<string>()
   /** The number of renames, and how many of them have been synced and survive a power loss. */
-  #renamed = 0
-  #durable = 0
+  #renameCount = 0
+  #syncedRenameCount = 0
   #isSyncing = false
-  #isSettled = false
+  #isReconciled = false
   /**
    * Directory names that existed at startup or were claimed since. No other name is on disk. The
    * key is the name, in lower case if the file system ignores case.
    */
-  #seen: Map<string, string> | undefined
+  #knownNames: Map<string, string> | undefined
   #ignoresCase = false
   /** Paths of future replicas left by an earlier process, by partition name. */
   #futures: Map<string, string[]> | undefined
@@ -98,7 +98,7 @@ export class PartitionDirectories {
   }
 
   /** Whether a directory exists that belongs, or may belong, to the partition. Changes nothing. */
-  holds(topic: string, index: number, topicId: Uuid): boolean {
+  hasPartition(topic: string, index: number, topicId: Uuid): boolean {
     const name = `${topic}-${index}`
     if (this.#names().get(this.#keyOf(name)) !== name || this.#released.has(name)) return false
     const { fs } = this.#options
@@ -168,7 +168,7 @@ export class PartitionDirectories {
   removeReleased(): void {
     if (this.#isRenaming) return
     this.#isRenaming = true
-    inSlices(this.#options.clock, this.#renames(), () => {
+    inSlices(this.#options.clock, this.#renameSteps(), () => {
       this.#isRenaming = false
       this.#scheduleRemoval()
     })
@@ -191,7 +191,7 @@ export class PartitionDirectories {
   /**
    * Durably creates the directory of a future replica. Its presence records that a move started.
    */
-  makeFuture(topic: string, index: number, topicId: Uuid, from: Uuid): string {
+  createFuture(topic: string, index: number, topicId: Uuid, from: Uuid): string {
     const { fs, random, directory } = this.#options
     const path = join(directory, futureName(topic, index, uniqueId(random)))
     fs.mkdir(path)
@@ -272,7 +272,7 @@ export class PartitionDirectories {
    * Runs at startup. Resumes unfinished removals, removes replicas that were reassigned to other
    * brokers in the meantime, and renames directories of unknown topics to `-stray`.
    */
-  *settle(assigned: ReplicaLocator): Generator<void, void> {
+  *reconcile(assigned: ReplicaLocator): Generator<void, void> {
     const { directory } = this.#options
     for (const name of this.#names().values()) {
       const found = parsePartitionDirectory(name)
@@ -284,7 +284,7 @@ export class PartitionDirectories {
       }
       yield
     }
-    this.#isSettled = true
+    this.#isReconciled = true
     this.#scheduleRemoval()
   }
 
@@ -315,14 +315,14 @@ export class PartitionDirectories {
    * under their old names. If only the sync is missing, it is started in the background.
    */
   mayForgetDeleted(): boolean {
-    if (this.#released.size > 0 || !this.#isSettled) return false
-    if (this.#durable === this.#renamed) return true
+    if (this.#released.size > 0 || !this.#isReconciled) return false
+    if (this.#syncedRenameCount === this.#renameCount) return true
     if (this.#isSyncing) return false
     this.#isSyncing = true
-    const renamed = this.#renamed
+    const renamed = this.#renameCount
     this.#options.fs.syncDirectoryLater(this.#options.directory, (error) => {
       this.#isSyncing = false
-      if (error === null) this.#durable = renamed
+      if (error === null) this.#syncedRenameCount = renamed
     })
     return false
   }
@@ -368,18 +368,18 @@ export class PartitionDirectories {
   }
 
   #names(): Map<string, string> {
-    if (this.#seen !== undefined) return this.#seen
+    if (this.#knownNames !== undefined) return this.#knownNames
     const { fs, directory } = this.#options
     this.#ignoresCase = ignoresCase(fs, directory)
-    this.#seen = new Map(fs.readdir(directory).map((name) => [this.#keyOf(name), name]))
-    return this.#seen
+    this.#knownNames = new Map(fs.readdir(directory).map((name) => [this.#keyOf(name), name]))
+    return this.#knownNames
   }
 
   #keyOf(name: string): string {
     return this.#ignoresCase ? name.toLowerCase() : name
   }
 
-  *#renames(): Generator<void, void> {
+  *#renameSteps(): Generator<void, void> {
     for (const name of this.#released) {
       this.#rename(name)
       yield
@@ -398,7 +398,7 @@ export class PartitionDirectories {
     const path = join(directory, name)
     try {
       this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
-      this.#renamed++
+      this.#renameCount++
     } catch (error) {
       if (isFileInUse(error)) {
         this.#released.add(name)
@@ -415,7 +415,7 @@ export class PartitionDirectories {
     }
     this.#released.delete(name)
     this.#inUse.delete(path)
-    this.#seen?.delete(this.#keyOf(name))
+    this.#knownNames?.delete(this.#keyOf(name))
     return undefined
   }
 

@@ -25,7 +25,7 @@ export interface MoveRules {
    * has no directory assignments.
    */
   isAssigned(partition: Partition, directoryId: Uuid): boolean
-  /** Called when the result of `toAssign` may have changed for the partition. */
+  /** Called when the result of `directoryToReport` may have changed for the partition. */
   reassign(partition: Partition): void
 }
 
@@ -78,7 +78,7 @@ export class DirectoryMoves {
   readonly #options: DirectoryMovesOptions
   readonly #moves = new Map<Partition, Move>()
   /** Bytes copied beyond what the throttle allows, as of the monotonic time `at`. */
-  #debt = { bytes: 0, at: 0 }
+  #throttleDebt = { bytes: 0, at: 0 }
   #next: Deadline | 'this turn' | undefined
 
   constructor(options: DirectoryMovesOptions) {
@@ -86,7 +86,7 @@ export class DirectoryMoves {
   }
 
   /** Starts a move and cancels any move to another directory. Throws file system errors. */
-  begin(partition: Partition, target: LogDirectory): void {
+  start(partition: Partition, target: LogDirectory): void {
     const running = this.#moves.get(partition)
     if (running?.target === target) return
     // A blocked move cannot be canceled: its source may already be removed, which leaves the copy
@@ -97,7 +97,7 @@ export class DirectoryMoves {
     const from = this.#options.directories.of(partition)!
     if (from === target) return
     const { topic, index, topicId } = partition
-    const path = target.names.makeFuture(topic, index, topicId, from.id)
+    const path = target.names.createFuture(topic, index, topicId, from.id)
     const future = new FutureReplica(this.#options.openFuture(partition, path))
     this.#moves.set(partition, { partition, target, future, step: 'copying' })
     this.#schedule(0)
@@ -115,7 +115,7 @@ export class DirectoryMoves {
         if (partition === 'offline' || !target.isOnline) continue
         try {
           const isOurs = partition && target.names.futureOf(topic, index, partition.topicId)
-          if (isOurs === path) this.begin(partition!, target)
+          if (isOurs === path) this.start(partition!, target)
           target.names.removeFuture(path)
         } catch (error) {
           note(
@@ -130,7 +130,7 @@ export class DirectoryMoves {
   }
 
   /** Returns the target directory of a move once it should be reported to the controller. */
-  toAssign(partition: Partition): LogDirectory | undefined {
+  directoryToReport(partition: Partition): LogDirectory | undefined {
     const move = this.#moves.get(partition)
     return move !== undefined && isReportable(move) && move.target.isOnline
       ? move.target
@@ -198,8 +198,8 @@ export class DirectoryMoves {
   #pauseMs(): number {
     const now = this.#options.clock.monotonic()
     const perMs = this.#options.rules().bytesPerSecond() / 1000
-    const bytes = Math.max(0, this.#debt.bytes - (now - this.#debt.at) * perMs)
-    this.#debt = { bytes, at: now }
+    const bytes = Math.max(0, this.#throttleDebt.bytes - (now - this.#throttleDebt.at) * perMs)
+    this.#throttleDebt = { bytes, at: now }
     const pauseMs = bytes === 0 ? 0 : Math.min(MAX_PAUSE_MS, bytes / perMs)
     return pauseMs < 1 ? 0 : pauseMs
   }
@@ -221,16 +221,16 @@ export class DirectoryMoves {
     const source = partition.log
     const isServed = partition.state === 'leader' || partition.state === 'follower'
     // A partition on a full disk can still be read, and a full disk is a reason to move it.
-    const isWhole = isServed || this.#options.fencing.isStarved(partition)
+    const isReadable = isServed || this.#options.fencing.isStarved(partition)
     // A follower truncates its log where records may be missing, so wait for that. A leader does
     // not truncate, because compaction also leaves gaps.
     const awaitsTruncation = !partition.leads && source.gapFrom < Infinity
-    if (!isWhole || source.state !== 'open' || awaitsTruncation) return false
+    if (!isReadable || source.state !== 'open' || awaitsTruncation) return false
     if (this.#pauseMs() > 0) return true
     try {
       if (source.flushWrites() !== undefined) return false
       const bytes = future.copy(source, STEP_BYTES)
-      this.#debt.bytes += bytes
+      this.#throttleDebt.bytes += bytes
       return future.isCaughtUp(source) ? this.#caughtUp(move) : bytes > 0
     } catch (error) {
       const why = String(error)
@@ -302,12 +302,12 @@ export class DirectoryMoves {
       blamed = target
       directories.set(partition, target)
       // An earlier attempt may have failed after the rename, while opening the log.
-      if (blocked === undefined || !target.names.holds(topic, index, partition.topicId)) {
+      if (blocked === undefined || !target.names.hasPartition(topic, index, partition.topicId)) {
         target.names.promote(future.log.directory, topic, index)
       }
       const log = this.#options.open(partition, { cleanShutdown: true })
       this.#moves.delete(partition)
-      if (blocked === undefined) partition.moved(log)
+      if (blocked === undefined) partition.switchLog(log)
       else fencing.unpause(partition, log)
       fencing.moved(partition)
       target.unopenable.delete(partition.name)

@@ -32,10 +32,10 @@ const MAX_REPLICAS_PER_REQUEST = 2250
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
   /**
-   * The keys in `#due` that are reported even if the metadata already has the right directory. The
+   * The keys in `#pendingReports` that are reported even if the metadata already has the right directory. The
    * callbacks in `#waiting` run when none is left.
    */
-  readonly #due = new Map<string, TopicIdPartition>()
+  readonly #pendingReports = new Map<string, TopicIdPartition>()
   /** Keys to report even if the metadata already agrees, and the callbacks that wait for them. */
   readonly #forced = new Set<string>()
   readonly #waiting: (() => void)[] = []
@@ -48,7 +48,8 @@ export class DirectoryReports {
   /** Queues a report if needed. Call it when the partition's metadata or directory has changed. */
   check({ topicId, index }: TopicIdPartition): void {
     const replica = { topicId, index }
-    if (this.#misplacedIn(replica) !== undefined) this.#due.set(keyOf(replica), replica)
+    if (this.#directoryToReport(replica) !== undefined)
+      this.#pendingReports.set(keyOf(replica), replica)
   }
 
   /**
@@ -61,7 +62,7 @@ export class DirectoryReports {
     for (const { topicId, index } of replicas) {
       const replica = { topicId, index }
       this.#forced.add(keyOf(replica))
-      this.#due.set(keyOf(replica), replica)
+      this.#pendingReports.set(keyOf(replica), replica)
     }
     this.send()
   }
@@ -70,13 +71,13 @@ export class DirectoryReports {
   send(): void {
     if (this.#isInFlight) return
     this.#notifyWaiting()
-    if (this.#due.size === 0) return
+    if (this.#pendingReports.size === 0) return
     const named = new Map<Uuid, Map<Uuid, { readonly partitionIndex: number }[]>>()
     const requested: TopicIdPartition[] = []
-    for (const [key, replica] of this.#due) {
+    for (const [key, replica] of this.#pendingReports) {
       if (requested.length === MAX_REPLICAS_PER_REQUEST) break
-      this.#due.delete(key)
-      const id = this.#misplacedIn(replica)
+      this.#pendingReports.delete(key)
+      const id = this.#directoryToReport(replica)
       if (id === undefined) continue
       const topics = named.get(id) ?? new Map<Uuid, { readonly partitionIndex: number }[]>()
       const ofTopic = topics.get(replica.topicId) ?? []
@@ -108,13 +109,13 @@ export class DirectoryReports {
    * be in flight, because a key that is no longer queued is assumed to be delivered.
    */
   #notifyWaiting(): void {
-    for (const key of this.#forced) if (!this.#due.has(key)) this.#forced.delete(key)
+    for (const key of this.#forced) if (!this.#pendingReports.has(key)) this.#forced.delete(key)
     if (this.#forced.size > 0) return
     for (const done of this.#waiting.splice(0)) done()
   }
 
   /** Returns the replica's directory id if it has to be reported. */
-  #misplacedIn(replica: TopicIdPartition): Uuid | undefined {
+  #directoryToReport(replica: TopicIdPartition): Uuid | undefined {
     const { nodeId } = this.#options
     const image = this.#options.image()
     const topic = image.topicsById.get(replica.topicId)

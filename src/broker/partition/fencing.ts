@@ -21,7 +21,7 @@ export class FencedPartitions {
   readonly #options: FencedPartitionsOptions
   readonly #directories: LogDirectories
   /** Returns false if the partition was deleted or the broker has closed its logs. */
-  readonly #isOurs: (partition: Partition) => boolean
+  readonly #isHosted: (partition: Partition) => boolean
   /** Calls `reopen` through the ReplicaManager, which knows how to open the partition's log. */
   readonly #openAgain: (partition: Partition) => void
   /**
@@ -42,7 +42,7 @@ export class FencedPartitions {
   ) {
     this.#options = options
     this.#directories = directories
-    this.#isOurs = isOurs
+    this.#isHosted = isOurs
     this.#openAgain = openAgain
   }
 
@@ -150,7 +150,7 @@ export class FencedPartitions {
   #isFenced(partition: Partition): boolean {
     if (this.#paused.has(partition)) return false
     const isOnline = this.#directories.of(partition)?.isOnline === true
-    return partition.state === 'failed' && isOnline && this.#isOurs(partition)
+    return partition.state === 'failed' && isOnline && this.#isHosted(partition)
   }
 
   #reopened(partition: Partition, log: Log): void {

@@ -124,7 +124,7 @@ export class FetchSessionCache {
       this.#drop(this.#sessions.get(request.sessionId))
       return request.sessionEpoch === FINAL_EPOCH
         ? sessionless(request.partitions)
-        : this.#full(request)
+        : this.#fullContext(request)
     }
     const session = this.#sessions.get(request.sessionId)
     if (session === undefined) return errorContext(errors.FETCH_SESSION_ID_NOT_FOUND)
@@ -151,7 +151,7 @@ export class FetchSessionCache {
     return incremental(session, nextEpoch(request.sessionEpoch), nameOf)
   }
 
-  #full(request: FetchSessionRequest): FetchContext {
+  #fullContext(request: FetchSessionRequest): FetchContext {
     return {
       errorCode: errors.NONE,
       partitions: request.partitions,
@@ -159,7 +159,7 @@ export class FetchSessionCache {
       finish: (read, outcomes) => ({
         errorCode: errors.NONE,
         sessionId: this.#create(request, read, outcomes),
-        send: everything(read),
+        send: allIndexes(read),
       }),
     }
   }
@@ -171,7 +171,7 @@ export class FetchSessionCache {
   ): number {
     const now = this.#monotonic()
     if (this.#sessions.size >= this.#limits.slots) {
-      const victim = this.#victim(request.isFollower, read.length, now)
+      const victim = this.#sessionToEvict(request.isFollower, read.length, now)
       if (victim === undefined) return INVALID_SESSION_ID
       this.#drop(victim)
       this.evicted++
@@ -206,7 +206,7 @@ export class FetchSessionCache {
    * otherwise the least valuable one that this request may displace. Followers rank above
    * consumers, and then larger sessions above smaller ones.
    */
-  #victim(isFollower: boolean, size: number, now: number): Session | undefined {
+  #sessionToEvict(isFollower: boolean, size: number, now: number): Session | undefined {
     const oldest = this.#sessions.values().next().value
     if (oldest === undefined || now - oldest.usedAt > this.#limits.evictionMs) return oldest
     let worst: Session | undefined
@@ -308,7 +308,7 @@ function sessionless(partitions: readonly FetchPartition[]): FetchContext {
     finish: (read) => ({
       errorCode: errors.NONE,
       sessionId: INVALID_SESSION_ID,
-      send: everything(read),
+      send: allIndexes(read),
     }),
   }
 }
@@ -322,7 +322,7 @@ function errorContext(errorCode: number): FetchContext {
   }
 }
 
-function everything(read: readonly FetchPartition[]): number[] {
+function allIndexes(read: readonly FetchPartition[]): number[] {
   return Array.from(read, (_, i) => i)
 }
 

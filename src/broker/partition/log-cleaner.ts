@@ -139,7 +139,7 @@ export class LogCleaner {
         this.#options.retain(
           opened.filter(({ settings }) => settings.compacted && settings.deletes),
         )
-        this.#search(opened, undefined)
+        this.#findDirtiest(opened, undefined)
       }
     })
   }
@@ -161,7 +161,7 @@ export class LogCleaner {
   }
 
   /** Checks a few partitions per tick, then cleans the due one with the highest dirty ratio. */
-  #search(left: Partition[], found: Partition | undefined, ratio = -1): void {
+  #findDirtiest(left: Partition[], found: Partition | undefined, ratio = -1): void {
     let best = found
     let bestRatio = ratio
     const { clock } = this.#options
@@ -178,7 +178,7 @@ export class LogCleaner {
     }
     if (left.length > 0) {
       clock.endOfTurn(() => {
-        if (this.#state === 'looking') this.#search(left, best, bestRatio)
+        if (this.#state === 'looking') this.#findDirtiest(left, best, bestRatio)
       })
       return
     }
@@ -225,16 +225,16 @@ export class LogCleaner {
       codecs,
       limits: settings().limits,
       hashSecret: this.#secret,
-      resume: () => this.#later(job),
+      resume: () => this.#scheduleSlice(job),
     })
     const job: Job = { partition, part, request, cleaning }
     this.#job = job
     this.#throttledUntil = Math.max(this.#throttledUntil, clock.monotonic())
     this.#state = 'cleaning'
-    this.#later(job)
+    this.#scheduleSlice(job)
   }
 
-  #later(job: Job): void {
+  #scheduleSlice(job: Job): void {
     const { clock } = this.#options
     const run = (): void => this.#run(job)
     const now = clock.monotonic()
@@ -249,7 +249,7 @@ export class LogCleaner {
     if (this.#job !== job) return
     const { clock, settings } = this.#options
     if (settings().maxBytesPerSecond > this.#throttledRate) this.#throttledUntil = clock.monotonic()
-    this.#later(job)
+    this.#scheduleSlice(job)
   }
 
   #run(job: Job): void {
@@ -260,13 +260,13 @@ export class LogCleaner {
       cleaning.abandon()
       return this.#ended(job, 'overtaken')
     }
-    const began = clock.monotonic()
+    const startedAt = clock.monotonic()
     const before = ioBytes(cleaning.counts)
     let step: ReturnType<Cleaner['step']> = 'more'
     try {
       for (let steps = 0; step === 'more' && steps < MAX_STEPS_PER_SLICE; steps++) {
         step = cleaning.step(STEP_BYTES)
-        if (clock.monotonic() - began >= SLICE_MS) break
+        if (clock.monotonic() - startedAt >= SLICE_MS) break
       }
     } catch (fault) {
       this.#ended(job)
@@ -277,8 +277,8 @@ export class LogCleaner {
     }
     this.#throttledRate = settings().maxBytesPerSecond
     const seconds = (ioBytes(cleaning.counts) - before) / this.#throttledRate
-    this.#throttledUntil = Math.max(this.#throttledUntil, began - MAKE_UP_MS) + seconds * 1000
-    if (step === 'more') this.#later(job)
+    this.#throttledUntil = Math.max(this.#throttledUntil, startedAt - MAKE_UP_MS) + seconds * 1000
+    if (step === 'more') this.#scheduleSlice(job)
     else if (step !== 'waiting') this.#ended(job, step)
   }
 
@@ -296,7 +296,7 @@ export class LogCleaner {
     if (how === undefined) return
     if (how === 'done') {
       this.#failures.delete(job.partition)
-      this.#options.note('info', doneLine(job))
+      this.#options.note('info', summaryLine(job))
     }
     this.#findWork()
   }
@@ -344,7 +344,7 @@ function ioBytes({ bytesRead, bytesWritten }: CleanerStats): number {
   return bytesRead + bytesWritten
 }
 
-function doneLine({ partition, part, cleaning }: Job): string {
+function summaryLine({ partition, part, cleaning }: Job): string {
   const { bytesRead, bytesWritten, recordsRead, recordsKept, keylessRecords } = cleaning.counts
   const keyless = keylessRecords === 0 ? '' : ` (${keylessRecords} had no key)`
   return (

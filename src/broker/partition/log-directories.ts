@@ -44,7 +44,7 @@ export class LogDirectories {
   /** The directories that were usable at startup. */
   readonly all: readonly LogDirectory[]
   readonly #options: LogDirectoriesOptions
-  readonly #only: LogDirectory | undefined
+  readonly #soleDirectory: LogDirectory | undefined
   readonly #placements = new Map<string, LogDirectory>()
   /**
    * Partitions that stay offline because their records may be in an unreadable directory. If a
@@ -61,19 +61,19 @@ export class LogDirectories {
     this.paths = options.logDirectories.map(({ path }) => path)
     const usable = options.logDirectories.filter((each) => 'id' in each)
     this.all = usable.map((each) => {
-      const made: LogDirectory = new LogDirectory(each, {
+      const created: LogDirectory = new LogDirectory(each, {
         ...options,
-        opened: () => this.partitionsIn(made),
-        topicIds: () => options.topicIds(made),
-        failed: (error) => this.failed(made, error),
+        opened: () => this.partitionsIn(created),
+        topicIds: () => options.topicIds(created),
+        failed: (error) => this.failed(created, error),
       })
-      return made
+      return created
     })
-    this.#only = this.paths.length === 1 ? this.all[0] : undefined
+    this.#soleDirectory = this.paths.length === 1 ? this.all[0] : undefined
   }
 
   get areSeveral(): boolean {
-    return this.#only === undefined
+    return this.#soleDirectory === undefined
   }
 
   online(): LogDirectory[] {
@@ -85,7 +85,7 @@ export class LogDirectories {
   }
 
   /** Returns the absolute path, which is how clients see and name a log directory. */
-  absolute(path: string): string {
+  toAbsolutePath(path: string): string {
     return absolutePath(path, this.#options.workingDirectory ?? '/')
   }
 
@@ -95,7 +95,7 @@ export class LogDirectories {
 
   /** Returns the directory of a partition that `place` has assigned. */
   of({ topic, index }: PartitionId): LogDirectory | undefined {
-    return this.#only ?? this.#placements.get(`${topic}-${index}`)
+    return this.#soleDirectory ?? this.#placements.get(`${topic}-${index}`)
   }
 
   /**
@@ -128,7 +128,7 @@ export class LogDirectories {
     partition: PartitionImage,
     isStarting: boolean,
   ): LogDirectory | undefined {
-    if (this.#only !== undefined) return this.#only
+    if (this.#soleDirectory !== undefined) return this.#soleDirectory
     const name = `${topic.name}-${partition.index}`
     const known = this.#placements.get(name)
     if (known !== undefined || this.#lost.has(name)) return known
@@ -157,7 +157,7 @@ export class LogDirectories {
   /** Forgets a deleted replica and marks its directory for removal by `removeReleased`. */
   release(topic: string, index: number): void {
     for (const { names, isOnline } of this.all) if (isOnline) names.release(topic, index)
-    if (this.#only !== undefined) return
+    if (this.#soleDirectory !== undefined) return
     const name = `${topic}-${index}`
     const before = this.#placements.get(name)
     if (before !== undefined) before.count--
@@ -233,7 +233,7 @@ export class LogDirectories {
     const assigned = this.online().find(({ id }) => id === assignedId)
     const { isr, eligibleLeaderReplicas, lastKnownElr } = partition
     const mayLead = [isr, eligibleLeaderReplicas, lastKnownElr].some((ids) => ids.includes(nodeId))
-    const holders = this.#having('live', topic, partition.index)
+    const holders = this.#directoriesWith('live', topic, partition.index)
     if (assigned !== undefined && holders.includes(assigned)) return assigned
     if (holders.length > 1 && mayLead) {
       const paths = holders.map(({ path }) => path).join(' and ')
@@ -245,7 +245,7 @@ export class LogDirectories {
       return undefined
     }
     if (holders.length > 0) return holders[0]
-    const [arriving] = this.#having('future', topic, partition.index)
+    const [arriving] = this.#directoriesWith('future', topic, partition.index)
     const isUnknown = assignedId === undefined || isReservedDirectory(assignedId)
     if (this.hasOffline()) {
       // If the replica may be in an offline directory, do not create a new one. It would be empty,
@@ -295,11 +295,11 @@ export class LogDirectories {
     )
   }
 
-  #having(state: 'live' | 'future', topic: TopicImage, index: number): LogDirectory[] {
+  #directoriesWith(state: 'live' | 'future', topic: TopicImage, index: number): LogDirectory[] {
     return this.online().filter((directory) => {
       try {
         const { names } = directory
-        if (state === 'live') return names.holds(topic.name, index, topic.id)
+        if (state === 'live') return names.hasPartition(topic.name, index, topic.id)
         return names.futureOf(topic.name, index, topic.id) !== undefined
       } catch (error) {
         // If the directory stays online, assume that it has the partition. Opening it will report

@@ -13,7 +13,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { EMPTY_SLICE, type LogSlice } from '../../../storage/log/log-slice.ts'
-import type { Log, Truncated } from '../../../storage/log/log.ts'
+import type { Log, TruncationScope } from '../../../storage/log/log.ts'
 import { type Expired, expireSegments } from '../../../storage/log/retention.ts'
 import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import {
@@ -188,7 +188,7 @@ export class Partition implements AppendTarget {
   }
   /**
    * True if the partition has ever been a follower or had other replicas. From then on, every
-   * metadata change must go through `takeRole`, because the stored role is reapplied after a
+   * metadata change must go through `applyRole`, because the stored role is reapplied after a
    * failure.
    */
   get hasRole(): boolean {
@@ -258,14 +258,14 @@ export class Partition implements AppendTarget {
   }
 
   /** Applies a metadata change to the replicas or the leader. */
-  takeRole(role: ReplicaRole): void {
+  applyRole(role: ReplicaRole): void {
     const { assignment, leads, ownId, now } = role
     const { leaderEpoch, replicas } = assignment
     assert(leaderEpoch >= this.#leaderEpoch, 'a leader epoch never decreases')
     this.#role = role
     if (this.#state !== 'leader' && this.#state !== 'follower') return
     if (!leads) {
-      this.#follow(leaderEpoch)
+      this.#becomeFollower(leaderEpoch)
       return
     }
     const wasFollower = this.#state === 'follower'
@@ -279,7 +279,7 @@ export class Partition implements AppendTarget {
   }
 
   /** Becomes a follower. Waiting produce requests fail before the log can be truncated. */
-  #follow(leaderEpoch: number): void {
+  #becomeFollower(leaderEpoch: number): void {
     this.#leaderEpoch = leaderEpoch
     this.#replicas = undefined
     if (this.#state === 'follower') return
@@ -294,7 +294,7 @@ export class Partition implements AppendTarget {
    * the end of the tick, and the high watermark advances then. The log start offset follows the
    * leader's, as far as the records are written. Throws LogFailure.
    */
-  replicate(
+  appendAsFollower(
     batches: Uint8Array,
     leader: { readonly highWatermark: number; readonly logStartOffset: number },
   ): void {
@@ -318,7 +318,7 @@ export class Partition implements AppendTarget {
     this.#leaderHighWatermark = Math.min(this.#leaderHighWatermark, this.#highWatermark)
   }
 
-  /** Stops appends and reads until `truncated` is called. */
+  /** Stops appends and reads until `endTruncation` is called. */
   beginTruncation(): void {
     assert(this.#state === 'follower', 'only a follower is truncated')
     this.#state = 'truncating'
@@ -328,7 +328,7 @@ export class Partition implements AppendTarget {
    * Ends a truncation and applies the role that the metadata has assigned in the meantime. Returns
    * true if the role or the leader epoch has changed.
    */
-  truncated(): boolean {
+  endTruncation(): boolean {
     if (this.#state !== 'truncating') return false
     const leaderEpoch = this.#leaderEpoch
     assert(this.#role !== undefined, 'a follower has a role')
@@ -338,7 +338,7 @@ export class Partition implements AppendTarget {
   }
 
   /** Records a follower's fetch. Its progress moves the high watermark at the end of the tick. */
-  fetchedBy(fetch: FollowerFetch, now: number): void {
+  recordFollowerFetch(fetch: FollowerFetch, now: number): void {
     // A throttled fetch reads nothing, so it succeeds even if the log is permanently damaged.
     if (this.#state === 'failed') return
     assert(this.#state === 'leader', 'only a leader records the progress of followers')
@@ -346,7 +346,7 @@ export class Partition implements AppendTarget {
       fetch.offset <= this.log.logEndOffset,
       "a follower's progress is within the leader's log",
     )
-    this.#replicas?.fetched(fetch, this.log.promisedEndOffset, now)
+    this.#replicas?.recordFetch(fetch, this.log.promisedEndOffset, now)
   }
 
   /** Starts a new leader epoch with this broker as the leader. */
@@ -450,7 +450,7 @@ export class Partition implements AppendTarget {
     // Committed records never change, but a read up to the log end may return records that a later
     // leader truncates.
     const isFinal = request.isolation !== 'log_end'
-    return this.reading<LogSlice | number>(
+    return this.guardRead<LogSlice | number>(
       () => {
         const records = this.log.read(offset, maxBytes, { minOneMessage, upTo, isFinal })
         if (records === 'OFFSET_OUT_OF_RANGE') return errors.OFFSET_OUT_OF_RANGE
@@ -467,7 +467,7 @@ export class Partition implements AppendTarget {
    * Runs a read of the log. If it throws, returns the result of the error callback instead. Damaged
    * files fence the partition, because its in-memory state can no longer be trusted.
    */
-  reading<T>(read: () => T, onReadError: (errorCode: number) => T): T {
+  guardRead<T>(read: () => T, onReadError: (errorCode: number) => T): T {
     if (this.#isPermanentlyDamaged()) return onReadError(errors.CORRUPT_MESSAGE)
     try {
       return read()
@@ -493,8 +493,8 @@ export class Partition implements AppendTarget {
     this.#waiters.awaitRecords(waiter)
   }
 
-  forget(waiter: ReadWaiter): void {
-    this.#waiters.forget(waiter)
+  removeWaiter(waiter: ReadWaiter): void {
+    this.#waiters.removeWaiter(waiter)
   }
 
   /**
@@ -566,14 +566,14 @@ export class Partition implements AppendTarget {
    * and readers at a later offset get OFFSET_OUT_OF_RANGE. Only for a partition with one replica.
    */
   clear(): LogFailure | undefined {
-    return this.log.logEndOffset === 0 ? undefined : this.cut(0, 'all')
+    return this.log.logEndOffset === 0 ? undefined : this.truncate(0, 'all')
   }
 
   /**
    * Like `clear`, but removes either the records from `offset` on or all records. The next record
    * gets `offset`. The caller must write the offset checkpoints.
    */
-  cut(offset: number, removed: Truncated): LogFailure | undefined {
+  truncate(offset: number, removed: TruncationScope): LogFailure | undefined {
     assert(
       this.#state === 'leader' && this.#replicas === undefined,
       'only a leader without followers is truncated directly',
@@ -590,7 +590,7 @@ export class Partition implements AppendTarget {
   }
 
   /** Advances the log start offset past at most `maxSegments` expired segments. */
-  retain(maxSegments: number): Expired | LogFailure {
+  applyRetention(maxSegments: number): Expired | LogFailure {
     const start = this.log.logStartOffset
     const expired = expireSegments(this.log, this.#highWatermark, maxSegments)
     if (this.log.logStartOffset > start) this.#waiters.wakeReaders()
@@ -627,7 +627,7 @@ export class Partition implements AppendTarget {
   }
 
   /** Switches to `log`, which has the same records in another log directory. */
-  moved(log: Log): void {
+  switchLog(log: Log): void {
     assert(log.logEndOffset === this.log.logEndOffset, 'a move preserves the log end offset')
     this.log = log
     log.producers.onHighWatermark(this.#highWatermark)
@@ -640,7 +640,7 @@ export class Partition implements AppendTarget {
     this.onLogTruncated()
     this.#leaderHighWatermark = this.#highWatermark
     this.log.producers.onHighWatermark(this.#highWatermark)
-    this.takeRole(role)
+    this.applyRole(role)
   }
 
   #end(state: 'failed' | 'deleted', errorCode: number): void {

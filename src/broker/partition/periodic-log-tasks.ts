@@ -27,7 +27,7 @@ const PARTITIONS_PER_TICK = 100
 export class PeriodicLogTasks {
   readonly #options: PeriodicLogTasksOptions
   /** The next deadline of each task, by task name. */
-  readonly #armed = new Map<string, Deadline>()
+  readonly #taskDeadlines = new Map<string, Deadline>()
   #state: 'running' | 'stopped' = 'running'
 
   constructor(options: PeriodicLogTasksOptions) {
@@ -51,7 +51,7 @@ export class PeriodicLogTasks {
 
   stop(): void {
     this.#state = 'stopped'
-    for (const deadline of this.#armed.values()) this.#options.deadlines.cancel(deadline)
+    for (const deadline of this.#taskDeadlines.values()) this.#options.deadlines.cancel(deadline)
   }
 
   #repeat(what: string, everyMs: number, run: () => void): void {
@@ -61,7 +61,7 @@ export class PeriodicLogTasks {
       this.#repeat(what, everyMs, run)
       run()
     })
-    this.#armed.set(what, next)
+    this.#taskDeadlines.set(what, next)
   }
 
   #expire(left: Partition[]): void {

@@ -29,8 +29,8 @@ export class DelayedOperationPurgatory {
   readonly #partition: Partition
   /** Called with an error that a waiter threw. */
   readonly #onError: (error: unknown) => void
-  readonly #written: AppendWaiter[] = []
-  #replicated: AppendWaiter[] = []
+  readonly #writeWaiters: AppendWaiter[] = []
+  #commitWaiters: AppendWaiter[] = []
   #purgeAtLength = MIN_PURGE_LENGTH
   /** Created on first use, because most partitions have no waiting readers. */
   #readers: Set<ReadWaiter> | undefined
@@ -42,13 +42,13 @@ export class DelayedOperationPurgatory {
 
   /** Notifies the waiter when its offset is written or, if `replicated` is true, committed. */
   awaitAppend(waiter: AppendWaiter, replicated: boolean): void {
-    const queue = replicated ? this.#replicated : this.#written
+    const queue = replicated ? this.#commitWaiters : this.#writeWaiters
     // The retry of an idempotent batch waits for its original offset, which may be committed.
     let at = queue.length
     while (at > 0 && queue[at - 1]!.requiredOffset > waiter.requiredOffset) at--
     if (at === queue.length) queue.push(waiter)
     else queue.splice(at, 0, waiter)
-    if (this.#replicated.length >= this.#purgeAtLength) this.#purge()
+    if (this.#commitWaiters.length >= this.#purgeAtLength) this.#purge()
   }
 
   /**
@@ -56,8 +56,8 @@ export class DelayedOperationPurgatory {
    * waits until the queue has doubled, so a partition under a steady load is not scanned again.
    */
   #purge(): void {
-    this.#replicated = this.#replicated.filter(({ isCompleted }) => isCompleted !== true)
-    this.#purgeAtLength = Math.max(MIN_PURGE_LENGTH, 2 * this.#replicated.length)
+    this.#commitWaiters = this.#commitWaiters.filter(({ isCompleted }) => isCompleted !== true)
+    this.#purgeAtLength = Math.max(MIN_PURGE_LENGTH, 2 * this.#commitWaiters.length)
   }
 
   awaitRecords(waiter: ReadWaiter): void {
@@ -65,19 +65,19 @@ export class DelayedOperationPurgatory {
     this.#readers.add(waiter)
   }
 
-  forget(waiter: ReadWaiter): void {
+  removeWaiter(waiter: ReadWaiter): void {
     this.#readers?.delete(waiter)
   }
 
   /** Completes the waiters that the written end offset or the high watermark has reached. */
   settle(written: number, replicated: number): void {
-    this.#settleUpTo(this.#written, written)
-    this.#settleUpTo(this.#replicated, replicated)
+    this.#settleUpTo(this.#writeWaiters, written)
+    this.#settleUpTo(this.#commitWaiters, replicated)
   }
 
   /** Fails all waiting appends with this error. */
   end(errorCode: number): void {
-    for (const queue of [this.#written, this.#replicated]) {
+    for (const queue of [this.#writeWaiters, this.#commitWaiters]) {
       for (const waiter of queue.splice(0)) this.#notify(waiter, errorCode)
     }
   }

@@ -23,8 +23,8 @@ export class RecordChecks {
   isTooLarge = false
   faults: RecordFaultAt[] | undefined
   readonly #settings: PartitionSettings
-  readonly #oldest: number
-  readonly #newest: number
+  readonly #minAllowedTimestamp: number
+  readonly #maxAllowedTimestamp: number
   readonly #baseTimestamp: number
   /**
    * The timestamp of all records if the batch is marked as LogAppendTime. Producers are not
@@ -35,8 +35,8 @@ export class RecordChecks {
 
   constructor(batch: BatchView, settings: PartitionSettings, now: number) {
     this.#settings = settings
-    this.#oldest = now - settings.timestampBeforeMaxMs
-    this.#newest = now + settings.timestampAfterMaxMs
+    this.#minAllowedTimestamp = now - settings.timestampBeforeMaxMs
+    this.#maxAllowedTimestamp = now + settings.timestampAfterMaxMs
     this.#baseTimestamp = batch.baseTimestamp
     this.#appendTime = batch.isLogAppendTime ? batch.maxTimestamp : undefined
     this.#maxRecordBytes =
@@ -46,7 +46,11 @@ export class RecordChecks {
   /** Checks the cursor's remaining records. */
   check(cursor: RecordCursor): void {
     const { logAppendTime, compacted } = this.#settings
-    const [oldest, newest, base] = [this.#oldest, this.#newest, this.#baseTimestamp]
+    const [oldest, newest, base] = [
+      this.#minAllowedTimestamp,
+      this.#maxAllowedTimestamp,
+      this.#baseTimestamp,
+    ]
     const [appendTime, maxRecordBytes] = [this.#appendTime, this.#maxRecordBytes]
     const wrongKind = appendTime !== undefined
     let { maxTimestamp, hasGaps } = this
@@ -61,16 +65,16 @@ export class RecordChecks {
       const checked = !logAppendTime && timestamp !== -1
       const outside = checked && (timestamp < oldest || timestamp > newest)
       if (compacted && cursor.keyLength === -1) {
-        this.#note(cursor.index, 'key')
+        this.#addFault(cursor.index, 'key')
       } else if (outside || (!checked && wrongKind)) {
-        this.#note(cursor.index, outside ? 'time' : 'time type')
+        this.#addFault(cursor.index, outside ? 'time' : 'time type')
       }
     }
     this.maxTimestamp = maxTimestamp
     this.hasGaps = hasGaps
   }
 
-  #note(index: number, kind: RecordFaultAt['kind']): void {
+  #addFault(index: number, kind: RecordFaultAt['kind']): void {
     this.faults ??= []
     if (this.faults.length < MAX_RECORD_ERRORS) this.faults.push({ index, kind })
   }

@@ -11,7 +11,7 @@ import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { BatchView, MAGIC_V2, nextBatch } from '../../../protocol/records/batch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import type { Truncated } from '../../../storage/log/log.ts'
+import type { TruncationScope } from '../../../storage/log/log.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { Link } from '../../net/link.ts'
 import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
@@ -41,10 +41,10 @@ export interface FetcherOptions extends FetcherLogOptions {
    * records and restarts the log at `offset`. The partition is in the 'truncating' state until that
    * is done.
    */
-  truncate(partition: Partition, offset: number, removed?: Truncated): void
+  truncate(partition: Partition, offset: number, removed?: TruncationScope): void
 }
 
-interface Followed {
+interface PartitionFetchState {
   /** True if the replica had reached the leader's high watermark at the last response. */
   isCaughtUp: boolean
   /** The monotonic time before which the partition is not fetched, after an error. */
@@ -90,7 +90,7 @@ export class ReplicaFetcher {
    * first with records may exceed the size limits. Keyed by object, not by name, because a deleted
    * topic's name may be reused immediately.
    */
-  readonly #followed = new Map<Partition, Followed>()
+  readonly #fetchStates = new Map<Partition, PartitionFetchState>()
   #state: 'idle' | 'fetching' | 'stopped' = 'idle'
   /** True if partitions were added since the last request. */
   #hasNew = false
@@ -116,12 +116,17 @@ export class ReplicaFetcher {
   }
 
   get isEmpty(): boolean {
-    return this.#followed.size === 0
+    return this.#fetchStates.size === 0
   }
 
   add(partition: Partition): void {
     const log = new FetcherLog(this.#options, `${partition.name} from broker ${this.#leader}`)
-    this.#followed.set(partition, { isCaughtUp: false, notBefore: 0, waitMs: FIRST_WAIT_MS, log })
+    this.#fetchStates.set(partition, {
+      isCaughtUp: false,
+      notBefore: 0,
+      waitMs: FIRST_WAIT_MS,
+      log,
+    })
     if (this.fetches > 0) this.#addedAt = this.#options.clock.monotonic()
     // A power loss may have left a gap in the middle of the log. Truncating there is safe: the
     // leader has the records, and this broker left the ISR when it registered.
@@ -141,7 +146,7 @@ export class ReplicaFetcher {
   #fetchNewPartitions(): void {
     if (!this.#hasNew) return
     const isHeld = this.#heldUntil - this.#options.clock.monotonic() > 2 * FIRST_WAIT_MS
-    if (!this.#isInFlight) this.#next()
+    if (!this.#isInFlight) this.#fetchNext()
     else if (isHeld) {
       this.#isInterrupted = true
       this.#link.close(false)
@@ -158,19 +163,19 @@ export class ReplicaFetcher {
     this.#link = link
     this.#waitMs = FIRST_WAIT_MS
     if (this.#isInFlight) this.#isInterrupted = true
-    else this.#next()
+    else this.#fetchNext()
     previous.close()
   }
 
   remove(partition: Partition): void {
-    this.#followed.delete(partition)
+    this.#fetchStates.delete(partition)
   }
 
   /** Sends the next request if the fsyncs that it was waiting for have finished. */
   endTick(): void {
     if (this.#syncing.length === 0) return
     this.#syncing = this.#syncing.filter(isSyncing)
-    if (this.#syncing.length === 0) this.#next()
+    if (this.#syncing.length === 0) this.#fetchNext()
   }
 
   stop(): void {
@@ -183,16 +188,16 @@ export class ReplicaFetcher {
     if (this.#state !== 'idle') return
     this.#syncing = []
     const now = this.#options.clock.monotonic()
-    const followed = [...this.#followed]
+    const followed = [...this.#fetchStates]
     const { throttle } = this.#options
-    const isOver = throttle.isSet() && throttle.isExceeded()
+    const isOver = throttle.hasRateLimit() && throttle.isExceeded()
     const due = followed.filter(([partition, { notBefore, isCaughtUp }]) => {
       if (notBefore > now || partition.state !== 'follower') return false
-      return !isOver || isCaughtUp || !throttle.names(partition)
+      return !isOver || isCaughtUp || !throttle.isThrottled(partition)
     })
     if (due.length === 0) {
       const next = minOf(followed.map(([, { notBefore }]) => notBefore))
-      if (next < Infinity) this.#later(Math.max(next - now, FIRST_WAIT_MS))
+      if (next < Infinity) this.#scheduleFetch(Math.max(next - now, FIRST_WAIT_MS))
       return
     }
     // A fetch offset tells the leader that all records below it have been written to the file.
@@ -201,7 +206,7 @@ export class ReplicaFetcher {
     const isSyncingSome = partitions.length < due.length
     if (isSyncingSome && (partitions.length === 0 || now < this.#syncsUntil)) {
       this.#syncing = due.map(([partition]) => partition).filter(isSyncing)
-      this.#later(Math.max(this.#syncsUntil - now, FIRST_WAIT_MS))
+      this.#scheduleFetch(Math.max(this.#syncsUntil - now, FIRST_WAIT_MS))
       return
     }
     this.#fetch(partitions, now)
@@ -210,7 +215,7 @@ export class ReplicaFetcher {
   /** Shortens the wait if partitions that this request leaves out are waiting for the next one. */
   #maxWaitMs(now: number): number {
     let waitMs = now - this.#addedAt < CHANGING_MS ? 0 : Infinity
-    for (const [partition, { notBefore }] of this.#followed) {
+    for (const [partition, { notBefore }] of this.#fetchStates) {
       if (partition.state === 'truncating' || isSyncing(partition)) waitMs = 0
       else if (notBefore > now) waitMs = Math.min(waitMs, Math.ceil(notBefore - now))
     }
@@ -241,7 +246,9 @@ export class ReplicaFetcher {
       if (this.#state === 'stopped') return
       this.#heldUntil = -Infinity
       if (!('response' in result)) {
-        return this.#isInterrupted ? this.#next() : this.#failed('no response', now, result.message)
+        return this.#isInterrupted
+          ? this.#fetchNext()
+          : this.#onFetchFailed('no response', now, result.message)
       }
       for (const { topicId, partitions: responses } of result.response.responses) {
         for (const response of responses) {
@@ -251,14 +258,14 @@ export class ReplicaFetcher {
         }
       }
       const { errorCode } = result.response
-      if (errorCode !== errors.NONE) return this.#failed(rejectedWith(errorCode), now)
+      if (errorCode !== errors.NONE) return this.#onFetchFailed(rejectionMessage(errorCode), now)
       this.#log.succeeded()
       this.#waitMs = FIRST_WAIT_MS
       const { clock } = this.#options
       this.#syncsUntil = clock.monotonic() + MAX_SYNC_WAIT_MS
       // The next Fetch tells the leader that these records are written, so it is sent at the end of
       // the tick, when appends are written.
-      clock.endOfTurn(() => this.#next())
+      clock.endOfTurn(() => this.#fetchNext())
     })
   }
 
@@ -288,7 +295,7 @@ export class ReplicaFetcher {
    */
   #isUnchanged(partition: Partition, epochs: ReadonlyMap<Partition, number>): boolean {
     return (
-      this.#followed.has(partition) &&
+      this.#fetchStates.has(partition) &&
       partition.state === 'follower' &&
       partition.leaderEpoch === epochs.get(partition)
     )
@@ -297,7 +304,7 @@ export class ReplicaFetcher {
   #handleResponse(partition: Partition, response: PartitionResponse): void {
     const { errorCode, divergingEpoch } = response
     try {
-      if (errorCode === errors.OFFSET_OUT_OF_RANGE) this.#findRange(partition)
+      if (errorCode === errors.OFFSET_OUT_OF_RANGE) this.#handleOutOfRange(partition)
       else if (errorCode !== errors.NONE) this.#handleError(partition, errorCode)
       else if (divergingEpoch.epoch >= 0) this.#truncateToLeader(partition, divergingEpoch)
       else this.#append(partition, response)
@@ -310,10 +317,10 @@ export class ReplicaFetcher {
   #append(partition: Partition, response: PartitionResponse): void {
     const { log } = partition
     const bytes = response.records ?? EMPTY
-    const end = wholeBatches(bytes, partition.leaderEpoch)
-    if (end < 0) return this.#delay(partition, 'the leader sent a corrupt batch', false)
+    const end = completeBatchesEnd(bytes, partition.leaderEpoch)
+    if (end < 0) return this.#delayPartition(partition, 'the leader sent a corrupt batch', false)
     if (end === 0 && nextBatch(bytes, 0, bytes.length) > 0) {
-      return this.#delay(partition, "the leader's records are from a later leader epoch")
+      return this.#delayPartition(partition, "the leader's records are from a later leader epoch")
     }
     const { logStartOffset, logEndOffset } = log
     const isBehind = end > 0 && batch.at(bytes, 0).baseOffset < logEndOffset
@@ -322,7 +329,7 @@ export class ReplicaFetcher {
       const isObsolete = logEndOffset <= response.logStartOffset
       if (isObsolete) return this.#options.truncate(partition, logEndOffset, 'all')
       const overlap = `the leader's batch at offset ${batch.baseOffset} overlaps the local log`
-      return this.#delay(partition, `${overlap}, which ends at ${logEndOffset}`, false)
+      return this.#delayPartition(partition, `${overlap}, which ends at ${logEndOffset}`, false)
     }
     if (isBehind) {
       // This empty log starts at the leader's log start offset, which is inside the first batch.
@@ -330,18 +337,18 @@ export class ReplicaFetcher {
       if (failure !== undefined) throw failure
       partition.onLogTruncated()
     }
-    partition.replicate(bytes.subarray(0, end), response)
+    partition.appendAsFollower(bytes.subarray(0, end), response)
     this.#options.settleSoon(partition)
     const { throttle } = this.#options
-    if (throttle.isSet() && throttle.names(partition)) throttle.record(end)
-    const followed = this.#followed.get(partition)
+    if (throttle.hasRateLimit() && throttle.isThrottled(partition)) throttle.record(end)
+    const followed = this.#fetchStates.get(partition)
     if (followed === undefined) return
     followed.log.succeeded()
     followed.waitMs = FIRST_WAIT_MS
     followed.isCaughtUp = log.logEndOffset >= response.highWatermark
     if (end === 0) return
-    this.#followed.delete(partition)
-    this.#followed.set(partition, followed)
+    this.#fetchStates.delete(partition)
+    this.#fetchStates.set(partition, followed)
   }
 
   #truncateToLeader(
@@ -350,7 +357,11 @@ export class ReplicaFetcher {
   ) {
     const { log } = partition
     if (diverging.endOffset < 0) {
-      return this.#delay(partition, "the leader's diverging epoch has no end offset", false)
+      return this.#delayPartition(
+        partition,
+        "the leader's diverging epoch has no end offset",
+        false,
+      )
     }
     const own = log.endOffsetForEpoch(diverging.epoch)
     const offset = Math.min(own?.endOffset ?? log.logEndOffset, diverging.endOffset)
@@ -360,8 +371,8 @@ export class ReplicaFetcher {
   /**
    * Handles OFFSET_OUT_OF_RANGE: the leader's log starts after this one ends, or ends before it.
    */
-  #findRange(partition: Partition): void {
-    this.#delay(partition, rejectedWith(errors.OFFSET_OUT_OF_RANGE))
+  #handleOutOfRange(partition: Partition): void {
+    this.#delayPartition(partition, rejectionMessage(errors.OFFSET_OUT_OF_RANGE))
     const { leaderEpoch } = partition
     const offsetAt = (timestamp: number, found: (offset: number) => void): void => {
       const request = {
@@ -399,11 +410,11 @@ export class ReplicaFetcher {
       errorCode === errors.UNKNOWN_LEADER_EPOCH ||
       errorCode === errors.FENCED_LEADER_EPOCH ||
       errorCode === errors.UNKNOWN_TOPIC_ID
-    this.#delay(partition, rejectedWith(errorCode), isUsual)
+    this.#delayPartition(partition, rejectionMessage(errorCode), isUsual)
   }
 
-  #delay(partition: Partition, cause: string, isUsual = true): void {
-    const followed = this.#followed.get(partition)
+  #delayPartition(partition: Partition, cause: string, isUsual = true): void {
+    const followed = this.#fetchStates.get(partition)
     const { clock, backoffMs } = this.#options
     if (followed === undefined) return
     if (isUsual) followed.log.failed(cause)
@@ -413,20 +424,20 @@ export class ReplicaFetcher {
   }
 
   /** Backs off after a request has failed as a whole. */
-  #failed(cause: string, since: number, detail = cause): void {
+  #onFetchFailed(cause: string, since: number, detail = cause): void {
     this.#log.failed(cause, since, detail)
     const waitMs = this.#waitMs
     this.#waitMs = Math.min(waitMs * 2, this.#options.backoffMs)
-    this.#later(waitMs)
+    this.#scheduleFetch(waitMs)
   }
 
-  #later(waitMs: number): void {
+  #scheduleFetch(waitMs: number): void {
     this.#state = 'fetching'
     const { clock, deadlines } = this.#options
-    this.#retry = deadlines.set(clock.monotonic() + waitMs, () => this.#next())
+    this.#retry = deadlines.set(clock.monotonic() + waitMs, () => this.#fetchNext())
   }
 
-  #next(): void {
+  #fetchNext(): void {
     if (this.#retry !== undefined) this.#options.deadlines.cancel(this.#retry)
     this.#retry = undefined
     if (this.#state === 'stopped') return
@@ -437,7 +448,7 @@ export class ReplicaFetcher {
 
 const EMPTY = Buffer.alloc(0)
 
-function rejectedWith(errorCode: number): string {
+function rejectionMessage(errorCode: number): string {
   return `the leader rejected a fetch with ${errorName(errorCode)}`
 }
 
@@ -452,7 +463,7 @@ function isSyncing({ state, log }: Partition): boolean {
  * batch at the end is ignored. So are the batches from a leader epoch after `leaderEpoch`, because
  * this log has not been compared with that leader's yet (KAFKA-18723).
  */
-function wholeBatches(bytes: Uint8Array, leaderEpoch: number): number {
+function completeBatchesEnd(bytes: Uint8Array, leaderEpoch: number): number {
   let at = 0
   let nextOffset = 0
   while (at < bytes.length) {

@@ -89,7 +89,7 @@ export class ReplicaManager {
   /** Names of the topics that only a mirror writes to. */
   readonly mirrored = new Set<string>()
   readonly #options: ReplicaManagerOptions
-  readonly #logs: LogOpener
+  readonly #logOpener: LogOpener
   readonly #byTopic = new Map<string, (Partition | undefined)[]>()
   readonly #fencing: FencedPartitions
   readonly #moves: DirectoryMoves | undefined
@@ -129,7 +129,7 @@ export class ReplicaManager {
     const { mirrored } = this
     const now = (): number => clock.now()
     this.#partitionOptions = { codecs, onError, fenced, diskFailed, isrLimits, mirrored, now }
-    const isOurs = (partition: Partition): boolean => this.#isOurs(partition)
+    const isOurs = (partition: Partition): boolean => this.#isHosted(partition)
     const openAgain = (partition: Partition): void => this.reopen(partition)
     const directories = new LogDirectories({
       ...options,
@@ -142,9 +142,9 @@ export class ReplicaManager {
     this.resourceWaiter = ofMetadata?.resourceWaiter ?? new ResourceWaiter(options)
     this.#fencing = new FencedPartitions(options, directories, isOurs, openAgain)
     this.#deletions = new PartitionDeletions(options, directories)
-    this.#logs = new LogOpener(options, directories, {
+    this.#logOpener = new LogOpener(options, directories, {
       synced: (topic, index) => {
-        const partition = this.held(topic, index)
+        const partition = this.localReplica(topic, index)
         if (partition !== undefined) options.settleSoon(partition)
       },
       hasStaleRows: (directory) => this.#dropStaleRows(directory),
@@ -161,8 +161,8 @@ export class ReplicaManager {
       rules: moves,
       fencing: this.#fencing,
       directories: this.directories,
-      open: (partition, stop) => this.#logs.open(partition, partition.log.limits, stop),
-      openFuture: (partition, path) => this.#logs.openFuture(partition, path),
+      open: (partition, stop) => this.#logOpener.open(partition, partition.log.limits, stop),
+      openFuture: (partition, path) => this.#logOpener.openFuture(partition, path),
     })
   }
 
@@ -171,12 +171,12 @@ export class ReplicaManager {
    * metadata is applied in slices, the name may still refer to a deleted topic.
    */
   get(topic: string, index: number, topicId?: Uuid): Partition | undefined {
-    const held = this.held(topic, index, topicId)
+    const held = this.localReplica(topic, index, topicId)
     return held?.leads === true ? held : undefined
   }
 
   /** Returns the partition if this broker has a replica of it, as leader or follower. See `get`. */
-  held(topic: string, index: number, topicId?: Uuid): Partition | undefined {
+  localReplica(topic: string, index: number, topicId?: Uuid): Partition | undefined {
     const held = this.#byTopic.get(topic)?.[index] ?? this.#openWaiting(topic, index)
     return topicId === undefined || held?.topicId === topicId ? held : undefined
   }
@@ -212,7 +212,7 @@ export class ReplicaManager {
   *all(): IterableIterator<Partition> {
     for (const [topic, { length }] of this.#byTopic) {
       for (let index = 0; index < length; index++) {
-        const partition = this.held(topic, index)
+        const partition = this.localReplica(topic, index)
         if (partition !== undefined) yield partition
       }
     }
@@ -246,7 +246,7 @@ export class ReplicaManager {
   }
 
   /** At startup, removes or renames partition directories that the first image does not assign. */
-  settleDirectories(image: MetadataImage): void {
+  reconcileDirectories(image: MetadataImage): void {
     const assignedIn =
       (directory: LogDirectory): ReplicaLocator =>
       (name, index) => {
@@ -261,11 +261,11 @@ export class ReplicaManager {
         const place = this.directories.of({ topic: name, index }) ?? directory
         return { topicId: topic.id, where: place === directory ? 'here' : 'beside' }
       }
-    this.#slices.add(this.#settle(assignedIn))
+    this.#slices.add(this.#reconcile(assignedIn))
   }
 
-  /** Like `settled`, but calls `run` synchronously if nothing is pending. */
-  whenSettled(run: () => void): void {
+  /** Like `allApplied`, but calls `run` synchronously if nothing is pending. */
+  whenApplied(run: () => void): void {
     this.#slices.whenIdle(run)
   }
 
@@ -280,14 +280,14 @@ export class ReplicaManager {
   }
 
   /** Resolves when all published changes have been applied. */
-  settled(): Promise<void> {
+  allApplied(): Promise<void> {
     return new Promise((resolve) => this.#slices.whenIdle(resolve))
   }
 
-  *#settle(assignedIn: (directory: LogDirectory) => ReplicaLocator): Generator<void, void> {
+  *#reconcile(assignedIn: (directory: LogDirectory) => ReplicaLocator): Generator<void, void> {
     for (const directory of this.directories.online()) {
       try {
-        yield* directory.names.settle(assignedIn(directory))
+        yield* directory.names.reconcile(assignedIn(directory))
       } catch (error) {
         if (!this.directories.failed(directory, error)) throw error
       }
@@ -296,7 +296,7 @@ export class ReplicaManager {
     }
     if (this.#moves === undefined) return
     yield* this.#moves.resume((topic, index) =>
-      this.#offline.has(`${topic}-${index}`) ? 'offline' : this.held(topic, index),
+      this.#offline.has(`${topic}-${index}`) ? 'offline' : this.localReplica(topic, index),
     )
   }
 
@@ -304,7 +304,7 @@ export class ReplicaManager {
   move(partition: Partition, target: LogDirectory): boolean {
     if (partition.state === 'failed' && !this.directories.of(partition)?.isOnline) return false
     try {
-      this.#moves?.begin(partition, target)
+      this.#moves?.start(partition, target)
       return true
     } catch (error) {
       this.#options.note('error', `failed to start moving ${partition.name}: ${String(error)}`)
@@ -322,9 +322,9 @@ export class ReplicaManager {
   }
 
   /** Returns the directory id that the metadata should name for this broker's replica. */
-  toAssign(topic: string, index: number, topicId: Uuid): Uuid | undefined {
-    const partition = this.held(topic, index, topicId)
-    const moving = partition && this.#moves?.toAssign(partition)
+  directoryToReport(topic: string, index: number, topicId: Uuid): Uuid | undefined {
+    const partition = this.localReplica(topic, index, topicId)
+    const moving = partition && this.#moves?.directoryToReport(partition)
     const directory = moving ?? this.directories.of({ topic, index })
     // Report nothing for a partition that could not be opened, unless its directory is offline.
     return partition !== undefined || directory?.isOnline === false ? directory?.id : undefined
@@ -472,7 +472,7 @@ export class ReplicaManager {
       } else if (role === undefined && !known.hasRole) {
         known.becomeLeader(leaderEpoch)
       } else {
-        known.takeRole({ ownId, leads: leader === ownId, assignment, now })
+        known.applyRole({ ownId, leads: leader === ownId, assignment, now })
         // A smaller ISR or a new leader may advance the high watermark without a write.
         this.#options.settleSoon(known)
       }
@@ -542,7 +542,7 @@ export class ReplicaManager {
     try {
       const partition = new Partition(
         waiting,
-        this.#logs.open(waiting, limits.log),
+        this.#logOpener.open(waiting, limits.log),
         partitionOptions,
       )
       partitions[index] = partition
@@ -610,7 +610,7 @@ export class ReplicaManager {
    */
   reopen(partition: Partition): void {
     const { limits } = partition.log
-    this.#fencing.reopen(partition, (stop) => this.#logs.open(partition, limits, stop))
+    this.#fencing.reopen(partition, (stop) => this.#logOpener.open(partition, limits, stop))
   }
 
   /**
@@ -646,8 +646,8 @@ export class ReplicaManager {
     for (const topic of topics) {
       const partitions = this.#byTopic.get(topic.name) ?? []
       this.#byTopic.delete(topic.name)
-      this.#unopened.forget(topic.name)
-      this.#postponed.forget(topic.name)
+      this.#unopened.removeTopic(topic.name)
+      this.#postponed.removeTopic(topic.name)
       for (const { checkpoints } of this.directories.all) checkpoints.topicRemoved(topic)
       const indexes = topic.partitions.map(({ index }) => index)
       for (const index of indexes) this.#forgetOffline(`${topic.name}-${index}`)
@@ -656,7 +656,9 @@ export class ReplicaManager {
     this.#deletions.run()
   }
 
-  #isOurs(partition: Partition): boolean {
-    return this.#state === 'open' && this.held(partition.topic, partition.index) === partition
+  #isHosted(partition: Partition): boolean {
+    return (
+      this.#state === 'open' && this.localReplica(partition.topic, partition.index) === partition
+    )
   }
 }

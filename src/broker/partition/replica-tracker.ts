@@ -77,7 +77,7 @@ export class ReplicaTracker {
    * The followers outside the ISR that have fetched since the last proposal. Only they can join,
    * because a silent follower stays level with a high watermark that does not move.
    */
-  readonly #applicants = new Set<number>()
+  readonly #isrCandidates = new Set<number>()
   #isLagCheckDue = false
   /**
    * The log start offset that a follower needs to join the ISR: that of the last acknowledged
@@ -89,7 +89,7 @@ export class ReplicaTracker {
   constructor(ownId: number, assignment: Assignment, now: number) {
     this.#ownId = ownId
     this.#assignment = assignment
-    this.#begin(now)
+    this.#resetFollowers(now)
   }
 
   get assignment(): Assignment {
@@ -106,8 +106,8 @@ export class ReplicaTracker {
     )
     this.#assignment = assignment
     this.clearProposal()
-    for (const id of assignment.isr) this.#applicants.delete(id)
-    if (assignment.leaderEpoch > before.leaderEpoch) this.#begin(now)
+    for (const id of assignment.isr) this.#isrCandidates.delete(id)
+    if (assignment.leaderEpoch > before.leaderEpoch) this.#resetFollowers(now)
   }
 
   isFollower(brokerId: number): boolean {
@@ -146,7 +146,7 @@ export class ReplicaTracker {
     this.#requiredStart = Math.max(this.#requiredStart ?? 0, logStartOffset)
   }
 
-  fetched(fetch: FollowerFetch, leaderEnd: number, now: number): void {
+  recordFetch(fetch: FollowerFetch, leaderEnd: number, now: number): void {
     const { replicaId, brokerEpoch, offset, logStartOffset } = fetch
     assert(this.isFollower(replicaId), 'only assigned followers are tracked')
     const before = this.#followers.get(replicaId)
@@ -159,7 +159,7 @@ export class ReplicaTracker {
         : (before?.caughtUpAt ?? -Infinity)
     const progress = { endOffset: offset, logStartOffset, caughtUpAt, fetchedAt: now, leaderEnd }
     this.#followers.set(replicaId, { ...progress, brokerEpoch })
-    if (!this.#assignment.isr.includes(replicaId)) this.#applicants.add(replicaId)
+    if (!this.#assignment.isr.includes(replicaId)) this.#isrCandidates.add(replicaId)
   }
 
   /**
@@ -204,7 +204,7 @@ export class ReplicaTracker {
     const proposedIsr = replicas
       .toSorted((a, b) => a - b)
       .filter((id) => this.#isInSync(id, log, limits, now))
-    this.#applicants.clear()
+    this.#isrCandidates.clear()
     if (isr.every((id) => proposedIsr.includes(id))) this.#isLagCheckDue = false
     const isSame = proposedIsr.length === isr.length && proposedIsr.every((id) => isr.includes(id))
     // If a proposal got no response and its follower has since gone, that follower blocks the high
@@ -231,7 +231,7 @@ export class ReplicaTracker {
     // An earlier proposal may still reach the controller. A request for the unchanged ISR would not
     // invalidate it, because that leaves the partition epoch as it is, so the proposal is repeated.
     if (!this.#proposed.has(id)) {
-      const hasApplied = this.#applicants.has(id)
+      const hasApplied = this.#isrCandidates.has(id)
       if (!hasApplied || now - follower.fetchedAt > limits.lagMaxMs) return false
       // As the next leader, such a follower would serve the deleted records again.
       this.#requiredStart ??= log.start
@@ -255,7 +255,7 @@ export class ReplicaTracker {
     this.#isProposalInFlight = false
   }
 
-  #begin(now: number): void {
+  #resetFollowers(now: number): void {
     this.#followers = new Map()
     this.#requiredStart = undefined
     for (const id of this.#assignment.isr) {

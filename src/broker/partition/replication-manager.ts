@@ -39,7 +39,7 @@ export class ReplicationManager {
   /** Which broker each followed partition is fetched from. */
   readonly #sources = new Map<Partition, { readonly leader: number; readonly epoch: number }>()
   /** The broker epoch of the leader's process for which each fetcher's connection was made. */
-  readonly #connectedTo = new WeakMap<ReplicaFetcher, number | undefined>()
+  readonly #leaderBrokerEpochs = new WeakMap<ReplicaFetcher, number | undefined>()
   /** Partitions whose ISR is checked as soon as no AlterPartition request is in flight. */
   readonly #toCheck = new Set<Partition>()
   #isAlterInFlight = false
@@ -51,31 +51,32 @@ export class ReplicationManager {
     this.#options = options
   }
 
-  /** Starts fetching from the current leaders. Later changes arrive through `follow`. */
+  /** Starts fetching from the current leaders. Later changes arrive through `updateFetchers`. */
   start(): void {
-    this.follow(this.#options.image().topicsByName.keys())
+    this.updateFetchers(this.#options.image().topicsByName.keys())
     this.#watchLag()
   }
 
   /**
    * Updates the fetchers after a change to these topics, once the partitions have their new roles.
    */
-  follow(topics: Iterable<string>): void {
+  updateFetchers(topics: Iterable<string>): void {
     const image = this.#options.image()
     // Handle deletions first. A fetcher without partitions stops and closes its connection.
     for (const partition of this.#sources.keys()) {
-      if (partition.state === 'deleted') this.#leave(partition)
+      if (partition.state === 'deleted') this.#removeFromFetcher(partition)
     }
     for (const [leader, fetcher] of this.#fetchers) {
       // A leader that has restarted may have another address, and the old connection may hang.
-      if (this.#connectedTo.get(fetcher) !== image.brokers.get(leader)?.epoch) this.#connect(leader)
+      if (this.#leaderBrokerEpochs.get(fetcher) !== image.brokers.get(leader)?.epoch)
+        this.#connect(leader)
     }
     for (const name of topics) {
       for (const assignment of image.topicsByName.get(name)?.partitions ?? []) {
         const { index, leader, leaderEpoch } = assignment
-        const partition = this.#options.partitions.held(name, index)
+        const partition = this.#options.partitions.localReplica(name, index)
         if (partition === undefined) continue
-        this.#source(partition, leader, leaderEpoch)
+        this.#assignFetcher(partition, leader, leaderEpoch)
         // A check that was due during the previous proposal can run now.
         if (partition.replicas !== undefined) this.#toCheck.add(partition)
       }
@@ -87,7 +88,7 @@ export class ReplicationManager {
    * Recomputes pending high watermarks. A follower that is fenced or has lagged for too long no
    * longer holds them back. It may not have been in the ISR, so no partition change signals this.
    */
-  settleWaiting(): void {
+  updateHighWatermarks(): void {
     for (const partition of this.#options.partitions.opened()) {
       const { state, replicas, highWatermark, log } = partition
       const isWaiting = replicas !== undefined && highWatermark < log.promisedEndOffset
@@ -96,12 +97,12 @@ export class ReplicationManager {
   }
 
   /** Returns the number of Fetch requests sent, by leader id. */
-  fetches(): ReadonlyMap<number, number> {
+  fetchCounts(): ReadonlyMap<number, number> {
     return new Map(Array.from(this.#fetchers, ([leader, { fetches }]) => [leader, fetches]))
   }
 
   /** Notes that a follower has fetched, so it may be ready to join the ISR. */
-  fetched(partition: Partition): void {
+  onFollowerFetch(partition: Partition): void {
     const { isr, replicas } = partition.replicas?.assignment ?? { isr: [], replicas: [] }
     if (isr.length < replicas.length) this.#toCheck.add(partition)
   }
@@ -124,7 +125,7 @@ export class ReplicationManager {
       ofTopic.push({ partition, isr })
       requested.set(partition.topicId, ofTopic)
     }
-    if (requested.size > 0) this.#alter(requested)
+    if (requested.size > 0) this.#sendAlterPartition(requested)
   }
 
   stop(): void {
@@ -132,10 +133,10 @@ export class ReplicationManager {
     for (const fetcher of this.#fetchers.values()) fetcher.stop()
   }
 
-  #source(partition: Partition, leader: number, epoch: number): void {
+  #assignFetcher(partition: Partition, leader: number, epoch: number): void {
     const before = this.#sources.get(partition)
     if (before?.leader === leader && before.epoch === epoch) return
-    this.#leave(partition)
+    this.#removeFromFetcher(partition)
     if (partition.state !== 'follower' || leader < 0 || this.#isStopped) return
     const fetcher = this.#fetcherOf(leader)
     if (fetcher === undefined) return
@@ -143,7 +144,7 @@ export class ReplicationManager {
     fetcher.add(partition)
   }
 
-  #leave(partition: Partition): void {
+  #removeFromFetcher(partition: Partition): void {
     const source = this.#sources.get(partition)
     if (source === undefined) return
     this.#sources.delete(partition)
@@ -167,7 +168,7 @@ export class ReplicationManager {
     known?.reconnect(link)
     const fetcher = known ?? new ReplicaFetcher(this.#options, leader, link)
     this.#fetchers.set(leader, fetcher)
-    this.#connectedTo.set(fetcher, this.#options.image().brokers.get(leader)?.epoch)
+    this.#leaderBrokerEpochs.set(fetcher, this.#options.image().brokers.get(leader)?.epoch)
   }
 
   #proposeIsr(partition: Partition): readonly IsrMember[] | undefined {
@@ -184,7 +185,7 @@ export class ReplicationManager {
     return replicas.proposeIsr(state, { lagMaxMs, liveEpoch }, clock.monotonic())
   }
 
-  #alter(
+  #sendAlterPartition(
     requested: ReadonlyMap<Uuid, readonly { partition: Partition; isr: readonly IsrMember[] }[]>,
   ): void {
     assert(!this.#isAlterInFlight, 'a broker has one AlterPartition request in flight')
@@ -216,7 +217,7 @@ export class ReplicationManager {
         const ofTopic = responses.find((topic) => topic.topicId === topicId)?.partitions
         for (const { partition } of partitions) {
           const result = ofTopic?.find((one) => one.partitionIndex === partition.index)
-          if (settleIsr(partition, result) === 'retry') {
+          if (handleIsrResponse(partition, result) === 'retry') {
             failed.push(partition)
             errorCode = result?.errorCode ?? errorCode
           }
@@ -263,7 +264,7 @@ export class ReplicationManager {
         this.#toCheck.add(partition)
       }
       this.#checkInSync()
-      this.settleWaiting()
+      this.updateHighWatermarks()
       this.#watchLag()
     })
   }
@@ -275,7 +276,7 @@ type PartitionResponse = ResponseTo<'alterPartition'>['topics'][number]['partiti
  * Handles an AlterPartition response. An accepted ISR takes effect only through the metadata, and
  * no new proposal is made until that arrives.
  */
-function settleIsr(
+function handleIsrResponse(
   { replicas }: Partition,
   response: PartitionResponse | undefined,
 ): 'retry' | undefined {

@@ -66,7 +66,7 @@ export class ResourceWaiter {
     const again = clock.monotonic() - this.#resumedAt < SOON_MS
     this.#waitMs = again ? Math.min(this.#waitMs * 2, MAX_WAIT_MS) : FIRST_WAIT_MS
     this.#options.note('error', this.#shortageMessage(shortageOf(failure) ?? 'space'))
-    this.#arm()
+    this.#scheduleProbe()
   }
 
   stop(): void {
@@ -76,11 +76,11 @@ export class ResourceWaiter {
     this.#nextProbe = undefined
   }
 
-  #arm(): void {
+  #scheduleProbe(): void {
     const { clock, deadlines } = this.#options
     this.#nextProbe = deadlines.set(clock.monotonic() + this.#waitMs, () => {
       if (this.#probe()) this.#resumeSome([...this.#waiting])
-      else this.#arm()
+      else this.#scheduleProbe()
     })
   }
 
@@ -98,7 +98,7 @@ export class ResourceWaiter {
       return
     }
     this.#logResumed()
-    if (this.#waiting.size > 0) this.#arm()
+    if (this.#waiting.size > 0) this.#scheduleProbe()
     else this.#nextProbe = undefined
   }
 
@@ -135,12 +135,12 @@ export class ResourceWaiter {
       return `too many open files for ${directory}. Raise the process limit (ulimit -n). ${outlook}`
     }
     return (
-      `the disk of ${directory} is full (${this.#bytesLeft()}). Free some space, delete ` +
+      `the disk of ${directory} is full (${this.#freeSpaceText()}). Free some space, delete ` +
       `topics or lower their retention. ${outlook}`
     )
   }
 
-  #bytesLeft(): string {
+  #freeSpaceText(): string {
     const { fs, directory } = this.#options
     try {
       return `${fs.space(directory).usableBytes} bytes left`

@@ -61,14 +61,14 @@ export class Retention {
   #dropsScheduled = false
   #whenDropped: (() => void)[] = []
   /** The number of pending checkpoint writes for each partition's log start offset. */
-  readonly #unwritten = new Map<Partition, number>()
+  readonly #pendingCheckpoints = new Map<Partition, number>()
 
   constructor(options: RetentionOptions) {
     this.#options = options
   }
 
   start(): void {
-    this.#next = this.#arm(this.#options.initialDelayMs)
+    this.#next = this.#scheduleRound(this.#options.initialDelayMs)
   }
 
   stop(): void {
@@ -97,14 +97,17 @@ export class Retention {
    * them. The callback receives false if the checkpoint could not be written. The segments are
    * deleted anyway, because the disk may be full.
    */
-  startsMoved(partitions: Iterable<Partition>, onWritten: (isWritten: boolean) => void): void {
+  checkpointStartOffsets(
+    partitions: Iterable<Partition>,
+    onWritten: (isWritten: boolean) => void,
+  ): void {
     const moved = [...partitions]
     for (const partition of moved) {
-      this.#unwritten.set(partition, (this.#unwritten.get(partition) ?? 0) + 1)
+      this.#pendingCheckpoints.set(partition, (this.#pendingCheckpoints.get(partition) ?? 0) + 1)
       if (this.#toDrop.has(partition)) this.#toDrop.set(partition, false)
     }
     this.#options.partitions.directories.writeLater(moved, (isWritten) => {
-      for (const partition of moved) this.#startWritten(partition, isWritten)
+      for (const partition of moved) this.#onStartCheckpointed(partition, isWritten)
       onWritten(isWritten)
       this.#scheduleDrops()
     })
@@ -113,21 +116,21 @@ export class Retention {
   /**
    * Deletion uses the newest log start offset, so it waits for the last pending checkpoint write.
    */
-  #startWritten(partition: Partition, isWritten: boolean): void {
-    const left = this.#unwritten.get(partition)! - 1
+  #onStartCheckpointed(partition: Partition, isWritten: boolean): void {
+    const left = this.#pendingCheckpoints.get(partition)! - 1
     if (left > 0) {
-      this.#unwritten.set(partition, left)
+      this.#pendingCheckpoints.set(partition, left)
       return
     }
-    this.#unwritten.delete(partition)
+    this.#pendingCheckpoints.delete(partition)
     this.#toDrop.set(partition, isWritten)
   }
 
-  #arm(delayMs: number): Deadline {
+  #scheduleRound(delayMs: number): Deadline {
     const { clock, deadlines, checkMs } = this.#options
     return deadlines.set(clock.monotonic() + delayMs, () => {
       // Schedule the next round first, so that a failure does not stop retention.
-      this.#next = this.#arm(checkMs)
+      this.#next = this.#scheduleRound(checkMs)
       this.runInBackground('all', this.#options.partitions.opened())
     })
   }
@@ -139,7 +142,7 @@ export class Retention {
       const partition = round.left.at(-1)
       if (partition === undefined) break
       const before = round.segments
-      if (this.#retain(partition, round) === 'done') round.left.pop()
+      if (this.#applyRetention(partition, round) === 'done') round.left.pop()
       work += (round.segments - before) * WORK_PER_SEGMENT
     }
     if (this.#state === 'running' && round.left.length > 0) {
@@ -149,9 +152,9 @@ export class Retention {
     }
   }
 
-  #retain(partition: Partition, round: Round): 'more' | 'done' {
+  #applyRetention(partition: Partition, round: Round): 'more' | 'done' {
     if (partition.log.state !== 'open') return 'done'
-    const expired = partition.retain(SEGMENTS_PER_STEP)
+    const expired = partition.applyRetention(SEGMENTS_PER_STEP)
     if (expired instanceof LogFailure) {
       // If the active segment could not be rolled for lack of a resource such as disk space, resume
       // the log and still delete the earlier segments, which frees space.
@@ -187,7 +190,7 @@ export class Retention {
     }
     const done = (): void => round.done({ segments, bytes, partitions: moved.size }, moved)
     if (moved.size === 0 || this.#state === 'stopped') return done()
-    this.startsMoved(moved, () => this.#whenDropped.push(done))
+    this.checkpointStartOffsets(moved, () => this.#whenDropped.push(done))
   }
 
   #logRound({ segments, bytes }: RetentionRound, moved: ReadonlySet<Partition>): void {

@@ -15,7 +15,7 @@ import type { TickScheduler } from './tick-scheduler.ts'
  * The Produce version for coordinator appends. It is the newest one, so that every compression
  * codec is allowed.
  */
-const NEWEST = 13
+const PRODUCE_VERSION = 13
 
 export class PartitionShardLog {
   readonly #partition: Partition
@@ -27,7 +27,11 @@ export class PartitionShardLog {
   }
 
   append(batch: Buffer): { firstOffset: number; lastOffset: number } | { failure: string } {
-    const result = this.#partition.append({ bytes: batch, version: NEWEST, origin: 'coordinator' })
+    const result = this.#partition.append({
+      bytes: batch,
+      version: PRODUCE_VERSION,
+      origin: 'coordinator',
+    })
     if (result.errorCode !== errors.NONE) return { failure: errorName(result.errorCode) }
     this.#scheduler.dirty(this.#partition)
     return { firstOffset: result.baseOffset, lastOffset: result.lastOffset }

@@ -14,14 +14,14 @@ const LOGS_AT_ONCE = 8
 
 export function syncTogether(logs: readonly Log[], clock: Clock): Promise<void> {
   return new Promise((resolve, reject) => {
-    inSlices(clock, finishing(logs), (error) => {
+    inSlices(clock, finishSteps(logs), (error) => {
       if (error === undefined) syncAll(logs, clock).then(resolve, reject)
       else reject(error)
     })
   })
 }
 
-function* finishing(logs: readonly Log[]): Generator<void, void> {
+function* finishSteps(logs: readonly Log[]): Generator<void, void> {
   for (const log of logs) {
     log.finish()
     yield

@@ -26,7 +26,7 @@ export class TickScheduler {
   #afterWrites: (() => void)[] = []
   #scheduled = false
   /** True while the current run has not yet reached its final steps. */
-  #endsLater = false
+  #areFinalStepsPending = false
 
   constructor(clock: Clock, onError: (error: unknown) => void) {
     this.#clock = clock
@@ -44,23 +44,23 @@ export class TickScheduler {
   /** Marks a partition as changed, so that it is written and its waiters are notified. */
   dirty(partition: Partition): void {
     this.#dirty.add(partition)
-    this.#arm()
+    this.#scheduleRun()
   }
 
   /** Runs `waiter` after this tick's writes and before the responses are sent. */
   afterWrites(waiter: () => void): void {
     this.#afterWrites.push(waiter)
-    this.#arm()
+    this.#scheduleRun()
   }
 
   /** Ensures that the final steps will run, for responses and state machines with data to flush. */
   schedule(): void {
     // A run in progress will reach the final steps anyway. Scheduling another run would cause an
     // extra, empty tick for every response.
-    if (!this.#endsLater) this.#arm()
+    if (!this.#areFinalStepsPending) this.#scheduleRun()
   }
 
-  #arm(): void {
+  #scheduleRun(): void {
     if (this.#scheduled) return
     this.#scheduled = true
     this.#clock.endOfTurn(() => this.run())
@@ -68,14 +68,14 @@ export class TickScheduler {
 
   run(): void {
     this.#scheduled = false
-    this.#endsLater = true
+    this.#areFinalStepsPending = true
     try {
       this.#settle()
     } finally {
-      this.#endsLater = false
+      this.#areFinalStepsPending = false
     }
     for (const step of this.#lastSteps) this.#run(step)
-    if (this.#batches.length > 0) this.#arm()
+    if (this.#batches.length > 0) this.#scheduleRun()
   }
 
   #settle(): void {

@@ -5,7 +5,7 @@
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
-import type { Log, Truncated } from '../../../storage/log/log.ts'
+import type { Log, TruncationScope } from '../../../storage/log/log.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
 
@@ -52,7 +52,7 @@ export class Truncations {
   /**
    * Removes a follower's records from `offset` on, or all records. The log continues at `offset`.
    */
-  add(partition: Partition, offset: number, removed: Truncated = 'end'): void {
+  add(partition: Partition, offset: number, removed: TruncationScope = 'end'): void {
     const { log } = partition
     if (this.#isStopped) return
     assert(offset >= 0, "the leader's offset must be validated before a truncation")
@@ -152,6 +152,6 @@ export class Truncations {
   #end({ partition, log }: Job): void {
     if (partition.log !== log) return
     if (log.state === 'failed') partition.fence()
-    else if (log.state === 'open' && partition.truncated()) this.#options.reopened(partition)
+    else if (log.state === 'open' && partition.endTruncation()) this.#options.reopened(partition)
   }
 }

@@ -55,7 +55,7 @@ export class UnopenedPartitions<Limits, Role> {
   }
 
   /** Removes all partitions of a deleted topic. */
-  forget(topic: string): void {
+  removeTopic(topic: string): void {
     this.#topics.delete(topic)
   }
 

@@ -5,7 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import { quotaKey } from '../controller/access.ts'
 import type { ClientQuotaImage, MetadataImage } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'
-import { HOST_PROGRAM } from '../../net/session.ts'
+import { HOST_APPLICATION } from '../../net/session.ts'
 import { MessageMeter } from './message-meter.ts'
 import type { MutationLimit } from './mutation-meter.ts'
 import {
@@ -61,7 +61,7 @@ type QuotaScope = 'client' | 'user' | 'both'
 
 export class ClientQuotaManager {
   readonly #options: ClientQuotaManagerOptions
-  readonly #found = new WeakMap<Connection, CachedLimits>()
+  readonly #limitsCache = new WeakMap<Connection, CachedLimits>()
   readonly #rates = new Map<string, WindowedRate>()
   readonly #buckets = new Map<string, TokenBucket>()
 
@@ -78,8 +78,8 @@ export class ClientQuotaManager {
     if (connection.session?.isOpen === false) return null
     // Clients inside the broker's process are exempt. The MQTT add-on, which sends requests on
     // behalf of its devices, meters their quotas itself.
-    if (connection.principal === HOST_PROGRAM) return null
-    const limits = this.#of(connection)
+    if (connection.principal === HOST_APPLICATION) return null
+    const limits = this.#limitsFor(connection)
     if (limits === null || this.#options.isControllerListener(connection.listenerName)) return null
     const { clock, windows } = this.#options
     return new RequestMeter(clock, limits, { window: windows.clients, request })
@@ -116,15 +116,15 @@ export class ClientQuotaManager {
     })
   }
 
-  #of(connection: Connection): ClientLimits | null {
+  #limitsFor(connection: Connection): ClientLimits | null {
     const quotas = this.#options.quotas()
     const user = connection.principal.name
     const clientId = connection.clientId ?? ''
-    const known = this.#found.get(connection)
+    const known = this.#limitsCache.get(connection)
     const isKnown = known?.quotas === quotas && known.clientId === clientId && known.user === user
     if (isKnown) return known.limits
     const limits = this.limits({ user, clientId })
-    this.#found.set(connection, { quotas, user, clientId, limits })
+    this.#limitsCache.set(connection, { quotas, user, clientId, limits })
     return limits
   }
 

@@ -44,7 +44,7 @@ const NO_DELAY: Admission = { waitMs: 0 }
 export class ConnectionQuotas {
   readonly #options: ConnectionQuotasOptions
   /** The pacer of each listener. The broker-wide pacer has the empty string as its key. */
-  readonly #paces = new Map<string, ConnectionPacer>()
+  readonly #pacers = new Map<string, ConnectionPacer>()
   readonly #addresses = new Map<string, WindowedRate>()
   #quotas: AddressQuotas | undefined
 
@@ -68,7 +68,7 @@ export class ConnectionQuotas {
     const { brokerRate, listenerRate } = this.#options.limits(listener)
     if (brokerRate === Infinity && listenerRate === Infinity) return NO_DELAY
     const now = this.#options.clock.monotonic()
-    const paces = [this.#pace('', brokerRate), this.#pace(listener, listenerRate)].flat()
+    const paces = [this.#pacerFor('', brokerRate), this.#pacerFor(listener, listenerRate)].flat()
     const jammed = paces.find(({ pace }) => pace.queuedMs(now) > MAX_WAIT_MS)
     if (jammed === undefined) {
       return { waitMs: Math.max(...paces.map(({ pace, perSecond }) => pace.next(perSecond, now))) }
@@ -80,7 +80,7 @@ export class ConnectionQuotas {
   }
 
   /** Resolves the host names that appear in IP quotas. */
-  prepare(): Promise<void> {
+  resolveHostNames(): Promise<void> {
     return this.#options.names.prepare(this.#addressQuotas().ofHosts)
   }
 
@@ -115,12 +115,12 @@ export class ConnectionQuotas {
    * Returns the scope's pacer and rate limit as a one-element list, or an empty list if there is no
    * limit.
    */
-  #pace(scope: string, perSecond: number): { pace: ConnectionPacer; perSecond: number }[] {
+  #pacerFor(scope: string, perSecond: number): { pace: ConnectionPacer; perSecond: number }[] {
     if (perSecond === Infinity) return []
-    let pace = this.#paces.get(scope)
+    let pace = this.#pacers.get(scope)
     if (pace === undefined) {
       pace = new ConnectionPacer(this.#options.window)
-      this.#paces.set(scope, pace)
+      this.#pacers.set(scope, pace)
     }
     return [{ pace, perSecond }]
   }

@@ -40,7 +40,7 @@ export class MessageMeter {
    * Records usage against request_percentage. `elapsedMs` returns the event loop time that the
    * client used.
    */
-  served(elapsedMs: () => number): number {
+  recordRequestTime(elapsedMs: () => number): number {
     const limit = this.#limits()?.request ?? null
     if (limit === null) return 0
     const ms = recordAndGetThrottleMs(limit, percentSeconds(elapsedMs()), this.#clock.monotonic())
@@ -48,7 +48,7 @@ export class MessageMeter {
   }
 
   /** Records usage against controller_mutation_rate. */
-  created(partitions: number): number {
+  recordMutations(partitions: number): number {
     const limit = this.#limits()?.mutation ?? null
     if (limit === null) return 0
     const meter = new MutationMeter(this.#clock, limit, THROTTLE_ONLY)

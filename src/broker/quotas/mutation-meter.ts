@@ -13,7 +13,7 @@ export interface MutationLimit {
  * The first version of each request in which clients understand THROTTLING_QUOTA_EXCEEDED. Older
  * clients are throttled but not rejected.
  */
-const STRICT_SINCE: ReadonlyMap<string, number> = new Map([
+const FIRST_STRICT_VERSIONS: ReadonlyMap<string, number> = new Map([
   ['createTopics', 6],
   ['deleteTopics', 5],
   ['createPartitions', 3],
@@ -31,12 +31,12 @@ export class MutationMeter {
   constructor(clock: Clock, limit: MutationLimit, request: { kind: string; version: number }) {
     this.#clock = clock
     this.#limit = limit
-    this.#isStrict = request.version >= (STRICT_SINCE.get(request.kind) ?? 0)
+    this.#isStrict = request.version >= (FIRST_STRICT_VERSIONS.get(request.kind) ?? 0)
   }
 
   /**
    * Charges the partitions to the quota. Returns false if the quota is exhausted, in which case
-   * they must not be created or deleted. For request versions before STRICT_SINCE it always returns
+   * they must not be created or deleted. For request versions before FIRST_STRICT_VERSIONS it always returns
    * true.
    */
   take(partitions: number): boolean {

@@ -46,46 +46,46 @@ const NONE: ReadonlySet<number> = new Set()
 export class ReplicationQuotaManager {
   readonly #side: Side
   readonly #options: ReplicationQuotaManagerOptions
-  readonly #used: WindowedRate
-  readonly #named = new Map<string, ThrottledPartitions>()
+  readonly #byteRate: WindowedRate
+  readonly #throttledByTopic = new Map<string, ThrottledPartitions>()
 
   constructor(side: Side, options: ReplicationQuotaManagerOptions) {
     this.#side = side
     this.#options = options
-    this.#used = new WindowedRate(options.window, 'short')
+    this.#byteRate = new WindowedRate(options.window, 'short')
   }
 
   /**
    * Returns whether a rate is configured. Check this once per fetch, to avoid the cost of checking
    * each partition.
    */
-  isSet(): boolean {
+  hasRateLimit(): boolean {
     return this.#perSecond() < Infinity
   }
 
   /** Returns whether the rate is exceeded, in which case the throttled replicas must wait. */
   isExceeded(): boolean {
-    return this.#used.rate(this.#options.clock.monotonic()) > this.#perSecond()
+    return this.#byteRate.rate(this.#options.clock.monotonic()) > this.#perSecond()
   }
 
-  names({ topic, index }: Replica): boolean {
+  isThrottled({ topic, index }: Replica): boolean {
     const key = KEYS[this.#side].replicas
     const text = this.#options.image().config(RESOURCE_TOPIC, topic).get(key)
     if (text === undefined) {
-      this.#named.delete(topic)
+      this.#throttledByTopic.delete(topic)
       return false
     }
-    let named = this.#named.get(topic)
+    let named = this.#throttledByTopic.get(topic)
     if (named?.text !== text) {
       named = { text, partitions: partitionsIn(text, this.#options.nodeId) }
-      this.#named.set(topic, named)
+      this.#throttledByTopic.set(topic, named)
     }
     return named.partitions === 'all' || named.partitions.has(index)
   }
 
   /** Records bytes transferred for throttled replicas. */
   record(bytes: number): void {
-    this.#used.record(bytes, this.#options.clock.monotonic())
+    this.#byteRate.record(bytes, this.#options.clock.monotonic())
   }
 
   #perSecond(): number {

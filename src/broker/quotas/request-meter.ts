@@ -63,7 +63,7 @@ export class RequestMeter {
   }
 
   /** Stops the clock because the response is delayed. Waiting time is not charged to the client. */
-  waits(): void {
+  pauseTiming(): void {
     this.#busyMs ??= this.#clock.monotonic() - this.#startedAt
   }
 
@@ -127,14 +127,14 @@ export class RequestMeter {
    * Sets `throttleTimeMs` in the response. If the controller already set a longer time, that time
    * is kept.
    */
-  tell<Response>(response: Response): Response {
+  setThrottleTime<Response>(response: Response): Response {
     const { throttleTimeMs: byController = 0 } = response as { readonly throttleTimeMs?: number }
     const throttleTimeMs = Math.max(byController, this.throttleMs())
     return throttleTimeMs === 0 ? response : { ...response, throttleTimeMs }
   }
 
   /** Charges the time spent writing the response. It affects the throttling of the next request. */
-  written(): void {
+  recordWriteTime(): void {
     const { request } = this.#limits
     if (request === null || this.#isExempt) return
     const now = this.#clock.monotonic()
@@ -148,7 +148,7 @@ export class RequestMeter {
   #requestThrottle(now: number): number {
     const { request } = this.#limits
     if (request === null || this.#isExempt) return 0
-    this.waits()
+    this.pauseTiming()
     this.#countedAt = now
     const ms = recordAndGetThrottleMs(request, percentSeconds(this.#busyMs!), now)
     return Math.min(ms, this.#window.sampleMs)

@@ -10,8 +10,8 @@ import {
 import type { QuorumNetwork } from './quorum-network.ts'
 import type { QuorumRules } from './quorum-rules.ts'
 import {
-  cutHistory,
-  forgetBefore,
+  truncateHistory,
+  dropBefore,
   newestVoters,
   type ControlRecordAtOffset,
   type VoterHistory,
@@ -37,7 +37,7 @@ export class CurrentVoters {
   constructor(options: CurrentVotersOptions, history: VoterHistory) {
     this.#options = options
     this.#history = history
-    this.#rules = this.#rulesNow()
+    this.#rules = this.#computeRules()
   }
 
   /** The quorum settings with the current voters. */
@@ -51,7 +51,7 @@ export class CurrentVoters {
   }
 
   /** Returns the latest voter set in the log. */
-  now(): VotersAt {
+  latest(): VotersAt {
     return newestVoters(this.#history)
   }
 
@@ -61,8 +61,8 @@ export class CurrentVoters {
   }
 
   /** Drops the history that a snapshot ending at `endOffset` makes unnecessary. */
-  forgetBefore(endOffset: number): void {
-    this.#history = forgetBefore(this.#history, endOffset)
+  dropBefore(endOffset: number): void {
+    this.#history = dropBefore(this.#history, endOffset)
   }
 
   /** Applies newly appended control records. Returns false if none of them affects the voters. */
@@ -71,8 +71,8 @@ export class CurrentVoters {
   }
 
   /** Applies a truncation to `endOffset`. Returns false if it removed no voter change. */
-  cut(endOffset: number): boolean {
-    return this.#change(cutHistory(this.#history, endOffset))
+  truncateTo(endOffset: number): boolean {
+    return this.#change(truncateHistory(this.#history, endOffset))
   }
 
   /** Resets the history to the voter set of a snapshot that replaced the log. */
@@ -81,7 +81,7 @@ export class CurrentVoters {
   }
 
   /** Returns this node's own voter entry, or undefined if other nodes cannot reach it. */
-  own(): Voter | undefined {
+  localVoter(): Voter | undefined {
     const { rules: own, endpoints } = this.#options
     if (endpoints.length === 0 || own.directoryId === undefined) return undefined
     return voterOf(own.nodeId, own.directoryId, endpoints)
@@ -92,11 +92,11 @@ export class CurrentVoters {
    * on, they are needed if the voter set exists only in the bootstrap snapshot, or if this node's
    * own entry has changed.
    */
-  unstated(): ControlRecord[] {
-    const { kraftVersion, voters, offset } = this.now()
+  recordsToAppend(): ControlRecord[] {
+    const { kraftVersion, voters, offset } = this.latest()
     if (kraftVersion === 0 || voters === undefined) return []
     const stated = voterAt(voters, this.#rules)
-    const own = this.own() ?? stated
+    const own = this.localVoter() ?? stated
     const isSame = own === undefined || stated === undefined || isSameVoter(own, stated)
     if (offset >= 0 && isSame) return []
     return [
@@ -108,13 +108,13 @@ export class CurrentVoters {
   #change(history: VoterHistory): boolean {
     if (history === this.#history) return false
     this.#history = history
-    this.#rules = this.#rulesNow()
+    this.#rules = this.#computeRules()
     return true
   }
 
-  #rulesNow(): QuorumRules {
+  #computeRules(): QuorumRules {
     const { rules: own, network } = this.#options
-    const { kraftVersion, voters, offset } = this.now()
+    const { kraftVersion, voters, offset } = this.latest()
     if (kraftVersion === 0 || voters === undefined) return own
     network?.follow(voters)
     const before = this.#history.findLast((one) => one.voters !== voters)?.voters ?? []

@@ -51,7 +51,7 @@ export class RaftFollower {
   poll(): void {
     this.#abandonOutdatedRequest()
     if (this.#state !== 'idle') return
-    const source = this.#source()
+    const source = this.#chooseSource()
     if (source === undefined) return
     this.#state = 'busy'
     // A former leader may have appended records that are not synced yet.
@@ -78,7 +78,7 @@ export class RaftFollower {
   /**
    * Returns the node to fetch from: the leader, or a random seed node while the leader is unknown.
    */
-  #source(): number | undefined {
+  #chooseSource(): number | undefined {
     const { role, leaderId } = this.#raft.quorum
     const { seeds } = this.#options.network
     if (role.name === 'follower') return leaderId
@@ -115,14 +115,14 @@ export class RaftFollower {
     this.#raft.linkTo(source, 'fetches').call({ api: Fetch, draft, isKept: true }, (result) => {
       this.#fetchSource = undefined
       if (this.#state === 'stopped') return
-      if (!('response' in result)) return this.#later()
+      if (!('response' in result)) return this.#scheduleRetry()
       const response = result.response.responses[0]?.partitions[0]
-      if (response === undefined) return this.#rejected(source, result.response.errorCode)
+      if (response === undefined) return this.#onFetchRejected(source, result.response.errorCode)
       for (const { nodeId, host, port } of result.response.nodeEndpoints) {
-        network.learn(nodeId, { host, port })
+        network.recordAddress(nodeId, { host, port })
       }
       this.#raft.observeLeader(response.currentLeader)
-      if (!this.#isStill(source, epoch)) return this.#later()
+      if (!this.#isStillFollowing(source, epoch)) return this.#scheduleRetry()
       if (response.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
         this.#raft.step((quorum, context) =>
           rules.handleNotLeader(this.#raft.rules, quorum, context),
@@ -130,10 +130,10 @@ export class RaftFollower {
       }
       // Back off if the local log has failed. Otherwise the leader would immediately return the
       // same records again.
-      if (response.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#later()
+      if (response.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#scheduleRetry()
       const local = { epoch, highWatermark: this.#committedEnd() }
       const problem = checkFetchResponse(response, local, this.#raft.log.end)
-      if (problem === undefined) this.#take(source, response)
+      if (problem === undefined) this.#handleFetchResponse(source, response)
       else this.#ignore(source, problem)
     })
   }
@@ -147,12 +147,12 @@ export class RaftFollower {
     return Math.max(quorum.highWatermark, log.newestSnapshot?.endOffset ?? -1)
   }
 
-  #isStill(leaderId: number, epoch: number): boolean {
+  #isStillFollowing(leaderId: number, epoch: number): boolean {
     const { quorum } = this.#raft
     return quorum.role.name === 'follower' && quorum.leaderId === leaderId && quorum.epoch === epoch
   }
 
-  #take(source: number, response: FetchPartitionResponse): void {
+  #handleFetchResponse(source: number, response: FetchPartitionResponse): void {
     const { divergingEpoch, snapshotId } = response
     const wasCaughtUp = this.#raft.isCaughtUp()
     let highWatermark = -1
@@ -170,7 +170,7 @@ export class RaftFollower {
     )
     // The new state could not be applied. Back off, because the leader would immediately send the
     // same response again.
-    if (!isNoted) return this.#later()
+    if (!isNoted) return this.#scheduleRetry()
     // Notify the listener when this node has just caught up, even if no new record was committed.
     // That happens if a snapshot delivered all committed records before the leader reported its
     // high watermark.
@@ -204,7 +204,7 @@ export class RaftFollower {
     }
     const end = this.#raft.log.truncateTo(offset)
     if (end instanceof LogFailure) return end
-    this.#options.cutOff(end.offset)
+    this.#options.truncated(end.offset)
     this.#raft.logTruncated()
     return undefined
   }
@@ -227,7 +227,7 @@ export class RaftFollower {
       const { directory } = this.#options
       return error instanceof LogFailure ? error : new LogFailure(directory, 'append', error)
     }
-    this.#raft.controlsAdded(controls)
+    this.#raft.controlRecordsAdded(controls)
     // A broker-only node needs no fsync. It never counts toward commits, and fetches any lost
     // records again after a restart. A controller syncs even as an observer, because it may become
     // a voter.
@@ -235,7 +235,7 @@ export class RaftFollower {
       const failure = copy.write()
       if (failure !== undefined) return failure
     }
-    this.#raft.logMoved()
+    this.#raft.logEndChanged()
     this.#options.received(records)
     return undefined
   }
@@ -252,9 +252,9 @@ export class RaftFollower {
    */
   #syncThenPoll(highWatermark?: number): void {
     const { log: copy, quorum } = this.#raft
-    if (!copy.isOpen) return this.#later()
+    if (!copy.isOpen) return this.#scheduleRetry()
     if (!this.#isUnsynced()) {
-      if (quorum.syncedOffset >= copy.syncedOffset) return this.#next()
+      if (quorum.syncedOffset >= copy.syncedOffset) return this.#resumePolling()
       return this.#synced(highWatermark)
     }
     copy.syncLater((failure) => {
@@ -272,8 +272,8 @@ export class RaftFollower {
       if (highWatermark === undefined) return synced
       return rules.handleFetchResponse(now, synced, highWatermark, context)
     })
-    if (isNoted) this.#next()
-    else this.#later()
+    if (isNoted) this.#resumePolling()
+    else this.#scheduleRetry()
   }
 
   #fetchSnapshot(source: number, epoch: number, download: SnapshotDownload): void {
@@ -297,21 +297,25 @@ export class RaftFollower {
       .call({ api: FetchSnapshot, draft, isKept: true }, (result) => {
         this.#fetchSource = undefined
         if (this.#state === 'stopped') return
-        if (!('response' in result)) return this.#later()
+        if (!('response' in result)) return this.#scheduleRetry()
         const response = result.response.topics[0]?.partitions[0]
-        if (response === undefined) return this.#rejected(source, result.response.errorCode)
+        if (response === undefined) return this.#onFetchRejected(source, result.response.errorCode)
         this.#raft.observeLeader(response.currentLeader)
-        if (!this.#isStill(source, epoch)) return this.#later()
-        this.#takePart(source, download, response)
+        if (!this.#isStillFollowing(source, epoch)) return this.#scheduleRetry()
+        this.#handleSnapshotChunk(source, download, response)
       })
   }
 
-  #takePart(source: number, download: SnapshotDownload, response: SnapshotPartitionResponse): void {
+  #handleSnapshotChunk(
+    source: number,
+    download: SnapshotDownload,
+    response: SnapshotPartitionResponse,
+  ): void {
     // Abandon the download after an error or an unexpected position, for example if the leader no
     // longer has this snapshot. The next fetch response will name the snapshot to download.
     if (response.errorCode !== errors.NONE || response.position !== download.position) {
       this.#dropDownload()
-      return this.#later()
+      return this.#scheduleRetry()
     }
     this.#raft.step((quorum, context) =>
       rules.handleFetchResponse(this.#raft.rules, quorum, -1, context),
@@ -319,7 +323,7 @@ export class RaftFollower {
     let content
     try {
       download.add(response.unalignedRecords)
-      if (download.position < response.size) return this.#next()
+      if (download.position < response.size) return this.#resumePolling()
       content = download.finish()
     } catch (error) {
       this.#dropDownload()
@@ -329,43 +333,43 @@ export class RaftFollower {
     this.#download = undefined
     const { log: copy } = this.#raft
     const { id } = download
-    const failure = copy.takeSnapshot(id)
+    const failure = copy.installSnapshot(id)
     if (failure !== undefined) return this.#fail(failure)
     this.#options.replaced(content.records)
     this.#raft.votersReplaced(content.voters)
-    this.#raft.step((quorum) => rules.snapshotTaken(quorum, copy.end))
-    this.#next()
+    this.#raft.step((quorum) => rules.snapshotInstalled(quorum, copy.end))
+    this.#resumePolling()
   }
 
-  #rejected(source: number, errorCode: number): void {
+  #onFetchRejected(source: number, errorCode: number): void {
     const { network } = this.#options
     if (errorCode === errors.INCONSISTENT_CLUSTER_ID) {
       network.note(`controller ${source} does not belong to cluster ${network.clusterId}`)
     } else if (errorCode !== errors.NONE) {
       network.note(`controller ${source} rejected a metadata fetch: ${errorName(errorCode)}`)
     }
-    this.#later()
+    this.#scheduleRetry()
   }
 
   #ignore(source: number, problem: string): void {
     this.#options.network.note(`ignoring invalid metadata from controller ${source}: ${problem}`)
-    this.#later()
+    this.#scheduleRetry()
   }
 
   #fail(failure: LogFailure): void {
     this.#options.failed(failure)
-    this.#later()
+    this.#scheduleRetry()
   }
 
-  #next(): void {
+  #resumePolling(): void {
     if (this.#state === 'stopped') return
     this.#state = 'idle'
     this.poll()
   }
 
-  #later(): void {
+  #scheduleRetry(): void {
     const { deadlines, clock, network } = this.#options
-    deadlines.set(clock.monotonic() + network.retryBackoffMs, () => this.#next())
+    deadlines.set(clock.monotonic() + network.retryBackoffMs, () => this.#resumePolling())
   }
 
   #dropDownload(): void {

@@ -15,7 +15,7 @@ export interface Progress {
   /** The monotonic time at which the replica was last caught up with the leader. */
   readonly caughtUpAt: number
   /** The monotonic time at which the replica last acknowledged this leader. */
-  readonly heardAt: number
+  readonly lastAcknowledgedAt: number
 }
 
 /** The progress of all voters and observers by node ID, excluding the leader. */
@@ -25,7 +25,7 @@ export const NO_PROGRESS: Progress = {
   endOffset: -1,
   fetchedAt: -Infinity,
   caughtUpAt: -Infinity,
-  heardAt: -Infinity,
+  lastAcknowledgedAt: -Infinity,
 }
 
 /**
@@ -45,7 +45,7 @@ export function withFetch(
     endOffset: by.offset,
     fetchedAt: now,
     caughtUpAt: isCaughtUp ? now : before.caughtUpAt,
-    heardAt: now,
+    lastAcknowledgedAt: now,
   })
 }
 

@@ -25,7 +25,7 @@ export interface QuorumNetwork {
   /** Whether the address of the given node is known. */
   isKnown(nodeId: number): boolean
   /** Records a node's address as reported by another node. */
-  learn(nodeId: number, address: { readonly host: string; readonly port: number }): void
+  recordAddress(nodeId: number, address: { readonly host: string; readonly port: number }): void
   /**
    * Switches to the voters and addresses from the log, which override the configuration from now
    * on.

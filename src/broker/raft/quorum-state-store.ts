@@ -1,7 +1,7 @@
 // Persists this node's epoch and vote in the `quorum-state` file. They must be on disk before other
 // nodes learn of them, or a crash could undo them.
 import { ZERO_UUID } from '../../../base/uuid.ts'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { DurableQuorum } from './quorum.ts'
 import { writeQuorumState } from './quorum-state.ts'
@@ -36,7 +36,7 @@ export class QuorumStateStore {
     const { fs, directory, isShared } = this.#options
     const { epoch: leaderEpoch, leaderId, votedId, votedDirectoryId = ZERO_UUID, isNew } = state
     const file = { leaderId, leaderEpoch, votedId, votedDirectoryId, isNew: isNew === true }
-    makeDirectory(fs, directory)
+    createDirectory(fs, directory)
     writeQuorumState(fs, directory, file, voters)
     // Sync the directory, because a node that loses its vote in a power failure could vote twice.
     if (isShared) fs.syncDirectory(directory)

@@ -117,7 +117,7 @@ export interface DurableQuorum extends Pick<
  * Returns the state to persist. The vote is dropped once the epoch has a leader, and a restarted
  * node acts as if it had voted for that leader (raft-client.ts).
  */
-export function durable(quorum: Quorum): DurableQuorum {
+export function durableState(quorum: Quorum): DurableQuorum {
   const { epoch, leaderId, votedId, votedDirectoryId, isNew } = quorum
   if (leaderId >= 0) return { epoch, leaderId, votedId: -1, isNew }
   return { epoch, leaderId, votedId, votedDirectoryId, isNew }
@@ -180,7 +180,7 @@ function mayCampaign(rules: QuorumRules, { highWatermark }: Quorum): boolean {
 }
 
 /** Returns the time of the next timeout, at which `handleTimeout` must be called. */
-export function wakeAt(quorum: Quorum): number {
+export function nextTimeoutAt(quorum: Quorum): number {
   return quorum.role.until
 }
 
@@ -317,7 +317,7 @@ export function namesSecondLeader(
 }
 
 /** Handles an epoch and leader (-1 if unknown) reported in any message. */
-export function leaderLearned(
+export function observeLeader(
   rules: QuorumRules,
   quorum: Quorum,
   heard: { readonly epoch: number; readonly leaderId: number },
@@ -331,7 +331,7 @@ export function leaderLearned(
   // If the reported leader is this node, that leadership ended when its previous process exited, so
   // there is no leader to follow.
   if (leaderId === rules.nodeId) return next
-  return follow(rules, next, leaderId, context)
+  return becomeFollower(rules, next, leaderId, context)
 }
 
 /**
@@ -348,7 +348,7 @@ export function handleEndQuorumEpoch(
   },
   context: StepContext,
 ): Quorum {
-  const quorum = leaderLearned(rules, before, end, context)
+  const quorum = observeLeader(rules, before, end, context)
   const { role } = quorum
   if (role.name !== 'follower' || quorum.leaderId !== end.leaderId) return quorum
   if (end.epoch !== quorum.epoch) return quorum
@@ -406,7 +406,7 @@ export function handleQuorumEpochResponse(
   const { role, epoch } = quorum
   if (by.epoch !== epoch) return quorum
   if (role.name === 'leader') {
-    const heard = { ...(role.peers.get(by.nodeId) ?? NO_PROGRESS), heardAt: context.now }
+    const heard = { ...(role.peers.get(by.nodeId) ?? NO_PROGRESS), lastAcknowledgedAt: context.now }
     return { ...quorum, role: { ...role, peers: new Map(role.peers).set(by.nodeId, heard) } }
   }
   if (role.name !== 'resigned' || role.informed.includes(by.nodeId)) return quorum
@@ -437,7 +437,7 @@ export function handleLeaderDisconnect(quorum: Quorum, context: StepContext): Qu
 }
 
 /** Updates the state after an append or a truncation. */
-export function logMoved(quorum: Quorum, logEnd: LogEnd): Quorum {
+export function logEndChanged(quorum: Quorum, logEnd: LogEnd): Quorum {
   assert(logEnd.offset >= quorum.highWatermark, 'committed metadata must never be truncated')
   const syncedOffset = Math.min(quorum.syncedOffset, logEnd.offset)
   return { ...quorum, logEnd, syncedOffset }
@@ -447,7 +447,7 @@ export function logMoved(quorum: Quorum, logEnd: LogEnd): Quorum {
  * Updates the state after a snapshot ending at `end` has replaced the log. All of it is committed
  * and synced.
  */
-export function snapshotTaken(quorum: Quorum, end: LogEnd): Quorum {
+export function snapshotInstalled(quorum: Quorum, end: LogEnd): Quorum {
   const highWatermark = Math.max(quorum.highWatermark, end.offset)
   return { ...quorum, logEnd: end, syncedOffset: end.offset, highWatermark }
 }
@@ -475,7 +475,7 @@ export function votersChanged(rules: QuorumRules, quorum: Quorum, context: StepC
  * Whether this leader was removed from the voters and must resign. It keeps leading until the
  * removal is committed.
  */
-export function hasLeft(rules: QuorumRules, { role, highWatermark }: Quorum): boolean {
+export function isRemovedLeader(rules: QuorumRules, { role, highWatermark }: Quorum): boolean {
   return role.name === 'leader' && !isVoter(rules) && highWatermark > (rules.votersOffset ?? -1)
 }
 
@@ -523,8 +523,10 @@ export function requestTo(
       return { kind: 'vote', isPreVote: role.name === 'prospective', epoch, logEnd }
     }
     case 'leader': {
-      const heardAt = role.peers.get(voter)?.heardAt ?? -Infinity
-      return now - heardAt < beginIntervalMs(rules) ? undefined : { kind: 'begin', epoch }
+      const lastAcknowledgedAt = role.peers.get(voter)?.lastAcknowledgedAt ?? -Infinity
+      return now - lastAcknowledgedAt < beginIntervalMs(rules)
+        ? undefined
+        : { kind: 'begin', epoch }
     }
     case 'resigned':
       if (role.informed.includes(voter)) return undefined
@@ -575,7 +577,7 @@ function resignedRole(
   return { name: 'resigned', successors, informed: [], until }
 }
 
-function follow(
+function becomeFollower(
   rules: QuorumRules,
   quorum: Quorum,
   leaderId: number,
@@ -599,7 +601,8 @@ function startPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext):
  */
 function endPreVote(rules: QuorumRules, quorum: Quorum, context: StepContext): Quorum {
   const { leaderId } = quorum
-  if (leaderId >= 0 && leaderId !== rules.nodeId) return follow(rules, quorum, leaderId, context)
+  if (leaderId >= 0 && leaderId !== rules.nodeId)
+    return becomeFollower(rules, quorum, leaderId, context)
   return unattached(rules, quorum, context)
 }
 

@@ -24,7 +24,7 @@ import { sendToVoter } from './requests.ts'
 import { dataBatch, type SnapshotId } from './snapshot.ts'
 import { CurrentVoters } from './current-voters.ts'
 import type { ControlRecordAtOffset, VotersAt } from './voter-history.ts'
-import { endpointOn, orUnknown } from './voter-set.ts'
+import { endpointOn, directoryIdIfKnown } from './voter-set.ts'
 
 export interface RaftOptions extends Omit<RaftLogOptions, 'isShared'> {
   /** Called when the log cannot be written, or when it is not safe to continue. */
@@ -49,7 +49,7 @@ export interface RaftOptions extends Omit<RaftLogOptions, 'isShared'> {
   /**
    * Called after the log was truncated to `endOffset` because it diverged from the leader's log.
    */
-  cutOff(endOffset: number): void
+  truncated(endOffset: number): void
   /** Called after a snapshot with these records has replaced the whole log. */
   replaced(records: readonly DataRecord[]): void
 }
@@ -92,7 +92,7 @@ export class KafkaRaftClient {
   /** After a failed write of quorum-state, no timeout fires before this time. */
   #blockedUntil = -Infinity
   /** The callbacks of fetches from other nodes that are waiting for new data. */
-  readonly #waiting = new Set<() => void>()
+  readonly #fetchWaiters = new Set<() => void>()
 
   /** Opens the log and truncates an incomplete last batch. Throws LogFailure. */
   constructor(options: RaftOptions) {
@@ -108,9 +108,9 @@ export class KafkaRaftClient {
     const { quorumState, lastEpoch } = scanned
     const stored = {
       epoch: quorumState?.leaderEpoch ?? 0,
-      leaderId: this.#reachable(quorumState?.leaderId ?? -1),
+      leaderId: this.#leaderIfReachable(quorumState?.leaderId ?? -1),
       votedId: quorumState?.votedId ?? -1,
-      votedDirectoryId: orUnknown(quorumState?.votedDirectoryId),
+      votedDirectoryId: directoryIdIfKnown(quorumState?.votedDirectoryId),
       isNew: quorumState?.isNew === true,
     }
     const { epoch, offset } = this.log.end
@@ -128,7 +128,7 @@ export class KafkaRaftClient {
       { ...this.#options, isShared: network !== undefined },
       stored,
     )
-    this.#enter(opened)
+    this.#transitionTo(opened)
   }
 
   /** The quorum settings with the current voters. */
@@ -147,7 +147,7 @@ export class KafkaRaftClient {
   }
 
   /** Whether this node has a network for reaching other nodes. */
-  hasOthers(): boolean {
+  hasNetwork(): boolean {
     return this.#options.network !== undefined
   }
 
@@ -170,7 +170,7 @@ export class KafkaRaftClient {
     const baseOffset = this.log.end.offset
     const timestampMs = this.#options.clock.now()
     this.log.append(dataBatch(values, { baseOffset, epoch, timestampMs }), epoch)
-    this.logMoved()
+    this.logEndChanged()
     return { firstOffset: baseOffset, lastOffset: this.log.end.offset - 1 }
   }
 
@@ -202,7 +202,7 @@ export class KafkaRaftClient {
    */
   flush(): void {
     if (!this.log.isOpen || this.log.syncedOffset === this.log.end.offset) return
-    if (this.#waiting.size > 0 && this.log.write() === undefined) this.wake()
+    if (this.#fetchWaiters.size > 0 && this.log.write() === undefined) this.wakeFetchWaiters()
     if (this.#isSyncing) return
     this.#isSyncing = true
     this.log.syncLater((failure) => {
@@ -242,7 +242,7 @@ export class KafkaRaftClient {
       highWatermark: this.highWatermark(),
       logEndOffset: this.logEndOffset(),
       voterIds: this.rules.voters,
-      kraftVersion: this.voters.now().kraftVersion,
+      kraftVersion: this.voters.latest().kraftVersion,
       peers: role.name === 'leader' ? role.peers : NO_PEERS,
     }
   }
@@ -263,7 +263,7 @@ export class KafkaRaftClient {
     const epoch = this.log.epochAt(id.endOffset - 1) ?? id.epoch
     const info = { lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
     this.log.writeSnapshot({ ...info, id: { ...id, epoch } }, values)
-    this.voters.forgetBefore(id.endOffset)
+    this.voters.dropBefore(id.endOffset)
   }
 
   /**
@@ -290,7 +290,7 @@ export class KafkaRaftClient {
     this.#follower?.stop()
     for (const link of this.#links.values()) link.close()
     const failure = this.log.close()
-    this.wake()
+    this.wakeFetchWaiters()
     return failure
   }
 
@@ -305,7 +305,7 @@ export class KafkaRaftClient {
     const before = this.quorum
     try {
       const after = next(before, this.#stepContext())
-      return after === before || this.#enter(after)
+      return after === before || this.#transitionTo(after)
     } catch (error) {
       if (error instanceof BrokenInvariant) this.#options.failed(error)
       throw error
@@ -315,64 +315,64 @@ export class KafkaRaftClient {
   /** Processes the epoch and leader that another node reported. A second leader stops this node. */
   observeLeader(response: { readonly leaderEpoch: number; readonly leaderId: number }): void {
     const epoch = response.leaderEpoch
-    const leaderId = this.#reachable(response.leaderId)
+    const leaderId = this.#leaderIfReachable(response.leaderId)
     if (rules.namesSecondLeader(this.quorum, { epoch, leaderId })) {
       const both = `nodes ${this.quorum.leaderId} and ${leaderId} are both leaders in epoch ${epoch}`
       const cause = 'a controller has probably lost its quorum-state file'
       return this.#options.failed(new Error(`${both} of the metadata quorum; ${cause}`))
     }
     this.step((quorum, context) =>
-      rules.leaderLearned(this.rules, quorum, { epoch, leaderId }, context),
+      rules.observeLeader(this.rules, quorum, { epoch, leaderId }, context),
     )
   }
 
   /** Records the address of a node from the endpoints that it reported. */
-  learn(leaderId: number, endpoints: readonly VoterEndpoint[]): void {
+  recordAddress(leaderId: number, endpoints: readonly VoterEndpoint[]): void {
     const { network } = this.#options
     const endpoint = network && (endpointOn(endpoints, network.listener) ?? endpoints[0])
     if (endpoint === undefined) return
-    network?.learn(leaderId, { host: endpoint.host, port: endpoint.port })
+    network?.recordAddress(leaderId, { host: endpoint.host, port: endpoint.port })
   }
 
   /**
    * Treats a leader as unknown (-1) until its address is known. A later response will contain the
    * leader's ID together with its address.
    */
-  #reachable(leaderId: number): number {
+  #leaderIfReachable(leaderId: number): number {
     const { network, rules: own } = this.#options
     const isKnown = leaderId === own.nodeId || network?.isKnown(leaderId) !== false
     return isKnown ? leaderId : -1
   }
 
   /** Call this when the end of the local log has changed. */
-  logMoved(): void {
-    this.step((quorum) => rules.logMoved(quorum, this.log.end))
+  logEndChanged(): void {
+    this.step((quorum) => rules.logEndChanged(quorum, this.log.end))
   }
 
   /** Call this after a truncation, which may also have removed voter changes. */
   logTruncated(): void {
-    if (this.voters.cut(this.log.end.offset)) this.#votersChanged()
-    this.logMoved()
+    if (this.voters.truncateTo(this.log.end.offset)) this.#votersChanged()
+    this.logEndChanged()
   }
 
   /**
    * Appends one batch of control records, which take effect immediately. Returns the last offset,
    * or undefined if the log is not writable.
    */
-  appendControls(records: readonly ControlRecord[]): number | undefined {
+  appendControlRecords(records: readonly ControlRecord[]): number | undefined {
     assert(this.isLeader(), 'only the leader may append')
     if (this.log.failure !== undefined || !this.log.isOpen) return undefined
     const { epoch } = this.quorum
     const baseOffset = this.log.end.offset
     const place = { baseOffset, epoch, timestampMs: this.#options.clock.now() }
     this.log.append(controlBatch(records, place), epoch)
-    this.logMoved()
-    this.controlsAdded(records.map((record, i) => ({ record, offset: baseOffset + i })))
+    this.logEndChanged()
+    this.controlRecordsAdded(records.map((record, i) => ({ record, offset: baseOffset + i })))
     return baseOffset + records.length - 1
   }
 
   /** Call this after control records were appended to the log. */
-  controlsAdded(records: readonly ControlRecordAtOffset[]): void {
+  controlRecordsAdded(records: readonly ControlRecordAtOffset[]): void {
     if (this.voters.add(records)) this.#votersChanged()
   }
 
@@ -388,20 +388,20 @@ export class KafkaRaftClient {
 
   /**
    * Calls `run` once, when there are new records to fetch, the high watermark advances, the leader
-   * changes or the client closes. `forget` cancels the call.
+   * changes or the client closes. `removeFetchWaiter` cancels the call.
    */
-  whenMoved(run: () => void): void {
-    this.#waiting.add(run)
+  addFetchWaiter(run: () => void): void {
+    this.#fetchWaiters.add(run)
   }
 
-  forget(run: () => void): void {
-    this.#waiting.delete(run)
+  removeFetchWaiter(run: () => void): void {
+    this.#fetchWaiters.delete(run)
   }
 
-  /** Runs all callbacks that were registered with `whenMoved`. */
-  wake(): void {
-    const waiting = [...this.#waiting]
-    this.#waiting.clear()
+  /** Runs all callbacks that were registered with `addFetchWaiter`. */
+  wakeFetchWaiters(): void {
+    const waiting = [...this.#fetchWaiters]
+    this.#fetchWaiters.clear()
     for (const run of waiting) run()
   }
 
@@ -426,11 +426,11 @@ export class KafkaRaftClient {
     return { now: clock.monotonic(), random: () => random.float() }
   }
 
-  #enter(next: Quorum): boolean {
+  #transitionTo(next: Quorum): boolean {
     assertTransition(this.rules.nodeId, this.#quorum, next)
     // Persist the state first, because other nodes must not learn of a state that a crash could
     // undo.
-    if (!this.#tryPersist(rules.durable(next))) return false
+    if (!this.#tryPersist(rules.durableState(next))) return false
     this.#quorum = next
     if (next.role.name === 'leader' && this.#openedEpoch < next.epoch) {
       this.#openedEpoch = next.epoch
@@ -441,16 +441,16 @@ export class KafkaRaftClient {
     if (this.#isNotifying) return true
     this.#isNotifying = true
     try {
-      while (this.#notifyChange()) this.wake()
+      while (this.#notifyChange()) this.wakeFetchWaiters()
     } finally {
       this.#isNotifying = false
     }
     if (!this.log.isOpen) return true
-    if (rules.hasLeft(this.rules, this.quorum)) {
+    if (rules.isRemovedLeader(this.rules, this.quorum)) {
       return this.step((quorum, context) => rules.resign(this.rules, quorum, context))
     }
-    this.#arm(this.quorum)
-    this.#requestVotes()
+    this.#scheduleTimeout(this.quorum)
+    this.#sendQuorumRequests()
     this.#follower?.poll()
     this.#selfUpdater?.poll()
     return true
@@ -482,7 +482,7 @@ export class KafkaRaftClient {
   #tryPersist(state: rules.DurableQuorum): boolean {
     if (this.#stateStore.hasStored(state)) return true
     const { network, directory, clock, failed } = this.#options
-    const voters = this.voters.now().kraftVersion === 0 ? this.rules.voters : undefined
+    const voters = this.voters.latest().kraftVersion === 0 ? this.rules.voters : undefined
     try {
       this.#stateStore.persist(state, voters)
       return true
@@ -496,11 +496,14 @@ export class KafkaRaftClient {
 
   /**
    * Appends LeaderChange, the first record of an epoch. Nothing new can be committed before it. The
-   * batch also includes the voter records from `CurrentVoters.unstated`, if there are any.
+   * batch also includes the voter records from `CurrentVoters.recordsToAppend`, if there are any.
    */
   #openEpoch(): void {
     const { nodeId, voters } = this.rules
-    this.appendControls([leaderChangeRecord(nodeId, voters), ...this.voters.unstated()])
+    this.appendControlRecords([
+      leaderChangeRecord(nodeId, voters),
+      ...this.voters.recordsToAppend(),
+    ])
   }
 
   #synced(): void {
@@ -509,12 +512,12 @@ export class KafkaRaftClient {
     this.flush()
   }
 
-  #arm(quorum: Quorum): void {
+  #scheduleTimeout(quorum: Quorum): void {
     const { deadlines, clock } = this.#options
     if (this.#alarm !== undefined) deadlines.cancel(this.#alarm)
     this.#alarm = undefined
     const isShared = this.#options.network !== undefined
-    const due = rules.wakeAt(quorum)
+    const due = rules.nextTimeoutAt(quorum)
     // A leader wakes up periodically to check for silent voters.
     const check = clock.monotonic() + rules.beginIntervalMs(this.rules)
     const next = isShared && quorum.role.name === 'leader' ? Math.min(due, check) : due
@@ -523,12 +526,12 @@ export class KafkaRaftClient {
     this.#alarm = deadlines.set(at, () => {
       this.#alarm = undefined
       this.step((now, context) => rules.handleTimeout(this.rules, now, context))
-      if (this.#alarm === undefined && this.log.isOpen) this.#arm(this.quorum)
-      this.#requestVotes()
+      if (this.#alarm === undefined && this.log.isOpen) this.#scheduleTimeout(this.quorum)
+      this.#sendQuorumRequests()
     })
   }
 
-  #requestVotes(): void {
+  #sendQuorumRequests(): void {
     const { network, clock, deadlines } = this.#options
     if (network === undefined || !this.log.isOpen) return
     for (const voter of this.rules.voters) {
@@ -538,7 +541,7 @@ export class KafkaRaftClient {
       this.#requested.add(voter)
       const again = (): void => {
         this.#requested.delete(voter)
-        this.#requestVotes()
+        this.#sendQuorumRequests()
       }
       sendToVoter(this, { ...network, ...this.#options, voter, request }, (hasResponse) => {
         if (hasResponse) again()

@@ -100,7 +100,7 @@ export class KafkaRaftLog {
   #snapshotAt: number
   #noSnapshotBefore = -Infinity
   #hasLongReplay: boolean
-  #snapshotting: SnapshotWriter | undefined
+  #snapshotWriter: SnapshotWriter | undefined
 
   /** Opens the log and truncates an incomplete last batch. Throws LogFailure. */
   constructor(options: RaftLogOptions) {
@@ -248,11 +248,11 @@ export class KafkaRaftLog {
   }
 
   /** Replaces the whole log with a snapshot that was downloaded into the directory. */
-  takeSnapshot(id: SnapshotId): LogFailure | undefined {
+  installSnapshot(id: SnapshotId): LogFailure | undefined {
     const failure = this.#log.truncateFullyAndStartAt(id.endOffset)
     if (failure !== undefined) return failure
     this.#bytesSinceSnapshot = 0
-    this.#keep([id])
+    this.#retainSnapshots([id])
     return undefined
   }
 
@@ -269,7 +269,7 @@ export class KafkaRaftLog {
   }
 
   snapshotDue(): boolean {
-    if (this.#snapshotting !== undefined || this.#bytesSinceSnapshot === 0) return false
+    if (this.#snapshotWriter !== undefined || this.#bytesSinceSnapshot === 0) return false
     const { snapshotBytes, snapshotIntervalMs, clock } = this.#options
     if (clock.monotonic() < this.#noSnapshotBefore) return false
     if (this.#bytesSinceSnapshot >= snapshotBytes) return true
@@ -291,7 +291,7 @@ export class KafkaRaftLog {
     },
     values: Iterator<Uint8Array>,
   ): void {
-    assert(this.#snapshotting === undefined, 'only one snapshot may be written at a time')
+    assert(this.#snapshotWriter === undefined, 'only one snapshot may be written at a time')
     const { fs, clock, directory } = this.#options
     const { id } = info
     const bytesBefore = this.#bytesSinceSnapshot
@@ -302,9 +302,9 @@ export class KafkaRaftLog {
       this.#snapshotFailed(id, error)
       return
     }
-    this.#snapshotting = writer
+    this.#snapshotWriter = writer
     writer.write(values, (error) => {
-      this.#snapshotting = undefined
+      this.#snapshotWriter = undefined
       if (error !== undefined) {
         this.#snapshotFailed(id, error)
         return
@@ -319,8 +319,8 @@ export class KafkaRaftLog {
 
   /** Syncs and closes the log, abandoning any snapshot in progress. */
   close(): LogFailure | undefined {
-    this.#snapshotting?.abandon()
-    this.#snapshotting = undefined
+    this.#snapshotWriter?.abandon()
+    this.#snapshotWriter = undefined
     return this.#log.close()
   }
 
@@ -357,8 +357,8 @@ export class KafkaRaftLog {
 
   /**
    * Aligns the log with the snapshots, because the previous process may have exited in the middle
-   * of `takeSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it. A
-   * snapshot that ends before the log starts is ignored until `#keep` deletes it.
+   * of `installSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it. A
+   * snapshot that ends before the log starts is ignored until `#retainSnapshots` deletes it.
    */
   #alignWithSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return
@@ -377,11 +377,11 @@ export class KafkaRaftLog {
   #deleteBeforeSnapshot(id: SnapshotId): void {
     const kept = this.#options.isShared ? [...this.#snapshots.slice(-1), id] : [id]
     const failure = this.#log.deleteRecordsBefore(kept[0]!.endOffset)
-    if (failure === undefined) this.#keep(kept)
+    if (failure === undefined) this.#retainSnapshots(kept)
     else this.#options.failed(failure)
   }
 
-  #keep(snapshots: readonly SnapshotId[]): void {
+  #retainSnapshots(snapshots: readonly SnapshotId[]): void {
     const { fs, directory } = this.#options
     this.#snapshots = snapshots
     try {

@@ -21,7 +21,7 @@ interface VoterRequest {
   readonly voter: number
   readonly request: rules.QuorumRequest
   /** Records a node's address as reported in a response. */
-  readonly learn: (
+  readonly recordAddress: (
     nodeId: number,
     address: { readonly host: string; readonly port: number },
   ) => void
@@ -47,7 +47,7 @@ type VoterRequestOf<Kind> = VoterRequest & {
 
 function sendVote(
   raft: KafkaRaftClient,
-  { clusterId, directoryId, voter, request, learn }: VoterRequestOf<'vote'>,
+  { clusterId, directoryId, voter, request, recordAddress }: VoterRequestOf<'vote'>,
   done: (hasResponse: boolean) => void,
 ): void {
   const { epoch, isPreVote, logEnd } = request
@@ -82,7 +82,7 @@ function sendVote(
     if (response === undefined || !('response' in result)) return done(false)
     // This node's log may have an outdated address for the leader.
     for (const { nodeId, host, port } of result.response.nodeEndpoints)
-      learn(nodeId, { host, port })
+      recordAddress(nodeId, { host, port })
     raft.observeLeader(response)
     count(() => response.errorCode === errors.NONE && response.voteGranted)
   })

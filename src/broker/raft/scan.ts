@@ -38,7 +38,7 @@ export interface ScannedLog {
   readonly bytesAfterSnapshot: number
 }
 
-const NOTHING: ScannedLog = {
+const EMPTY_SCAN: ScannedLog = {
   quorumState: undefined,
   snapshot: undefined,
   records: [],
@@ -53,7 +53,7 @@ const NOTHING: ScannedLog = {
 
 /** Scans the directory of the metadata log. Throws UnreadableMetadata if its files are corrupt. */
 export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
-  if (fs.stat(directory) === undefined) return NOTHING
+  if (fs.stat(directory) === undefined) return EMPTY_SCAN
   const quorumState = readQuorumState(fs, directory)
   if (quorumState === 'garbled') {
     throw new UnreadableMetadata(`${directory}/quorum-state is corrupt`)
@@ -79,7 +79,7 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
   return { quorumState, snapshot, bootstrap: first?.records ?? [], hasBootstrap, ...found }
 }
 
-interface Found {
+interface ScanState {
   readonly records: DataRecord[]
   voters: VoterHistory
   endOffset: number
@@ -88,7 +88,7 @@ interface Found {
   bytesAfterSnapshot: number
 }
 
-function scanSegments(fs: FileSystem, directory: string, found: Found): void {
+function scanSegments(fs: FileSystem, directory: string, found: ScanState): void {
   const from = found.endOffset
   const names = fs.readdir(directory).filter((name) => /^\d{20}\.log$/.test(name))
   const bases = names.map((name) => Number(name.slice(0, 20))).sort((a, b) => a - b)
@@ -108,7 +108,7 @@ function scanSegments(fs: FileSystem, directory: string, found: Found): void {
   }
 }
 
-function scanSegment(bytes: Buffer, path: string, found: Found): number {
+function scanSegment(bytes: Buffer, path: string, found: ScanState): number {
   const from = found.endOffset
   return visitBatches(bytes, path, {
     data(record) {

@@ -18,7 +18,7 @@ import * as rules from './quorum.ts'
 import type { Replica } from './quorum-rules.ts'
 import { METADATA_TOPIC } from './requests.ts'
 import { VoterChanges } from './voter-changes.ts'
-import { orUnknown } from './voter-set.ts'
+import { directoryIdIfKnown } from './voter-set.ts'
 
 export interface RaftServerOptions {
   readonly raft: KafkaRaftClient
@@ -61,14 +61,14 @@ export class RaftServer {
   }
 
   kraftVersion(): number {
-    return this.#options.raft.voters.now().kraftVersion
+    return this.#options.raft.voters.latest().kraftVersion
   }
 
   /** Responds to all waiting fetches immediately. */
   stop(): void {
     this.#isStopped = true
     this.changes.close()
-    this.#options.raft.wake()
+    this.#options.raft.wakeFetchWaiters()
   }
 
   vote(request: RequestOf<typeof Vote>): ResponseDraft<typeof Vote> {
@@ -151,7 +151,7 @@ export class RaftServer {
       fetchOffset < 0 ||
       lastFetchedEpoch < 0 ||
       lastFetchedEpoch > currentLeaderEpoch
-    if (isWrong) return respond(this.#fetched({ errorCode: errors.INVALID_REQUEST }))
+    if (isWrong) return respond(this.#fetchResponse({ errorCode: errors.INVALID_REQUEST }))
     const { clock } = this.#options
     this.#serve(request, requested, { respond, until: clock.monotonic() + request.maxWaitMs })
   }
@@ -171,7 +171,7 @@ export class RaftServer {
     const bytes = errorCode === errors.NONE ? raft.log.readSnapshot(snapshotId) : undefined
     const isInside = bytes !== undefined && position >= 0 && position < bytes.length
     if (isInside) {
-      const directoryId = orUnknown(requested.replicaDirectoryId)
+      const directoryId = directoryIdIfKnown(requested.replicaDirectoryId)
       this.#recordProgress({ nodeId: request.replicaId, directoryId, offset: 0 })
     }
     const missing = bytes === undefined ? errors.SNAPSHOT_NOT_FOUND : errors.POSITION_OUT_OF_RANGE
@@ -197,25 +197,29 @@ export class RaftServer {
   ): void {
     const { raft, clock } = this.#options
     const errorCode = this.#leaderError(requested.currentLeaderEpoch)
-    if (errorCode !== errors.NONE) return wait.respond(this.#fetched({ errorCode }))
+    if (errorCode !== errors.NONE) return wait.respond(this.#fetchResponse({ errorCode }))
     const { fetchOffset: offset, lastFetchedEpoch: epoch } = requested
     const comparison = raft.log.compare({ epoch, offset })
     if (comparison.kind === 'diverging') {
       const { kind: _kind, ...divergingEpoch } = comparison
-      return wait.respond(this.#fetched({ divergingEpoch }))
+      return wait.respond(this.#fetchResponse({ divergingEpoch }))
     }
     if (comparison.kind === 'snapshot') {
-      return wait.respond(this.#fetched({ snapshotId: comparison.id }))
+      return wait.respond(this.#fetchResponse({ snapshotId: comparison.id }))
     }
     // Version 15 moved the replica ID into replicaState.
     const { replicaId, replicaState } = request
     const nodeId = replicaState.replicaId >= 0 ? replicaState.replicaId : replicaId
-    this.#recordProgress({ nodeId, directoryId: orUnknown(requested.replicaDirectoryId), offset })
+    this.#recordProgress({
+      nodeId,
+      directoryId: directoryIdIfKnown(requested.replicaDirectoryId),
+      offset,
+    })
     const slice = raft.log.read(offset, request.maxBytes)
     const { highWatermark } = raft.quorum
     const isNews = slice.byteLength > 0 || highWatermark > requested.highWatermark
     if (isNews || this.#isStopped || clock.monotonic() >= wait.until) {
-      return wait.respond(this.#fetched({ slice }), () => slice.release())
+      return wait.respond(this.#fetchResponse({ slice }), () => slice.release())
     }
     slice.release()
     this.#wait(wait.until, () => this.#serve(request, requested, wait))
@@ -232,14 +236,14 @@ export class RaftServer {
     const { raft, deadlines } = this.#options
     const wake = (): void => {
       deadlines.cancel(deadline)
-      raft.forget(wake)
+      raft.removeFetchWaiter(wake)
       again()
     }
     const deadline = deadlines.set(until, wake)
-    raft.whenMoved(wake)
+    raft.addFetchWaiter(wake)
   }
 
-  #fetched(found: {
+  #fetchResponse(found: {
     readonly errorCode?: number
     readonly slice?: LogSlice
     readonly divergingEpoch?: { readonly epoch: number; readonly endOffset: number }
@@ -251,8 +255,8 @@ export class RaftServer {
       errorCode,
       highWatermark: this.#options.raft.quorum.highWatermark,
       logStartOffset: this.#options.raft.log.startOffset,
-      divergingEpoch: found.divergingEpoch ?? NOWHERE,
-      snapshotId: found.snapshotId ?? NOWHERE,
+      divergingEpoch: found.divergingEpoch ?? NO_LOG_END,
+      snapshotId: found.snapshotId ?? NO_LOG_END,
       currentLeader: this.#leader(),
       abortedTransactions: null,
       records: slice === undefined ? null : { kind: 'parts' as const, ...partsOf(slice) },
@@ -290,7 +294,7 @@ export class RaftServer {
       // A real second leader stops when it sees the first one in the response.
       errorCode = errors.INVALID_REQUEST
     } else {
-      raft.learn(leaderId, request.leaderEndpoints)
+      raft.recordAddress(leaderId, request.leaderEndpoints)
       errorCode = take(requested)
     }
     const partitions = [{ partitionIndex: 0, errorCode, ...this.#leader() }]
@@ -302,7 +306,10 @@ export class RaftServer {
   #isAddressedToThisNode(voterId: number, directoryId: Uuid): boolean {
     const { rules: own } = this.#options.raft
     if (voterId < 0) return true
-    return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId
+    return (
+      voterId === own.nodeId &&
+      (directoryIdIfKnown(directoryId) ?? own.directoryId) === own.directoryId
+    )
   }
 
   #rejection(clusterId: string | null, isOfMetadata: boolean): number {
@@ -346,7 +353,7 @@ function partsOf({ parts, byteLength }: LogSlice) {
   return { parts, byteLength }
 }
 
-const NOWHERE = { epoch: -1, endOffset: -1 }
+const NO_LOG_END = { epoch: -1, endOffset: -1 }
 
 /**
  * Returns the request's only partition if it is partition 0 of the metadata topic, and undefined

@@ -148,7 +148,7 @@ export function dataBatch(
 export class SnapshotWriter {
   readonly #fs: FileSystem
   readonly #clock: Clock
-  readonly #facts: SnapshotInfo
+  readonly #info: SnapshotInfo
   readonly #path: string
   readonly #file: FileHandle
   #position = 0
@@ -163,7 +163,7 @@ export class SnapshotWriter {
   ) {
     this.#fs = host.fs
     this.#clock = host.clock
-    this.#facts = info
+    this.#info = info
     this.#path = join(directory, snapshotFile(info.id))
     this.#file = host.fs.open(`${this.#path}.part`, 'create')
     this.#file.truncate(0)
@@ -175,14 +175,14 @@ export class SnapshotWriter {
    */
   write(values: Iterator<Uint8Array>, done: (error: unknown) => void): void {
     try {
-      const { lastContainedLogTimestamp, voters } = this.#facts
+      const { lastContainedLogTimestamp, voters } = this.#info
       const header = snapshotHeaderBatch(lastContainedLogTimestamp, this.#batchPosition(), voters)
       this.#put(header, voters === undefined ? 1 : 3)
     } catch (error) {
       this.#fail(error, done)
       return
     }
-    this.#next(values, done)
+    this.#scheduleBatch(values, done)
   }
 
   abandon(): void {
@@ -196,12 +196,12 @@ export class SnapshotWriter {
     this.#isClosed = true
   }
 
-  #next(values: Iterator<Uint8Array>, done: (error: unknown) => void): void {
+  #scheduleBatch(values: Iterator<Uint8Array>, done: (error: unknown) => void): void {
     this.#clock.endOfTurn(() => {
       if (this.#state !== 'writing') return
       try {
-        const more = this.#slice(values)
-        if (more) this.#next(values, done)
+        const more = this.#writeBatch(values)
+        if (more) this.#scheduleBatch(values, done)
         else this.#finish(done)
       } catch (error) {
         this.#fail(error, done)
@@ -209,7 +209,7 @@ export class SnapshotWriter {
     })
   }
 
-  #slice(values: Iterator<Uint8Array>): boolean {
+  #writeBatch(values: Iterator<Uint8Array>): boolean {
     const some: Uint8Array[] = []
     let next = values.next()
     for (; next.done !== true; next = values.next()) {
@@ -244,11 +244,11 @@ export class SnapshotWriter {
   #fail(error: unknown, done: (error: unknown) => void): void {
     assert(this.#state === 'writing', 'a snapshot must not end twice')
     this.abandon()
-    done(this.#removePart() ?? error)
+    done(this.#removePartialFile() ?? error)
   }
 
   /** Deletes the partial file to free its space. Returns the error if that fails. */
-  #removePart(): unknown {
+  #removePartialFile(): unknown {
     try {
       removeFile(this.#fs, `${this.#path}.part`)
       return undefined
@@ -259,7 +259,7 @@ export class SnapshotWriter {
 
   #batchPosition(): { baseOffset: number; epoch: number; timestampMs: number } {
     const timestampMs = this.#clock.now()
-    return { baseOffset: this.#baseOffset, epoch: this.#facts.id.epoch, timestampMs }
+    return { baseOffset: this.#baseOffset, epoch: this.#info.id.epoch, timestampMs }
   }
 
   #put(bytes: Buffer, records: number): void {

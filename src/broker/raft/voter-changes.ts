@@ -22,7 +22,7 @@ import type { Replica } from './quorum-rules.ts'
 import { isCaughtUp, voterChangeBlocker } from './reconfiguration.ts'
 import {
   endpointOn,
-  orUnknown,
+  directoryIdIfKnown,
   replicaText,
   voterAt,
   voterOf,
@@ -69,7 +69,7 @@ export class VoterChanges {
   readonly #options: VoterChangesOptions
   #open: Change | undefined
   /** The entries that static voters have reported for themselves while the log has no voter set. */
-  readonly #stated = new Map<number, Voter>()
+  readonly #reportedVoters = new Map<number, Voter>()
 
   constructor(options: VoterChangesOptions) {
     this.#options = options
@@ -88,7 +88,7 @@ export class VoterChanges {
     if (endpointOn(request.listeners, listener) === undefined) {
       return respond(invalid(noEndpoint(request.listeners, listener)))
     }
-    const changeable = this.#changeable('adding')
+    const changeable = this.#votersIfChangeable('adding')
     if ('errorCode' in changeable) return respond(changeable)
     const { voters } = changeable
     if (voters.some(({ voterId }) => voterId === replica.nodeId)) {
@@ -96,11 +96,13 @@ export class VoterChanges {
       const errorMessage = `The voter id for ${replicaText(replica)} is ${known}.`
       return respond({ errorCode: errors.DUPLICATE_VOTER, errorMessage })
     }
-    if (!raft.hasOthers()) {
-      return respond(late(`New voter ${replicaText(replica)} is not ready to receive requests`))
+    if (!raft.hasNetwork()) {
+      return respond(
+        timedOutResponse(`New voter ${replicaText(replica)} is not ready to receive requests`),
+      )
     }
-    const change = this.#begin(respond)
-    raft.learn(replica.nodeId, request.listeners)
+    const change = this.#startChange(respond)
+    raft.recordAddress(replica.nodeId, request.listeners)
     const draft = () => CLIENT_SOFTWARE
     raft
       .linkTo(replica.nodeId, 'votes')
@@ -110,7 +112,7 @@ export class VoterChanges {
         const errorCode = response?.errorCode ?? errors.BROKER_NOT_AVAILABLE
         if (response === undefined || errorCode !== errors.NONE) {
           const why = `API_VERSIONS returned an error ${errorName(errorCode)}`
-          return this.#end(late(`Aborted add voter operation for since ${why}`))
+          return this.#end(timedOutResponse(`Aborted add voter operation for since ${why}`))
         }
         // A node that is not a controller can never vote, whichever features it supports.
         const isController = response.apiKeys.some(({ apiKey }) => apiKey === Vote.key)
@@ -129,7 +131,7 @@ export class VoterChanges {
     if (replica === undefined) {
       return respond(invalid("Remove voter request didn't include a valid voter"))
     }
-    const changeable = this.#changeable('removing')
+    const changeable = this.#votersIfChangeable('removing')
     if ('errorCode' in changeable) return respond(changeable)
     const { voters } = changeable
     const others = withoutVoter(voters, replica)
@@ -137,7 +139,7 @@ export class VoterChanges {
       const errorMessage = `Cannot remove voter ${replicaText(replica)} from the set of voters ${votersText(voters)}`
       return respond({ errorCode: errors.VOTER_NOT_FOUND, errorMessage })
     }
-    this.#begin(respond)
+    this.#startChange(respond)
     this.#append(others)
   }
 
@@ -162,13 +164,13 @@ export class VoterChanges {
       return errors.REQUEST_TIMED_OUT
     }
     if (obstacle !== undefined) return errors.REQUEST_TIMED_OUT
-    const { kraftVersion, voters } = raft.voters.now()
-    if (!isInside(kraftVersion, versions)) return errors.INVALID_REQUEST
+    const { kraftVersion, voters } = raft.voters.latest()
+    if (!isSupportedLevel(kraftVersion, versions)) return errors.INVALID_REQUEST
     const { nodeId, directoryId } = replica
     const voter = voterOf(nodeId, directoryId!, listeners, versions)
     if (kraftVersion === 0 || voters === undefined) {
       if (!raft.rules.voters.includes(nodeId)) return errors.VOTER_NOT_FOUND
-      this.#stated.set(nodeId, voter)
+      this.#reportedVoters.set(nodeId, voter)
       return errors.NONE
     }
     if (voterAt(voters, replica) === undefined) return errors.VOTER_NOT_FOUND
@@ -191,8 +193,8 @@ export class VoterChanges {
    */
   upgradeKraftVersion(): void {
     const { raft, clock } = this.#options
-    if (!this.canUpgradeKraftVersion() || raft.voters.now().kraftVersion > 0) return
-    raft.appendControls([kraftVersionRecord(1), votersRecord(this.#staticVoters())])
+    if (!this.canUpgradeKraftVersion() || raft.voters.latest().kraftVersion > 0) return
+    raft.appendControlRecords([kraftVersionRecord(1), votersRecord(this.#staticVoters())])
     clock.endOfTurn(() => raft.flush())
   }
 
@@ -204,9 +206,9 @@ export class VoterChanges {
     const { raft } = this.#options
     const { peers } = raft.status()
     return raft.rules.voters.flatMap((nodeId) => {
-      if (nodeId === raft.rules.nodeId) return raft.voters.own() ?? []
+      if (nodeId === raft.rules.nodeId) return raft.voters.localVoter() ?? []
       const directoryId = peers.get(nodeId)?.directoryId
-      const stated = this.#stated.get(nodeId)
+      const stated = this.#reportedVoters.get(nodeId)
       if (stated !== undefined && stated.voterDirectoryId === directoryId) return stated
       const endpoint = this.#options.endpointOf(nodeId)
       if (directoryId === undefined || endpoint === undefined) return []
@@ -225,18 +227,18 @@ export class VoterChanges {
   ): void {
     const { raft, clock } = this.#options
     const { replica, listeners, ackWhenCommitted } = request
-    const { kraftVersion, voters = [] } = raft.voters.now()
+    const { kraftVersion, voters = [] } = raft.voters.latest()
     const { minVersion = 0, maxVersion = 0 } = range ?? {}
     const versions = { minSupportedVersion: minVersion, maxSupportedVersion: maxVersion }
     const aborted = `Aborted add voter operation for ${replicaText(replica)} since`
-    if (range === undefined || !isInside(kraftVersion, versions)) {
+    if (range === undefined || !isSupportedLevel(kraftVersion, versions)) {
       const known =
         range === undefined ? '(min: 0, max: 0)' : `(min: ${minVersion}, max: ${maxVersion}`
       const why = `the ${FEATURE} range ${known} doesn't support the finalized version ${kraftVersion}`
       return this.#end(invalid(`${aborted} ${why}`))
     }
     if (!isCaughtUp(raft.rules, raft.quorum, replica, clock.monotonic())) {
-      return this.#end(late(`${aborted} it is lagging behind`))
+      return this.#end(timedOutResponse(`${aborted} it is lagging behind`))
     }
     const { nodeId, directoryId } = replica
     this.#append(withVoter(voters, voterOf(nodeId, directoryId!, listeners, versions)))
@@ -245,17 +247,19 @@ export class VoterChanges {
   }
 
   /** Returns the current voters if they may change now, and otherwise the error response. */
-  #changeable(what: 'adding' | 'removing'): { readonly voters: VoterSet } | ChangeResponse {
+  #votersIfChangeable(what: 'adding' | 'removing'): { readonly voters: VoterSet } | ChangeResponse {
     const { raft } = this.#options
     const timedOut = 'Request timed out waiting for'
     if (this.#open !== undefined) {
-      return late(`${timedOut} leader to handle previous voter change request`)
+      return timedOutResponse(`${timedOut} leader to handle previous voter change request`)
     }
     const obstacle = voterChangeBlocker(raft.rules, raft.quorum)
     if (obstacle === 'epoch not committed') {
-      return late(`${timedOut} leader to establish HWM and fence previous voter changes`)
+      return timedOutResponse(
+        `${timedOut} leader to establish HWM and fence previous voter changes`,
+      )
     }
-    const { kraftVersion, voters, offset } = raft.voters.now()
+    const { kraftVersion, voters, offset } = raft.voters.latest()
     if (kraftVersion === 0 || voters === undefined) {
       const why = `because the ${FEATURE} feature is ${kraftVersion}`
       const errorMessage = `Cluster doesn't support ${what} voter ${why}`
@@ -263,13 +267,13 @@ export class VoterChanges {
     }
     if (obstacle === undefined) return { voters }
     const at = `at Optional[${offset}] with HWM ${raft.highWatermark()}`
-    return late(`${timedOut} voters to commit the latest voter change ${at}`)
+    return timedOutResponse(`${timedOut} voters to commit the latest voter change ${at}`)
   }
 
-  #begin(respond: (response: ChangeResponse) => void): Change {
+  #startChange(respond: (response: ChangeResponse) => void): Change {
     const { raft, clock, deadlines, requestTimeoutMs } = this.#options
     const until = clock.monotonic() + requestTimeoutMs
-    const deadline = deadlines.set(until, () => this.#end(late(null)))
+    const deadline = deadlines.set(until, () => this.#end(timedOutResponse(null)))
     let hasResponse = false
     const once = (response: ChangeResponse): void => {
       if (!hasResponse) respond(response)
@@ -277,7 +281,7 @@ export class VoterChanges {
     }
     const change = { respond: once, deadline, epoch: raft.quorum.epoch, offset: undefined }
     this.#open = change
-    this.#watch(change)
+    this.#awaitCommit(change)
     return change
   }
 
@@ -302,19 +306,19 @@ export class VoterChanges {
 
   #write(voters: VoterSet): number | undefined {
     const { raft, clock } = this.#options
-    const offset = raft.appendControls([votersRecord(voters)])
+    const offset = raft.appendControlRecords([votersRecord(voters)])
     clock.endOfTurn(() => raft.flush())
     return offset
   }
 
   /** Waits until the change is committed or the leader changes. */
-  #watch(change: Change): void {
+  #awaitCommit(change: Change): void {
     const { raft } = this.#options
-    raft.whenMoved(() => {
+    raft.addFetchWaiter(() => {
       if (this.#open !== change) return
       // A leader that removes itself resigns only after this check has run.
       if (raft.highWatermark() > (change.offset ?? Infinity)) return this.#end(DONE)
-      if (raft.isLeader() && raft.quorum.epoch === change.epoch) this.#watch(change)
+      if (raft.isLeader() && raft.quorum.epoch === change.epoch) this.#awaitCommit(change)
       else this.close()
     })
   }
@@ -347,12 +351,12 @@ function replicaOf(request: {
   readonly voterId: number
   readonly voterDirectoryId: string
 }): Replica | undefined {
-  const directoryId = orUnknown(request.voterDirectoryId)
+  const directoryId = directoryIdIfKnown(request.voterDirectoryId)
   if (request.voterId < 0 || directoryId === undefined) return undefined
   return { nodeId: request.voterId, directoryId }
 }
 
-function isInside(level: number, versions: Versions): boolean {
+function isSupportedLevel(level: number, versions: Versions): boolean {
   return versions.minSupportedVersion <= level && level <= versions.maxSupportedVersion
 }
 
@@ -364,7 +368,7 @@ function noEndpoint(endpoints: readonly VoterEndpoint[], listener: string): stri
   return `Add voter request didn't include the endpoint (${named}) for the default listener ListenerName(${listener})`
 }
 
-function late(errorMessage: string | null): ChangeResponse {
+function timedOutResponse(errorMessage: string | null): ChangeResponse {
   return { errorCode: errors.REQUEST_TIMED_OUT, errorMessage }
 }
 

@@ -50,7 +50,7 @@ export function withControls(
 }
 
 /** Removes the entries at or after `endOffset`, after a truncation. */
-export function cutHistory(history: VoterHistory, endOffset: number): VoterHistory {
+export function truncateHistory(history: VoterHistory, endOffset: number): VoterHistory {
   if (newestVoters(history).offset < endOffset) return history
   const kept = history.filter(({ offset }) => offset < endOffset)
   assert(kept.length > 0, 'a committed voter set must never be truncated')
@@ -63,7 +63,7 @@ export function votersBefore(history: VoterHistory, endOffset: number): VotersAt
 }
 
 /** Drops old entries, once no truncation or snapshot can go back before `endOffset`. */
-export function forgetBefore(history: VoterHistory, endOffset: number): VoterHistory {
+export function dropBefore(history: VoterHistory, endOffset: number): VoterHistory {
   const oldest = history.indexOf(votersBefore(history, endOffset))
   return oldest === 0 ? history : history.slice(oldest)
 }

@@ -29,7 +29,7 @@ export class VoterSelfUpdater {
   readonly #raft: KafkaRaftClient
   readonly #options: VoterSelfUpdaterOptions
   /** The voter set from which the pending change was computed. */
-  #seen: VotersAt | undefined
+  #lastVoters: VotersAt | undefined
   #action: VoterAction = 'nothing'
   #isWaiting = false
 
@@ -40,9 +40,9 @@ export class VoterSelfUpdater {
 
   /** Checks whether a request is needed. Called after each change of the quorum state. */
   poll(): void {
-    const now = this.#raft.voters.now()
-    if (now !== this.#seen) {
-      this.#seen = now
+    const now = this.#raft.voters.latest()
+    if (now !== this.#lastVoters) {
+      this.#lastVoters = now
       this.#action = this.#actionFor(now)
     }
     if (this.#action === 'nothing' || this.#isWaiting) return
@@ -57,7 +57,7 @@ export class VoterSelfUpdater {
   }
 
   #actionFor({ kraftVersion, voters }: VotersAt): VoterAction {
-    const own = this.#raft.voters.own()
+    const own = this.#raft.voters.localVoter()
     if (kraftVersion === 0 || voters === undefined || own === undefined) return 'nothing'
     const stated = voterAt(voters, this.#raft.rules)
     if (stated !== undefined) return isSameVoter(stated, own) ? 'nothing' : 'update'
@@ -68,7 +68,7 @@ export class VoterSelfUpdater {
 
   /** Sends the request. The response is ignored, because the outcome shows up in the log. */
   #send(): void {
-    const own = this.#raft.voters.own()
+    const own = this.#raft.voters.localVoter()
     if (own === undefined || this.#action === 'nothing') return
     const { clusterId, requestTimeoutMs: timeoutMs } = this.#options
     const { leaderId, epoch: currentLeaderEpoch } = this.#raft.quorum

@@ -22,7 +22,7 @@ export function voterOf(
 }
 
 /** Converts the zero UUID, which requests use for an unknown directory, to undefined. */
-export function orUnknown(directoryId: Uuid | undefined): Uuid | undefined {
+export function directoryIdIfKnown(directoryId: Uuid | undefined): Uuid | undefined {
   return directoryId === ZERO_UUID ? undefined : directoryId
 }
 
@@ -45,16 +45,19 @@ export function withVoter(voters: VoterSet, voter: Voter): VoterSet {
 
 /** Removes a voter. Returns undefined if the replica is not a voter or is the last one. */
 export function withoutVoter(voters: VoterSet, replica: Replica): VoterSet | undefined {
-  const others = voters.filter((voter) => !isOf(voter, replica))
+  const others = voters.filter((voter) => !matchesReplica(voter, replica))
   return others.length === voters.length || others.length === 0 ? undefined : others
 }
 
 /** Returns the replica's entry, or undefined if it is not a voter. */
 export function voterAt(voters: VoterSet, replica: Replica): Voter | undefined {
-  return voters.find((voter) => isOf(voter, replica))
+  return voters.find((voter) => matchesReplica(voter, replica))
 }
 
-function isOf({ voterId, voterDirectoryId }: Voter, { nodeId, directoryId }: Replica): boolean {
+function matchesReplica(
+  { voterId, voterDirectoryId }: Voter,
+  { nodeId, directoryId }: Replica,
+): boolean {
   return voterId === nodeId && voterDirectoryId === directoryId
 }
 

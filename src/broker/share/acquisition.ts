@@ -48,7 +48,7 @@ export function acquire(
   const last = batches.at(-1)
   if (first === undefined || last === undefined) return []
   if (last.lastOffset < records.startOffset) return []
-  const room = roomFor(records, request, limits)
+  const room = acquisitionCapacity(records, request, limits)
   if (room.records <= 0) return []
   skipGap(records, fetchOffset, first.baseOffset)
   const acquisition = new Acquisition(records, request, limits)
@@ -69,7 +69,7 @@ export function acquire(
  * Returns how many records can be acquired, and up to which offset. If all record locks are in use,
  * released records can still be acquired again.
  */
-function roomFor(
+function acquisitionCapacity(
   { endOffset, size }: InFlightRecords,
   { maxRecords, fetchOffset }: AcquisitionRequest,
   { maxRecordLocks }: AcquisitionLimits,
@@ -85,7 +85,7 @@ function roomFor(
  */
 function skipGap(records: InFlightRecords, fetchOffset: number, baseOffset: number): void {
   if (fetchOffset >= baseOffset) return
-  records.change(fetchOffset, baseOffset - 1, (run) =>
+  records.updateRange(fetchOffset, baseOffset - 1, (run) =>
     isFree(run) ? { ...run, state: 'archived' } : run,
   )
   if (records.endOffset < baseOffset) {
@@ -123,7 +123,7 @@ class Acquisition {
    */
   take({ firstOffset, lastOffset }: DeliveryRange, max: number): void {
     const { endOffset } = this.#records
-    const known = this.#records.within(firstOffset, Math.min(lastOffset, endOffset - 1))
+    const known = this.#records.runsInRange(firstOffset, Math.min(lastOffset, endOffset - 1))
     for (const runs of groupByDeliveryRange(known.filter(isFree))) {
       if (this.#count >= max) return
       const isThrottled = runs.some(({ deliveryCount }) => deliveryCount >= this.#throttledFrom)
@@ -144,10 +144,10 @@ class Acquisition {
     for (const lot of deliveryRangesOf(span, max, this.#request)) {
       const { firstOffset, lastOffset } = lot
       if (firstOffset === this.#records.endOffset) {
-        this.#records.append(lastOffset, this.#acquired(1))
+        this.#records.append(lastOffset, this.#acquiredState(1))
       } else {
-        const state = { ...this.#acquired(1), lot }
-        this.#records.change(firstOffset, lastOffset, (run) => ({ ...run, ...state }))
+        const state = { ...this.#acquiredState(1), lot }
+        this.#records.updateRange(firstOffset, lastOffset, (run) => ({ ...run, ...state }))
       }
       this.taken.push({ firstOffset, lastOffset, deliveryCount: 1 })
       this.#count += lastOffset - firstOffset + 1
@@ -179,8 +179,8 @@ class Acquisition {
       }
       const until = Math.min(lastOffset, firstOffset + max - got - 1)
       if (until < firstOffset) return
-      const state = this.#acquired(deliveryCount + 1)
-      this.#records.change(firstOffset, until, (run) => ({ ...run, ...state }))
+      const state = this.#acquiredState(deliveryCount + 1)
+      this.#records.updateRange(firstOffset, until, (run) => ({ ...run, ...state }))
       this.#add({ firstOffset, lastOffset: until, deliveryCount: deliveryCount + 1 }, got > 0)
       got += until - firstOffset + 1
     }
@@ -197,7 +197,7 @@ class Acquisition {
     else this.taken.push(next)
   }
 
-  #acquired(deliveryCount: number): Omit<Run, keyof DeliveryRange | 'lot'> {
+  #acquiredState(deliveryCount: number): Omit<Run, keyof DeliveryRange | 'lot'> {
     const { memberId, lockedUntil } = this.#request
     return { state: 'acquired', deliveryCount, memberId, lockedUntil, write: 0 }
   }
@@ -265,7 +265,7 @@ function withoutAborted(
     const from = Math.max(range.firstOffset, baseOffset)
     const to = Math.min(range.lastOffset, lastOffset)
     if (from > to) return [range]
-    records.change(from, to, (run) => ({ ...run, ...UNLOCKED, state: 'archived' }))
+    records.updateRange(from, to, (run) => ({ ...run, ...UNLOCKED, state: 'archived' }))
     return [
       { ...range, lastOffset: from - 1 },
       { ...range, firstOffset: to + 1 },

@@ -56,7 +56,7 @@ export function validateDeadLetterTopic(
   return undefined
 }
 
-export type Original = Pick<NewRecord, 'key' | 'value'>
+export type OriginalRecord = Pick<NewRecord, 'key' | 'value'>
 
 const CAUSES: { readonly [Cause in DeadLetterCause]: string } = {
   rejected: 'Offset rejected by client.',
@@ -74,7 +74,7 @@ const RECORD_FRAME_BYTES = 64
 export function deadLetterBatch(
   source: DeadLetterSource,
   from: number,
-  originals: ReadonlyMap<number, Original>,
+  originals: ReadonlyMap<number, OriginalRecord>,
   limits: { readonly maxBytes: number; readonly now: number },
 ): { readonly bytes: Buffer; readonly next: number } {
   const records: NewRecord[] = []
@@ -83,20 +83,20 @@ export function deadLetterBatch(
   for (; next <= source.lastOffset; next++) {
     const headers = headersOf(source, next)
     const bare = RECORD_FRAME_BYTES + headers.reduce((sum, one) => sum + one.bytes, 0)
-    const original = originals.get(next) ?? NOTHING
+    const original = originals.get(next) ?? EMPTY_RECORD
     const copied = (original.key?.length ?? 0) + (original.value?.length ?? 0)
     // With the added headers, the record may exceed the topic's size limit. Its key and value are
     // then left out.
     const fits = RECORD_BATCH_OVERHEAD + bare + copied <= limits.maxBytes
     const bytes = fits ? bare + copied : bare
     if (records.length > 0 && size + bytes > limits.maxBytes) break
-    records.push({ ...(fits ? original : NOTHING), timestamp: limits.now, headers })
+    records.push({ ...(fits ? original : EMPTY_RECORD), timestamp: limits.now, headers })
     size += bytes
   }
   return { bytes: buildBatch(records), next }
 }
 
-const NOTHING: Original = { key: null, value: null }
+const EMPTY_RECORD: OriginalRecord = { key: null, value: null }
 
 function headersOf(
   { topic, partition, groupId, deliveryCount, cause }: DeadLetterSource,
@@ -120,10 +120,13 @@ function headersOf(
  * Reads the keys and values of the batch that contains `offset`, keyed by offset. The result is
  * empty if the batch cannot be read.
  */
-export function originalsAt(partition: Partition, offset: number): ReadonlyMap<number, Original> {
-  const found = new Map<number, Original>()
+export function readOriginals(
+  partition: Partition,
+  offset: number,
+): ReadonlyMap<number, OriginalRecord> {
+  const found = new Map<number, OriginalRecord>()
   const { codecs, settings } = partition
-  const bytes = partition.reading<Uint8Array>(
+  const bytes = partition.guardRead<Uint8Array>(
     () => {
       const { records } = partition.read({ ...ONE_BATCH, offset })
       return records === null ? EMPTY : copyRead(records)

@@ -83,11 +83,11 @@ export class InFlightRecords {
     const run = { ...span, ...state, lot: span }
     this.#runs.push(run)
     this.#endOffset = lastOffset + 1
-    this.#deliveryCompleteCount += completeIn(run)
+    this.#deliveryCompleteCount += countCompleted(run)
   }
 
   /** Returns the runs that overlap [firstOffset, lastOffset], trimmed to that range. */
-  within(firstOffset: number, lastOffset: number): Run[] {
+  runsInRange(firstOffset: number, lastOffset: number): Run[] {
     const found: Run[] = []
     for (let i = this.#indexOf(firstOffset); i < this.#runs.length; i++) {
       const run = this.#runs[i]!
@@ -101,7 +101,7 @@ export class InFlightRecords {
    * Replaces each run in [firstOffset, lastOffset] with the result of `changed`, which receives the
    * run trimmed to that range.
    */
-  change(firstOffset: number, lastOffset: number, changed: (run: Run) => Run): void {
+  updateRange(firstOffset: number, lastOffset: number, changed: (run: Run) => Run): void {
     const from = this.#indexOf(firstOffset)
     const next: Run[] = []
     let to = from
@@ -110,14 +110,14 @@ export class InFlightRecords {
       if (run.firstOffset < firstOffset) join(next, { ...run, lastOffset: firstOffset - 1 })
       const old = trimRun(run, firstOffset, lastOffset)
       const fresh = changed(old)
-      this.#deliveryCompleteCount += completeIn(fresh) - completeIn(old)
+      this.#deliveryCompleteCount += countCompleted(fresh) - countCompleted(old)
       join(next, fresh)
       if (run.lastOffset > lastOffset) join(next, { ...run, firstOffset: lastOffset + 1 })
     }
     if (next.length === 0) return
     const before = this.#runs[from - 1]
     const after = this.#runs[to]
-    const joined = before === undefined ? next : next.reduce(joinedTo, [before])
+    const joined = before === undefined ? next : next.reduce(appendRun, [before])
     if (after !== undefined) join(joined, after)
     const first = before === undefined ? from : from - 1
     replaceRange(this.#runs, first, to - first + (after === undefined ? 0 : 1), joined)
@@ -126,8 +126,8 @@ export class InFlightRecords {
   /** Drops all records below `offset`. */
   dropBelow(offset: number): void {
     if (offset <= this.#startOffset) return
-    for (const gone of this.within(this.#startOffset, offset - 1)) {
-      this.#deliveryCompleteCount -= completeIn(gone)
+    for (const gone of this.runsInRange(this.#startOffset, offset - 1)) {
+      this.#deliveryCompleteCount -= countCompleted(gone)
     }
     this.#runs.splice(0, this.#indexOf(offset))
     const first = this.#runs[0]
@@ -139,9 +139,9 @@ export class InFlightRecords {
   /** Drops all records at or after `offset`. */
   dropFrom(offset: number): void {
     if (offset >= this.#endOffset) return
-    const gone = this.within(offset, this.#endOffset)
-    for (const run of gone) this.#deliveryCompleteCount -= completeIn(run)
-    this.#runs = this.within(this.#startOffset, offset - 1)
+    const gone = this.runsInRange(offset, this.#endOffset)
+    for (const run of gone) this.#deliveryCompleteCount -= countCompleted(run)
+    this.#runs = this.runsInRange(this.#startOffset, offset - 1)
     this.#endOffset = offset
     this.#startOffset = Math.min(this.#startOffset, offset)
   }
@@ -167,7 +167,7 @@ export function isSettled({ state }: Run): boolean {
  * Counts the run's records if they were delivered and are now acknowledged or archived. Gaps in the
  * log were never delivered, so they do not count.
  */
-function completeIn(run: Run): number {
+function countCompleted(run: Run): number {
   return run.deliveryCount > 0 && isSettled(run) ? run.lastOffset - run.firstOffset + 1 : 0
 }
 
@@ -180,7 +180,7 @@ function trimRun(run: Run, firstOffset: number, lastOffset: number): Run {
   }
 }
 
-function joinedTo(runs: Run[], run: Run): Run[] {
+function appendRun(runs: Run[], run: Run): Run[] {
   join(runs, run)
   return runs
 }

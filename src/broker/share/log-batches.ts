@@ -48,7 +48,7 @@ function* allBatches(
   aborted: readonly AbortedTxn[],
 ): Generator<SentBatch, void> {
   for (const [part, source] of records.parts.entries()) {
-    const headers = new Headers(source)
+    const headers = new BatchHeaderReader(source)
     for (let position = 0; ;) {
       const batch = headers.at(position)
       if (batch === undefined) break
@@ -101,7 +101,7 @@ function isAborted(batch: BatchView, aborted: readonly AbortedTxn[]): boolean {
 const WINDOW_BYTES = 8 * 1024
 
 /** Reads the batch headers in one part of a log slice. A file region is read in small chunks. */
-class Headers {
+class BatchHeaderReader {
   readonly #part: Part
   readonly #view = new BatchView(new Uint8Array(0))
   #window = new Uint8Array(0)
@@ -124,8 +124,8 @@ class Headers {
     if (!isHeld) this.#read(position)
     const batch = this.#view.at(this.#window, position - this.#windowStart)
     const { sizeInBytes } = batch
-    const isWhole = sizeInBytes >= RECORD_BATCH_OVERHEAD && position + sizeInBytes <= byteLength
-    return isWhole && this.#window[batch.start + MAGIC_AT] === MAGIC_V2 ? batch : undefined
+    const isComplete = sizeInBytes >= RECORD_BATCH_OVERHEAD && position + sizeInBytes <= byteLength
+    return isComplete && this.#window[batch.start + MAGIC_AT] === MAGIC_V2 ? batch : undefined
   }
 
   #read(position: number): void {

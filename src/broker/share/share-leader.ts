@@ -17,7 +17,7 @@ import {
 /** Writes rejected or undeliverable records to the dead letter topic, on a best-effort basis. */
 export interface DeadLetterQueue {
   /** `done` is called once, possibly before this method returns. */
-  enqueue(from: SharePartitionKey, letters: DeadLetters, done: () => void): void
+  enqueue(from: SharePartitionKey, deadLetters: DeadLetters, done: () => void): void
 }
 
 export interface ShareLeaderDependencies {
@@ -39,7 +39,7 @@ export interface LedPartition extends SharePartitionKey {
    * Returns whether `findStart` may find a higher offset when it is called later, as it does with
    * share.auto.offset.reset=latest.
    */
-  startMoves(): boolean
+  mayStartAdvance(): boolean
   /**
    * Called when this share leader can no longer be used, for example because a newer leader owns
    * the state or the state was deleted.
@@ -70,7 +70,7 @@ export class ShareLeader {
    * `latest`, must be written before the first record is delivered. Otherwise the next leader could
    * start after records that no member has acknowledged.
    */
-  #start: 'kept' | 'unwritten' | 'on its way' = 'kept'
+  #startOffsetState: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
   /**
    * The error that stopped this leader: a failed read of the state, a failed lookup of the start
@@ -80,7 +80,7 @@ export class ShareLeader {
   #expiryTimer: Deadline | null = null
   #expiryTimerAt = Infinity
   #rewriteTimer: Deadline | null = null
-  readonly #waiting = new Set<ShareWaiter>()
+  readonly #waiters = new Set<ShareWaiter>()
 
   constructor(partition: LedPartition, dependencies: ShareLeaderDependencies) {
     this.#partition = partition
@@ -89,7 +89,7 @@ export class ShareLeader {
     const key = { groupId, topicId, partition: index, leaderEpoch }
     dependencies.persister.read(key, (result) => {
       if ('errorCode' in result) this.#fail(result)
-      else if (result.startOffset >= 0) this.#begin(result)
+      else if (result.startOffset >= 0) this.#initialize(result)
       else this.#findStart(result)
     })
   }
@@ -98,20 +98,20 @@ export class ShareLeader {
   get records():
     | Pick<SharePartition, 'nextFetchOffset' | 'canAcquire' | 'startOffset' | 'endOffset'>
     | undefined {
-    return this.#isStopped || this.#start === 'on its way' ? undefined : this.#records
+    return this.#isStopped || this.#startOffsetState === 'on its way' ? undefined : this.#records
   }
 
   /** The reason why this leader no longer delivers records, or null while it does. */
   get failure(): PersisterError | null {
-    return this.#failure ?? (this.#isStopped ? ENDED : null)
+    return this.#failure ?? (this.#isStopped ? NOT_LEADER_ERROR : null)
   }
 
-  await(waiter: ShareWaiter): void {
-    this.#waiting.add(waiter)
+  addWaiter(waiter: ShareWaiter): void {
+    this.#waiters.add(waiter)
   }
 
-  forget(waiter: ShareWaiter): void {
-    this.#waiting.delete(waiter)
+  removeWaiter(waiter: ShareWaiter): void {
+    this.#waiters.delete(waiter)
   }
 
   acquire(request: Omit<AcquisitionRequest, 'lockedUntil'>): AcquiredRecords[] {
@@ -122,7 +122,7 @@ export class ShareLeader {
     // write the state now.
     const hasPassed = this.#records.doneCount > doneCount
     if (hasPassed && acquired.length === 0) this.#write(this.#records.rewriteState())
-    this.#armLock()
+    this.#scheduleLockExpiry()
     return acquired
   }
 
@@ -149,7 +149,7 @@ export class ShareLeader {
     }
     const change = this.#records.acknowledge(memberId, acknowledgements, this.#now())
     // The acknowledgements may have renewed locks.
-    this.#armLock()
+    this.#scheduleLockExpiry()
     if (change === null) done(null)
     else if ('errorCode' in change) done(change)
     else this.#write(change, done)
@@ -174,7 +174,7 @@ export class ShareLeader {
   }
 
   wake(): void {
-    for (const waiter of this.#waiting) waiter.readable()
+    for (const waiter of this.#waiters) waiter.readable()
   }
 
   stop(): void {
@@ -187,9 +187,9 @@ export class ShareLeader {
   }
 
   #findStart(state: ShareState): void {
-    if (this.#partition.startMoves()) this.#start = 'unwritten'
+    if (this.#partition.mayStartAdvance()) this.#startOffsetState = 'unwritten'
     this.#partition.findStart((start) => {
-      if (typeof start === 'number') this.#begin({ ...state, startOffset: start })
+      if (typeof start === 'number') this.#initialize({ ...state, startOffset: start })
       else this.#fail(start)
     })
   }
@@ -199,20 +199,21 @@ export class ShareLeader {
    * `share.auto.offset.reset` can still take effect, as in Apache Kafka.
    */
   #persistStartOffset(): void {
-    if (this.#start !== 'unwritten' || this.#records === undefined || this.#isStopped) return
+    if (this.#startOffsetState !== 'unwritten' || this.#records === undefined || this.#isStopped)
+      return
     if (this.#partition.endOffset() <= this.#records.startOffset) return
-    this.#start = 'on its way'
+    this.#startOffsetState = 'on its way'
     this.#write(this.#records.rewriteState())
   }
 
-  #begin({ stateEpoch, startOffset, batches }: ShareState): void {
+  #initialize({ stateEpoch, startOffset, batches }: ShareState): void {
     if (this.#isStopped) return
     this.#stateEpoch = stateEpoch
     const rules = (): ShareRules => this.#dependencies.rulesOf(this.#partition.groupId)
     this.#records = new SharePartition({ startOffset, batches }, rules)
     // An unclean leader election may have lost records that an earlier leader delivered.
     this.#records.logTruncated(this.#partition.endOffset())
-    this.#sendDeadLetters(this.#records.unfinished())
+    this.#sendDeadLetters(this.#records.pendingDeadLetters())
     this.#persistStartOffset()
     this.wake()
   }
@@ -229,17 +230,17 @@ export class ShareLeader {
     const state = { stateEpoch: this.#stateEpoch, startOffset, deliveryCompleteCount, batches }
     const key = { groupId, topicId, partition, leaderEpoch }
     this.#dependencies.persister.write({ ...key, ...state }, (writeError) => {
-      const letters = this.#records!.settled(change, writeError === null)
+      const deadLetters = this.#records!.onWriteComplete(change, writeError === null)
       const error = writeError === null ? null : toClientError(writeError)
       done?.(error)
       if (error !== null && FATAL_ERRORS.has(error.errorCode)) this.#fail(writeError!)
       if (this.#isStopped) return
-      if (writeError === null) this.#start = 'kept'
-      else if (change.isFinal) this.#rewriteLater()
+      if (writeError === null) this.#startOffsetState = 'kept'
+      else if (change.isFinal) this.#scheduleRewrite()
       // The failed write restored the locks, and the expiry timer ignored them while the write was
       // pending.
-      else this.#arm(this.#records!.nextExpiry())
-      this.#sendDeadLetters(letters)
+      else this.#setExpiryTimer(this.#records!.nextExpiry())
+      this.#sendDeadLetters(deadLetters)
       this.wake()
     })
   }
@@ -248,15 +249,15 @@ export class ShareLeader {
    * Schedules another state write, because on an idle partition no other write would bring the
    * coordinator up to date.
    */
-  #rewriteLater(): void {
+  #scheduleRewrite(): void {
     this.#rewriteTimer ??= this.#dependencies.deadlines.set(this.#now() + REWRITE_DELAY_MS, () => {
       this.#rewriteTimer = null
       this.#write(this.#records!.rewriteState())
     })
   }
 
-  #sendDeadLetters(letters: readonly DeadLetters[]): void {
-    for (const one of letters) {
+  #sendDeadLetters(deadLetters: readonly DeadLetters[]): void {
+    for (const one of deadLetters) {
       this.#dependencies.deadLetters.enqueue(this.#partition, one, () => {
         const change = this.#isStopped ? null : this.#records!.archive(one)
         if (change !== null) this.#write(change)
@@ -268,11 +269,13 @@ export class ShareLeader {
    * Schedules the expiry of a lock that starts now. If the timer is already set for an earlier
    * time, it is left unchanged.
    */
-  #armLock(): void {
-    this.#arm(this.#now() + this.#dependencies.rulesOf(this.#partition.groupId).lockDurationMs)
+  #scheduleLockExpiry(): void {
+    this.#setExpiryTimer(
+      this.#now() + this.#dependencies.rulesOf(this.#partition.groupId).lockDurationMs,
+    )
   }
 
-  #arm(next: number): void {
+  #setExpiryTimer(next: number): void {
     if (next >= this.#expiryTimerAt || this.#isStopped) return
     const { deadlines } = this.#dependencies
     if (this.#expiryTimer !== null) deadlines.cancel(this.#expiryTimer)
@@ -282,7 +285,7 @@ export class ShareLeader {
       this.#expiryTimerAt = Infinity
       const change = this.#records!.expire(this.#now())
       if (change !== null) this.#write(change)
-      this.#arm(this.#records!.nextExpiry())
+      this.#setExpiryTimer(this.#records!.nextExpiry())
       this.wake()
     })
   }
@@ -292,7 +295,10 @@ export class ShareLeader {
   }
 }
 
-const ENDED: PersisterError = { errorCode: errors.NOT_LEADER_OR_FOLLOWER, errorMessage: null }
+const NOT_LEADER_ERROR: PersisterError = {
+  errorCode: errors.NOT_LEADER_OR_FOLLOWER,
+  errorMessage: null,
+}
 
 /** These errors mean that another leader owns the state, or that the state no longer exists. */
 const FATAL_ERRORS: ReadonlySet<number> = new Set([

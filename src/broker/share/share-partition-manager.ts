@@ -43,7 +43,7 @@ export class SharePartitionManager {
     const led = this.#groups.get(groupId)?.get(key)
     if (led?.leaderEpoch === partition.leaderEpoch) return led.leader
     this.#end(groupId, key)
-    return this.#lead(groupId, partition)
+    return this.#createLeader(groupId, partition)
   }
 
   find(groupId: string, topicId: Uuid, index: number): ShareLeader | undefined {
@@ -62,7 +62,7 @@ export class SharePartitionManager {
     for (const [key] of this.#groups.get(groupId) ?? []) this.#end(groupId, key)
   }
 
-  #lead(groupId: string, partition: Partition): ShareLeader {
+  #createLeader(groupId: string, partition: Partition): ShareLeader {
     const { topicId, index, leaderEpoch } = partition
     const key = partitionKey(topicId, index)
     let isLost = false
@@ -74,7 +74,7 @@ export class SharePartitionManager {
         leaderEpoch,
         endOffset: () => partition.log.logEndOffset,
         findStart: (found) => this.#findStart(groupId, partition, found),
-        startMoves: () => this.#options.resetOf(groupId) !== 'earliest',
+        mayStartAdvance: () => this.#options.resetOf(groupId) !== 'earliest',
         lost: () => {
           isLost = true
           // A write can fail after a new share leader has replaced this one. Do not close the
@@ -114,7 +114,7 @@ export class SharePartitionManager {
     const next = (): IteratorResult<void, number> => steps.next()
     const search = function* (): Generator<void, void> {
       for (;;) {
-        const step = partition.reading<ReturnType<typeof next> | number>(next, (code) => code)
+        const step = partition.guardRead<ReturnType<typeof next> | number>(next, (code) => code)
         if (typeof step === 'number') return found({ errorCode: step, errorMessage: null })
         if (step.done === true) return found(step.value)
         yield
@@ -131,7 +131,7 @@ export class SharePartitionManager {
     if (group === undefined || led === undefined) return
     group.delete(key)
     if (group.size === 0) this.#groups.delete(groupId)
-    led.partition.forget(led)
+    led.partition.removeWaiter(led)
     led.leader.stop()
   }
 }

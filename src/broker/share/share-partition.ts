@@ -56,7 +56,7 @@ export interface DeadLetters {
   readonly cause: DeadLetterCause
 }
 
-/** A change that the caller must persist, and then report by calling `settled`. */
+/** A change that the caller must persist, and then report by calling `onWriteComplete`. */
 export interface StateChange {
   readonly id: number
   readonly startOffset: number
@@ -75,7 +75,13 @@ interface Draft extends StateChange {
   readonly deadLetters: DeadLetters[]
 }
 
-const PERSISTED = { available: 0, acquired: 0, acknowledged: 2, archiving: 3, archived: 4 } as const
+const PERSISTED_STATE_CODES = {
+  available: 0,
+  acquired: 0,
+  acknowledged: 2,
+  archiving: 3,
+  archived: 4,
+} as const
 
 export class SharePartition {
   readonly #records: InFlightRecords
@@ -103,7 +109,7 @@ export class SharePartition {
       const found = { ...free, state: stateOf(batch), deliveryCount }
       this.#records.append(lastOffset, found)
     }
-    this.#advance()
+    this.#advanceStartOffset()
   }
 
   /** The start offset. All records below it are acknowledged or archived. */
@@ -142,7 +148,7 @@ export class SharePartition {
     const rules = this.#rules()
     const lockedUntil = request.now + rules.lockDurationMs
     const acquired = acquire(this.#records, { ...request, lockedUntil }, rules)
-    this.#advance()
+    this.#advanceStartOffset()
     return acquired
   }
 
@@ -152,7 +158,7 @@ export class SharePartition {
    */
   undoAcquire(memberId: string, acquired: readonly AcquiredRecords[]): void {
     for (const { firstOffset, lastOffset } of acquired) {
-      this.#records.change(firstOffset, lastOffset, (run) => {
+      this.#records.updateRange(firstOffset, lastOffset, (run) => {
         if (run.state !== 'acquired' || run.memberId !== memberId || run.write !== 0) return run
         const deliveryCount = run.deliveryCount - 1
         return { ...run, ...UNLOCKED, state: 'available', deliveryCount }
@@ -175,39 +181,42 @@ export class SharePartition {
       if (error !== undefined) return error
       minOffset = Math.max(minOffset, acknowledgement.lastOffset + 1)
     }
-    const change = this.#begin(false)
+    const change = this.#startChange(false)
     for (const span of acknowledgements.flatMap(sameTypes)) {
       const { type } = span
       const cause = type === ACKNOWLEDGE.reject ? 'rejected' : 'delivered too often'
       if (type === ACKNOWLEDGE.renew) this.#renew(span, now)
-      else this.#move(span, change, (run) => this.#nextState(type, run), cause)
+      else this.#transition(span, change, (run) => this.#nextState(type, run), cause)
     }
-    return this.#finish(change)
+    return this.#finishChange(change)
   }
 
   /** Releases all records that a departed member had acquired. */
   release(memberId: string): StateChange | null {
-    const change = this.#begin(false)
-    for (const held of this.#heldRuns()) {
+    const change = this.#startChange(false)
+    for (const held of this.#acquiredRuns()) {
       if (held.memberId !== memberId) continue
-      this.#move(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
+      this.#transition(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
     }
-    return this.#finish(change)
+    return this.#finishChange(change)
   }
 
   /** Releases the records whose locks have expired by `now`. */
   expire(now: number): StateChange | null {
-    const change = this.#begin(true)
-    for (const held of this.#heldRuns()) {
+    const change = this.#startChange(true)
+    for (const held of this.#acquiredRuns()) {
       if (held.lockedUntil > now) continue
-      this.#move(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
+      this.#transition(held, change, (run) => this.#nextState(ACKNOWLEDGE.release, run))
     }
-    return this.#finish(change)
+    return this.#finishChange(change)
   }
 
   /** Returns the time at which the next lock expires, or Infinity if there are no locks. */
   nextExpiry(): number {
-    return this.#heldRuns().reduce((next, { lockedUntil }) => Math.min(next, lockedUntil), Infinity)
+    return this.#acquiredRuns().reduce(
+      (next, { lockedUntil }) => Math.min(next, lockedUntil),
+      Infinity,
+    )
   }
 
   /**
@@ -215,17 +224,17 @@ export class SharePartition {
    * letter topic. If the write failed and the change is not final, the members get their locks
    * back, so the caller must schedule the expiry of those locks again.
    */
-  settled(change: StateChange, isWritten: boolean): readonly DeadLetters[] {
+  onWriteComplete(change: StateChange, isWritten: boolean): readonly DeadLetters[] {
     const { id, isFinal, deadLetters, batches } = change
     if (!isFinal) {
       for (const { firstOffset, lastOffset } of batches) {
-        this.#records.change(firstOffset, lastOffset, (run) => {
+        this.#records.updateRange(firstOffset, lastOffset, (run) => {
           if (run.write !== id) return run
           return isWritten ? { ...run, ...UNLOCKED } : { ...run, state: 'acquired', write: 0 }
         })
       }
     }
-    this.#advance()
+    this.#advanceStartOffset()
     return isWritten || isFinal ? deadLetters.filter((one) => this.#isOpen(one)) : []
   }
 
@@ -240,14 +249,19 @@ export class SharePartition {
       .filter(({ state, write }) => (state === 'archiving' || state === 'archived') && write === 0)
       .filter(({ deliveryCount }) => deliveryCount > 0)
       .map(({ firstOffset, lastOffset, state, deliveryCount }) => {
-        return { firstOffset, lastOffset, deliveryState: PERSISTED[state], deliveryCount }
+        return {
+          firstOffset,
+          lastOffset,
+          deliveryState: PERSISTED_STATE_CODES[state],
+          deliveryCount,
+        }
       })
     const { deliveryCompleteCount } = this.#records
-    return { ...this.#begin(true), batches, deliveryCompleteCount }
+    return { ...this.#startChange(true), batches, deliveryCompleteCount }
   }
 
   /** Returns the records that an earlier leader had started to send to the dead letter topic. */
-  unfinished(): readonly DeadLetters[] {
+  pendingDeadLetters(): readonly DeadLetters[] {
     const limit = this.#rules().deliveryCountLimit
     return this.#records
       .runs()
@@ -265,12 +279,12 @@ export class SharePartition {
    * there.
    */
   archive({ firstOffset, lastOffset }: DeadLetters): StateChange | null {
-    const change = this.#begin(true)
-    for (const run of this.#records.within(firstOffset, lastOffset)) {
+    const change = this.#startChange(true)
+    for (const run of this.#records.runsInRange(firstOffset, lastOffset)) {
       if (run.state !== 'archiving') continue
-      this.#move(run, change, () => 'archived')
+      this.#transition(run, change, () => 'archived')
     }
-    return this.#finish(change)
+    return this.#finishChange(change)
   }
 
   /**
@@ -279,7 +293,7 @@ export class SharePartition {
    */
   logStartMoved(offset: number): void {
     this.#records.dropBelow(offset)
-    this.#advance()
+    this.#advanceStartOffset()
   }
 
   /**
@@ -290,7 +304,7 @@ export class SharePartition {
     this.#records.dropFrom(offset)
   }
 
-  #heldRuns(): Run[] {
+  #acquiredRuns(): Run[] {
     return this.#records.runs().filter(({ state, write }) => state === 'acquired' && write === 0)
   }
 
@@ -323,7 +337,7 @@ export class SharePartition {
     const from = Math.max(firstOffset, this.startOffset)
     if (from < minOffset)
       return invalidState(`Offset ${from} is acknowledged more than once in the request.`)
-    for (const run of this.#records.within(from, lastOffset)) {
+    for (const run of this.#records.runsInRange(from, lastOffset)) {
       if (run.state !== 'acquired' || run.write !== 0) {
         return invalidState(
           `Offset ${run.firstOffset} cannot be acknowledged because it is not in the acquired ` +
@@ -346,7 +360,7 @@ export class SharePartition {
 
   #renew({ firstOffset, lastOffset }: DeliveryRange, now: number): void {
     const lockedUntil = now + this.#rules().lockDurationMs
-    this.#records.change(firstOffset, lastOffset, (run) => ({ ...run, lockedUntil }))
+    this.#records.updateRange(firstOffset, lastOffset, (run) => ({ ...run, lockedUntil }))
   }
 
   /** Returns the state of an acquired record after an acknowledgement of the given type. */
@@ -366,30 +380,30 @@ export class SharePartition {
     }
   }
 
-  #begin(isFinal: boolean): Draft {
+  #startChange(isFinal: boolean): Draft {
     const { startOffset } = this
     const drawn = { id: ++this.#changes, startOffset, deliveryCompleteCount: 0, isFinal }
     return { ...drawn, batches: [], deadLetters: [] }
   }
 
-  #finish(change: Draft): StateChange | null {
+  #finishChange(change: Draft): StateChange | null {
     if (change.batches.length === 0) return null
     return { ...change, deliveryCompleteCount: this.#records.deliveryCompleteCount }
   }
 
   /** Moves the records in the range to their next state, and adds the transition to `change`. */
-  #move(
+  #transition(
     { firstOffset, lastOffset }: DeliveryRange,
     change: Draft,
     next: (run: Run) => DeliveryState,
     cause: DeadLetterCause = 'delivered too often',
   ): void {
-    this.#records.change(firstOffset, lastOffset, (run) => {
+    this.#records.updateRange(firstOffset, lastOffset, (run) => {
       const state = next(run)
       if (state === run.state) return run
       const { deliveryCount } = run
       const span = { firstOffset: run.firstOffset, lastOffset: run.lastOffset, deliveryCount }
-      const deliveryState = PERSISTED[state]
+      const deliveryState = PERSISTED_STATE_CODES[state]
       add(
         change.batches,
         { ...span, deliveryState },
@@ -407,7 +421,7 @@ export class SharePartition {
    * Advances the start offset past the acknowledged and archived records that have no pending
    * write.
    */
-  #advance(): void {
+  #advanceStartOffset(): void {
     let start = this.startOffset
     for (const run of this.#records.runs()) {
       if (!isSettled(run) || run.write !== 0) break
@@ -418,9 +432,9 @@ export class SharePartition {
 }
 
 function stateOf({ deliveryState }: StateBatch): DeliveryState {
-  if (deliveryState === PERSISTED.acknowledged) return 'acknowledged'
-  if (deliveryState === PERSISTED.archiving) return 'archiving'
-  return deliveryState === PERSISTED.archived ? 'archived' : 'available'
+  if (deliveryState === PERSISTED_STATE_CODES.acknowledged) return 'acknowledged'
+  if (deliveryState === PERSISTED_STATE_CODES.archiving) return 'archiving'
+  return deliveryState === PERSISTED_STATE_CODES.archived ? 'archived' : 'available'
 }
 
 /** Appends a span to a change's list, or extends the last span if the new one continues it. */

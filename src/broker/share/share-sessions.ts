@@ -75,13 +75,16 @@ export class ShareSessionCache {
    * Opens or continues the session for a ShareFetch request. Returns the session or an error code.
    * Must not be called with the final epoch.
    */
-  begin(request: ShareSessionRequest, connection: SessionConnection): ShareSession | number {
+  openOrContinue(
+    request: ShareSessionRequest,
+    connection: SessionConnection,
+  ): ShareSession | number {
     const known = this.#sessions.get(keyOf(request))
     if (request.epoch === FIRST_EPOCH) {
       if (known !== undefined) this.#remove(known)
       return this.#create(request, connection)
     }
-    const errorCode = this.#advance(known, request.epoch)
+    const errorCode = this.#advanceEpoch(known, request.epoch)
     if (known === undefined || errorCode !== errors.NONE) return errorCode
     for (const { topicId, index } of request.partitions) {
       const key = partitionKey(topicId, index)
@@ -104,7 +107,7 @@ export class ShareSessionCache {
   acknowledge(request: Pick<ShareSessionRequest, 'groupId' | 'memberId' | 'epoch'>): number {
     if (request.epoch === FIRST_EPOCH) return errors.INVALID_SHARE_SESSION_EPOCH
     const known = this.#sessions.get(keyOf(request))
-    if (request.epoch !== FINAL_EPOCH) return this.#advance(known, request.epoch)
+    if (request.epoch !== FINAL_EPOCH) return this.#advanceEpoch(known, request.epoch)
     return known === undefined ? errors.SHARE_SESSION_NOT_FOUND : errors.NONE
   }
 
@@ -114,7 +117,7 @@ export class ShareSessionCache {
     if (session === undefined) return
     this.#remove(session)
     this.#events.memberLeft(of.groupId, of.memberId)
-    this.#closeEmpty(of.groupId)
+    this.#removeGroupIfEmpty(of.groupId)
     for (const listener of this.#endListeners) listener()
   }
 
@@ -124,7 +127,7 @@ export class ShareSessionCache {
     return () => void this.#endListeners.delete(listener)
   }
 
-  #advance(session: ShareSession | undefined, epoch: number): number {
+  #advanceEpoch(session: ShareSession | undefined, epoch: number): number {
     if (session === undefined) return errors.SHARE_SESSION_NOT_FOUND
     if (session.epoch !== epoch) return errors.INVALID_SHARE_SESSION_EPOCH
     session.epoch = nextEpoch(epoch)
@@ -138,7 +141,7 @@ export class ShareSessionCache {
       this.#sessions.size >= limits.sessions ||
       this.#partitions + partitions.length > limits.partitions
     if (isFull) {
-      this.#closeEmpty(groupId)
+      this.#removeGroupIfEmpty(groupId)
       return errors.SHARE_SESSION_LIMIT_REACHED
     }
     const listedPartitions = partitions.map(
@@ -146,7 +149,7 @@ export class ShareSessionCache {
         [partitionKey(topicId, index), { topicId, index, isDue: false }] as const,
     )
     const epoch = nextEpoch(FIRST_EPOCH)
-    const ofConnection = this.#ofConnection(connection)
+    const ofConnection = this.#sessionsOf(connection)
     const session = {
       groupId,
       memberId,
@@ -161,7 +164,7 @@ export class ShareSessionCache {
     return session
   }
 
-  #ofConnection(connection: SessionConnection): Set<ShareSession> {
+  #sessionsOf(connection: SessionConnection): Set<ShareSession> {
     const { id } = connection
     const known = this.#byConnection.get(id)
     if (known !== undefined) return known
@@ -181,7 +184,7 @@ export class ShareSessionCache {
     session.ofConnection.delete(session)
   }
 
-  #closeEmpty(groupId: string): void {
+  #removeGroupIfEmpty(groupId: string): void {
     if (this.#membersOf.get(groupId) !== 0) return
     this.#membersOf.delete(groupId)
     this.#events.groupLeft(groupId)

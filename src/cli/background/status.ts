@@ -1,6 +1,6 @@
 // `samsa status` reports whether a broker is running in a data directory, and where it listens.
 import { EXIT_FAILURE } from '../../config/start-failure.ts'
-import { type CommandDeclaration, parseArguments, wrapped } from '../shared/arguments.ts'
+import { type CommandDeclaration, parseArguments, wrapText } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { withProgramName } from '../shared/hints.ts'
@@ -94,7 +94,7 @@ function explain(
     const problem =
       `The background broker in ${directory} did not respond within ` +
       `${STATUS_TIMEOUT_MS / 1000} s. It may be recovering its data, or be suspended.`
-    return `${wrapped(problem).join('\n')}\n${logs} to see its log.\n`
+    return `${wrapText(problem).join('\n')}\n${logs} to see its log.\n`
   }
   const hasLog = context.fs.stat(logPath(directory)) !== undefined
   return (

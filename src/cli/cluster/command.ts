@@ -1,7 +1,7 @@
 // `samsa cluster` runs several nodes on this machine. One terminal runs the launcher. From another,
 // the user can watch, kill and pause nodes, or hand them over to Apache Kafka.
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -185,7 +185,7 @@ export async function cluster(
 function checkWords(action: string, nodes: readonly string[]): void {
   const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
   if (!all.includes(action)) {
-    const near = nearest(action, all)
+    const near = closestMatch(action, all)
     const hint =
       near === undefined ? `Expected one of: ${all.join(', ')}.` : `Did you mean ${near}?`
     throw usageFailure(`Unknown action '${action}' for samsa cluster. ${hint}`)
@@ -298,11 +298,11 @@ async function status(
       if (view.controller === null && before) view = { ...view, partitions: before.partitions }
       const changes = before === undefined ? [] : changesOf(before, view)
       const time = new Date(context.clock.now()).toISOString().slice(11, 23)
-      const told = changes.map((line) => `${time}  ${line}`)
+      const changeLines = changes.map((line) => `${time}  ${line}`)
       if (json) {
         if (before === undefined || changes.length > 0) context.out(`${JSON.stringify(view)}\n`)
       } else if (isScreen) {
-        news.push(...told)
+        news.push(...changeLines)
         news.splice(0, news.length - MAX_RECENT_CHANGES)
         drawScreen(context, renderView(view, { news, height: screenSize(context).rows - 1 }))
       } else if (before === undefined) {
@@ -310,7 +310,7 @@ async function status(
         const longer = `samsa cluster status${dataDirOption(directory)} | ${pager(process.platform)}`
         const lines = renderView(view, { height, longer })
         context.out(withProgramName(`${lines.join('\n')}\n`, context.program))
-      } else context.out(told.map((line) => `${line}\n`).join(''))
+      } else context.out(changeLines.map((line) => `${line}\n`).join(''))
       before = view
       const signal = await Promise.race([stopped, context.pause(POLL_INTERVAL_MS)])
       if (signal !== undefined) return 0

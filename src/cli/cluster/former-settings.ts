@@ -122,8 +122,8 @@ function listenerFindings(
   const lost = before.filter((protocol) => protocol !== 'PLAINTEXT' && !now.includes(protocol))
   const [first] = lost
   if (first === undefined) {
-    const isSaid = [...config.explicit.keys()].some((name) => name.endsWith('ssl.client.auth'))
-    if (!before.includes('SSL') || isSaid) return []
+    const isExplicit = [...config.explicit.keys()].some((name) => name.endsWith('ssl.client.auth'))
+    if (!before.includes('SSL') || isExplicit) return []
     return [
       risk(
         'The broker may have required client certificates, and a cluster node does not ' +

@@ -244,7 +244,7 @@ export class Launcher {
         (this.#plan.apache?.[id] === undefined ? processes.samsa : processes.apache)(id, events),
       find: processes.find,
       lost: (id, how, why) =>
-        this.#tell(
+        this.#report(
           { event: 'lost', node: id, how },
           `Node ${id} exited (${how}): ${why}\nRun 'samsa cluster restart ${id}' to start ` +
             'it again.',
@@ -284,8 +284,8 @@ export class Launcher {
       await this.#nodes.stopAll()
       server.close()
     }
-    if (this.#atEnd === 'stops') this.#tell({ event: 'stopped' }, 'All nodes have stopped.')
-    else this.#tell({ event: 'left', nodes: ids }, leftText(directory, ids))
+    if (this.#atEnd === 'stops') this.#report({ event: 'stopped' }, 'All nodes have stopped.')
+    else this.#report({ event: 'left', nodes: ids }, leftText(directory, ids))
     return exitCode
   }
 
@@ -445,10 +445,10 @@ export class Launcher {
       return this.#did({ event: 'restarted', node }, text)
     }
     restarted.then(
-      () => this.#tell({ event: 'restarted', node }, text),
+      () => this.#report({ event: 'restarted', node }, text),
       (error: unknown) => {
         const why = error instanceof StartFailure ? error.message : String(error)
-        this.#tell({ event: 'not restarted', node, why }, why)
+        this.#report({ event: 'not restarted', node, why }, why)
       },
     )
     const missing = others.find((other) => !running.includes(other))!
@@ -475,11 +475,11 @@ export class Launcher {
       const before = await alterMinIsr(environment, this.#addresses(), minimum)
       if (before === undefined) return
       const text = `Changed min.insync.replicas in the cluster metadata to ${minimum} (before: ${before}).`
-      this.#tell({ event: 'altered', 'min.insync.replicas': minimum, before }, text)
+      this.#report({ event: 'altered', 'min.insync.replicas': minimum, before }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
       const text = `Could not set min.insync.replicas to ${minimum} (${why}).`
-      this.#tell({ event: 'not altered', why }, text)
+      this.#report({ event: 'not altered', why }, text)
     }
   }
 
@@ -514,13 +514,13 @@ export class Launcher {
       const text =
         `Increased the replication factor to ${nodes.length} for the ${count} partitions ` +
         `that node ${first} had as a single broker.`
-      this.#tell({ event: 'grown', partitions: count, replicas: nodes.length }, text)
+      this.#report({ event: 'grown', partitions: count, replicas: nodes.length }, text)
     } catch (error) {
       const why = isError(error) ? error.message : String(error)
       const text =
         `Could not increase the replication factor of the topics that node ${first} had as a ` +
         `single broker (${why}). Samsa will try again the next time the cluster starts.`
-      this.#tell({ event: 'not grown', why }, text)
+      this.#report({ event: 'not grown', why }, text)
     }
   }
 
@@ -583,11 +583,11 @@ export class Launcher {
 
   /** Logs the event and returns it as the reply to the `samsa cluster` command that caused it. */
   #did(event: object, text: string): unknown {
-    this.#tell(event, text)
+    this.#report(event, text)
     return { ...event, text }
   }
 
-  #tell(event: object, text: string): void {
+  #report(event: object, text: string): void {
     const { json, directory } = this.#options
     const { log, program } = this.#context
     log(
@@ -633,7 +633,7 @@ export class Launcher {
     const more =
       schemaRegistryUrl === undefined ? addOns : `\nSchema registry: ${schemaRegistryUrl}\n`
     const text = readyText(status, took, consolePort) + more
-    this.#tell({ event: 'ready', ...status, consolePort, schemaRegistryUrl, took }, text)
+    this.#report({ event: 'ready', ...status, consolePort, schemaRegistryUrl, took }, text)
   }
 }
 

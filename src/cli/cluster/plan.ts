@@ -7,7 +7,7 @@ import path from 'node:path'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -318,7 +318,7 @@ export function writePlan(
   { rewritesAll = false } = {},
 ): void {
   if (fs.stat(directory) === undefined) {
-    makeDirectory(fs, directory)
+    createDirectory(fs, directory)
     // Keep the data out of Git if the directory is inside a repository.
     writeFile(fs, join(directory, '.gitignore'), Buffer.from('*\n'))
   }

@@ -357,11 +357,13 @@ function rowOf(partition: PartitionView): string[] {
 }
 
 function rowOfTopic(topic: string, all: readonly PartitionView[]): string[] {
-  const whole = all.filter(({ inSync, replicas }) => inSync.length === replicas.length).length
+  const fullyReplicated = all.filter(
+    ({ inSync, replicas }) => inSync.length === replicas.length,
+  ).length
   const led = all.filter(({ leader }) => leader >= 0).length
   const ends = all.reduce((sum, { highWatermark }) => sum + (highWatermark ?? 0), 0)
   const sum = all[0]!.isInternal ? '' : `${ends} total`
-  return [`${topic} (${all.length})`, `${led} online`, '', `${whole} full`, '', sum]
+  return [`${topic} (${all.length})`, `${led} online`, '', `${fullyReplicated} full`, '', sum]
 }
 
 function shown(leader: number): string {

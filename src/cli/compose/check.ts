@@ -1,5 +1,5 @@
 // Checks that the replaced services can start, before Compose removes their old containers.
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import { configuredVoters } from '../../broker/assembly/cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
@@ -55,7 +55,7 @@ export function rejectErrors(
   if (paragraphs.length === 0) return
   const advice =
     'Nothing was written. Correct the service, or leave it unchanged with --keep SERVICE.'
-  const texts = [...paragraphs, advice].map((text) => wrapped(text).join('\n'))
+  const texts = [...paragraphs, advice].map((text) => wrapText(text).join('\n'))
   throw new StartFailure(texts.join('\n\n'), EXIT_FAILURE)
 }
 

@@ -1,5 +1,5 @@
 // Decides what changes in a project, and what the user must know about the other services.
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { followAuthentication } from './caller-authentication.ts'
 import { formClusters } from './clusters.ts'
@@ -130,8 +130,8 @@ function noKafka(
   const names = services.map(({ name }) => name).join(', ') || 'none'
   const lines = [
     'Found no Kafka broker, schema registry or REST proxy to replace.',
-    ...wrapped(`The project's services: ${names}.`),
-    ...(keep.length > 0 ? wrapped(`--keep excludes ${keep.join(', ')}.`) : []),
+    ...wrapText(`The project's services: ${names}.`),
+    ...(keep.length > 0 ? wrapText(`--keep excludes ${keep.join(', ')}.`) : []),
     'If Kafka is in another file or profile, name it with -f or --profile.',
     'If one of these services is a broker, name it with --replace.',
     'docs/reference/compose.md lists the images that Samsa replaces.',
@@ -139,7 +139,7 @@ function noKafka(
   if (generated.length > 0) {
     const stale =
       "Samsa's override from an earlier run still defines the services that it replaced."
-    lines.push('', wrapped(`${stale} Delete ${generated.join(' and ')}.`).join('\n'))
+    lines.push('', wrapText(`${stale} Delete ${generated.join(' and ')}.`).join('\n'))
   }
   return new StartFailure(lines.join('\n'), EXIT_FAILURE)
 }

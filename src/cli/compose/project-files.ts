@@ -1,6 +1,6 @@
 // Finds a project's files as Compose does, and chooses the name of the override file.
 import path from 'node:path'
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import type { Environment } from '../../config/environment.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
@@ -140,7 +140,7 @@ function noComposeFile({ fs }: CommandContext, directory: string): StartFailure 
   try {
     const names = fs.readdir(directory).filter((name) => /compose.*(?<!\.samsa)\.ya?ml$/.test(name))
     if (names.length > 0)
-      lines.push(wrapped(`This folder has ${names.toSorted().join(', ')}.`).join('\n'))
+      lines.push(wrapText(`This folder has ${names.toSorted().join(', ')}.`).join('\n'))
   } catch {
     // The list is only a hint.
   }

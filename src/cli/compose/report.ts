@@ -1,6 +1,6 @@
 // The result of `samsa compose`, as data for --json and as text.
 import { printableLines } from '../../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import { shellWord, withProgramName } from '../shared/hints.ts'
 import type { Plan, Warning } from './plan.ts'
 import type { Role } from './replacement.ts'
@@ -56,12 +56,12 @@ export function reportOf(
 export function reportText(report: Report, program: string): string {
   const { file, earlierFiles, replaced, clusters, kept, warnings, commands } = report
   const paragraphs = [
-    wrapped(`Wrote ${file}. It is for this machine, so do not commit it.`),
-    earlierFiles.flatMap((one) => wrapped(`${one} is from an earlier run, and was not updated.`)),
+    wrapText(`Wrote ${file}. It is for this machine, so do not commit it.`),
+    earlierFiles.flatMap((one) => wrapText(`${one} is from an earlier run, and was not updated.`)),
     replaced.flatMap(serviceLines),
-    clusters.flatMap((names) => wrapped(`One KRaft cluster: ${names.join(', ')}`)),
-    kept.length > 0 ? wrapped(`Services that keep their image: ${kept.join(', ')}`) : [],
-    ...warningTexts(warnings).map((text) => wrapped(withProgramName(text, program))),
+    clusters.flatMap((names) => wrapText(`One KRaft cluster: ${names.join(', ')}`)),
+    kept.length > 0 ? wrapText(`Services that keep their image: ${kept.join(', ')}`) : [],
+    ...warningTexts(warnings).map((text) => wrapText(withProgramName(text, program))),
     ['Start the project (the first start builds the image):', commandText(commands.start)],
     replaced.some(({ consoleUrl }) => consoleUrl)
       ? [
@@ -70,7 +70,7 @@ export function reportText(report: Report, program: string): string {
         ]
       : [],
     [
-      ...wrapped(`To undo, delete ${[file, ...earlierFiles].join(' and ')} and run:`),
+      ...wrapText(`To undo, delete ${[file, ...earlierFiles].join(' and ')} and run:`),
       commandText(commands.undo),
     ],
   ]

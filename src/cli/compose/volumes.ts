@@ -1,6 +1,6 @@
 // Gives a broker its own volume, and takes the old broker's data out of the container.
 import path from 'node:path'
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { DATA_MOUNTS } from './families.ts'
@@ -91,7 +91,7 @@ function checkForcedDirectory(node: Replacement, directory: string): void {
   const message =
     `The command of ${node.name} sets the directory ${directory}, ${problem}. Set it with ` +
     "KAFKA_LOG_DIRS or KAFKA_METADATA_LOG_DIR in the service's environment instead."
-  throw new StartFailure(wrapped(message).join('\n'), EXIT_FAILURE)
+  throw new StartFailure(wrapText(message).join('\n'), EXIT_FAILURE)
 }
 
 function problemWith(

@@ -187,7 +187,7 @@ function serveHanded(server: Server): Promise<void> {
   let taken = 0
   let open = 0
   let idle: NodeJS.Timeout | undefined
-  const tell = (): void => {
+  const report = (): void => {
     const message: IdleConsole = { taken }
     process.send?.(message)
   }
@@ -197,7 +197,7 @@ function serveHanded(server: Server): Promise<void> {
     open++
     clearTimeout(idle)
     const closed = (): void => {
-      if (--open === 0) idle = setTimeout(tell, IDLE_MS).unref()
+      if (--open === 0) idle = setTimeout(report, IDLE_MS).unref()
     }
     // The browser closed the connection before it arrived here.
     if (socket === undefined) return closed()

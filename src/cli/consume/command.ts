@@ -233,7 +233,7 @@ async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> 
       if (failure === error || !wait || !follow) throw failure
     }
     reading.printer.cancelExplanation()
-    client.forget(first.topic)
+    client.invalidateTopic(first.topic)
     await backoff.wait()
     selected = (await selectTopics({ ...reading, start: 'earliest' }))[0]
   }
@@ -249,7 +249,7 @@ async function printRecords(reading: Reading, selected: SelectedTopic): Promise<
     codecs: new Codecs(),
     from,
     follow,
-    ...(follow && { trouble: (error) => reportOutage(context, topic, error) }),
+    ...(follow && { onRetriableError: (error) => reportOutage(context, topic, error) }),
     signal,
     committed,
     metadataMaxAgeMs: METADATA_MAX_AGE_MS,

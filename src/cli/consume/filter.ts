@@ -1,6 +1,6 @@
 // `samsa consume --filter` applies the console's search to decoded records. It reports the progress
 // of a long scan, and the likely cause if nothing matches.
-import { grouped } from '../../../base/number-text.ts'
+import { formatCount } from '../../../base/number-text.ts'
 import { printableLines } from '../../../base/printable.ts'
 import type { RecordMatcher } from '../../addons/record-search/matcher.ts'
 import { usageFailure } from '../../config/start-failure.ts'
@@ -124,7 +124,7 @@ export class Filter {
 
   #counts(): string {
     const records = this.#scanned === 1 ? 'record' : 'records'
-    return `${grouped(this.#matched)} of ${grouped(this.#scanned)} ${records} matched`
+    return `${formatCount(this.#matched)} of ${formatCount(this.#scanned)} ${records} matched`
   }
 
   #explainWait(): void {

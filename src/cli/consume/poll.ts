@@ -82,9 +82,9 @@ export async function readInGroup(
     groupId,
     reset: (partition) => starts.get(nameOf(partition)) ?? 'earliest',
     autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS,
-    trouble: (error) => {
+    onRetriableError: (error) => {
       progress.outage ??= { error, since: client.clock.monotonic() }
-      options.trouble?.(error)
+      options.onRetriableError?.(error)
     },
   })
   const slowJoin = client.clock.at(client.clock.monotonic() + SLOW_JOIN_MS, () =>
@@ -223,7 +223,7 @@ function consumerOptions({ context, client, committed }: Reading): ConsumerOptio
     codecs: new Codecs(),
     onlyCommitted: committed,
     metadataMaxAgeMs: METADATA_MAX_AGE_MS,
-    trouble: ({ message }) => context.error(`Cannot read: ${message}. Retrying.\n`),
+    onRetriableError: ({ message }) => context.error(`Cannot read: ${message}. Retrying.\n`),
   }
 }
 

@@ -1,5 +1,5 @@
 // The examples in examples/, and what each of them needs.
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 
 export interface Example {
@@ -41,6 +41,6 @@ export function exampleNamed(name: string | undefined): Example {
   const listHint = "Run 'samsa example' for a list."
   if (name === undefined) throw usageFailure(`Missing the name of an example. ${listHint}`)
   const names = EXAMPLES.map((one) => one.name)
-  const near = nearest(name, names)
+  const near = closestMatch(name, names)
   throw usageFailure(`Unknown example '${name}'. ${near ? `Did you mean ${near}?` : listHint}`)
 }

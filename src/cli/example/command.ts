@@ -1,6 +1,6 @@
 // `samsa example` lists the examples, runs one, or copies one as a new project.
 import path from 'node:path'
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -56,7 +56,7 @@ function list(context: CommandContext, isJson: boolean): void {
   const all = EXAMPLES.map(({ name, summary, needs }) => ({ name, summary, needs }))
   if (isJson) return context.out(`${JSON.stringify(all, null, 2)}\n`)
   const rows = all.flatMap(({ name, summary, needs }) => {
-    const lines = wrapped(needs.join(', ') || 'only Node.js', TERMINAL_COLUMNS - NEEDS_COLUMN)
+    const lines = wrapText(needs.join(', ') || 'only Node.js', TERMINAL_COLUMNS - NEEDS_COLUMN)
     return lines.map((line, i) => (i === 0 ? [name, summary, line] : ['', '', line]))
   })
   const next =

@@ -222,7 +222,7 @@ async function check(
     command,
     timeoutMs: timeoutMsOf(chosen, options),
     timeline: options.timeline ?? `${chosen.name}-timeline.html`,
-    say: (text) => context.error(indented(text, '    ')),
+    report: (text) => context.error(indented(text, '    ')),
     print: (line) => {
       if (options.verbose) context.error(`  ${line}\n`)
     },

@@ -1,6 +1,6 @@
 // `samsa exercise run` starts a student's brokers for real clients, and lets the user be their
 // controller.
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { Cluster, TOPIC } from '../../grader/course/cluster.ts'
 import { replicaLogs } from '../../grader/course/log-files.ts'
@@ -86,7 +86,7 @@ async function control(context: CommandContext, cluster: Cluster): Promise<void>
       if (!(error instanceof CheckFailure || error instanceof StartFailure)) throw error
       run.note(error.message)
     }
-    for (const event of run.events) context.log(`${wrapped(event).join('\n')}\n`)
+    for (const event of run.events) context.log(`${wrapText(event).join('\n')}\n`)
   }
 }
 

@@ -1,6 +1,6 @@
 // `samsa flow` shows which clients write to and read from each topic of a running broker.
 import { printable } from '../../../base/printable.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { FlowReport } from '../../telemetry/flow.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -70,7 +70,7 @@ function topicsFor({ topics, clients }: FlowReport, name: string): string[] {
   if (groups.includes(name)) {
     throw new StartFailure(`The flow has no topics for group ${name}. ${seeAll}`)
   }
-  const near = nearest(name, [...known, ...groups])
+  const near = closestMatch(name, [...known, ...groups])
   const hint = near === undefined ? seeAll : `Did you mean ${printable(near)}?`
   throw new StartFailure(`The flow has no topic or group ${name}. ${hint}`)
 }

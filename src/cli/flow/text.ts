@@ -1,7 +1,7 @@
 // Formats the flow for an 80-column terminal: each topic with its writers, readers and problems.
 import { plural } from '../../../base/number-text.ts'
 import { printable } from '../../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import type {
   FlowClient,
   FlowProblem,
@@ -29,7 +29,7 @@ export function flowText({ topics, clients, groups = [], notes }: FlowReport): s
     ...ofTopics,
     ...[statusLines(groups)].filter((lines) => lines.length > 0),
     ...ofClients,
-    ...notes.map((note) => wrapped(printable(note))),
+    ...notes.map((note) => wrapText(printable(note))),
   ]
   return sections.map((lines) => `${lines.join('\n')}\n`).join('\n')
 }
@@ -75,7 +75,7 @@ function problemLines(problems: readonly FlowProblem[], printedFixes: Set<string
 }
 
 function labelled(label: string, text: string): string[] {
-  const lines = wrapped(printable(text), TERMINAL_COLUMNS - LABEL_WIDTH)
+  const lines = wrapText(printable(text), TERMINAL_COLUMNS - LABEL_WIDTH)
   return lines.map((line, i) => (i === 0 ? `  ${label}` : '').padEnd(LABEL_WIDTH) + line)
 }
 

@@ -1,6 +1,6 @@
 // Formats the results of `samsa groups` as lines of text.
 import { printable } from '../../../base/printable.ts'
-import { wrapped } from '../../../base/wrap.ts'
+import { wrapText } from '../../../base/wrap.ts'
 import { table } from '../shared/table.ts'
 import type { GroupReport } from './report.ts'
 import type { ResetReport } from './reset.ts'
@@ -47,7 +47,7 @@ export function formatGroup(report: GroupReport): string[] {
     ].map(printable)
   })
   const summary = `${group}  ${type} group  ${state}  lag ${lag ?? '-'}  coordinator ${coordinator}`
-  const status = report.status === undefined ? [] : wrapped(printable(report.status.message))
+  const status = report.status === undefined ? [] : wrapText(printable(report.status.message))
   return paragraphs([[printable(summary), ...status], offsets, memberLines])
 }
 

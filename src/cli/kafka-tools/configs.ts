@@ -298,7 +298,7 @@ export async function alterSettings(
   const resources = [{ resourceType, resourceName: name, configs: changes }]
   const node = nodeFor(type as ResourceType, name)
   // Any broker forwards the change, but among controllers only the active one accepts it.
-  const to = (await client.isAtControllers()) ? 'controller' : node
+  const to = (await client.isControllerBootstrap()) ? 'controller' : node
   const response = await client.send(
     IncrementalAlterConfigs,
     { resources, validateOnly: false },

@@ -87,8 +87,8 @@ export async function shareOffsets(client: Client, groupId: string): Promise<Sha
 function offsetsText(groupId: string, offsets: readonly ShareOffset[], isVerbose: boolean): string {
   if (offsets.length === 0) return `\nShare group '${groupId}' has no offset information.\n`
   const rows = offsets.map(({ topic, partition, startOffset, leaderEpoch, lag }) => {
-    const hasBegun = startOffset >= 0
-    const shown = (number: number): string => (hasBegun && number >= 0 ? String(number) : '-')
+    const hasStarted = startOffset >= 0
+    const shown = (number: number): string => (hasStarted && number >= 0 ? String(number) : '-')
     const epoch = isVerbose ? [shown(leaderEpoch)] : []
     return [groupId, topic, String(partition), ...epoch, shown(startOffset), shown(lag)]
   })

@@ -11,7 +11,7 @@ import {
   LATEST,
   listOffsets,
   NoOffset,
-  type Polled,
+  type PolledPartition,
   type StartingPoint,
   type TopicPartition,
   type Topics,
@@ -102,12 +102,12 @@ export async function readInGroup(
   const unreachable = new AbortController()
   const consumer = new Consumer({
     ...options,
-    trouble: (error) => {
+    onRetriableError: (error) => {
       // An unreachable broker before the first assignment indicates a wrong advertised.listeners
       // rather than an outage, so stop instead of retrying.
       const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
       if (isUnreachable && consumer.committer().generationId <= 0) unreachable.abort(error)
-      else options.trouble?.(error)
+      else options.onRetriableError?.(error)
     },
     groupId,
     protocol:
@@ -154,7 +154,7 @@ function optionsOf(
     reset,
     onlyCommitted,
     metadataMaxAgeMs: METADATA_MAX_AGE_MS,
-    trouble: ({ message }) => error(`WARN ${message}. Trying again.\n`),
+    onRetriableError: ({ message }) => error(`WARN ${message}. Trying again.\n`),
   }
 }
 
@@ -185,7 +185,7 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
  * `take` stops early, the first remaining entry's `fromOffset` is set to its first unprocessed
  * record.
  */
-async function takeAll(left: Polled[], take: Reading['take']): Promise<void> {
+async function takeAll(left: PolledPartition[], take: Reading['take']): Promise<void> {
   for (let first = left[0]; first !== undefined; first = left[0]) {
     const { records } = first
     const count = records.length === 0 ? 0 : await take(records)

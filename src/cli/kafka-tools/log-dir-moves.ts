@@ -54,7 +54,7 @@ export async function describeReplicaDirs(
  * Starts the moves. Retries for replicas that a reassignment has not created yet, and throws if the
  * timeout passes or a move fails.
  */
-export async function beginMoves(
+export async function startMoves(
   { client, context }: { readonly client: Client; readonly context: CommandContext },
   moves: readonly DirectoryMove[],
   timeoutMs: number,
@@ -64,7 +64,7 @@ export async function beginMoves(
     const absent: DirectoryMove[] = []
     for (const move of left) {
       const { topic, partition, broker, path } = move
-      if (!(await begin(client, move))) absent.push(move)
+      if (!(await startMove(client, move))) absent.push(move)
       else {
         const replica = `replica ${topic}-${partition} with broker ${broker} `
         context.out(`Successfully started moving log directory to ${path} for ${replica}\n`)
@@ -81,7 +81,7 @@ export async function beginMoves(
 }
 
 /** Starts one move. Returns false if the broker does not have the replica yet. */
-async function begin(client: Client, move: DirectoryMove): Promise<boolean> {
+async function startMove(client: Client, move: DirectoryMove): Promise<boolean> {
   const dirs = [{ path: move.path, topics: [{ name: move.topic, partitions: [move.partition] }] }]
   const { results } = await client.send(AlterReplicaLogDirs, { dirs }, { to: move.broker })
   const errorCode = results[0]?.partitions[0]?.errorCode ?? errors.UNKNOWN_SERVER_ERROR

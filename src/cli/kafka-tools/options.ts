@@ -3,7 +3,7 @@
 // accepted too. Arguments that belong to no option are collected as operands, which most tools
 // ignore.
 import { ownValue } from '../../../base/own-value.ts'
-import { columns, wrapped } from '../shared/arguments.ts'
+import { columns, wrapText } from '../shared/arguments.ts'
 
 /** An `optional` option can be given with or without a value. */
 type OptionKind = 'flag' | 'value' | 'optional'
@@ -212,7 +212,7 @@ export function toolHelp({ summary, options }: ToolDeclaration): string {
   const rows = Object.entries({ ...options, ...COMMON }).map(
     ([name, [kind, doc]]) => [`--${name}${VALUES[kind]}`, doc] as const,
   )
-  return `${wrapped(summary).join('\n')}\n${columns(rows, 0)}`
+  return `${wrapText(summary).join('\n')}\n${columns(rows, 0)}`
 }
 
 const VALUES: Readonly<Record<OptionKind, string>> = {

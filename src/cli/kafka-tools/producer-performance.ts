@@ -89,12 +89,12 @@ export async function producerPerformance(
   return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const sending = { compression: compression as CompressionType, codecs: new Codecs(), acks }
     let reported: string | undefined
-    const trouble = (error: Error | null): void => {
+    const onRetriableError = (error: Error | null): void => {
       if (error !== null && reported === undefined)
         context.error(`WARN ${error.message}. Trying again.\n`)
       reported = error?.message
     }
-    const producer = new Producer({ client, ...sending, trouble })
+    const producer = new Producer({ client, ...sending, onRetriableError })
     const interval = options.number('reporting-interval') ?? 5000
     const latencies = new Latencies(context, client, interval)
     const test = {
@@ -222,8 +222,8 @@ class Latencies {
   }
 
   add(ms: number, bytes: number): void {
-    const whole = Math.min(Math.floor(ms), MAX_LATENCY_MS)
-    this.#byMs.set(whole, (this.#byMs.get(whole) ?? 0) + 1)
+    const roundedMs = Math.min(Math.floor(ms), MAX_LATENCY_MS)
+    this.#byMs.set(roundedMs, (this.#byMs.get(roundedMs) ?? 0) + 1)
     for (const span of [this.#all, this.#span]) {
       span.count++
       span.bytes += bytes

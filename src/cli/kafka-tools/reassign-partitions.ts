@@ -9,7 +9,7 @@ import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
-import { beginMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
+import { startMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
@@ -248,7 +248,7 @@ async function execute(call: Call): Promise<void> {
   const names = moves.map(nameOf).sort().join(',')
   const plural = moves.length === 1 ? '' : 's'
   context.out(`Successfully started partition reassignment${plural} for ${names}\n`)
-  await beginMoves(call, within, timeoutOf(call))
+  await startMoves(call, within, timeoutOf(call))
 }
 
 /**
@@ -346,7 +346,7 @@ async function cancel(call: Call): Promise<void> {
   }
   const { back } = await statesOf(client, directoryMovesOf(call, moves))
   if (back.length === 0) context.out('None of the specified partition moves are active.')
-  await beginMoves(call, back, timeoutOf(call))
+  await startMoves(call, back, timeoutOf(call))
   await clearThrottles(call, moves)
 }
 

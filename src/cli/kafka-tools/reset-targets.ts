@@ -206,12 +206,12 @@ function timeOf(text: string): number {
     const why = "It does not contain a 'T' according to ISO8601 format"
     throw new JavaFailure(`java.text.ParseException: Error parsing timestamp. ${why}`)
   }
-  const whole = /[-+Z]/.test(clock) ? text : `${text}Z`
-  const time = Date.parse(whole.replace(/[-+]\d\d$/, '$&:00'))
+  const withZone = /[-+Z]/.test(clock) ? text : `${text}Z`
+  const time = Date.parse(withZone.replace(/[-+]\d\d$/, '$&:00'))
   // Check the day, because Date.parse accepts February 30 and rolls it over into March.
   const isDay = new Date(`${day}T00:00Z`).getUTCDate() === Number(day!.slice(-2))
   if (isDay && !Number.isNaN(time)) return time
-  throw new JavaFailure(`java.text.ParseException: Unparseable date: "${whole}"`)
+  throw new JavaFailure(`java.text.ParseException: Unparseable date: "${withZone}"`)
 }
 
 function durationOf(text: string): number {

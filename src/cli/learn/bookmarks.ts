@@ -2,7 +2,7 @@
 // it is tied to the port, which changes whenever 8092 is in use.
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import path from 'node:path'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { exchangeFile, readFile } from '../../../storage/fs/whole-file.ts'
 import { NO_BOOKMARKS, readBookmarks } from '../../addons/lab/bookmarks.ts'
@@ -57,7 +57,7 @@ export function serveBookmarks(
     const bookmarks = readBookmarks(body.toString())
     if (bookmarks === undefined) return void response.writeHead(400).end()
     onDisk(() => {
-      makeDirectory(fs, path.dirname(file))
+      createDirectory(fs, path.dirname(file))
       exchangeFile(fs, file, JSON.stringify(bookmarks))
       response.writeHead(204).end()
     })

@@ -4,7 +4,7 @@
 import { ownValue } from '../../../base/own-value.ts'
 import { spawn } from 'node:child_process'
 import path from 'node:path'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
@@ -99,7 +99,7 @@ function lessonQuery(file: LibraryFile, lesson: string): string {
 
 function writeSite(context: CommandContext, folder: string, library: LibraryFile): number {
   try {
-    makeDirectory(context.fs, path.resolve(folder))
+    createDirectory(context.fs, path.resolve(folder))
     for (const file of Object.keys(TYPES)) {
       const content = contentOf(context, file, library)
       if (content === undefined) throw usageFailure(`${builtFile(file)} is missing.`)

@@ -31,12 +31,12 @@ export function withOwnFiles(
   const named = [...new Set(paths.map((file) => path.normalize(file)))].map(read)
   const books = named.filter(({ text }) => text.startsWith('language: '))
   const lessons = named.filter((file) => !books.includes(file))
-  const beside = lessons
+  const siblings = lessons
     .flatMap((file) => translationFiles(context, file))
     .filter((file) => named.every((one) => one.path !== file))
     .map(read)
     .filter((file) => isTranslation(file, lessons))
-  const own = [...lessons, ...beside]
+  const own = [...lessons, ...siblings]
   const files = [...own, ...built.files]
   const languages = [...books, ...(built.languages ?? [])]
   const library = readLibrary({ ...built, files, languages })

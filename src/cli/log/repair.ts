@@ -1,7 +1,7 @@
 // `samsa log repair` reports where a corrupt log would be truncated and what would be lost. With
 // --cut, it opens each corrupt log for recovery, which truncates it just as a start with
 // samsa.log.repair=true does.
-import { grouped, plural } from '../../../base/number-text.ts'
+import { formatCount, plural } from '../../../base/number-text.ts'
 import {
   HIGH_WATERMARK_CHECKPOINT,
   LOG_START_OFFSET_CHECKPOINT,
@@ -43,7 +43,7 @@ export async function repair(request: LogRequest): Promise<number> {
       const loss = planTruncation(context.fs, directory, syncedEnd)
       if (loss === undefined) continue
       damaged++
-      if (options.cut) cut(request, directory)
+      if (options.cut) truncate(request, directory)
       const row = { partition: nameOf(directory), ...loss, cut: options.cut }
       printer.line(
         options.json ? json(row) : `${nameOf(directory)}: ${describeLoss(loss, options.cut)}`,
@@ -66,16 +66,16 @@ async function locked({ context, place }: LogRequest): Promise<DirectoryLock> {
   )
 }
 
-function describeLoss(loss: Loss, isCut: boolean): string {
+function describeLoss(loss: Loss, isTruncated: boolean): string {
   const { file, position, why, endOffset, lostBytes, lostEnd, readableRecords } = loss
-  const [is, goes] = isCut ? ['was', 'were'] : ['would be', 'would be']
+  const [is, goes] = isTruncated ? ['was', 'were'] : ['would be', 'would be']
   const first = lostEnd > endOffset ? `offset ${endOffset}` : 'offsets unknown'
   const offsets = lostEnd > endOffset + 1 ? `offsets ${endOffset} to ${lostEnd - 1}` : first
   const readable =
     readableRecords === 0 ? 'no readable records' : plural(readableRecords, 'readable record')
   return (
     `${why} at byte ${position} of ${nameOf(file)}\n  The log ${is} truncated at offset ` +
-    `${endOffset}, and the ${grouped(lostBytes)} bytes after that position ${goes} lost ` +
+    `${endOffset}, and the ${formatCount(lostBytes)} bytes after that position ${goes} lost ` +
     `(${offsets}, ${readable}).`
   )
 }
@@ -93,7 +93,7 @@ function conclusion({ context, place, options }: LogRequest, damaged: number): s
   )
 }
 
-function cut(request: LogRequest, directory: string): void {
+function truncate(request: LogRequest, directory: string): void {
   const { context, place } = request
   const { fs, clock, random } = context
   const topicId = readPartitionMetadata(fs, directory)

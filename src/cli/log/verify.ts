@@ -1,6 +1,6 @@
 // `samsa log verify` prints the findings of storage/inspect/verify.ts, ordered by file and
 // position, followed by advice. If there are no problems, it prints one line.
-import { grouped, plural, size } from '../../../base/number-text.ts'
+import { formatCount, plural, size } from '../../../base/number-text.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type {
   FileFinding,
@@ -25,7 +25,7 @@ export async function verify(request: LogRequest): Promise<number> {
         'each other. Pass the partition directory.',
     )
   }
-  const began = context.clock.monotonic()
+  const startedAt = context.clock.monotonic()
   const printer = new LinePrinter(context)
   const sum = new VerifySummary()
   for (const part of partsOf(request)) {
@@ -37,7 +37,7 @@ export async function verify(request: LogRequest): Promise<number> {
     }
     await printer.flush()
   }
-  const tookMs = context.clock.monotonic() - began
+  const tookMs = context.clock.monotonic() - startedAt
   if (options.json) printer.line(json(sum.object(tookMs)))
   else for (const line of sum.lines(request.place.path, tookMs, options)) printer.plain(line)
   await printer.flush(true)
@@ -114,14 +114,15 @@ class VerifySummary {
     const { partitions, segments, batches, records, bytes } = this.#totals
     const seconds = Math.max(tookMs, 1) / 1000
     const what = [plural(partitions, 'partition'), plural(segments, 'segment'), size(bytes)]
-    what.push(`${grouped(batches)} batches`, plural(records, 'record'))
+    what.push(`${formatCount(batches)} batches`, plural(records, 'record'))
     const rate = bytes < 1_000_000 ? '' : `, ${size(bytes / seconds)}/s`
     const lines = [`${path}: ${what.join(', ')} in ${seconds.toFixed(1)} s${rate}`]
     const hidden =
       options.notes || note === 0 ? '' : ` (use --notes to see ${plural(note, 'note')})`
     if (this.isSound) return [`${lines[0]}: no problems found${hidden}`]
     const counts = [plural(error, 'error'), plural(warning, 'warning')].join(', ')
-    const where = partitions > 1 ? ` in ${this.#damaged} of ${grouped(partitions)} partitions` : ''
+    const where =
+      partitions > 1 ? ` in ${this.#damaged} of ${formatCount(partitions)} partitions` : ''
     lines.push(`${counts}${where}${hidden}`)
     // The advice describes Samsa's recovery, which another broker may not have.
     if (options['segments-only']) return ['', ...lines]

@@ -37,7 +37,7 @@ export type LocalBroker = (
 interface Run {
   readonly context: CommandContext
   readonly options: MirrorArguments
-  readonly wishes: MirrorConfig
+  readonly mirrorConfig: MirrorConfig
   readonly config: BrokerConfig
   readonly log: Logger
   readonly source: Source
@@ -61,7 +61,7 @@ export async function mirror(
     )
   }
   const bootstrap = bootstrapOf(options.from, '--from')
-  const wishes = mirrorSettingsOf(options)
+  const mirrorConfig = mirrorSettingsOf(options)
   const config = configurationOf(context, options)
   const { clock } = context
   const files = new GuardedFileSystem(context.fs, clock)
@@ -73,7 +73,7 @@ export async function mirror(
   const awake = setInterval(() => undefined, 60_000)
   try {
     source = new Source(await connectClient({ network, clock, bootstrap, clientId: CLIENT_ID }))
-    const run = { context, options, wishes, config, log, source, memory, files }
+    const run = { context, options, mirrorConfig, config, log, source, memory, files }
     return await withBroker(run, localBroker, await clusterIdOf(run))
   } catch (error) {
     if (error instanceof LogFailure)
@@ -110,16 +110,17 @@ async function clusterIdOf({ source, memory, config, options }: Run): Promise<st
 }
 
 async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string): Promise<number> {
-  const { context, options, wishes, config, memory } = run
-  const shown = { ...options, 'no-console': options['no-console'] || wishes.isOnce }
+  const { context, options, mirrorConfig, config, memory } = run
+  const shown = { ...options, 'no-console': options['no-console'] || mirrorConfig.isOnce }
   const ended = new AbortController()
   void context.stopSignal().then(() => ended.abort('signal'))
-  let made: MirrorTarget | undefined
+  let created: MirrorTarget | undefined
   const here = localBroker((parts) => {
     // Block local writes to the mirrored topics now, because clients may connect before the mirror
     // has contacted the source.
-    made = new MirrorTarget(parts)
-    for (const name of memory.topics.keys()) if (wishes.topics.has(name)) made.guarded.add(name)
+    created = new MirrorTarget(parts)
+    for (const name of memory.topics.keys())
+      if (mirrorConfig.topics.has(name)) created.guarded.add(name)
   })
   const log = logOf(context, config)
   const broker = await here.startBroker({
@@ -129,7 +130,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     failed: () => ended.abort('failure'),
     telemetry: telemetryOf(context, config, shown),
   })
-  const target = made!
+  const target = created!
   let local: Client | undefined
   let console: ConsolePort | undefined
   try {
@@ -139,7 +140,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
     const { clock } = context
     local = await connectClient({ network: here.network, clock, bootstrap, clientId: CLIENT_ID })
     const token = portToken(config, context.random)
-    if (!wishes.isOnce) {
+    if (!mirrorConfig.isOnce) {
       console = await consoleOf({ context, config, log, token }, options, broker, undefined)
     }
     const password = token?.isNew === true && console !== undefined ? token.text : undefined
@@ -170,7 +171,7 @@ async function claim(run: Run, target: MirrorTarget, clusterId: string): Promise
 }
 
 function announce(
-  { context, options, config, log, memory, wishes }: Run,
+  { context, options, config, log, memory, mirrorConfig }: Run,
   { listeners, dataDirectory }: RunningBroker,
   { consolePort, password }: { consolePort: number | undefined; password: string | undefined },
 ): void {
@@ -182,7 +183,7 @@ function announce(
   const rows = [
     ['source', `${options.from}, cluster ${memory.clusterId}`],
     ['copy', dataDirectory ?? 'in memory, lost when the mirror stops'],
-    ['listening', wishes.isOnce ? undefined : address],
+    ['listening', mirrorConfig.isOnce ? undefined : address],
     ['console', consolePort === undefined ? undefined : `http://localhost:${consolePort}`],
     ['password', password],
   ] as const
@@ -191,18 +192,22 @@ function announce(
 }
 
 async function copy(
-  { context, options, wishes, config, log, source, memory }: Run,
+  { context, options, mirrorConfig, config, log, source, memory }: Run,
   { target, local, ended }: { target: MirrorTarget; local: Client; ended: AbortSignal },
 ): Promise<number> {
   const { clock } = context
   const lines = new ProgressLines(clock, log, options.json)
   const parts = { clock, log, source, target, local, memory }
-  const running = new Mirror({ ...wishes, ...parts, onProgress: (now) => lines.progressed(now) })
+  const running = new Mirror({
+    ...mirrorConfig,
+    ...parts,
+    onProgress: (now) => lines.progressed(now),
+  })
   if (ended.aborted) running.stop()
   ended.addEventListener('abort', () => running.stop())
   const progress = await running.run()
-  const isWhole = wishes.isOnce && progress.hasInitialData
-  lines.sum(isWhole ? 'Copied' : 'Stopped', progress)
+  const isComplete = mirrorConfig.isOnce && progress.hasInitialData
+  lines.sum(isComplete ? 'Copied' : 'Stopped', progress)
   if (ended.reason === 'failure') return EXIT_FAILURE
   if (!options.json && !options.memory) {
     const directory = shellWord(config.metadataDirectory)
@@ -211,8 +216,8 @@ async function copy(
         `${directory}\n`,
     )
   }
-  if (!wishes.isOnce) return 0
-  if (!isWhole)
+  if (!mirrorConfig.isOnce) return 0
+  if (!isComplete)
     throw new StartFailure('The mirror is incomplete. Run the same command again to resume.')
   const [first, ...others] = progress.leftOut
   if (first === undefined) return 0

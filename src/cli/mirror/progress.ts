@@ -1,7 +1,7 @@
 // Logs the progress of `samsa mirror`: every two seconds until it has caught up, then once a minute
 // while records arrive. It also logs when the mirror stalls and when it resumes.
 import type { Clock } from '../../../base/clock.ts'
-import { grouped, plural, size } from '../../../base/number-text.ts'
+import { formatCount, plural, size } from '../../../base/number-text.ts'
 import type { Progress } from '../../addons/mirror/mirror.ts'
 import type { Logger } from '../../../base/logger.ts'
 
@@ -15,7 +15,7 @@ export class ProgressLines {
   readonly #log: Logger
   readonly #isJson: boolean
   #last: { readonly at: number; readonly bytes: number; readonly hasArrived: boolean }
-  #waiting: { readonly since: number; isTold: boolean } | undefined
+  #waiting: { readonly since: number; isReported: boolean } | undefined
 
   constructor(clock: Clock, log: Logger, isJson: boolean) {
     this.#clock = clock
@@ -35,8 +35,8 @@ export class ProgressLines {
       const rate = size(Math.round(((bytes - last.bytes) * 1000) / (now - last.at)))
       const percent = Math.floor((100 * records) / Math.max(1, records + lag))
       const what = `${plural(records, 'record')}, ${size(bytes)}`
-      if (hasArrived) this.#say('Following', `${what}, ${grouped(lag)} behind`, progress)
-      else this.#say('Copying', `${percent}%, ${what}, ${rate}/s`, progress)
+      if (hasArrived) this.#report('Following', `${what}, ${formatCount(lag)} behind`, progress)
+      else this.#report('Copying', `${percent}%, ${what}, ${rate}/s`, progress)
     } else return
     this.#last = { at: now, bytes, hasArrived }
   }
@@ -44,22 +44,22 @@ export class ProgressLines {
   sum(event: string, progress: Progress): void {
     const { topics, records, bytes, groups } = progress
     const counts = [plural(topics, 'topic'), plural(records, 'record'), size(bytes)]
-    this.#say(event, [...counts, plural(groups, 'group')].join(', '), progress)
+    this.#report(event, [...counts, plural(groups, 'group')].join(', '), progress)
   }
 
   #reportStall({ waitsFor }: Progress, now: number): void {
     if (waitsFor === undefined) {
-      if (this.#waiting?.isTold === true) this.#log.info('Mirroring resumed')
+      if (this.#waiting?.isReported === true) this.#log.info('Mirroring resumed')
       this.#waiting = undefined
       return
     }
-    this.#waiting ??= { since: now, isTold: false }
-    if (this.#waiting.isTold || now - this.#waiting.since < WAITING_MS) return
-    this.#waiting.isTold = true
+    this.#waiting ??= { since: now, isReported: false }
+    if (this.#waiting.isReported || now - this.#waiting.since < WAITING_MS) return
+    this.#waiting.isReported = true
     this.#log.warn(`Mirroring is stalled: ${waitsFor}`)
   }
 
-  #say(event: string, text: string, progress: Progress): void {
+  #report(event: string, text: string, progress: Progress): void {
     const { topics, partitions, groups, records, bytes, lag } = progress
     if (this.#isJson) this.#log.info(event, { topics, partitions, groups, records, bytes, lag })
     else this.#log.info(`${event}: ${text}`)

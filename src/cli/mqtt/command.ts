@@ -84,9 +84,9 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   const toKafka = await secured.network()
   const stopSignal = context.stopSignal()
   for (const { text } of routes) log.info(`Route ${text}`)
-  let fail: (sentence: string) => void
+  let fail: (message: string) => void
   const failure = new Promise<StartFailure>((resolve) => {
-    fail = (sentence) => resolve(new StartFailure(sentence, EXIT_FAILURE))
+    fail = (message) => resolve(new StartFailure(message, EXIT_FAILURE))
   })
   const bridge = startBridge({
     network: toKafka,
@@ -94,7 +94,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     bootstrap,
     routes,
     deadLetterTopic,
-    say: (level, message, facts) => log[level](message, facts),
+    log: (level, message, facts) => log[level](message, facts),
     mqtt: {
       network: isSecure ? tlsNetwork(tls) : network,
       certificateAdvice: isSecure ? certificateAdvice(options) : undefined,
@@ -103,7 +103,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
       webSocket: place && { ...place, random: context.random },
       ...remote,
     },
-    failed: (sentence) => fail(sentence),
+    failed: (message) => fail(message),
   })
   // Keep the process alive while neither broker is reachable and no socket is open.
   const awake = setInterval(() => undefined, 60_000)

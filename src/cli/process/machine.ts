@@ -35,8 +35,8 @@ export function thisMachine(): Machine {
     },
     appendPrivateFile: (name, text) => appendFileSync(name, text, { mode: 0o600 }),
     temporary() {
-      const made = mkdtempSync(path.join(tmpdir(), 'samsa-'))
-      return { path: made, remove: () => rmSync(made, { recursive: true, force: true }) }
+      const created = mkdtempSync(path.join(tmpdir(), 'samsa-'))
+      return { path: created, remove: () => rmSync(created, { recursive: true, force: true }) }
     },
   }
 }

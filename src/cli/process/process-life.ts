@@ -123,8 +123,8 @@ export function isWaitingShell([, flag, text = '']: readonly string[], script: s
 
 const PARENT_CHECK_MS = 250
 
-/** Calls `tell` once if npm has started this process and exits. Returns a function that cancels this. */
-export function whenNpmExits(tell: () => void): () => void {
+/** Calls `onExit` once if npm has started this process and exits. Returns a function that cancels this. */
+export function whenNpmExits(onExit: () => void): () => void {
   if (!isChildOfNpm()) return () => undefined
   const parent = process.ppid
   let wasGone = false
@@ -133,7 +133,7 @@ export function whenNpmExits(tell: () => void): () => void {
     // same time, and the SIGHUP must be handled first.
     if (wasGone) {
       cancel()
-      tell()
+      onExit()
     }
     wasGone = process.ppid !== parent
   }, PARENT_CHECK_MS).unref()

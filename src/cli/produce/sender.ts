@@ -44,7 +44,7 @@ const NO_FIELDS: KeptFields = { value: null }
 /** A shorter value is not worth splitting, and keeping it would slow the garbage collector down. */
 const MIN_KEPT_BYTES = 512
 
-interface SenderOptions extends Omit<ProducerOptions, 'client' | 'trouble'> {
+interface SenderOptions extends Omit<ProducerOptions, 'client' | 'onRetriableError'> {
   /**
    * Whether each line selects its own partition. If so, a partition that does not exist fails only
    * that line.
@@ -89,12 +89,12 @@ export class Sender {
     this.#progressAt = context.clock.monotonic() + PROGRESS_INTERVAL_MS
     this.#hasOwnPartitions = hasOwnPartitions
     this.#unit = unit
-    const trouble = (error: Error | null): void => this.#onRetriableError(error)
+    const onRetriableError = (error: Error | null): void => this.#onRetriableError(error)
     this.#producer = new Producer({
       client,
       maxPendingBytes: MAX_PENDING_BYTES,
       ...sending,
-      trouble,
+      onRetriableError,
     })
   }
 

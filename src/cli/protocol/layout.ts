@@ -3,7 +3,7 @@ import { apis } from '../../../protocol/api/index.ts'
 import { type FieldLayout, layoutOf } from '../../../protocol/schema/layout.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { includesVersion } from '../../../protocol/schema/versions.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { table } from '../shared/table.ts'
 
@@ -33,7 +33,7 @@ function apiNamed(name: string): Api {
     [one.name.toLowerCase(), `${one.key}`].includes(name.toLowerCase()),
   )
   if (api !== undefined) return api
-  const near = nearest(
+  const near = closestMatch(
     name,
     apis.map((one) => one.name),
   )

@@ -83,7 +83,8 @@ export async function ready(context: CommandContext, words: readonly string[]): 
     try {
       return await withClient(requested.context, servers, async (client) => {
         // A controller does not serve Metadata, so it counts as ready when it responds.
-        const request = isGuest || (await client.isAtControllers()) ? 'ApiVersions' : 'Metadata'
+        const request =
+          isGuest || (await client.isControllerBootstrap()) ? 'ApiVersions' : 'Metadata'
         if (request === 'Metadata') await requireBrokers(client, servers, minBrokers)
         const namesRequest = context.environment[HEALTH_CHECK_VARIABLE] && !requested.usesTls
         context.out(`ready at ${servers}${namesRequest ? ` ${request}` : ''}\n`)

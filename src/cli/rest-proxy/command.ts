@@ -78,8 +78,8 @@ export async function restProxy(
     const urls: string[] = []
     for (const { scheme, ...address } of settings.listeners) {
       const tls = scheme === 'https' ? listeningTls(context, settings, log) : undefined
-      const wishes = { network, clock, log, address, ownName: settings.hostName }
-      const opening = openProxyPort({ ...wishes, guard: { identify, tls } })
+      const serverOptions = { network, clock, log, address, ownName: settings.hostName }
+      const opening = openProxyPort({ ...serverOptions, guard: { identify, tls } })
       const port = await taken(opening, `the REST proxy on port ${address.port}`, '--port')
       ports.push(port)
       port.serve((request) => proxy.serve(request, scheme))

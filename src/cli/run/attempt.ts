@@ -158,7 +158,7 @@ async function controlTarget(
   return brokerForEach(options, {
     programs,
     network: await context.network(),
-    say: (sentence) => context.error(`samsa: ${withProgramName(sentence, context.program)}\n`),
+    print: (message) => context.error(`samsa: ${withProgramName(message, context.program)}\n`),
   })
 }
 

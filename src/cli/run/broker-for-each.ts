@@ -15,12 +15,12 @@ interface WorkerEnvironment {
   readonly programs: Programs
   readonly network: Network
   /** Prints a message for the user. */
-  readonly say: (sentence: string) => void
+  readonly print: (message: string) => void
 }
 
 export function brokerForEach(
   options: StartKafkaOptions,
-  { programs, network, say }: WorkerEnvironment,
+  { programs, network, print }: WorkerEnvironment,
 ): ControlTarget {
   let started: Started | undefined
   const kafka = createKafkaOn(async (checked) => {
@@ -50,7 +50,7 @@ export function brokerForEach(
     },
     registryPort: () => started?.registry?.port,
     mqttPort: () => started?.mqtt?.server.address.port,
-    say,
+    print,
   })
   return { clusters, kafkaOf: (connection) => workers.kafkaOf(connection) }
 }

@@ -35,10 +35,10 @@ export function loginVariables(
   const lines = Object.entries(java).map(([key, value]) => `${key}=${escaped(value)}\n`)
   machine.writePrivateFile(properties, lines.join(''))
   const variables = { ...Object.fromEntries(found), KAFKA_CLIENT_PROPERTIES: properties }
-  const authority = librdkafka['ssl.ca.pem']
-  if (authority === undefined) return { variables, forget }
+  const caCertificate = librdkafka['ssl.ca.pem']
+  if (caCertificate === undefined) return { variables, forget }
   const file = `${folder.path}/ca.pem`
-  machine.writePrivateFile(file, authority)
+  machine.writePrivateFile(file, caCertificate)
   return { variables: { ...variables, KAFKA_SSL_CA_LOCATION: file }, forget }
 }
 

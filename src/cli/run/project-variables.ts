@@ -1,6 +1,6 @@
 // The variables that `samsa run --env` sets, for projects that read the broker's address from a
 // variable of their own.
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { TestKafka } from '../../testing/kafka.ts'
 
@@ -44,7 +44,7 @@ export function parseProjectVariable(text: string): ProjectVariable {
   }
   const unknown = placeholdersIn(template).find((one) => !known.includes(one))
   if (unknown === undefined) return { name, template }
-  const near = nearest(unknown.toLowerCase(), known)
+  const near = closestMatch(unknown.toLowerCase(), known)
   const hint =
     near === undefined
       ? `Valid placeholders are ${known.map((one) => `{${one}}`).join(', ')}.`

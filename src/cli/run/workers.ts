@@ -78,7 +78,7 @@ export interface WorkersOptions {
   /** Like `registryPort`, for the first broker's MQTT port. */
   readonly mqttPort?: () => number | undefined
   /** Prints a message for the user. */
-  readonly say: (sentence: string) => void
+  readonly print: (message: string) => void
 }
 
 /**
@@ -137,7 +137,7 @@ export class Workers implements ConnectionRouter {
   async #homeOf(programs: readonly Program[]): Promise<Cluster | undefined> {
     const worker = workerAmong(programs)
     if (worker === undefined) return undefined
-    const id = `${worker.pid} ${worker.begun}`
+    const id = `${worker.pid} ${worker.startTime}`
     const known = this.#homes.get(id)
     if (known !== undefined) return known
     for (const { pid } of programs) this.#runners.add(pid)
@@ -145,7 +145,7 @@ export class Workers implements ConnectionRouter {
     this.#homes.set(id, home)
     home.catch((error: unknown) => {
       this.#homes.delete(id)
-      this.#options.say(isError(error) ? error.message : String(error))
+      this.#options.print(isError(error) ? error.message : String(error))
     })
     return home
   }
@@ -196,7 +196,7 @@ export class Workers implements ConnectionRouter {
     this.#hasWarned = true
     const [guest] = programs
     const name = guest === undefined ? 'A program' : `'${guest.command.slice(0, 60)}'`
-    this.#options.say(
+    this.#options.print(
       `${name} is not a test worker, so it shares the first worker's broker and cannot see ` +
         "the others. Use 'samsa run --shared' to give all processes the same broker.",
     )

@@ -73,7 +73,7 @@ export async function schemaRegistry(
         identify,
         tls: scheme === 'https' ? listeningTls(context, settings, log) : undefined,
       }
-      const wishes = {
+      const serverOptions = {
         network,
         clock: context.clock,
         log,
@@ -81,7 +81,7 @@ export async function schemaRegistry(
         guard,
         ownName: settings.hostName,
       }
-      ports.push(await takePort(wishes, '--port'))
+      ports.push(await takePort(serverOptions, '--port'))
     }
     const bound = settings.listeners.map((one, i) => ({
       ...one,

@@ -1,11 +1,11 @@
 // Parses the arguments of `samsa COMMAND` into options and operands, using parseArgs from
 // node:util. The same declarations generate the help text and docs/reference/commands.md.
 import { parseArgs } from 'node:util'
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
-import { nearest } from '../../config/nearest.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 
-export { wrapped }
+export { wrapText }
 
 export interface OptionDeclaration {
   readonly type: 'string' | 'boolean'
@@ -91,7 +91,7 @@ function takeOption(
     const names = Object.keys(options)
     const near =
       names.find((name) => name.endsWith(`-${token.name}`) && !name.startsWith('no-')) ??
-      nearest(token.name, names)
+      closestMatch(token.name, names)
     const hint =
       near === undefined ? `Run 'samsa ${command} --help' for usage.` : `Did you mean --${near}?`
     throw usageFailure(`Unknown option ${token.rawName} for samsa ${command}. ${hint}`)
@@ -149,9 +149,9 @@ export function usageOf({ name, operands, options }: CommandDeclaration): string
 export function helpOf(declaration: CommandDeclaration): string {
   const { summary, actions, examples } = declaration
   const rows = optionRows(declaration)
-  const usageLines = wrapped(usageOf(declaration), TERMINAL_COLUMNS - USAGE.length)
+  const usageLines = wrapText(usageOf(declaration), TERMINAL_COLUMNS - USAGE.length)
   const usageText = usageLines.join(`\n${' '.repeat(USAGE.length)}`)
-  const parts = [`${wrapped(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
+  const parts = [`${wrapText(`${summary}.`).join('\n')}\n\n${USAGE}${usageText}\n`]
   if (actions) parts.push(`Actions:\n${columns(Object.entries(actions))}`)
   const sections = Object.values(declaration.options).flatMap(({ heading }, start) =>
     heading !== undefined || start === 0 ? [{ heading: heading ?? 'Options', start }] : [],
@@ -173,7 +173,7 @@ export function columns(rows: readonly (readonly [string, string])[], indent = 2
   const margin = ' '.repeat(indent + width + 2)
   return rows
     .map(([name, text]) => {
-      const lines = wrapped(text, TERMINAL_COLUMNS - margin.length)
+      const lines = wrapText(text, TERMINAL_COLUMNS - margin.length)
       const start = ' '.repeat(indent) + name.padEnd(width)
       const first = name.length > width ? `${start}\n${margin}` : `${start}  `
       return `${first}${lines.join(`\n${margin}`)}\n`

@@ -24,7 +24,7 @@ export function waitForBroker(client: Client, wait: BrokerWait): Promise<void> {
 }
 
 async function probe(client: Client): Promise<void> {
-  if (await client.isAtControllers()) return
+  if (await client.isControllerBootstrap()) return
   // client.metadata() would send later requests to the advertised addresses, which may be wrong.
   const { brokers } = await client.send(Metadata, { topics: [], allowAutoTopicCreation: false })
   if (brokers.length === 0) throw new ClientError('NO_BROKER', 'no broker has registered yet')

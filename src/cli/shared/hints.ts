@@ -80,8 +80,11 @@ export function localAddress(config: BrokerConfig, bound: readonly BoundListener
 
 /** Whether the listener advertises an address that leads back to this port from this machine. */
 function leadsBack(known: Listener | undefined, port: number): boolean {
-  const told = known?.advertised ?? null
-  return told === null || (isHere(told.host) && (told.port === 0 || told.port === port))
+  const advertised = known?.advertised ?? null
+  return (
+    advertised === null ||
+    (isHere(advertised.host) && (advertised.port === 0 || advertised.port === port))
+  )
 }
 
 function isHere(host: string): boolean {

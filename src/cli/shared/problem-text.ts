@@ -1,7 +1,7 @@
 // Formats problems for the log of `samsa start` and for `samsa findings`.
 import path from 'node:path'
 import { printable } from '../../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { Problem } from '../../telemetry/problem.ts'
 import { builtFiles } from './built-files.ts'
@@ -46,7 +46,7 @@ export function problemDetails(problem: LinkedProblem): string {
   const { message, fix, link } = problem
   const texts = fix === undefined ? [message] : [message, `Fix: ${fix}`]
   const lines = [...new Set(texts)].flatMap((text) =>
-    wrapped(printable(text), TERMINAL_COLUMNS - 2),
+    wrapText(printable(text), TERMINAL_COLUMNS - 2),
   )
   if (!isBrief(problem)) lines.push(`See ${printable(link)}`)
   return lines.map((line) => `  ${line}\n`).join('')
@@ -61,7 +61,7 @@ export function problemName({ kind, error, group, topic, clientId }: Problem): s
 /** Returns a heading and the distinct texts in 80 columns, or no lines for an empty list. */
 export function listLines(heading: string, texts: readonly string[]): string[] {
   const lines = [...new Set(texts)].flatMap((text) =>
-    wrapped(printable(text), TERMINAL_COLUMNS - 4).map(
+    wrapText(printable(text), TERMINAL_COLUMNS - 4).map(
       (line, i) => (i === 0 ? '  ' : '    ') + line,
     ),
   )

@@ -295,7 +295,7 @@ export function encodedLine(
       // Drop the parser's "line 1", because the caller prints the real input line number.
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
-      const advice = isCutJson(Buffer.from(line.key).toString())
+      const advice = isTruncatedJson(Buffer.from(line.key).toString())
         ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that ` +
           'does not occur in the key.'
         : ''
@@ -305,7 +305,7 @@ export function encodedLine(
   return { ...line, ...encoded }
 }
 
-function isCutJson(key: string): boolean {
+function isTruncatedJson(key: string): boolean {
   const text = key.trim()
   const end = ['{}', '[]', '""'].find((pair) => pair[0] === text[0])?.[1]
   return end !== undefined && !text.endsWith(end)

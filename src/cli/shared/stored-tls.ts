@@ -4,7 +4,7 @@ import { layersOnDisk } from '../../broker/assembly/stored-layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import { storeReader } from '../../security/configured-stores.ts'
-import { serverTls, startingTls } from '../../security/listener-tls.ts'
+import { serverTls, startupTls } from '../../security/listener-tls.ts'
 import type { CommandContext } from './context.ts'
 
 /**
@@ -16,5 +16,5 @@ export function storedTls(
   config: BrokerConfig,
   listener: string,
 ): ServerTls {
-  return serverTls(startingTls(layersOnDisk(fs, config), listener, storeReader(fs)).tls)
+  return serverTls(startupTls(layersOnDisk(fs, config), listener, storeReader(fs)).tls)
 }

@@ -215,10 +215,20 @@ async function runBroker(
   const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
   const diagnostics = new Diagnostics(environment, observer && telemetry)
   const { inquire, leniencies } = diagnostics
-  const wishes = { config, memory, log, failed, givenUp, telemetry, observer, inquire, leniencies }
+  const brokerOptions = {
+    config,
+    memory,
+    log,
+    failed,
+    givenUp,
+    telemetry,
+    observer,
+    inquire,
+    leniencies,
+  }
   let broker: RunningBroker
   try {
-    broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, wishes)
+    broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, brokerOptions)
   } catch (error) {
     await ports.stop()
     if (given === undefined) throw secure?.explained(error) ?? error

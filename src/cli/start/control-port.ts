@@ -62,8 +62,8 @@ export async function openControlled(
       // Use the test environment's finding detectors, so that the console and the control port
       // report the same findings and a reset clears them for both.
       const observer = options.observer && detectors
-      broker = await instruments.startBroker({ ...options, observer }, undefined, (made) => {
-        parts = made
+      broker = await instruments.startBroker({ ...options, observer }, undefined, (created) => {
+        parts = created
       })
       return broker
     },

@@ -94,7 +94,7 @@ export async function takeMqttPort(
         prefersBootstrap: true,
         routes,
         deadLetterTopic,
-        say: (level, message, facts) => log[level](message, facts),
+        log: (level, message, facts) => log[level](message, facts),
       })
       const url = urlOf(listening.address, tls !== undefined)
       return { url, server: running, accept: await accepting.promise }

@@ -31,9 +31,9 @@ export function ownBroker(
   let parts: BrokerInternals | undefined
   return {
     startBroker: (options) =>
-      startBroker(options, outer, (made) => {
-        parts = made
-        watch?.(made)
+      startBroker(options, outer, (created) => {
+        parts = created
+        watch?.(created)
       }),
     network: network.inner,
     accept: (socket, port) => network.accept(socket, port),

@@ -81,7 +81,9 @@ export function listenerAuthentication(
       knows: (user) => plain.has(user) || find.some(([, of]) => of(user, false) !== undefined),
       identify({ username, password }) {
         if (username === undefined || password === undefined) return undefined
-        return login.isRight(username, password) ? { type: 'User', name: username } : undefined
+        return login.isValidPassword(username, password)
+          ? { type: 'User', name: username }
+          : undefined
       },
     }
   } catch (error) {

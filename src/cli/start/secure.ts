@@ -1,7 +1,7 @@
 // `samsa start --secure` adds a listener with TLS and SASL that needs no setup. The CA, the
 // certificate and the password are generated at the first start, and are normally stored next to
 // the data directory.
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { propertyValue } from '../../config/properties.ts'
@@ -57,7 +57,7 @@ export interface SecureSetup {
 export async function secureSetup(
   context: CommandContext,
   options: PortOptions,
-  load: (wishes: SecureOverrides) => BrokerConfig,
+  load: (overrides: SecureOverrides) => BrokerConfig,
 ): Promise<SecureSetup> {
   const port = securePort(options)
   const defaultListeners = `PLAINTEXT://localhost:${PLAIN_PORT},${LISTENER}://:${port}`
@@ -117,19 +117,19 @@ function securePort(options: PortOptions): number {
 
 /** Loads the configuration, and rejects it if it overrides the listeners of --secure. */
 function loadOwn(
-  load: (wishes: SecureOverrides) => BrokerConfig,
-  wishes: SecureOverrides,
+  load: (overrides: SecureOverrides) => BrokerConfig,
+  overrides: SecureOverrides,
 ): BrokerConfig {
   const without = orFailure(() => load({ defaultListeners: undefined, set: [], port: undefined }))
   // Settings that refer to the secure listener are only valid once it is added.
-  const first = without instanceof StartFailure ? load(wishes) : without
+  const first = without instanceof StartFailure ? load(overrides) : without
   if (!['default', 'profile'].includes(first.sourceOf('listeners'))) {
     throw usageFailure(
       '--secure cannot be combined with the listeners setting, because it defines its own ' +
         'listeners. Remove one of them.',
     )
   }
-  const config = load(wishes)
+  const config = load(overrides)
   if (config.protocols.get(LISTENER) === 'SASL_SSL') return config
   throw usageFailure(
     `--secure requires SASL_SSL on the ${LISTENER} listener. Remove either ` +
@@ -152,10 +152,10 @@ function directoryOf({ fs }: CommandContext, machine: Machine, config: BrokerCon
   // directory, in `DIR/-secure`. Keep using them.
   const earlier = machine.absolute(`${written}-secure`)
   if (fs.stat(earlier) !== undefined) return earlier
-  const beside = `${machine.absolute(written)}-secure`
+  const secureDirectory = `${machine.absolute(written)}-secure`
   // The container's user has no permission to create a directory next to /data.
-  const isAtRoot = config.get('samsa.container') && beside.lastIndexOf('/') === 0
-  return isAtRoot ? machine.absolute('samsa-data-secure') : beside
+  const isAtRoot = config.get('samsa.container') && secureDirectory.lastIndexOf('/') === 0
+  return isAtRoot ? machine.absolute('samsa-data-secure') : secureDirectory
 }
 
 /** Returns the advertised host of the secure listener, which the certificate must include. */
@@ -183,7 +183,7 @@ async function keepSecrets(
   const at = (name: string): string => `${directory}/${name}`
   const kept = (name: string): string => readFile(fs, at(name))?.toString('utf8').trim() ?? ''
   try {
-    makeDirectory(fs, directory)
+    createDirectory(fs, directory)
     let password = kept('password')
     if (password === '') {
       password = Buffer.from(random.bytes(PASSWORD_BYTES)).toString('base64url')
@@ -192,9 +192,9 @@ async function keepSecrets(
     // Issue a new CA and certificate when the machine's addresses change, as they do on a laptop.
     if (kept('names') !== hosts.join('\n') || kept('broker.pem') === '' || kept('ca.pem') === '') {
       const { ownCertificates } = await import('../../security/local-ca.ts')
-      const { authority, broker } = ownCertificates(hosts, clock.now())
+      const { caCertificate, broker } = ownCertificates(hosts, clock.now())
       machine.writePrivateFile(at('broker.pem'), broker)
-      machine.writePrivateFile(at('ca.pem'), authority)
+      machine.writePrivateFile(at('ca.pem'), caCertificate)
       machine.writePrivateFile(at('names'), hosts.join('\n'))
     }
     const properties = [
@@ -222,15 +222,15 @@ function instructions(facts: {
   readonly directory: string
 }): string {
   const { port, password, directory } = facts
-  const authority = `${directory}/ca.pem`
+  const caFile = `${directory}/ca.pem`
   return [
     `Port ${port} requires TLS and a password. The plaintext port accepts connections ` +
       'only from this machine.',
     `  Java        use the properties in ${directory}/client.properties`,
     '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
     `              sasl.username=${USER} sasl.password=${password}`,
-    `              ssl.ca.location=${authority}`,
-    `  kafkajs     ssl: { ca: [readFileSync(${quoted(authority, "'")})] },`,
+    `              ssl.ca.location=${caFile}`,
+    `  kafkajs     ssl: { ca: [readFileSync(${quoted(caFile, "'")})] },`,
     `              sasl: { mechanism: 'plain', username: '${USER}',`,
     `                password: ${quoted(password, "'")} }`,
     '',

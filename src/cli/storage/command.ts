@@ -12,7 +12,7 @@ import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-fai
 import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
 import { METADATA_VERSION, supportsScram } from '../../broker/controller/features.ts'
 import {
-  firstLevels,
+  bootstrapFeatureLevels,
   formatDirectory,
   formatLogDirectory,
   type FormatOptions,
@@ -309,7 +309,7 @@ function releaseOf(config: BrokerConfig, features: readonly string[]): string | 
  * because they contain secrets.
  */
 function bootstrapText(features: ReadonlyMap<string, number>): string {
-  const records = firstLevels(features).map(
+  const records = bootstrapFeatureLevels(features).map(
     ([name, level]) =>
       `ApiMessageAndVersion(FeatureLevelRecord(name='${name}', featureLevel=${level}) at version 0)`,
   )

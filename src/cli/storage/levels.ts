@@ -13,7 +13,7 @@ import {
   levelOfRelease,
   nameOfLevel,
   NEWEST_RELEASED_LEVEL,
-  reasonAgainst,
+  dependencyError,
 } from '../../broker/controller/releases.ts'
 import { levelOf, unknownRelease } from '../shared/feature-levels.ts'
 
@@ -96,7 +96,7 @@ function validateLevel(
   level: number,
   { own, metadataVersion }: LevelContext,
 ): void {
-  const reason = reasonAgainst(feature, level, metadataVersion)
+  const reason = dependencyError(feature, level, metadataVersion)
   if (reason !== undefined) throw usageFailure(`${reason}.`)
   if (isFeatureSupported(feature, level)) return
   const { min, max } = SUPPORTED_FEATURES.get(feature) ?? { min: 0, max: 0 }

@@ -8,7 +8,7 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
@@ -267,7 +267,7 @@ async function checkConfigKeys(
     const inherited = described.configs.filter(({ configSource }) => configSource !== SOURCE_TOPIC)
     return inherited.map(({ name }) => name).filter((name) => keys.includes(name))
   }
-  const near = nearest(unknown, known)
+  const near = closestMatch(unknown, known)
   const advice =
     near === undefined
       ? `Run 'samsa topics describe ${topic}' to see the topic's configs.`

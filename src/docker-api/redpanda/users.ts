@@ -29,7 +29,7 @@ export class Users {
   /** Returns the caller's user name if its password is correct. */
   authenticate({ username, password }: Caller): string | undefined {
     if (username === undefined || password === undefined) return undefined
-    return this.#login.isRight(username, password) ? username : undefined
+    return this.#login.isValidPassword(username, password) ? username : undefined
   }
 
   /** Resolves when the user can authenticate. Rejects with KafkaError. */

@@ -52,7 +52,7 @@ export function checkStages(
       const titles = Object.keys(stage.scenarios)
       for (const [i, scenario] of titles.entries()) {
         if (scenario !== (options.scenario ?? scenario)) continue
-        options.say(`${isGrading ? `${stage.name} ` : ''}${i + 1}/${titles.length} ${scenario}`)
+        options.report(`${isGrading ? `${stage.name} ` : ''}${i + 1}/${titles.length} ${scenario}`)
         const playedAt = context.clock.monotonic()
         const outcome = await play(
           new Run(context, options.timeoutMs, signal),
@@ -113,7 +113,7 @@ async function play(
   })
   const directory = keepsFiles ? cluster.directory : null
   const startedAt = run.nowMs
-  if (directory !== null) options.say(`Keeping the data directories in ${directory}`)
+  if (directory !== null) options.report(`Keeping the data directories in ${directory}`)
   run.monitors.push(() => checkFloods(cluster, lineCount, factor, run.nowMs - startedAt))
   if (isStress) run.monitors.push(progressReporter(run, options))
   try {
@@ -145,7 +145,7 @@ function progressReporter(run: Run, options: CourseOptions): () => void {
   return () => {
     if (run.nowMs - reportedAt < PROGRESS_MS) return
     reportedAt = run.nowMs
-    options.say(`Still running, at step ${run.events.length}`)
+    options.report(`Still running, at step ${run.events.length}`)
   }
 }
 

@@ -4,7 +4,7 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
-import { endResponse, goneSignal, readBody, sendContinue } from '../http-messages.ts'
+import { endResponse, disconnectSignal, readBody, sendContinue } from '../http-messages.ts'
 import { httpServer } from '../http-server.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../network.ts'
 import { isFromBrowser, crossOriginError } from '../cross-origin.ts'
@@ -76,7 +76,7 @@ const MAX_QUEUED = 4096
  * takes milliseconds.
  */
 const AUTH_CACHE_MS = 5000
-const EVERYBODY: RestUser = { mayWrite: () => true }
+const UNRESTRICTED_USER: RestUser = { mayWrite: () => true }
 const LOOPBACK = /^(localhost|::1|127\.[\d.]+)$/
 
 interface Login<User> {
@@ -165,7 +165,7 @@ export class RestPort<User = RestUser> {
       const result = await handler({
         ...requested,
         chunks,
-        gone: () => goneSignal(request, response),
+        gone: () => disconnectSignal(request, response),
       })
       this.#send(request, response, result)
       if (result.more !== undefined) await sendParts(response, result.more)
@@ -241,7 +241,7 @@ export class RestPort<User = RestUser> {
 
   async #userOf({ socket: stream, headers }: IncomingMessage): Promise<User> {
     const { guard, clock } = this.#options
-    if (guard === undefined) return EVERYBODY as User
+    if (guard === undefined) return UNRESTRICTED_USER as User
     const { authorization } = headers
     let login = this.#logins.get(stream)
     const now = clock.monotonic()
@@ -249,7 +249,7 @@ export class RestPort<User = RestUser> {
       const socket = this.#sockets.get(stream)
       if (socket === undefined) throw new RestError(401, 'The connection is closed.')
       const { peerCertificate, remote } = socket
-      const caller = { ...basicLogin(authorization), peerCertificate, host: remote.host }
+      const caller = { ...basicCredentials(authorization), peerCertificate, host: remote.host }
       const user = Promise.resolve(guard.identify(caller))
       login = { authorization, until: now + AUTH_CACHE_MS, user }
       this.#logins.set(stream, login)
@@ -314,7 +314,7 @@ async function sendParts(response: ServerResponse, parts: AsyncIterable<string>)
   response.end()
 }
 
-function basicLogin(authorization = ''): Pick<Caller, 'username' | 'password'> {
+function basicCredentials(authorization = ''): Pick<Caller, 'username' | 'password'> {
   const bytes = Buffer.from(/^basic +(\S+)$/i.exec(authorization)?.[1] ?? '', 'base64')
   const colon = bytes.indexOf(':')
   if (colon === -1) return { username: undefined, password: undefined }

@@ -48,11 +48,11 @@ export class LivenessChecker {
         const name = `${topic.name}-${partition.index}`
         this.#checkLeader(name, partition)
         const { replicas, isr, leader } = partition
-        const isWhole = leader >= 0 && isr.length === replicas.length
+        const isFullyReplicated = leader >= 0 && isr.length === replicas.length
         const state = `leader ${leader}, ISR ${isr.join(',')}, replicas ${replicas.join(',')}`
         const key = `${partition.topicId}-${partition.index}`
         this.#expect(
-          isWhole || !isQuorate,
+          isFullyReplicated || !isQuorate,
           key,
           MAX_RECOVERY_MS,
           `${name} did not recover: ${state}`,
@@ -84,7 +84,7 @@ export class LivenessChecker {
     return nodes.every(
       (id) =>
         this.#cluster.wellSince(id) < Infinity &&
-        nodes.every((other) => this.#cluster.wires.wholeSince(id, other) < Infinity),
+        nodes.every((other) => this.#cluster.wires.upSince(id, other) < Infinity),
     )
   }
 
@@ -128,7 +128,7 @@ export class LivenessChecker {
       Number(minInsync) === 1 &&
       this.#cluster.wellSince(leader) < Infinity &&
       known.replicas.every((id) => id === leader || image?.brokers.get(id)?.fenced !== false)
-    const held = isAlone ? parts?.partitions.held(nameOf(name), index) : undefined
+    const held = isAlone ? parts?.partitions.localReplica(nameOf(name), index) : undefined
     const isLeader = held?.topicId === topicId && held.state === 'leader'
     const isLevel = !isLeader || held.highWatermark >= held.log.logEndOffset
     const ends = isLeader ? `${held.highWatermark} (log end offset ${held.log.logEndOffset})` : ''

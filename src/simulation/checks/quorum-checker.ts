@@ -130,7 +130,7 @@ export class QuorumChecker {
     const directoryId = driver.rules.directoryId!
     const key = `${id}/${directoryId}`
     const before = this.#seen.get(key)
-    const voters = driver.voters.now()
+    const voters = driver.voters.latest()
     if (before?.quorum === quorum && before.voters === voters) return undefined
     const now = { id, directoryId, quorum, voters }
     this.#seen.set(key, now)
@@ -253,11 +253,12 @@ export class QuorumChecker {
       this.#isServedAt = now
       return
     }
-    const well = this.#nodes.filter((id) => this.#cluster.wellSince(id) < Infinity)
-    const isWhole = well.every((a) => well.every((b) => !wires.isCut(a, b)))
-    const sets = isWhole ? this.#openSets() : []
+    const healthy = this.#nodes.filter((id) => this.#cluster.wellSince(id) < Infinity)
+    const isConnected = healthy.every((a) => healthy.every((b) => !wires.isCut(a, b)))
+    const sets = isConnected ? this.#openSets() : []
     const isMajority = (voters: readonly Voter[]): boolean =>
-      voters.filter((voter) => well.includes(voter.voterId) && this.#voting.isThere(voter)).length >
+      voters.filter((voter) => healthy.includes(voter.voterId) && this.#voting.isThere(voter))
+        .length >
       voters.length / 2
     if (sets.length === 0 || !sets.every(isMajority)) this.#isServedAt = now
     if (now - this.#isServedAt <= MAX_RECOVERY_MS) return

@@ -25,7 +25,7 @@ function isPartitionInSync(
   { topicId, index, isr, replicas, leader }: PartitionImage,
 ): boolean {
   if (leader < 0 || isr.length < replicas.length) return false
-  const held = replicas.map((id) => cluster.node(id)?.parts?.partitions.held(topic, index))
+  const held = replicas.map((id) => cluster.node(id)?.parts?.partitions.localReplica(topic, index))
   const ends = held
     .filter((partition) => partition?.topicId === topicId)
     .flatMap((partition) => [partition!.log.logEndOffset, partition!.highWatermark])
@@ -59,7 +59,7 @@ export function logOf(
   nodes: readonly number[],
 ): Buffer {
   const { log } = nodes
-    .map((id) => cluster.node(id)!.parts!.partitions.held(topic, index))
+    .map((id) => cluster.node(id)!.parts!.partitions.localReplica(topic, index))
     .find((one) => one !== undefined)!
   const parts: Buffer[] = []
   for (let offset = log.logStartOffset; offset < log.logEndOffset;) {

@@ -186,14 +186,18 @@ export class ShareLedger {
     for (const acknowledgement of acknowledgements) {
       const seen = this.#recordOf(acknowledgement)
       if (seen.hold?.stay === stay) seen.hold = undefined
-      if (acknowledgement.said !== 'release') seen.isDecided = true
+      if (acknowledgement.acknowledgeType !== 'release') seen.isDecided = true
     }
   }
 
   /** Called when the broker has confirmed the acknowledgements for these partitions. */
   settled(acknowledgements: readonly Acknowledgement[], partitions: ReadonlySet<number>): void {
     for (const acknowledgement of acknowledgements) {
-      if (!partitions.has(acknowledgement.partition) || acknowledgement.said === 'release') continue
+      if (
+        !partitions.has(acknowledgement.partition) ||
+        acknowledgement.acknowledgeType === 'release'
+      )
+        continue
       const seen = this.#recordOf(acknowledgement)
       seen.settledAt = Math.min(seen.settledAt, this.#now())
     }
@@ -322,7 +326,7 @@ export class ShareLedger {
    */
   #leadership(node: number, index: number): Leadership | undefined {
     const { cluster, topic } = this.#options
-    const held = cluster.node(node)?.parts?.partitions.held(topic, index)
+    const held = cluster.node(node)?.parts?.partitions.localReplica(topic, index)
     const known = cluster.metadata?.topicsByName.get(topic)?.partitions[index]
     if (held === undefined || known?.leader !== node) return undefined
     const { leaderEpoch } = held

@@ -1,6 +1,6 @@
 // A simulated admin client that reassigns partitions, cancels reassignments and triggers preferred
 // leader elections. At the end it restores three replicas for each partition.
-import { below, type Random, randomOf, shuffled } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf, shuffled } from '../../../base/random.ts'
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
@@ -50,7 +50,7 @@ export class SimulatedAdministrator {
 
   #later(): void {
     const random = randomOf(this.#options.seed, `move ${++this.#count}`)
-    const ms = this.#isLast ? 500 : below(random, MAX_PAUSE_MS)
+    const ms = this.#isLast ? 500 : randomBelow(random, MAX_PAUSE_MS)
     this.#client.later(() => this.#act(random), ms)
   }
 
@@ -58,10 +58,10 @@ export class SimulatedAdministrator {
     this.#later()
     const { nodes, partition, mayMove } = this.#options
     if (this.#isLast) return this.#restoreReplicas()
-    const topic = TOPICS[below(random, TOPICS.length)]!
-    const index = below(random, PARTITIONS)
-    const kind = below(random, 10)
-    const replicas = shuffled(random, nodes).slice(0, 2 + below(random, 2))
+    const topic = TOPICS[randomBelow(random, TOPICS.length)]!
+    const index = randomBelow(random, PARTITIONS)
+    const kind = randomBelow(random, 10)
+    const replicas = shuffled(random, nodes).slice(0, 2 + randomBelow(random, 2))
     if (partition(topic, index) === undefined || !mayMove()) return
     if (kind < 2) this.#elect()
     else this.#move(topic, index, kind < 4 ? null : replicas)

@@ -38,8 +38,8 @@ export function batchesIn(bytes: Uint8Array | null): BatchView[] {
 
 export function recordsIn(bytes: Uint8Array | null): DecodedRecord[] {
   return batchesIn(bytes).flatMap((batch) => {
-    const whole = batch.buffer.subarray(batch.start, batch.end)
-    const records = decodeRecords(whole, codecs, MAX_DECOMPRESSED)
+    const batchBytes = batch.buffer.subarray(batch.start, batch.end)
+    const records = decodeRecords(batchBytes, codecs, MAX_DECOMPRESSED)
     if (!Array.isArray(records)) throw new Error(`failed to decode a batch: ${records.error}`)
     return records
   })

@@ -34,7 +34,7 @@ const EMBEDDED_VERSION = 1
 const BACKOFF_MS = 100
 
 export class ClassicMember {
-  readonly seat: MemberSession
+  readonly session: MemberSession
   readonly #options: ClassicMemberOptions
   #memberId = ''
   #generationId = -1
@@ -45,10 +45,10 @@ export class ClassicMember {
    */
   #sharedCount: number | undefined
 
-  constructor(seat: MemberSession, options: ClassicMemberOptions) {
-    this.seat = seat
+  constructor(session: MemberSession, options: ClassicMemberOptions) {
+    this.session = session
     this.#options = options
-    void seat.live(() => (this.#hasToJoin ? this.#join() : this.#sendHeartbeat()))
+    void session.live(() => (this.#hasToJoin ? this.#join() : this.#sendHeartbeat()))
   }
 
   /**
@@ -57,24 +57,24 @@ export class ClassicMember {
    */
   leave(): Promise<void> {
     const { groupId, instanceId } = this.#options
-    if (instanceId !== null || this.#memberId === '') return this.seat.leave()
+    if (instanceId !== null || this.#memberId === '') return this.session.leave()
     const draft = { groupId, members: [{ memberId: this.#memberId }] }
-    return this.seat.leave((link) => link.call({ api: LeaveGroup, draft }))
+    return this.session.leave((link) => link.call({ api: LeaveGroup, draft }))
   }
 
   async #sendHeartbeat(): Promise<void> {
-    const { errorCode } = await this.seat.request(Heartbeat, this.#self())
+    const { errorCode } = await this.session.request(Heartbeat, this.#self())
     if (errorCode !== errors.NONE) return this.#failed(errorCode)
-    this.seat.heard()
+    this.session.renew()
     const count = this.#options.partitionCount()
     this.#hasToJoin = (this.#sharedCount ?? count) !== count
-    if (!this.#hasToJoin) await this.seat.rest(HEARTBEAT_MS)
+    if (!this.#hasToJoin) await this.session.rest(HEARTBEAT_MS)
   }
 
   async #join(): Promise<void> {
     const { groupId, topic, instanceId, isEager } = this.#options
     if (isEager) await this.#giveUp([])
-    const ownedPartitions = [{ topic, partitions: this.seat.owned }]
+    const ownedPartitions = [{ topic, partitions: this.session.owned }]
     const subscription = { topics: [topic], ownedPartitions }
     const metadata = encodeVersioned(ConsumerProtocolSubscription, EMBEDDED_VERSION, subscription)
     const draft = {
@@ -86,7 +86,7 @@ export class ClassicMember {
       protocolType: 'consumer',
       protocols: [{ name: 'in-turn', metadata }],
     }
-    const joined = await this.seat.request(JoinGroup, draft, REBALANCE_TIMEOUT_MS + 5000)
+    const joined = await this.session.request(JoinGroup, draft, REBALANCE_TIMEOUT_MS + 5000)
     const { errorCode } = joined
     const isNamed = errorCode === errors.NONE || errorCode === errors.MEMBER_ID_REQUIRED
     if (!isNamed) return this.#failed(errorCode)
@@ -103,35 +103,35 @@ export class ClassicMember {
     const assignments = isLeader && !joined.skipAssignment ? share(joined, topic, count) : []
     const { protocolType, protocolName } = joined
     const draft = { ...this.#self(), protocolType, protocolName, assignments }
-    const { errorCode, assignment } = await this.seat.request(
+    const { errorCode, assignment } = await this.session.request(
       SyncGroup,
       draft,
       REBALANCE_TIMEOUT_MS,
     )
     if (errorCode !== errors.NONE) return this.#failed(errorCode)
     const wanted = partitionsIn(assignment)
-    const kept = this.seat.owned.filter((partition) => wanted.includes(partition))
-    this.#hasToJoin = kept.length < this.seat.owned.length
+    const kept = this.session.owned.filter((partition) => wanted.includes(partition))
+    this.#hasToJoin = kept.length < this.session.owned.length
     await this.#giveUp(kept)
-    this.seat.heard(wanted)
-    if (!this.#hasToJoin) await this.seat.rest(HEARTBEAT_MS)
+    this.session.renew(wanted)
+    if (!this.#hasToJoin) await this.session.rest(HEARTBEAT_MS)
   }
 
   async #giveUp(kept: readonly number[]): Promise<void> {
-    if (kept.length === this.seat.owned.length) return
-    await this.seat.rest(this.#options.revokeMs)
-    this.seat.own(kept)
+    if (kept.length === this.session.owned.length) return
+    await this.session.rest(this.#options.revokeMs)
+    this.session.own(kept)
   }
 
   async #failed(errorCode: number): Promise<void> {
     this.#hasToJoin = true
-    if (errorCode === errors.REBALANCE_IN_PROGRESS) return this.seat.rest(BACKOFF_MS)
-    this.seat.rejected(errorCode)
+    if (errorCode === errors.REBALANCE_IN_PROGRESS) return this.session.rest(BACKOFF_MS)
+    this.session.rejected(errorCode)
     if (errorCode !== errors.ILLEGAL_GENERATION) this.#memberId = ''
     // A fatal error would stop the application, so a longer pause simulates its restart.
     const isFatal =
       errorCode !== errors.ILLEGAL_GENERATION && errorCode !== errors.UNKNOWN_MEMBER_ID
-    return this.seat.rest(isFatal ? HEARTBEAT_MS : BACKOFF_MS)
+    return this.session.rest(isFatal ? HEARTBEAT_MS : BACKOFF_MS)
   }
 
   #self() {

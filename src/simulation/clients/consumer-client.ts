@@ -82,7 +82,7 @@ export class LabConsumer {
   #now: ConsumerState = { state: 'joining', reads: {}, seen: [] }
   #isLeaving = false
   /** When the consumer sent the last join or heartbeat that the coordinator accepted. */
-  #heardAt = 0
+  #sessionRenewedAt = 0
 
   constructor(options: ConsumerOptions) {
     const { client, group, topic, sessionTimeoutMs, memberId, coordinator } = options
@@ -96,18 +96,18 @@ export class LabConsumer {
           ? { name: 'classic', sessionTimeoutMs }
           : { name: 'consumer', memberId },
       heartbeatIntervalMs: sessionTimeoutMs / 3,
-      // The application calls `stepOut` itself when its poll has taken too long.
+      // The application calls `leaveUntilNextPoll` itself when its poll has taken too long.
       maxPollIntervalMs: Infinity,
       createsTopics: true,
       onlyCommitted: options.onlyCommitted,
       reset: () => options.startsAt ?? 'earliest',
-      heard: (sentAt, node) => {
-        if (coordinator === undefined || coordinator() === node) this.#heardAt = sentAt
+      onSessionRenewed: (sentAt, node) => {
+        if (coordinator === undefined || coordinator() === node) this.#sessionRenewedAt = sentAt
       },
     })
     this.#consumer.subscribe([topic], {
       revoked: (partitions) => this.#giveUp(partitions),
-      assigned: (partitions) => this.#begin(partitions),
+      assigned: (partitions) => this.#startPartitions(partitions),
     })
     void this.#run()
   }
@@ -117,7 +117,7 @@ export class LabConsumer {
    * partitions before then.
    */
   get ownsUntil(): number {
-    return this.#heardAt + this.#options.sessionTimeoutMs
+    return this.#sessionRenewedAt + this.#options.sessionTimeoutMs
   }
 
   /** Leaves the group explicitly, so that other members take over immediately. */
@@ -134,7 +134,7 @@ export class LabConsumer {
    * is over.
    */
   stepOut(): Promise<void> {
-    return this.#consumer.stepOut()
+    return this.#consumer.leaveUntilNextPoll()
   }
 
   /**
@@ -142,7 +142,7 @@ export class LabConsumer {
    * the rebalance.
    */
   refresh(): void {
-    this.#options.client.forget(this.#options.topic)
+    this.#options.client.invalidateTopic(this.#options.topic)
     if (this.#options.memberId === undefined) this.#consumer.rejoin()
   }
 
@@ -181,7 +181,7 @@ export class LabConsumer {
     await this.#options.polls?.beforeJoin()
   }
 
-  async #begin(added: readonly TopicPartition[]): Promise<void> {
+  async #startPartitions(added: readonly TopicPartition[]): Promise<void> {
     const { client, group, topic, startsAt = 'earliest', work } = this.#options
     const consumer = this.#consumer
     const known = (await committedOffsets(client, group)).get(topic)

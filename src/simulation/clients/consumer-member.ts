@@ -18,15 +18,15 @@ export interface ConsumerMemberOptions {
 }
 
 export class ConsumerMember {
-  readonly seat: MemberSession
+  readonly session: MemberSession
   readonly #options: ConsumerMemberOptions
   #epoch = JOINING
   #needsFullHeartbeat = true
 
-  constructor(seat: MemberSession, options: ConsumerMemberOptions) {
-    this.seat = seat
+  constructor(session: MemberSession, options: ConsumerMemberOptions) {
+    this.session = session
     this.#options = options
-    void seat.live(() => this.#sendHeartbeat())
+    void session.live(() => this.#sendHeartbeat())
   }
 
   /** Leaves the group. A static member indicates that it will return. */
@@ -34,34 +34,37 @@ export class ConsumerMember {
     const { groupId, memberId, instanceId } = this.#options
     const memberEpoch = instanceId === null ? LEAVING : LEAVING_TEMPORARILY
     const draft = { groupId, memberId, instanceId, memberEpoch }
-    return this.seat.leave((link) => link.call({ api: ConsumerGroupHeartbeat, draft }))
+    return this.session.leave((link) => link.call({ api: ConsumerGroupHeartbeat, draft }))
   }
 
   async #sendHeartbeat(): Promise<void> {
     const { groupId, memberId, instanceId, revokeMs } = this.#options
-    const { seat } = this
-    const told = this.#needsFullHeartbeat ? this.#everything() : {}
-    const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...told }
+    const { session } = this
+    const fullHeartbeat = this.#needsFullHeartbeat ? this.#everything() : {}
+    const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...fullHeartbeat }
     // If no response arrives, the flag stays set and the next heartbeat sends the full state.
     this.#needsFullHeartbeat = true
-    const { errorCode, memberEpoch, assignment } = await seat.request(ConsumerGroupHeartbeat, draft)
+    const { errorCode, memberEpoch, assignment } = await session.request(
+      ConsumerGroupHeartbeat,
+      draft,
+    )
     if (errorCode !== errors.NONE) {
-      seat.rejected(errorCode)
+      session.rejected(errorCode)
       this.#epoch = JOINING
-      return seat.rest(HEARTBEAT_MS)
+      return session.rest(HEARTBEAT_MS)
     }
     this.#epoch = memberEpoch
     const given = assignment?.topicPartitions.flatMap(({ partitions }) => partitions)
-    const wanted = given?.sort((a, b) => a - b) ?? seat.owned
-    this.#needsFullHeartbeat = wanted.join() !== seat.owned.join()
-    if (seat.owned.some((partition) => !wanted.includes(partition))) await seat.rest(revokeMs)
-    seat.heard(wanted)
-    if (!this.#needsFullHeartbeat) await seat.rest(HEARTBEAT_MS)
+    const wanted = given?.sort((a, b) => a - b) ?? session.owned
+    this.#needsFullHeartbeat = wanted.join() !== session.owned.join()
+    if (session.owned.some((partition) => !wanted.includes(partition))) await session.rest(revokeMs)
+    session.renew(wanted)
+    if (!this.#needsFullHeartbeat) await session.rest(HEARTBEAT_MS)
   }
 
   #everything() {
     const { topic, topicId } = this.#options
-    const partitions = this.seat.owned
+    const partitions = this.session.owned
     return {
       rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS,
       subscribedTopicNames: [topic],

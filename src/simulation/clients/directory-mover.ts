@@ -1,7 +1,7 @@
 // A simulated admin client that moves replicas between the two log directories of their brokers and
 // cancels such moves. At the end, all moves must be complete and the metadata must list each
 // replica's actual directory.
-import { below, randomOf } from '../../../base/random.ts'
+import { randomBelow, randomOf } from '../../../base/random.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import type { SimulatedClient } from './client.ts'
 import type { Cluster } from '../cluster.ts'
@@ -56,19 +56,19 @@ export class DirectoryMover {
         if (this.#isOver) return
         this.#next()
         const all = [...(this.#cluster.metadata?.topicsById.values() ?? [])]
-        const topic = all[below(random, all.length)]
-        const partition = topic?.partitions[below(random, topic.partitions.length)]
+        const topic = all[randomBelow(random, all.length)]
+        const partition = topic?.partitions[randomBelow(random, topic.partitions.length)]
         if (topic === undefined || partition === undefined) return
         const { index, replicas } = partition
-        const node = replicas[below(random, replicas.length)]!
-        const path = LOG_DIRECTORIES[below(random, LOG_DIRECTORIES.length)]!
+        const node = replicas[randomBelow(random, replicas.length)]!
+        const path = LOG_DIRECTORIES[randomBelow(random, LOG_DIRECTORIES.length)]!
         this.#note(`a move of ${topic.name}-${index} to ${path} on node ${node} is requested`)
         const draft = () => ({
           dirs: [{ path, topics: [{ name: topic.name, partitions: [index] }] }],
         })
         this.#client.call(node, { api: AlterReplicaLogDirs, draft }, () => undefined)
       },
-      below(random, MAX_PAUSE_MS),
+      randomBelow(random, MAX_PAUSE_MS),
     )
   }
 }
@@ -82,7 +82,7 @@ export function unsettledReplica(cluster: Cluster): string | undefined {
     for (const { index, replicas, directories } of partitions) {
       const id = replicas.find((node, place) => {
         const own = cluster.node(node)?.parts?.partitions
-        const held = own?.held(name, index)
+        const held = own?.localReplica(name, index)
         if (own === undefined || held === undefined) return true
         return (
           own.futureOf(held) !== undefined || own.directories.of(held)?.id !== directories[place]

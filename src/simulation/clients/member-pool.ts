@@ -1,6 +1,6 @@
 // Manages the members of one simulated group. Each member is a separate process that joins, and
 // later leaves or crashes, at random. The caller defines what the members do in the group.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import { type ClientProcess, startClient } from './client-process.ts'
 import type { Cluster } from '../cluster.ts'
 
@@ -56,10 +56,10 @@ export class MemberPool<Member extends PoolMember> {
   act(): void {
     const { random, note } = this.#options
     const isFull = this.#present.length >= MAX_MEMBERS
-    if (this.#present.length === 0 || (!isFull && below(random, 2) === 0)) return this.add()
-    const [gone] = this.#present.splice(below(random, this.#present.length), 1)
+    if (this.#present.length === 0 || (!isFull && randomBelow(random, 2) === 0)) return this.add()
+    const [gone] = this.#present.splice(randomBelow(random, this.#present.length), 1)
     const { name, member, process } = gone!
-    if (below(random, 2) === 0) {
+    if (randomBelow(random, 2) === 0) {
       note(`${name} leaves its group`)
       void member.leave()
     } else {

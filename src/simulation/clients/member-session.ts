@@ -99,7 +99,7 @@ export class MemberSession {
    * Called after a successful response. Sets the member's partitions, and extends `ownsUntil` if
    * the response came from the current coordinator.
    */
-  heard(owned = this.#owned): void {
+  renew(owned = this.#owned): void {
     const { sentAt, isBinding } = this.#last
     if (isBinding) this.#ownsUntil = sentAt + SESSION_TIMEOUT_MS
     // The current coordinator does not guarantee partitions that a former coordinator assigned.

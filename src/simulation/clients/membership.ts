@@ -61,12 +61,12 @@ export class Membership<Result extends Response> {
   async #proceed(): Promise<void> {
     const { client, intervalMs, lost } = this.#options
     while (!this.#hasLeft) {
-      const isHeard = await this.#sendHeartbeat().then(
+      const isAccepted = await this.#sendHeartbeat().then(
         () => true,
         () => false,
       )
-      if (!isHeard) lost?.()
-      await client.sleep(isHeard ? intervalMs : RETRY_MS)
+      if (!isAccepted) lost?.()
+      await client.sleep(isAccepted ? intervalMs : RETRY_MS)
     }
   }
 

@@ -4,7 +4,7 @@
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import { batchOf } from './batches.ts'
 import type { SimulatedClient } from './client.ts'
 
@@ -90,12 +90,12 @@ export class SimulatedProducer {
 
   /** Produces a batch to a random partition. */
   produce(): void {
-    this.produceTo(below(this.#random, this.#partitionQueues.length))
+    this.produceTo(randomBelow(this.#random, this.#partitionQueues.length))
   }
 
   produceTo(partition: number): void {
     const partitionQueue = this.#partitionQueues[partition]!
-    const count = 1 + below(this.#random, 3)
+    const count = 1 + randomBelow(this.#random, 3)
     const sequence = partitionQueue.nextSequence
     const values = Array.from({ length: count }, (_, i) => `${this.#client.id}:${sequence + i}`)
     partitionQueue.nextSequence += count

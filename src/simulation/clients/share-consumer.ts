@@ -1,6 +1,6 @@
 // A simulated share group member. It gets its assignment from the coordinator and fetches records
 // from the partition leaders. It acknowledges each record in a randomly chosen way.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
@@ -52,7 +52,7 @@ export class ShareConsumer {
       groupId: options.groupId,
       intervalMs: HEARTBEAT_MS,
       send: (memberEpoch, to) => this.#send(memberEpoch, to),
-      accepted: ({ assignment }) => this.#heard(assignment),
+      accepted: ({ assignment }) => this.#applyAssignment(assignment),
       lost: () => {
         this.#needsFullHeartbeat = true
       },
@@ -81,7 +81,7 @@ export class ShareConsumer {
     return client.send(ShareGroupHeartbeat, draft, { to })
   }
 
-  #heard(assignment: HeartbeatResponse['assignment']): void {
+  #applyAssignment(assignment: HeartbeatResponse['assignment']): void {
     this.#needsFullHeartbeat = false
     if (assignment === null) return
     this.#assigned = assignment.topicPartitions.flatMap(({ partitions }) => partitions)
@@ -94,7 +94,7 @@ export class ShareConsumer {
       this.#stays.add(stay)
       // If the broker is unavailable or the session has ended, the next iteration starts a new
       // session.
-      await this.#runSession(node, stay).catch(() => client.forget(topic))
+      await this.#runSession(node, stay).catch(() => client.invalidateTopic(topic))
       ledger.end(stay)
       this.#stays.delete(stay)
       await client.sleep(RETRY_MS)
@@ -117,19 +117,19 @@ export class ShareConsumer {
       const partitions = await this.#ledBy(node)
       if (partitions.length === 0 && acknowledgements.length === 0) return
       const limits = {
-        maxRecords: 1 + below(random, MAX_RECORDS),
-        isStrict: below(random, 3) === 0,
+        maxRecords: 1 + randomBelow(random, MAX_RECORDS),
+        isStrict: randomBelow(random, 3) === 0,
       }
       ledger.speaks(stay, acknowledgements)
       const query = ledger.trackFetch(stay, partitions)
       const response = await session.fetch(partitions, acknowledgements, limits)
       ledger.settled(acknowledgements, response.settled)
       ledger.delivered(query, response.deliveries)
-      if (response.isRejected) client.forget(topic)
-      if (!this.#isFast) await client.sleep(below(random, maxWorkMs))
+      if (response.isRejected) client.invalidateTopic(topic)
+      if (!this.#isFast) await client.sleep(randomBelow(random, maxWorkMs))
       else if (response.isRejected) await client.sleep(RETRY_MS)
       acknowledgements = response.deliveries.flatMap((one) => this.#chooseAcknowledgement(one))
-      if (acknowledgements.length === 0 || below(random, 2) === 0) continue
+      if (acknowledgements.length === 0 || randomBelow(random, 2) === 0) continue
       ledger.speaks(stay, acknowledgements)
       ledger.settled(acknowledgements, await session.acknowledge(acknowledgements))
       acknowledgements = []
@@ -149,10 +149,11 @@ export class ShareConsumer {
    * that its lock expires.
    */
   #chooseAcknowledgement({ partition, offset, isRecord }: Delivery): Acknowledgement[] {
-    if (!isRecord) return [{ partition, offset, said: 'gap' }]
-    const chance = this.#isFast ? 0 : below(this.#options.random, 100)
+    if (!isRecord) return [{ partition, offset, acknowledgeType: 'gap' }]
+    const chance = this.#isFast ? 0 : randomBelow(this.#options.random, 100)
     if (chance >= 95) return []
-    const said: AcknowledgeType = chance < 65 ? 'accept' : chance < 85 ? 'release' : 'reject'
-    return [{ partition, offset, said }]
+    const acknowledgeType: AcknowledgeType =
+      chance < 65 ? 'accept' : chance < 85 ? 'release' : 'reject'
+    return [{ partition, offset, acknowledgeType }]
   }
 }

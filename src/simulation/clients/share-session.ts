@@ -16,7 +16,7 @@ export type AcknowledgeType = keyof typeof ACKNOWLEDGE_TYPES
 export interface Acknowledgement {
   readonly partition: number
   readonly offset: number
-  readonly said: AcknowledgeType
+  readonly acknowledgeType: AcknowledgeType
 }
 
 export interface Delivery {
@@ -150,18 +150,18 @@ function topicsOf(
 /** Combines the acknowledgements of consecutive offsets into acknowledgement batches. */
 function spansOf(acknowledgements: readonly Acknowledgement[]) {
   const spans: { firstOffset: number; lastOffset: number; acknowledgeTypes: number[] }[] = []
-  for (const { offset, said } of acknowledgements.toSorted(
+  for (const { offset, acknowledgeType } of acknowledgements.toSorted(
     (one, other) => one.offset - other.offset,
   )) {
     const last = spans.at(-1)
     if (last?.lastOffset === offset - 1) {
       last.lastOffset = offset
-      last.acknowledgeTypes.push(ACKNOWLEDGE_TYPES[said])
+      last.acknowledgeTypes.push(ACKNOWLEDGE_TYPES[acknowledgeType])
     } else
       spans.push({
         firstOffset: offset,
         lastOffset: offset,
-        acknowledgeTypes: [ACKNOWLEDGE_TYPES[said]],
+        acknowledgeTypes: [ACKNOWLEDGE_TYPES[acknowledgeType]],
       })
   }
   return spans

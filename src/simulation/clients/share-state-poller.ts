@@ -53,7 +53,7 @@ export class ShareStatePoller {
 
   async #read(partition: number): Promise<void> {
     const { client, group: groupId, topic, ledger } = this.#options
-    client.forget(topic)
+    client.invalidateTopic(topic)
     const { topicId, partitions } = await client.topic(topic)
     const { leaderEpoch } = partitions.find((one) => one.partitionIndex === partition)!
     const coordinatorKeys = [`${groupId}:${topicId}:${partition}`]

@@ -34,7 +34,7 @@ export class StreamsMember {
   readonly #membership: Membership<HeartbeatResponse>
   #tasks: OwnTasks = NOTHING
   /** When the member sent the last heartbeat that the coordinator accepted. */
-  #heardAt = 0
+  #sessionRenewedAt = 0
 
   constructor(options: StreamsMemberOptions) {
     this.#options = options
@@ -45,7 +45,7 @@ export class StreamsMember {
       intervalMs: HEARTBEAT_MS,
       send: (memberEpoch, to) => this.#send(memberEpoch, to),
       accepted: ({ activeTasks, standbyTasks, warmupTasks }, sentAt, to) => {
-        if (to === options.coordinator()) this.#heardAt = sentAt
+        if (to === options.coordinator()) this.#sessionRenewedAt = sentAt
         if (activeTasks !== null) this.#have({ activeTasks, standbyTasks, warmupTasks })
       },
       forgotten: () => this.#have(NOTHING),
@@ -54,7 +54,7 @@ export class StreamsMember {
 
   /** The earliest time at which the group may reassign the member's tasks. */
   get ownsUntil(): number {
-    return this.#heardAt + this.#options.sessionTimeoutMs
+    return this.#sessionRenewedAt + this.#options.sessionTimeoutMs
   }
 
   leave(): Promise<void> {

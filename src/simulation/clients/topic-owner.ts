@@ -2,7 +2,7 @@
 // recreates it, often immediately. The topic is idle for seconds between writes, so the brokers
 // must bring its replicas in sync without client traffic. Each value is sent only once, so each
 // topic id must contain all its acknowledged values in order.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -125,8 +125,8 @@ export class TopicOwner {
    * broker is loading its logs.
    */
   nodeStarts(random: Random): void {
-    if (this.#state !== 'absent' && below(random, 2) === 0) return
-    this.#client.later(() => this.#change(random), below(random, 300))
+    if (this.#state !== 'absent' && randomBelow(random, 2) === 0) return
+    this.#client.later(() => this.#change(random), randomBelow(random, 300))
   }
 
   /**
@@ -154,11 +154,11 @@ export class TopicOwner {
       () => {
         if (this.#isLast) return
         this.#later()
-        const kind = below(random, this.#options.kind.actsPerChange)
+        const kind = randomBelow(random, this.#options.kind.actsPerChange)
         if (this.#state === 'absent' || kind === 0) this.#change(random)
         else this.#write(random)
       },
-      below(random, MAX_PAUSE_MS),
+      randomBelow(random, MAX_PAUSE_MS),
     )
   }
 
@@ -166,9 +166,9 @@ export class TopicOwner {
     if (this.#isHeld || this.#isLast || this.#state === 'changing') return
     const before = this.#state
     this.#state = 'changing'
-    const create = (): void => this.#create(1 + below(random, MAX_PARTITIONS))
+    const create = (): void => this.#create(1 + randomBelow(random, MAX_PARTITIONS))
     if (before === 'absent') return create()
-    const isWanted = below(random, 4) > 0
+    const isWanted = randomBelow(random, 4) > 0
     this.#options.note(`${this.#name} is deleted${isWanted ? ' and recreated' : ''}`)
     this.#delete(() => {
       this.#state = 'absent'
@@ -223,7 +223,7 @@ export class TopicOwner {
     if (this.#isHeld || this.#state !== 'there') return
     const { maxValues } = this.#options.kind
     for (let index = 0; index < this.#partitions; index++) {
-      if (!this.#writing.has(index)) this.#writeTo(index, 1 + below(random, maxValues))
+      if (!this.#writing.has(index)) this.#writeTo(index, 1 + randomBelow(random, maxValues))
     }
   }
 

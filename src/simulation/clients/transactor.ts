@@ -2,7 +2,7 @@
 // sometimes commits an offset too, and is then committed or aborted. The producer may abandon a
 // slow write and continue with the next epoch while that write is still pending at a broker. If it
 // cannot learn a transaction's outcome, it reinitializes, as applications do.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
@@ -116,7 +116,7 @@ export class SimulatedTransactor {
   async #work(): Promise<void> {
     this.#isBusy = true
     for (let hasEnded = false; !hasEnded || this.#hasPendingCommit;) {
-      while (this.#producer === undefined) await this.#begin()
+      while (this.#producer === undefined) await this.#initProducerId()
       const isLast = this.#hasPendingCommit
       hasEnded = await this.#transact(isLast)
       if (hasEnded && isLast) this.#hasPendingCommit = false
@@ -125,7 +125,7 @@ export class SimulatedTransactor {
   }
 
   /** Sends InitProducerId, which aborts any open transaction. */
-  async #begin(): Promise<void> {
+  async #initProducerId(): Promise<void> {
     const draft = () => ({ transactionalId: this.id, transactionTimeoutMs: TIMEOUT_MS })
     this.#take(await this.#send({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
   }
@@ -140,11 +140,11 @@ export class SimulatedTransactor {
     const { random, raisesEpochs, note } = this.#options
     const value = `${this.id}:${this.outcomes.size}`
     this.outcomes.set(value, 'aborted')
-    const timeoutMs = MIN_WRITE_TIMEOUT_MS + below(random, WRITE_TIMEOUT_RANGE_MS)
-    const patience = below(random, 3) === 0 ? {} : { tries: 2, timeoutMs }
+    const timeoutMs = MIN_WRITE_TIMEOUT_MS + randomBelow(random, WRITE_TIMEOUT_RANGE_MS)
+    const patience = randomBelow(random, 3) === 0 ? {} : { tries: 2, timeoutMs }
     const writes = this.#partitions.map((index) => () => this.#write(value, index, patience))
-    if (below(random, 2) === 0) {
-      writes.splice(below(random, writes.length + 1), 0, () => this.#commitOffset(patience))
+    if (randomBelow(random, 2) === 0) {
+      writes.splice(randomBelow(random, writes.length + 1), 0, () => this.#commitOffset(patience))
     }
     for (const write of raisesEpochs ? writes : [() => this.#addPartitions(), ...writes]) {
       if (await write()) continue
@@ -153,7 +153,7 @@ export class SimulatedTransactor {
       else this.#producer = undefined
       return false
     }
-    const commits = isLast || below(random, 4) > 0
+    const commits = isLast || randomBelow(random, 4) > 0
     if (commits) this.outcomes.set(value, 'unknown')
     const hasEnded = await this.#end(commits)
     if (commits && hasEnded) this.outcomes.set(value, 'committed')

@@ -1,6 +1,6 @@
 // A simulated admin client that adds and removes quorum voters (KIP-853) and replaces voters whose
 // disks were lost. At the end, it establishes a voter set that is derived from the seed.
-import { below, type Random, randomOf, shuffled } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf, shuffled } from '../../../base/random.ts'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { RemoveRaftVoter } from '../../../protocol/api/81-remove-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -49,7 +49,7 @@ export class VoterAdministrator {
     this.#client = client
     this.#options = options
     const random = randomOf(seed, 'last voters')
-    const count = voting.joinsItself ? nodes.length : 1 + below(random, nodes.length)
+    const count = voting.joinsItself ? nodes.length : 1 + randomBelow(random, nodes.length)
     this.#last = shuffled(random, nodes).slice(0, count)
     this.#later()
   }
@@ -73,7 +73,7 @@ export class VoterAdministrator {
 
   #later(): void {
     const random = randomOf(this.#options.seed, `change of voters ${++this.#count}`)
-    const ms = this.#isLast ? LAST_PAUSE_MS : below(random, MAX_PAUSE_MS)
+    const ms = this.#isLast ? LAST_PAUSE_MS : randomBelow(random, MAX_PAUSE_MS)
     this.#client.later(() => this.#act(random), ms)
   }
 
@@ -86,16 +86,17 @@ export class VoterAdministrator {
     const others = nodes.filter((id) => !voters.some(({ voterId }) => voterId === id))
     const wanted = others.filter((id) => !this.#isLast || this.#last.includes(id))
     const tooMany = voters.filter(({ voterId }) => !this.#isLast || !this.#last.includes(voterId))
-    const kind = below(random, 10)
-    if (lost.length > 0 && kind < 6) this.#remove(lost[below(random, lost.length)]!, random)
+    const kind = randomBelow(random, 10)
+    if (lost.length > 0 && kind < 6) this.#remove(lost[randomBelow(random, lost.length)]!, random)
     else if (wanted.length > 0 && (kind < 7 || this.#isLast)) {
-      this.#add(wanted[below(random, wanted.length)]!, random)
-    } else if (tooMany.length > 0) this.#remove(tooMany[below(random, tooMany.length)]!, random)
+      this.#add(wanted[randomBelow(random, wanted.length)]!, random)
+    } else if (tooMany.length > 0)
+      this.#remove(tooMany[randomBelow(random, tooMany.length)]!, random)
   }
 
   #add(id: number, random: Random): void {
     const { endpoints, ...voter } = this.#options.voting.voter(id)
-    const ackWhenCommitted = below(random, 3) > 0
+    const ackWhenCommitted = randomBelow(random, 3) > 0
     const draft = (version: number) => ({
       clusterId: null,
       timeoutMs: TIMEOUT_MS,
@@ -137,7 +138,7 @@ export class VoterAdministrator {
     const draft = () => ({ clusterId: null, voterId, voterDirectoryId })
     const call = { api: RemoveRaftVoter, draft }
     // Occasionally send the request twice.
-    let open = below(random, 5) === 0 ? 2 : 1
+    let open = randomBelow(random, 5) === 0 ? 2 : 1
     for (let i = open; i > 0; i--) {
       this.#client.call(this.#client.anyNode(), call, (response) => {
         const isForNow = response?.errorMessage?.startsWith(FOR_NOW) === true

@@ -15,7 +15,7 @@
 //
 // Topics with flush.messages=1 sync records before acknowledging them, so any power loss may
 // discard their unsynced records.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { Cluster } from '../cluster.ts'
@@ -125,7 +125,8 @@ export class Faults {
     const { clock } = this.#options.cluster
     const random = this.#nextRandom()
     // Faults usually occur one at a time, but sometimes overlap.
-    const waitMs = below(random, 3) === 0 ? below(random, 500) : below(random, 9000)
+    const waitMs =
+      randomBelow(random, 3) === 0 ? randomBelow(random, 500) : randomBelow(random, 9000)
     clock.at(clock.monotonic() + waitMs, () => {
       if (this.#isOver) return
       this.#random = random
@@ -170,19 +171,20 @@ export class Faults {
     const { cluster, nodes } = this.#options
     const random = this.#random
     const { secondDirectory } = this.#options
-    if (secondDirectory !== undefined && below(random, 4) === 0) {
-      return this.#breakDirectory(nodes[below(random, nodes.length)]!, secondDirectory)
+    if (secondDirectory !== undefined && randomBelow(random, 4) === 0) {
+      return this.#breakDirectory(nodes[randomBelow(random, nodes.length)]!, secondDirectory)
     }
-    const played = below(random, 12)
+    const played = randomBelow(random, 12)
     if (this.#isCalm() && played < 3) {
       const pair = played > 0 ? findPair(cluster, random) : undefined
       if (pair !== undefined) return this.#loseDirectory(pair)
       const place = findReplacementTarget(cluster, random, nodes)
       if (place !== undefined) return this.#replaceDisk(place)
     }
-    const node = nodes[below(random, nodes.length)]!
-    const other = nodes[(nodes.indexOf(node) + 1 + below(random, nodes.length - 1)) % nodes.length]!
-    const kind = below(random, 21)
+    const node = nodes[randomBelow(random, nodes.length)]!
+    const other =
+      nodes[(nodes.indexOf(node) + 1 + randomBelow(random, nodes.length - 1)) % nodes.length]!
+    const kind = randomBelow(random, 21)
     if (kind < 4) this.#outages.kill(node, random)
     else if (kind < 7) this.#losePower(node)
     else if (kind < 10) this.#outages.pause(node, random)
@@ -219,7 +221,7 @@ export class Faults {
     if (isCalm) this.#recordDataLoss(node)
     const choices = new Map<string, Survival>()
     const choose = (key: string): Survival => {
-      const chosen = choices.get(key) ?? SURVIVALS[below(random, SURVIVALS.length)]!
+      const chosen = choices.get(key) ?? SURVIVALS[randomBelow(random, SURVIVALS.length)]!
       choices.set(key, chosen)
       return chosen
     }
@@ -231,7 +233,7 @@ export class Faults {
       // in the log, as in Apache Kafka.
       return isCalm || this.#isSynced(partition) ? choose(partition ?? '') : 'written'
     })
-    const isReplaced = isCalm && below(random, 3) === 0
+    const isReplaced = isCalm && randomBelow(random, 3) === 0
     if (isReplaced) this.#emptyDisk(node)
     const unsynced = isCalm ? 'unsynced records and metadata' : 'unsynced metadata'
     const lost = isReplaced ? 'its data disk' : unsynced
@@ -291,7 +293,7 @@ export class Faults {
       }
       // Wait until all replicas are available before an unclean election, because an empty replica
       // should be the last choice.
-      if (isServing && !isLed && nodes.every((id) => this.#isWhole(id))) {
+      if (isServing && !isLed && nodes.every((id) => this.#isHealthy(id))) {
         for (const id of nodes) this.#hit.add(id)
         electAny()
         clock.at(clock.monotonic() + RESCUE_MS, () => {
@@ -306,7 +308,7 @@ export class Faults {
    * Returns whether the node has no active fault and the controller sees all its log directories
    * online.
    */
-  #isWhole(id: number): boolean {
+  #isHealthy(id: number): boolean {
     const { cluster, secondDirectory } = this.#options
     const directories = cluster.metadata?.brokers.get(id)?.directories.length
     return !this.#hit.has(id) && (secondDirectory === undefined || directories === 2)
@@ -317,8 +319,8 @@ export class Faults {
     const random = this.#random
     const { topic, index, leader, controller, replica } = place
     const partition = `${topic}-${index}`
-    const told = `node ${leader} asks controller ${controller} to add it to the ISR of ${partition}`
-    note(`node ${replica} gets a new disk while ${told}`)
+    const description = `node ${leader} asks controller ${controller} to add it to the ISR of ${partition}`
+    note(`node ${replica} gets a new disk while ${description}`)
     const boot = (node: number): void => this.#outages.start(node)
     const emptyDisk = (node: number): void => this.#emptyDisk(node)
     const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
@@ -396,8 +398,8 @@ export class Faults {
         `${path}/`.startsWith(`${directory}/`) ? { kind: 'fail', code: 'EIO' } : undefined,
       )
     }
-    const ms = 500 + below(this.#random, 12_000)
-    const restartMs = below(this.#random, 2 * ms)
+    const ms = 500 + randomBelow(this.#random, 12_000)
+    const restartMs = randomBelow(this.#random, 2 * ms)
     let isOver = false
     breakIt()
     clock.at(clock.monotonic() + restartMs, () => {
@@ -423,19 +425,19 @@ export class Faults {
     if (found === undefined || !this.#outages.hits(node)) return
     const { files } = found
     found.wellSince = Infinity
-    let left = below(random, 20)
+    let left = randomBelow(random, 20)
     let isDone = false
     files.decide(({ kind, path }) => {
       if (isDone || (kind !== 'write' && kind !== 'sync') || left-- > 0) return undefined
       isDone = true
       // A broker learns that a sync has failed only when the slow disk responds.
-      const toldAt = cluster.clock.monotonic() + (kind === 'sync' ? cluster.syncMs(node) : 0)
-      const tell = (): void => {
+      const reportedAt = cluster.clock.monotonic() + (kind === 'sync' ? cluster.syncMs(node) : 0)
+      const report = (): void => {
         if (cluster.node(node) === found) diskFailed(node, path)
       }
       // Schedule twice, to run after the disk's response, which is due at the same time but is not
       // queued yet.
-      cluster.clock.at(toldAt, () => cluster.clock.at(toldAt, tell))
+      cluster.clock.at(reportedAt, () => cluster.clock.at(reportedAt, report))
       return { kind: 'fail', code: 'EIO' }
     })
     this.#outages.until(

@@ -3,7 +3,7 @@
 // restarts, and the second restarts with an empty disk and therefore a new directory id. The second
 // must not become leader, because the first would then truncate its whole log. Writes are suspended
 // during the fault, so the first broker has all the records.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
 export interface ReplicaPair {
@@ -20,7 +20,7 @@ export function findPair(cluster: Cluster, random: Random): ReplicaPair | undefi
   const pairs = [...(cluster.metadata?.topicsById.values() ?? [])].flatMap(({ name, partitions }) =>
     partitions.flatMap(({ index, leader, replicas, isr }) => {
       const last = replicas.find((id) => id !== leader)
-      const held = cluster.node(leader)?.parts?.partitions.held(name, index)
+      const held = cluster.node(leader)?.parts?.partitions.localReplica(name, index)
       const isPair = replicas.length === 2 && isr.length === 2 && last !== undefined
       if (!isPair || (held?.highWatermark ?? 0) === 0) return []
       const partition = `${name}-${index}`
@@ -30,7 +30,7 @@ export function findPair(cluster: Cluster, random: Random): ReplicaPair | undefi
       ]
     }),
   )
-  return pairs[below(random, pairs.length)]
+  return pairs[randomBelow(random, pairs.length)]
 }
 
 /**

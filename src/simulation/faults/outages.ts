@@ -1,7 +1,7 @@
 // Faults that lose no data: killed, paused or stopped processes, and delayed or cut links. Each
 // fault ends automatically after a while. The caller decides when a fault starts and provides the
 // random number generator.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
 export interface OutagesOptions {
@@ -71,7 +71,7 @@ export class Outages {
   /** Cuts the links, randomly in one direction or in both. Either end of a link may be a client. */
   cut(links: readonly (readonly [number, number])[], random: Random): void {
     const { wires } = this.#options.cluster
-    const isOneWay = below(random, 2) === 0
+    const isOneWay = randomBelow(random, 2) === 0
     const ways = isOneWay ? links : links.flatMap(([a, b]) => [[a, b] as const, [b, a] as const])
     const isCut = ways.some(([from, to]) => wires.isCut(from, to))
     if (isCut) return
@@ -87,7 +87,7 @@ export class Outages {
    */
   isolate(node: number, random: Random): void {
     const others = this.#options.nodes.filter((id) => id !== node)
-    const isIn = below(random, 2) === 0
+    const isIn = randomBelow(random, 2) === 0
     this.cut(
       others.map((id) => (isIn ? ([id, node] as const) : ([node, id] as const))),
       random,
@@ -96,7 +96,7 @@ export class Outages {
 
   delay(node: number, random: Random): void {
     const { wires } = this.#options.cluster
-    const maxMs = 10 + below(random, 400)
+    const maxMs = 10 + randomBelow(random, 400)
     const before = wires.delayMs
     const seed = random.uint32()
     // Each direction has its own generator, so that an extra message does not change the delays on
@@ -106,7 +106,7 @@ export class Outages {
       const link = `${from}>${to}`
       const ofLink = links.get(link) ?? randomOf(seed, link)
       links.set(link, ofLink)
-      return below(ofLink, maxMs)
+      return randomBelow(ofLink, maxMs)
     }
     wires.delayMs = (from, to) => (from === node || to === node ? late(from, to) : before(from, to))
     this.until(
@@ -175,5 +175,5 @@ export class Outages {
 
 /** Returns a random duration below the maximum, biased towards short durations. */
 export function durationOf(random: Random, maxMs: number): number {
-  return below(random, 2) === 0 ? below(random, maxMs / 10) : below(random, maxMs)
+  return randomBelow(random, 2) === 0 ? randomBelow(random, maxMs / 10) : randomBelow(random, maxMs)
 }

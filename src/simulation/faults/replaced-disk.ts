@@ -2,7 +2,7 @@
 // catches up, and its leader asks the controller to add it to the ISR. Before that request arrives,
 // the replica's broker is killed and restarts with an empty disk. It must not join the ISR on the
 // basis of data that its previous process had.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import type { Cluster } from '../cluster.ts'
 
 /**
@@ -35,7 +35,7 @@ export function findReplacementTarget(
         .map((replica) => ({ topic, index, leader, controller, replica })),
     )
   })
-  return places[below(random, places.length)]
+  return places[randomBelow(random, places.length)]
 }
 
 /**
@@ -63,7 +63,7 @@ export function* replaceDisk(
   const isServing = (id: number, formerEpoch: number): boolean =>
     epochAt(id) > formerEpoch &&
     partsOf(id)?.metadata.image().brokers.get(replica)?.fenced === false
-  const endOf = (id: number) => partsOf(id)?.partitions.held(topic, index)?.log.logEndOffset
+  const endOf = (id: number) => partsOf(id)?.partitions.localReplica(topic, index)?.log.logEndOffset
   const after = (ms: number): (() => boolean) => {
     const until = clock.monotonic() + ms
     return () => clock.monotonic() >= until
@@ -79,7 +79,7 @@ export function* replaceDisk(
     cut(cluster, leader, controller)
     restore(cluster, leader, replica)
     yield () => endOf(replica) === endOf(leader)
-    yield after(below(random, 50))
+    yield after(randomBelow(random, 50))
     const second = epochAt(controller)
     cut(cluster, leader, replica)
     cluster.killNow(replica)
@@ -87,7 +87,7 @@ export function* replaceDisk(
     boot(replica)
     yield () => isServing(controller, second)
     restore(cluster, leader, controller)
-    yield after(below(random, 3000))
+    yield after(randomBelow(random, 3000))
   } finally {
     restore(cluster, leader, controller)
     restore(cluster, leader, replica)

@@ -4,7 +4,7 @@
 // - "groups progress": after a change of members, the group reads every record or runs every task.
 // As in Apache Kafka, a client may wait for a broker that has lost the controller, and a
 // transaction may wait if its coordinator is cut off from a partition's leader.
-import { below, randomOf } from '../../../base/random.ts'
+import { randomBelow, randomOf } from '../../../base/random.ts'
 import { checkTransactions, committedValues, storedRecords } from '../checks/log-check.ts'
 import { logOf } from '../checks/replicas.ts'
 import { SimulatedTransactor } from '../clients/transactor.ts'
@@ -27,7 +27,7 @@ export class Applications {
     const random = randomOf(seed, 'transactions')
     const shared = { partitions: PARTITIONS, note: (line: string) => stage.note(line) }
     const broken = (what: string): void => stage.fail('safety', what)
-    const raisesEpochs = below(random, 4) > 0
+    const raisesEpochs = randomBelow(random, 4) > 0
     this.#stage = stage
     this.#type = type
     this.#transactor = new SimulatedTransactor(stage.client(TOPIC), {
@@ -55,7 +55,7 @@ export class Applications {
     this.group.finish()
     const leaders = cluster.metadata!.topicsByName.get(TOPIC)!.partitions.map((one) => one.leader)
     const isOpen = (id: number, index: number): boolean => {
-      const partition = cluster.node(id)!.parts!.partitions.held(TOPIC, index)!
+      const partition = cluster.node(id)!.parts!.partitions.localReplica(TOPIC, index)!
       return partition.lastStableOffset < partition.log.logEndOffset
     }
     const hasCommitted = await this.#expect('transactions progress', () =>

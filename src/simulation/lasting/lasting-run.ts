@@ -1,7 +1,7 @@
 // A simulation run whose faults never end (`npm run sim -- --lasting`). The other runs check that a
 // cluster recovers after a fault. This one checks that it keeps working, or logs why it cannot. The
 // seed selects three or five nodes, a type of group, and sometimes a second fault.
-import { below, type Random, randomOf, shuffled } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf, shuffled } from '../../../base/random.ts'
 import { describeNodes } from '../checks/replicas.ts'
 import { SafetyChecker } from '../checks/safety-checker.ts'
 import { Preparation } from '../preparation.ts'
@@ -23,22 +23,22 @@ export async function playLastingRun(
   scene = lastingScenes[seed % lastingScenes.length]!,
 ): Promise<ShortOutcome> {
   const random = randomOf(seed, 'lasting run')
-  const size = below(random, 3) === 0 ? 5 : 3
+  const size = randomBelow(random, 3) === 0 ? 5 : 3
   // Most runs use less than the default of replica.lag.time.max.ms, which makes them shorter.
-  const lagMaxMs = below(random, 8) === 0 || scene.isLong === true ? 30_000 : 12_000
-  const type = GROUP_TYPES[below(random, GROUP_TYPES.length)]!
+  const lagMaxMs = randomBelow(random, 8) === 0 || scene.isLong === true ? 30_000 : 12_000
+  const type = GROUP_TYPES[randomBelow(random, GROUP_TYPES.length)]!
   const stage = new Stage(seed, size, lagMaxMs)
   stage.note(`${size} nodes, a ${type} group, replica.lag.time.max.ms=${lagMaxMs}`)
   let cause: unknown
   try {
     const applications = await prepare(stage, type)
-    await stage.pass(3000 + below(random, 4000))
+    await stage.pass(3000 + randomBelow(random, 4000))
     applications.act()
-    await stage.pass(below(random, 100))
+    await stage.pass(randomBelow(random, 100))
     await play(stage, scene, random)
-    if (below(random, 4) < (size === 5 ? 3 : 1)) {
-      await stage.pass(below(random, 2) * below(random, BROKER_SESSION_MS))
-      await play(stage, simpleFaults[below(random, simpleFaults.length)]!, random)
+    if (randomBelow(random, 4) < (size === 5 ? 3 : 1)) {
+      await stage.pass(randomBelow(random, 2) * randomBelow(random, BROKER_SESSION_MS))
+      await play(stage, simpleFaults[randomBelow(random, simpleFaults.length)]!, random)
     }
     const settleMs = BROKER_SESSION_MS + 1.5 * lagMaxMs + ELECTIONS_MS
     stage.settledAt = stage.now + settleMs

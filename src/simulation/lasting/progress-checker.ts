@@ -68,7 +68,7 @@ export class ProgressChecker {
       return
     }
     const endOf = (id: number): number =>
-      stage.cluster.node(id)?.parts?.partitions.held(topic, index)?.log.logEndOffset ?? -1
+      stage.cluster.node(id)?.parts?.partitions.localReplica(topic, index)?.log.logEndOffset ?? -1
     for (const id of replicas.filter((one) => !stage.slow.has(one))) {
       const [isLinked, isInSync] = [stage.areLinked(id, leader), isr.includes(id)]
       if (!serving.includes(id)) {

@@ -1,6 +1,6 @@
 // The scenes of runs with lasting faults. Each leaves a fault or a change that is never undone.
 // Consecutive seeds cycle through them.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import { BROKER_SESSION_MS, type Stage } from './stage.ts'
 import { createTopic, deleteRecords, fill, probeWrites, reassign, requestTopic } from './topics.ts'
 
@@ -27,7 +27,10 @@ export const simpleFaults: readonly LastingScene[] = [
   { name: 'paused', play: ({ cluster }, [a]) => cluster.pause(a) },
   { name: 'killed', play: ({ cluster }, [a]) => cluster.killNow(a) },
   { name: 'stopped', play: ({ cluster }, [a]) => cluster.stopLater(a) },
-  { name: 'slow-node', play: (stage, [a], random) => slowDown(stage, a, 50 + below(random, 300)) },
+  {
+    name: 'slow-node',
+    play: (stage, [a], random) => slowDown(stage, a, 50 + randomBelow(random, 300)),
+  },
 ]
 
 export const lastingScenes: readonly LastingScene[] = [
@@ -82,7 +85,7 @@ async function backlog(stage: Stage, [a, b]: Trio): Promise<void> {
 async function newTopics(stage: Stage, [a, b, c]: Trio, random: Random): Promise<void> {
   // This is the latency of the lab, at which the cluster has no trouble keeping up.
   stage.setLatency(70)
-  const pauseMs = 100 + below(random, 400)
+  const pauseMs = 100 + randomBelow(random, 400)
   for (let i = 0; i < 30; i++) {
     requestTopic(stage, `new-${i}`, [[a, b, c]])
     await stage.pass(pauseMs)
@@ -91,9 +94,9 @@ async function newTopics(stage: Stage, [a, b, c]: Trio, random: Random): Promise
 
 async function shortPauses(stage: Stage, [a, b]: Trio, random: Random): Promise<void> {
   // The first pause replaces the controller, as is usual in a cluster that has run for a while.
-  for (const ids of [[stage.controller], below(random, 2) === 0 ? [a] : [a, b]]) {
+  for (const ids of [[stage.controller], randomBelow(random, 2) === 0 ? [a] : [a, b]]) {
     for (const id of ids) stage.cluster.pause(id)
-    await stage.pass(2500 + below(random, 3000))
+    await stage.pass(2500 + randomBelow(random, 3000))
     for (const id of ids) stage.cluster.resume(id)
     await stage.pass(BROKER_SESSION_MS)
   }
@@ -104,7 +107,7 @@ async function rollingRestart(stage: Stage, nodes: Trio, random: Random): Promis
     stage.cluster.stopLater(id)
     await stage.until(`node ${id} to stop`, () => stage.cluster.hasStopped(id))
     await start(stage, id)
-    await stage.pass(below(random, 5000))
+    await stage.pass(randomBelow(random, 5000))
   }
 }
 
@@ -126,7 +129,7 @@ async function snapshot(stage: Stage, [a, b, c]: Trio): Promise<void> {
 /** A coordinator loses all followers, but still reaches the controller if that is possible. */
 async function belowMinIsr(stage: Stage, _nodes: Trio, random: Random): Promise<void> {
   const { cluster } = stage
-  const topic = below(random, 2) === 0 ? '__consumer_offsets' : '__transaction_state'
+  const topic = randomBelow(random, 2) === 0 ? '__consumer_offsets' : '__transaction_state'
   const { leader, replicas } = cluster.partition(topic)!
   for (const id of replicas.filter((one) => one !== leader)) {
     cluster.stopLater(id)
@@ -137,7 +140,7 @@ async function belowMinIsr(stage: Stage, _nodes: Trio, random: Random): Promise<
 /** Records are deleted up to the middle of a batch while the former leader is down. */
 async function deletedRecords(stage: Stage, [a, b, c]: Trio, random: Random): Promise<void> {
   const { wires } = stage.cluster
-  const hasDiverged = below(random, 2) === 0
+  const hasDiverged = randomBelow(random, 2) === 0
   await createTopic(stage, 'trimmed', [[a, b, c]])
   await stage.finish('the records', fill(stage, 'trimmed', 1, { records: hasDiverged ? 1 : 20 }))
   for (const id of [b, c]) wires.cut(a, id)
@@ -145,7 +148,7 @@ async function deletedRecords(stage: Stage, [a, b, c]: Trio, random: Random): Pr
   await kill(stage, a)
   for (const id of [b, c]) wires.restore(a, id)
   if (hasDiverged) await stage.finish('the batch', fill(stage, 'trimmed', 1, { records: 20 }))
-  await deleteRecords(stage, 'trimmed', 2 + below(random, 9))
+  await deleteRecords(stage, 'trimmed', 2 + randomBelow(random, 9))
   // A slow follower reports its position long before it learns the leader's log start offset.
   if (!hasDiverged) slowDown(stage, a, b === stage.controller ? 200 : 1000, b)
   await start(stage, a)

@@ -1,7 +1,7 @@
 // The cluster of a run with lasting faults, and what the run's scenes, probes and rules share: the
 // passing of time, the health of nodes and links, and the violations found so far.
 import { reportsBug } from '../../../base/assert.ts'
-import { below, randomOf } from '../../../base/random.ts'
+import { randomBelow, randomOf } from '../../../base/random.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { clientPort, Cluster, controllerPort } from '../cluster.ts'
@@ -66,13 +66,13 @@ export class Stage {
       'inter.broker.listener.name=INNER',
       'listener.security.protocol.map=PLAINTEXT:PLAINTEXT,INNER:PLAINTEXT,CONTROLLER:PLAINTEXT',
     ]
-    const said = (line: string): void => {
+    const onLogLine = (line: string): void => {
       this.note(line)
       if (reportsBug(line) || /^node \d+ fails: /.test(line)) this.fail('safety', line)
     }
     const setOf = (id: number): string[] => [this.#listenersOf(id)]
-    this.cluster = new Cluster({ nodes: size, seed, set, setOf, said })
-    this.setLatency(1 + below(random, 10))
+    this.cluster = new Cluster({ nodes: size, seed, set, setOf, onLogLine })
+    this.setLatency(1 + randomBelow(random, 10))
   }
 
   get now(): number {

@@ -76,7 +76,8 @@ export async function deleteRecords(stage: Stage, name: string, offset: number):
   if (errorCode !== errors.NONE) throw new Error(`DeleteRecords failed: ${errorName(errorCode)}`)
   const check = (): void => {
     for (const id of cluster.partition(name)!.isr) {
-      const start = cluster.node(id)?.parts?.partitions.held(name, 0)?.log.logStartOffset ?? offset
+      const start =
+        cluster.node(id)?.parts?.partitions.localReplica(name, 0)?.log.logStartOffset ?? offset
       if (start >= offset) continue
       stage.fail('stays deleted', `${name}-0: in-sync replica ${id} still starts at ${start}`)
     }

@@ -3,7 +3,7 @@
 // Static members return with either protocol, and the topic gains partitions. No partition may have
 // two owners, and no member may be removed before its session expires, except by ghost eviction.
 // After the faults end, each partition must have a live owner.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import type { TopicImage } from '../../broker/controller/image.ts'
@@ -42,12 +42,12 @@ export const mixedGroup: Scene = {
     return [
       `samsa.profile=${evictsGhosts(seed, size) ? 'development' : 'kafka'}`,
       policyOf(random),
-      `group.consumer.assignors=${below(random, 2) === 0 ? 'uniform' : 'range'}`,
+      `group.consumer.assignors=${randomBelow(random, 2) === 0 ? 'uniform' : 'range'}`,
     ]
   },
   // In some runs, each node start gets its own policy, so the policy changes with the coordinator.
   settingsOfStart(seed, start) {
-    const changes = below(randomOf(seed, 'changes of the policy'), 4) === 0
+    const changes = randomBelow(randomOf(seed, 'changes of the policy'), 4) === 0
     return changes ? [policyOf(randomOf(seed, `policy of start ${start}`))] : []
   },
   async cast(stage) {
@@ -57,7 +57,7 @@ export const mixedGroup: Scene = {
 }
 
 function policyOf(random: Random): string {
-  return `group.consumer.migration.policy=${POLICIES[below(random, POLICIES.length)]}`
+  return `group.consumer.migration.policy=${POLICIES[randomBelow(random, POLICIES.length)]}`
 }
 
 /**
@@ -65,7 +65,7 @@ function policyOf(random: Random): string {
  * single broker.
  */
 function evictsGhosts(seed: number, size: number): boolean {
-  return size === 1 && below(randomOf(seed, 'profile'), 2) === 0
+  return size === 1 && randomBelow(randomOf(seed, 'profile'), 2) === 0
 }
 
 interface Present {
@@ -99,16 +99,16 @@ class MixedGroup implements SceneWorkload {
     this.#stage = stage
     this.#random = randomOf(stage.seed, 'mixed group')
     this.#administrator = new SimulatedClient(stage.cluster, ADMINISTRATOR, TOPIC, stage.nodes)
-    this.#statics = below(this.#random, 4)
-    this.#rarity = 2 + below(this.#random, 3)
+    this.#statics = randomBelow(this.#random, 4)
+    this.#rarity = 2 + randomBelow(this.#random, 3)
     this.#come()
   }
 
   act(): void {
     const random = this.#random
     const present = this.#present
-    const kind = below(random, 16)
-    const chosen = present[below(random, present.length)]
+    const kind = randomBelow(random, 16)
+    const chosen = present[randomBelow(random, present.length)]
     if (chosen === undefined || (kind < 6 && present.length < MAX_MEMBERS)) this.#come()
     else if (kind < 9 && this.#isMixed()) this.#rollBack()
     else if (kind < 10) this.#go(chosen)
@@ -128,7 +128,7 @@ class MixedGroup implements SceneWorkload {
 
   missing(): string | undefined {
     const now = this.#stage.cluster.clock.monotonic()
-    const seats = this.#present.map(({ member }) => member.seat)
+    const seats = this.#present.map(({ member }) => member.session)
     const read = seats.flatMap(({ owned, ownsUntil }) => (ownsUntil > now ? owned : []))
     const unread = this.#topic().partitions.find(({ index }) => !read.includes(index))
     return unread === undefined ? undefined : `no live member owns ${TOPIC}-${unread.index}`
@@ -138,23 +138,23 @@ class MixedGroup implements SceneWorkload {
     const { cluster, nodes, note } = this.#stage
     const random = this.#random
     const id = FIRST_MEMBER + this.#seats.size
-    const classic = below(random, 3) === 0 ? 'eager' : 'cooperative'
-    const kind = below(random, this.#rarity) === 0 ? 'consumer' : classic
+    const classic = randomBelow(random, 3) === 0 ? 'eager' : 'cooperative'
+    const kind = randomBelow(random, this.#rarity) === 0 ? 'consumer' : classic
     const name = `${kind} ${id}`
     const process = startClient(cluster, { id, name, nodes })
-    const seat = this.#seat(name, process)
+    const session = this.#createSession(name, process)
     const revokeMs = durationOf(random, HEARTBEAT_MS)
     const common = { groupId: GROUP, topic: TOPIC, instanceId, revokeMs }
     const partitionCount = (): number => this.#topic().partitions.length
     note(`${name} joins${instanceId === null ? '' : ` as ${instanceId}`}`)
     const member =
       kind === 'consumer'
-        ? new ConsumerMember(seat, {
+        ? new ConsumerMember(session, {
             ...common,
             topicId: this.#topic().id,
             memberId: randomUuid(random),
           })
-        : new ClassicMember(seat, { ...common, isEager: kind === 'eager', partitionCount })
+        : new ClassicMember(session, { ...common, isEager: kind === 'eager', partitionCount })
     this.#present.push({ name, instanceId, member, process })
   }
 
@@ -163,14 +163,14 @@ class MixedGroup implements SceneWorkload {
    * may have used the same id.
    */
   #instanceId(): string | null {
-    if (below(this.#random, 4) >= this.#statics) return null
+    if (randomBelow(this.#random, 4) >= this.#statics) return null
     const names = Array.from({ length: MAX_MEMBERS }, (_, i) => `instance-${i}`)
     return names.find((name) => this.#present.every(({ instanceId }) => instanceId !== name))!
   }
 
-  #seat(name: string, { client }: ClientProcess): MemberSession {
+  #createSession(name: string, { client }: ClientProcess): MemberSession {
     const { cluster, nodes, seed, note, broken } = this.#stage
-    const seat: MemberSession = new MemberSession({
+    const session: MemberSession = new MemberSession({
       name,
       client,
       groupId: GROUP,
@@ -181,25 +181,25 @@ class MixedGroup implements SceneWorkload {
         // After a session renewal, check all partitions again, because other members may have
         // received them in the meantime.
         this.#ownership.change(name, [], now)
-        if (seat.ownsUntil <= now) return
-        const places = seat.owned.map((partition) => `${TOPIC}-${partition}`)
+        if (session.ownsUntil <= now) return
+        const places = session.owned.map((partition) => `${TOPIC}-${partition}`)
         const violation = this.#ownership.change(name, places, now)
         if (violation !== undefined) broken(violation)
       },
       note,
       broken,
     })
-    this.#seats.set(name, seat)
-    return seat
+    this.#seats.set(name, session)
+    return session
   }
 
   #go(gone: Present): void {
     const { name, member, process } = gone
-    const crashes = below(this.#random, 2) === 0
+    const crashes = randomBelow(this.#random, 2) === 0
     this.#present.splice(this.#present.indexOf(gone), 1)
     this.#stage.note(`${name} ${crashes ? 'crashes' : 'leaves'}`)
     if (!crashes) return void member.leave()
-    member.seat.vacate()
+    member.session.vacate()
     process.kill()
   }
 
@@ -222,12 +222,12 @@ class MixedGroup implements SceneWorkload {
 
   #reconnect({ name, member }: Present): void {
     this.#stage.note(`${name} reconnects`)
-    member.seat.reconnect()
+    member.session.reconnect()
   }
 
   #cutOff({ process }: Present): void {
     const { nodes, outages } = this.#stage
-    const isOut = below(this.#random, 2) === 0
+    const isOut = randomBelow(this.#random, 2) === 0
     const links = nodes.map((id) =>
       isOut ? ([process.id, id] as const) : ([id, process.id] as const),
     )

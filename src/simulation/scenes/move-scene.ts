@@ -2,7 +2,7 @@
 // cleaner runs. Keys are written and deleted, and transactions are committed and aborted. At the
 // end, every key must have its last value, no deleted key may reappear, and no aborted record may
 // be visible.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-dirs.ts'
 import { type BatchFields, buildBatch } from '../../../protocol/records/builder.ts'
 import { codecs, START_TIME } from '../clients/batches.ts'
@@ -32,7 +32,7 @@ export const moveScene: Scene = {
   // tombstones too, as it does in Apache Kafka.
   sizes: [1],
   settings(seed) {
-    const bytesPerSecond = 300 + below(randomOf(seed, 'throttle'), 1000)
+    const bytesPerSecond = 300 + randomBelow(randomOf(seed, 'throttle'), 1000)
     return [
       `log.dirs=${LOG_DIRECTORIES.join(',')}`,
       `replica.alter.log.dirs.io.max.bytes.per.second=${bytesPerSecond}`,
@@ -73,7 +73,7 @@ class Moves implements SceneWorkload {
     this.#transactor = new SimulatedTransactor(clientOf(TRANSACTOR), {
       random,
       partitions: 1,
-      raisesEpochs: below(random, 2) === 0,
+      raisesEpochs: randomBelow(random, 2) === 0,
       // A unique key keeps the record from being compacted away.
       batchOf: (value, fields) => keyedBatch(value, value, fields),
       note,
@@ -114,9 +114,9 @@ class Moves implements SceneWorkload {
   #move(): void {
     const { cluster, nodes, note } = this.#stage
     const node = nodes[0]!
-    const current = cluster.node(node)?.parts?.partitions.held(TOPIC, 0)?.log.directory
+    const current = cluster.node(node)?.parts?.partitions.localReplica(TOPIC, 0)?.log.directory
     if (current === undefined) return
-    const cancels = below(this.#random, 8) === 0
+    const cancels = randomBelow(this.#random, 8) === 0
     const path = LOG_DIRECTORIES.find((each) => current.startsWith(each) === cancels)!
     note(`a move of ${TOPIC}-0 to ${path} is requested`)
     const draft = () => ({ dirs: [{ path, topics: [{ name: TOPIC, partitions: [0] }] }] })
@@ -126,15 +126,17 @@ class Moves implements SceneWorkload {
   async #writeBurst(): Promise<void> {
     const random = this.#random
     this.#isWriting = true
-    for (let left = 1 + below(random, MAX_BURST); left > 0; left--) {
-      if (below(random, 4) === 0) this.#transactor.act()
-      const key = `key-${below(random, KEYS)}`
-      const value = below(random, 2) === 0 ? null : `value-${this.#sequence}`
+    for (let left = 1 + randomBelow(random, MAX_BURST); left > 0; left--) {
+      if (randomBelow(random, 4) === 0) this.#transactor.act()
+      const key = `key-${randomBelow(random, KEYS)}`
+      const value = randomBelow(random, 2) === 0 ? null : `value-${this.#sequence}`
       const fields = { producerId: WRITER, producerEpoch: 0, baseSequence: this.#sequence++ }
       const offset = await writeBatch(this.#writer, keyedBatch(key, value, fields))
       if (offset === undefined) this.#stage.broken(`sequence ${fields.baseSequence} was rejected`)
       this.#expected.set(key, value)
-      await new Promise<void>((resolve) => this.#writer.later(resolve, below(random, MAX_PAUSE_MS)))
+      await new Promise<void>((resolve) =>
+        this.#writer.later(resolve, randomBelow(random, MAX_PAUSE_MS)),
+      )
     }
     this.#isWriting = false
   }

@@ -1,7 +1,7 @@
 // A scene in which idempotent producers retry old batches, reuse sequence numbers for other records
 // and skip their first sequence numbers, while brokers restart and old segments are deleted. Every
 // acknowledged record that has not been deleted must be in the log at the acknowledged offset.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { batchOf } from '../clients/batches.ts'
 import { SimulatedClient } from '../clients/client.ts'
@@ -46,7 +46,7 @@ class Sequences implements SceneWorkload {
   }
 
   act(): void {
-    if (below(this.#random, 8) === 0) this.#deleteRecords()
+    if (randomBelow(this.#random, 8) === 0) this.#deleteRecords()
     for (const producer of this.#producers) producer.act()
   }
 
@@ -65,7 +65,8 @@ class Sequences implements SceneWorkload {
     const stored = new Map(
       storedIn(cluster, TOPIC, nodes)[0]!.map((one) => [one.offset, one.value]),
     )
-    const start = cluster.node(nodes[0]!)!.parts!.partitions.held(TOPIC, 0)!.log.logStartOffset
+    const start = cluster.node(nodes[0]!)!.parts!.partitions.localReplica(TOPIC, 0)!
+      .log.logStartOffset
     for (const [offset, value] of this.#acknowledged) {
       if (offset < start || stored.get(offset) === value) continue
       broken(`${value} was acknowledged at offset ${offset}, which holds ${stored.get(offset)}`)
@@ -122,20 +123,20 @@ class CarelessProducer {
     this.#acknowledged = acknowledged
     // Start as if the first batches were lost. A broker accepts any first sequence number from an
     // unknown producer.
-    this.#nextSequence = below(this.#random, 3)
+    this.#nextSequence = randomBelow(this.#random, 3)
   }
 
   act(): void {
     if (this.isBusy) return
     this.isBusy = true
-    const isCareless = this.#sent.size > 0 && below(this.#random, 2) === 0
+    const isCareless = this.#sent.size > 0 && randomBelow(this.#random, 2) === 0
     void (isCareless ? this.#goBack() : this.#writeBurst()).then(() => {
       this.isBusy = false
     })
   }
 
   async #writeBurst(): Promise<void> {
-    for (let left = 1 + below(this.#random, MAX_BURST); left > 0; left--) {
+    for (let left = 1 + randomBelow(this.#random, MAX_BURST); left > 0; left--) {
       const value = this.#newValue()
       const offset = await this.#send(value, this.#nextSequence)
       if (offset === undefined) return this.#bumpEpoch()
@@ -146,10 +147,11 @@ class CarelessProducer {
 
   /** Sends an earlier sequence number, with its old record or with a new one. */
   async #goBack(): Promise<void> {
-    const distance = 1 + below(this.#random, Math.min(this.#nextSequence, 2 * RETAINED_BATCHES))
+    const distance =
+      1 + randomBelow(this.#random, Math.min(this.#nextSequence, 2 * RETAINED_BATCHES))
     const sequence = this.#nextSequence - distance
     const original = this.#sent.get(sequence)
-    const old = below(this.#random, 3) === 0 ? original?.value : undefined
+    const old = randomBelow(this.#random, 3) === 0 ? original?.value : undefined
     const value = old ?? this.#newValue()
     const wasRetained = this.#isRetained(sequence)
     const offset = await this.#send(value, sequence)
@@ -164,13 +166,13 @@ class CarelessProducer {
     if (old !== undefined || !isExcused) this.#acknowledged(value, offset)
     // If the broker had forgotten the producer, it has appended the batch and now expects the
     // sequence number after it, so start a new epoch. Sometimes do that at random too.
-    if (below(this.#random, 4) === 0 || !isExcused) this.#bumpEpoch()
+    if (randomBelow(this.#random, 4) === 0 || !isExcused) this.#bumpEpoch()
   }
 
   #isRetained(sequence: number): boolean {
     const { cluster, nodes } = this.#stage
     return nodes.some((id) => {
-      const log = cluster.node(id)?.parts?.partitions.held(TOPIC, 0)?.log
+      const log = cluster.node(id)?.parts?.partitions.localReplica(TOPIC, 0)?.log
       const batches = log?.producers.get(this.#client.id)?.batches ?? []
       return batches.some(({ lastSequence }) => lastSequence === sequence)
     })

@@ -2,7 +2,7 @@
 // The share coordinator is sometimes unavailable for longer than partition leaders retry their
 // state writes, and a record lock may also outlast those retries. After the faults end, each record
 // must be accepted or archived, and that state must be persisted.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import type { StoredRecord } from '../checks/log-check.ts'
 import { SimulatedProducer } from '../clients/producer.ts'
@@ -32,7 +32,7 @@ export const shareScene: Scene = {
   sizes: [1, 1, 1, 3],
   settings(seed) {
     // With a single replica, no other node can take over from the coordinator.
-    const isAlone = below(randomOf(seed, 'settings of the share scene'), 2) === 0
+    const isAlone = randomBelow(randomOf(seed, 'settings of the share scene'), 2) === 0
     const states = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
     return [
       `group.share.record.lock.duration.ms=${rulesOf(seed).lockMs}`,
@@ -49,9 +49,9 @@ export const shareScene: Scene = {
 function rulesOf(seed: number): ShareRules {
   const random = randomOf(seed, 'long locks')
   const rules = shareRulesOf(seed)
-  return below(random, 2) === 0
+  return randomBelow(random, 2) === 0
     ? rules
-    : { ...rules, lockMs: LONG_LOCK_MS + below(random, SPREAD_MS) }
+    : { ...rules, lockMs: LONG_LOCK_MS + randomBelow(random, SPREAD_MS) }
 }
 
 class Sharers implements SceneWorkload {
@@ -86,19 +86,19 @@ class Sharers implements SceneWorkload {
 
   act(): void {
     const random = this.#random
-    const kind = below(random, 12)
+    const kind = randomBelow(random, 12)
     this.#stored = undefined
     this.#group.linger()
     if (kind < 3) return this.#group.act()
     if (kind < 4) this.#takeCoordinatorAway()
-    for (let left = 1 + below(random, MAX_BATCHES); left > 0; left--) this.#producer.produce()
+    for (let left = 1 + randomBelow(random, MAX_BATCHES); left > 0; left--) this.#producer.produce()
   }
 
   needed(): number | undefined {
     const random = this.#random
     const { cluster } = this.#stage
-    if (below(random, 2) === 0) return leaderOf(cluster, STATES)
-    return leaderOf(cluster, TOPIC, below(random, PARTITIONS))
+    if (randomBelow(random, 2) === 0) return leaderOf(cluster, STATES)
+    return leaderOf(cluster, TOPIC, randomBelow(random, PARTITIONS))
   }
 
   calm(): void {
@@ -122,8 +122,8 @@ class Sharers implements SceneWorkload {
     const id = leaderOf(cluster, STATES)
     const node = id === undefined ? undefined : cluster.node(id)
     if (this.#isAway || id === undefined || node === undefined || !outages.hits(id)) return
-    const isKilled = nodes.length > 1 && below(this.#random, 2) === 0
-    const ms = MIN_OUTAGE_MS + below(this.#random, SPREAD_MS)
+    const isKilled = nodes.length > 1 && randomBelow(this.#random, 2) === 0
+    const ms = MIN_OUTAGE_MS + randomBelow(this.#random, SPREAD_MS)
     note(`node ${id} ${isKilled ? 'is killed' : `has no disk space for ${STATES}`} for ${ms} ms`)
     this.#isAway = true
     if (isKilled) cluster.killNow(id)

@@ -2,7 +2,7 @@
 // transactional producer abandons writes and continues with the next epoch. After the faults end,
 // it must commit again, no transaction may stay open, and each transaction must be in all
 // partitions or in none.
-import { below, type Random, randomOf } from '../../../base/random.ts'
+import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { checkTransactions, committedValues } from '../checks/log-check.ts'
 import { areReplicasInSync, leaderOf, storedIn } from '../checks/replicas.ts'
@@ -19,7 +19,7 @@ export const transactionScene: Scene = {
   sizes: [3],
   settings(seed) {
     // With a single replica, the coordinator does not wait for followers while a link is cut.
-    const isAlone = below(randomOf(seed, 'settings of transactions'), 2) === 0
+    const isAlone = randomBelow(randomOf(seed, 'settings of transactions'), 2) === 0
     const log = isAlone ? ['replication.factor=1', 'min.isr=1'] : []
     return log.map((setting) => `transaction.state.log.${setting}`)
   },
@@ -40,7 +40,7 @@ class Transactions implements SceneWorkload {
     const { cluster, nodes, seed, note } = stage
     const random = randomOf(seed, 'transactions')
     const client = new SimulatedClient(cluster, PRODUCER, TOPIC, nodes)
-    const raisesEpochs = below(random, 4) > 0
+    const raisesEpochs = randomBelow(random, 4) > 0
     const options = { random, partitions: PARTITIONS, raisesEpochs, note }
     this.#stage = stage
     this.#random = randomOf(seed, 'ways to the coordinator')
@@ -48,7 +48,7 @@ class Transactions implements SceneWorkload {
   }
 
   act(): void {
-    if (!this.#isCut && below(this.#random, 4) === 0) this.#cutLeaderOff()
+    if (!this.#isCut && randomBelow(this.#random, 4) === 0) this.#cutLeaderOff()
     this.#transactor.act()
   }
 
@@ -77,10 +77,10 @@ class Transactions implements SceneWorkload {
   #cutLeaderOff(): void {
     const { cluster, note } = this.#stage
     const random = this.#random
-    const leader = leaderOf(cluster, TOPIC, below(random, PARTITIONS))
+    const leader = leaderOf(cluster, TOPIC, randomBelow(random, PARTITIONS))
     const coordinator = this.needed()
     if (leader === undefined || coordinator === undefined || leader === coordinator) return
-    const ms = below(random, MAX_CUT_MS)
+    const ms = randomBelow(random, MAX_CUT_MS)
     note(`traffic is blocked on ${leader}>${coordinator} for ${ms} ms`)
     this.#isCut = true
     cluster.wires.cut(leader, coordinator)

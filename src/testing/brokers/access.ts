@@ -124,14 +124,14 @@ export class Access {
     user: string | undefined,
     mechanism: LoginMechanism,
   ): ClientSettings {
-    const authority = this.#tls?.authority
+    const caCertificate = this.#tls?.caCertificate
     const login = this.#credentialsOf(user)
     const protocol = { 'security.protocol': this.protocol }
     const jaas = login && `username=${quoted(login.username)} password=${quoted(login.password)}`
     return {
       kafkajs: {
         brokers: servers.split(','),
-        ...(authority !== undefined && { ssl: { ca: [authority] } }),
+        ...(caCertificate !== undefined && { ssl: { ca: [caCertificate] } }),
         ...(login !== undefined && {
           sasl: kafkaJsSasl(mechanism, login.username, login.password),
         }),
@@ -139,7 +139,7 @@ export class Access {
       librdkafka: {
         'bootstrap.servers': servers,
         ...protocol,
-        ...(authority !== undefined && { 'ssl.ca.pem': authority }),
+        ...(caCertificate !== undefined && { 'ssl.ca.pem': caCertificate }),
         ...(login !== undefined && {
           'sasl.mechanisms': mechanism,
           'sasl.username': login.username,
@@ -149,9 +149,9 @@ export class Access {
       java: {
         'bootstrap.servers': servers,
         ...protocol,
-        ...(authority !== undefined && {
+        ...(caCertificate !== undefined && {
           'ssl.truststore.type': 'PEM',
-          'ssl.truststore.certificates': authority,
+          'ssl.truststore.certificates': caCertificate,
         }),
         ...(jaas !== undefined && {
           'sasl.mechanism': mechanism,

@@ -77,7 +77,7 @@ export class AdjustableClock implements Clock {
   }
 
   #runTicks(): void {
-    for (let turns = 0; turns < MAX_TICKS && this.#tickTasks.size > 0; turns++) {
+    for (let ticks = 0; ticks < MAX_TICKS && this.#tickTasks.size > 0; ticks++) {
       for (const task of Array.from(this.#tickTasks)) if (this.#tickTasks.delete(task)) task.run()
     }
   }

@@ -18,7 +18,7 @@ interface Move {
 }
 
 export async function moveLeader(client: Client, { topic, partition, to }: Move): Promise<void> {
-  client.forget(topic)
+  client.invalidateTopic(topic)
   const found = (await client.topic(topic)).partitions.find(
     (one) => one.partitionIndex === partition,
   )
@@ -40,7 +40,7 @@ export async function moveLeader(client: Client, { topic, partition, to }: Move)
   })
   check(ordered.errorCode || ordered.responses[0]!.partitions[0]!.errorCode, topic, partition)
   check(await elect(client, { topic, partition, to }), topic, partition)
-  client.forget(topic)
+  client.invalidateTopic(topic)
 }
 
 /**

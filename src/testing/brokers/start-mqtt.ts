@@ -52,7 +52,7 @@ export async function startMqtt(
     messageMaxBytes: () => messageMaxBytesOf(internalsOf(started)),
     routes,
     deadLetterTopic: DEFAULT_DEAD_LETTER_TOPIC,
-    say: (level, message, facts) => recorded[level](message, facts),
+    log: (level, message, facts) => recorded[level](message, facts),
     warnOfMistake: warn,
   })
   const origin = guard.tls === undefined ? 'mqtt://127.0.0.1' : 'mqtts://localhost'

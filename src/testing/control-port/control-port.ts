@@ -7,7 +7,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import { endResponse, goneSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
+import { endResponse, disconnectSignal, HALF_CLOSED, readBody } from '../../net/http-messages.ts'
 import { httpServer } from '../../net/http-server.ts'
 import type { Address } from '../../net/network.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
@@ -83,7 +83,7 @@ async function serve(
   response: ServerResponse,
   version: string,
 ): Promise<void> {
-  const signal = goneSignal(request, response)
+  const signal = disconnectSignal(request, response)
   try {
     const rejection = crossOriginError(request)
     if (rejection !== undefined) return fail(response, 403, rejection)

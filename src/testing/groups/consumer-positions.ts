@@ -249,8 +249,8 @@ export class ConsumerPositions {
       for (const { partitionIndex, offset, committedOffset = offset } of topic.partitions) {
         const key = keyOf(arrived, topic, partitionIndex)
         if (!this.#outdated.has(key)) continue
-        const told = this.#returnedOffsets.get(key) ?? new Map<number, number>()
-        this.#returnedOffsets.set(key, told.set(committedOffset!, this.#requests))
+        const returned = this.#returnedOffsets.get(key) ?? new Map<number, number>()
+        this.#returnedOffsets.set(key, returned.set(committedOffset!, this.#requests))
       }
     }
     return response

@@ -155,7 +155,7 @@ interface Bounds {
  */
 async function boundsOf(client: Client, topic: string): Promise<Bounds | undefined> {
   try {
-    client.forget(topic)
+    client.invalidateTopic(topic)
     const metadata = await client.topic(topic)
     const indexes = metadata.partitions.map((one) => one.partitionIndex)
     const [starts, ends] = await Promise.all([
@@ -255,7 +255,7 @@ async function progressOfShareGroup(
       const position = written?.get(topic)?.get(partition)
       const here = seen.positionOf({ groupId, topic, topicId, partition })
       const start = position?.start ?? here?.start ?? 0
-      const hasBegun = position !== undefined || here?.hasBegun === true
+      const hasStarted = position !== undefined || here?.hasStarted === true
       const lag = position?.lag ?? Math.max(0, end - start)
       // Prefer the leader's in-memory start offset, because the stored one trails it. If the
       // leader's offset is beyond all completed offsets, an administrator has moved the group back,
@@ -263,7 +263,7 @@ async function progressOfShareGroup(
       const led = seen.lastStartOf({ groupId, topic, topicId, partition }) ?? start
       const current = led <= end - lag ? led : start
       const from = Math.max(start, current, starts.get(partition)!)
-      const committed = hasBegun ? start : null
+      const committed = hasStarted ? start : null
       return { topic, partition, committed, from, end, lag, readsAborted, isFetched: false }
     })
     return readableLags(source, metadata, byOffsets, precision)

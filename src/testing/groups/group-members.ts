@@ -66,7 +66,7 @@ export class GroupMembers {
     this.tracker.listeners.push({
       joined: (member) => this.#joined(member),
       assigned: (member) => this.#assigned(member),
-      leaves: ({ memberId }) => void this.#members.delete(memberId),
+      onLeave: ({ memberId }) => void this.#members.delete(memberId),
       evicted: ({ memberId, protocol }) => {
         if (protocol === 'consumer') this.#members.delete(memberId)
       },

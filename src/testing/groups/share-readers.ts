@@ -25,7 +25,7 @@ interface SharePosition {
   /** The share group's start offset. All records below it are complete. */
   readonly start: number
   /** False if the group has not fetched yet, so that `start` is only where it would start now. */
-  readonly hasBegun: boolean
+  readonly hasStarted: boolean
 }
 
 const FIRST_EPOCH = 0
@@ -112,8 +112,8 @@ export class ShareReaders {
     partition: index,
   }: SharePartitionKey): SharePosition | undefined {
     for (const node of this.#nodes.values()) {
-      const begun = node.shares.find(groupId, topicId, index)?.records?.startOffset
-      if (begun !== undefined) return { start: begun, hasBegun: true }
+      const startOffset = node.shares.find(groupId, topicId, index)?.records?.startOffset
+      if (startOffset !== undefined) return { start: startOffset, hasStarted: true }
     }
     for (const { partitions, groupConfig, clock } of this.#nodes.values()) {
       const partition = partitions.get(topic, index, topicId)
@@ -122,7 +122,7 @@ export class ShareReaders {
       const search = startOffsetFor(partition, reset, clock.now())
       let step = search.next()
       while (step.done !== true) step = search.next()
-      return { start: step.value, hasBegun: false }
+      return { start: step.value, hasStarted: false }
     }
     return undefined
   }

@@ -130,7 +130,7 @@ export class Redeliver implements Behavior {
     if (shareGroup !== undefined) return this.#skipShareGroup(read, shareGroup)
     if (this.#interrupted.some((trial) => this.#covers(trial, read))) return read.hide()
     if (this.#isOff) return
-    this.#begin(read)
+    this.#startTrials(read)
     const holding = this.#stillRunning().filter(
       (trial) => trial.state !== 'rejoined' && this.#covers(trial, read),
     )
@@ -188,7 +188,7 @@ export class Redeliver implements Behavior {
   }
 
   /** Starts a trial for each group to which the reader may belong, and that is due for one. */
-  #begin(read: PartitionRead): void {
+  #startTrials(read: PartitionRead): void {
     const context = this.#context
     const { cluster } = context
     if (cluster.isEnding() || !context.selectsTopic(read.topic)) return

@@ -96,7 +96,7 @@ export class Skew implements Behavior {
     const isHiding = Math.min(context.cluster.now(), this.#endedAt) < consumer.hiddenUntil
     if (!isHiding && (consumer.delays >= MAX_DELAYS || context.cluster.isEnding())) return
     if (!isHiding && fetchOffset < (consumer.delayedTo.get(nameOf(read)) ?? 0)) return
-    if (!this.#hides(consumer, read) || !(isHiding || this.#begin(consumer, read))) return
+    if (!this.#hides(consumer, read) || !(isHiding || this.#startDelay(consumer, read))) return
     consumer.delayedTo.set(nameOf(read), highWatermark)
     if (!read.source.isDedicated) return read.hide()
     read.delayMs = Math.max(0, consumer.hiddenUntil - context.cluster.now())
@@ -146,7 +146,7 @@ export class Skew implements Behavior {
   }
 
   /** Starts a delay. Returns false if the response has no record for the application. */
-  #begin(consumer: Consumer, read: PartitionRead): boolean {
+  #startDelay(consumer: Consumer, read: PartitionRead): boolean {
     const context = this.#context
     const first = read.firstRecord()
     if (first === undefined) return false

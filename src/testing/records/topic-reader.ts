@@ -36,7 +36,7 @@ export class TopicReader {
   /** Returns the committed records, sorted by partition and offset. */
   async records(topic: string): Promise<KafkaRecord[]> {
     const client = this.#source.client()
-    client.forget(topic)
+    client.invalidateTopic(topic)
     const found: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true }
     for await (const batch of consume(client, topic, options)) {
@@ -68,7 +68,7 @@ export class TopicReader {
         const mayReturn = this.#source.watchFailover()
         const found = await this.#follow(client, topic, matches).catch((error: unknown) => {
           // If a broker was stopped, read the topic again from its new leaders.
-          client.forget(topic)
+          client.invalidateTopic(topic)
           if (deadline.isOver || isMissingTopic(error)) return undefined
           if (mayReturn() && isDisconnect(error)) return undefined
           throw error

@@ -97,7 +97,7 @@ export class KeptRecords {
   }
 
   async #read(client: Client, topic: string): Promise<ConsumedRecord[]> {
-    client.forget(topic)
+    client.invalidateTopic(topic)
     const found: ConsumedRecord[] = []
     for await (const batch of consume(client, topic, { codecs: this.#codecs, committed: true })) {
       for (const record of batch) found.push(record)

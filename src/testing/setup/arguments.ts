@@ -3,7 +3,7 @@
 import { isPromise } from '../../../base/built-in-types.ts'
 import { apis } from '../../../protocol/api/index.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
-import { nearest } from '../../config/nearest.ts'
+import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 import type { Content, RecordToSend, RecordWithHeaderList } from '../records/record.ts'
@@ -47,7 +47,7 @@ export function rejectValue(what: string, value: unknown, expected: string): nev
  * close, it is followed by all known names, or by a link to the docs if there are more than ten.
  */
 export function rejectName(message: string, name: string, known: readonly string[]): never {
-  const near = nearest(name, known)
+  const near = closestMatch(name, known)
   const few =
     known.length > 10
       ? 'see docs/reference/compatibility.md'
@@ -134,7 +134,7 @@ export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderLis
     rejectValue('record', record, 'a string or an object such as { key, value }')
   const wrong = Object.keys(record).find((name) => !RECORD_FIELDS.includes(name))
   if (wrong !== undefined) {
-    const near = nearest(wrong, RECORD_FIELDS)
+    const near = closestMatch(wrong, RECORD_FIELDS)
     const hint =
       near === undefined ? `expected one of ${RECORD_FIELDS.join(', ')}.` : `did you mean ${near}?`
     throw usageFailure(

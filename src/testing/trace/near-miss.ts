@@ -24,14 +24,16 @@ export function nearMissOf(
     if (condition === undefined) return undefined
     if (failed.length > 1) continue
     const actual = valueAt(fields, condition.path)
-    const twin = actual === undefined ? misspelledName(fields, condition) : undefined
+    const similarName = actual === undefined ? misspelledName(fields, condition) : undefined
     const lacksJson = condition.path[0] === 'json' && fields.json === undefined
     const miss = () => ({
       partition,
       offset,
-      difference: lacksJson ? 'its value is not JSON' : differenceOf(condition, actual, twin),
+      difference: lacksJson
+        ? 'its value is not JSON'
+        : differenceOf(condition, actual, similarName),
     })
-    if (twin !== undefined || looksAlike(actual, condition.value)) misspelled = miss()
+    if (similarName !== undefined || looksAlike(actual, condition.value)) misspelled = miss()
     else if (!identifies(condition) && conditions.some(identifies)) identified = miss()
   }
   return misspelled ?? identified
@@ -62,12 +64,12 @@ function misspelledName(fields: object, { path, value }: Condition): string | un
   )?.[0]
 }
 
-function differenceOf({ path, value }: Condition, actual: unknown, twin?: string): string {
+function differenceOf({ path, value }: Condition, actual: unknown, similarName?: string): string {
   const [part, ...rest] = path
   const kind = part === 'headers' ? 'header' : 'field'
   const whole = part === 'json' ? 'JSON value' : part
   const name = rest.length === 0 ? whole : `${kind} ${quoted(rest.join('.'))}`
-  if (twin !== undefined) return `its ${name} is spelled ${quoted(twin)}`
+  if (similarName !== undefined) return `its ${name} is spelled ${quoted(similarName)}`
   if (actual === undefined) return `it has no ${name}`
   // Long values may differ only after the part that is quoted.
   if (quoted(actual) === quoted(value)) return `only its ${name} differs`

@@ -13,7 +13,7 @@ import {
 import { describeNodes } from '../../../src/addons/console/nodes.ts'
 import { describeOverview } from '../../../src/addons/console/overview.ts'
 import { writeRecords } from '../../../src/addons/console/produce.ts'
-import { live, recordsPage, wholeRecord } from '../../../src/addons/console/records.ts'
+import { live, recordsPage, readFullRecord } from '../../../src/addons/console/records.ts'
 import { planReset } from '../../../src/addons/console/reset.ts'
 import { runSearch, search } from '../../../src/addons/console/search.ts'
 import { emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
@@ -130,7 +130,7 @@ test('a search reports the partitions that it could not read', async () => {
 })
 
 test('reading a record from a leaderless partition fails with an explanation', async () => {
-  const request = run(wholeRecord(around, { topic: 't', partition: 1, offset: 0 }))
+  const request = run(readFullRecord(around, { topic: 't', partition: 1, offset: 0 }))
   await expect(request).rejects.toThrow(
     'Partition 1 of t has no leader: no running broker has its records.',
   )

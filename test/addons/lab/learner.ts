@@ -2,7 +2,7 @@
 // or experiment, wait, and then press "Show me". If that does not complete the step, the learner
 // restarts it. The run must never crash, and the lab's messages must stay readable.
 import assert from 'node:assert'
-import { below, randomOf } from '../../../base/random.ts'
+import { randomBelow, randomOf } from '../../../base/random.ts'
 import type { Action } from '../../../src/addons/lab/acts.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
@@ -97,7 +97,7 @@ export async function learn(lesson: Lesson, seed: number): Promise<string[]> {
     await learner.startAt(0)
     for (const [index, { does, checks }] of lesson.steps.entries()) {
       if (checks.length === 0) continue
-      const count = below(random, 2) * (isWild ? 1 + below(random, MAX_WILD_ACTS) : 1)
+      const count = randomBelow(random, 2) * (isWild ? 1 + randomBelow(random, MAX_WILD_ACTS) : 1)
       for (let i = 0; i < count; i++) {
         const { view } = learner.lab
         const request = does.length === 0 ? undefined : actOf(oneOf(random, does), view)

@@ -1,6 +1,6 @@
 // Generates a learner's mistakes: small errors in the action that a step asks for, and random
 // actions from those that the page offers.
-import { below, type Random } from '../../../base/random.ts'
+import { randomBelow, type Random } from '../../../base/random.ts'
 import type { Action, NodeAction } from '../../../src/addons/lab/acts.ts'
 import { isAlive } from '../../../src/addons/lab/group-facts.ts'
 import { nextName } from '../../../src/addons/lab/instructions.ts'
@@ -8,7 +8,7 @@ import { topicsOf } from '../../../src/addons/lab/page/topics.ts'
 import type { View } from '../../../src/addons/lab/tables.ts'
 
 export const oneOf = <Item>(random: Random, items: readonly Item[]): Item =>
-  items[below(random, items.length)]!
+  items[randomBelow(random, items.length)]!
 
 /**
  * Returns the action with a forgotten or wrong field, or a typo. It may also return the action
@@ -63,8 +63,8 @@ export function anyAct(view: View, random: Random): Action {
 }
 
 function onNodes(view: View, random: Random): Action[] {
-  const node = 1 + below(random, 3)
-  const link = { from: node, to: 1 + ((node + below(random, 2)) % 3) }
+  const node = 1 + randomBelow(random, 3)
+  const link = { from: node, to: 1 + ((node + randomBelow(random, 2)) % 3) }
   const { state, diskIsFull } = view.nodes.get(String(node))!
   if (state === 'down' || state === 'failed') return [{ do: 'start', node }]
   return [
@@ -79,10 +79,10 @@ function onNodes(view: View, random: Random): Action[] {
 function onTopics(view: View, random: Random): Action[] {
   const topic = oneOf(random, [...topicsOf(view), 'teas'])
   const [name, ...values] = oneOf<readonly string[]>(random, SETTINGS)
-  const partitions = 1 + below(random, 4)
+  const partitions = 1 + randomBelow(random, 4)
   return [
     { do: 'clean' },
-    { do: 'create', topic, partitions, replicas: 1 + below(random, 3) },
+    { do: 'create', topic, partitions, replicas: 1 + randomBelow(random, 3) },
     { do: 'grow', topic, partitions },
     {
       do: 'set',
@@ -100,7 +100,7 @@ function onClients(view: View, random: Random): Action[] {
   const clients = [...view.clients.values()]
   const group = oneOf(random, ['readers', ...clients.flatMap((one) => one.group ?? [])])
   const isOpen = clients.some(({ state }) => state === 'open')
-  const flip = () => below(random, 2) === 0
+  const flip = () => randomBelow(random, 2) === 0
   const pace = { workMs: oneOf(random, [100, 2000]), pollRecords: oneOf(random, [1, 5]) }
   const acks = oneOf(random, ['all', 'all', '1', '0'] as const)
   const key = oneOf(random, [null, 'anna', 'ben'])

@@ -218,7 +218,7 @@ test.each([
   createTopic(there, 't')
   for (let n = 0; n < 20; n++) append(there, 't', [`old ${n}`])
   await bench.once()
-  source.parts!.partitions.get('t', 0)!.cut(kept, 'end')
+  source.parts!.partitions.get('t', 0)!.truncate(kept, 'end')
   for (let n = 0; n < added; n++) append(there, 't', [`new ${n}`])
   const run = await bench.once()
   expect(

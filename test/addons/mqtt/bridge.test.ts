@@ -26,7 +26,7 @@ async function start(
     bootstrap: [{ host: 'localhost', port: 9092 }],
     routes: routes.map((route) => parseRoute(route, '--route')),
     deadLetterTopic: 'dead',
-    say: (_level, message) => said.push(message),
+    log: (_level, message) => said.push(message),
     mqtt: { network, address, clientId: 'bridge', ...credentials },
     failed: (sentence) => failures.push(sentence),
   })

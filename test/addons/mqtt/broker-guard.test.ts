@@ -73,7 +73,7 @@ async function start(more: string[] = [], messageMs = 0) {
       parseRoute(route, ''),
     ),
     deadLetterTopic: 'dead',
-    say: (_level, message) => said.push(message),
+    log: (_level, message) => said.push(message),
   })
   const port = await passing(bench, opening)
   const device = (username, clientId = username, options = {}) =>

@@ -22,7 +22,7 @@ async function afterRunWith(oldFilter, behavior = {}) {
       bootstrap: [{ host: 'localhost', port: 9092 }],
       routes: filters.map((filter) => parseRoute(`${filter} => t`, '--route')),
       deadLetterTopic: 'dead',
-      say: (_, message) => said.push(message),
+      log: (_, message) => said.push(message),
       mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge' },
       failed: (message) => expect.fail(message),
     })

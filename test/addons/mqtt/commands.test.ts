@@ -1,7 +1,7 @@
 // Tests the delivery of Kafka records to devices on the built-in MQTT port, including devices that
 // are offline during a restart.
 import { describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { produce, TransactionalProducer } from '../../../src/client/index.ts'
@@ -171,13 +171,13 @@ describe('an offline device', () => {
     await restart(port, 'stop', async () => {
       await passing(bench, deleteTopics(client, ['commands']))
       await passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 1 }]))
-      client.forget('commands')
+      client.invalidateTopic('commands')
       await write('commands', ['a 1', 'a 2', 'a 3', 'a 4'])
     })
     const a = await wake()
     await pass(1500)
     await passing(bench, increasePartitions(client, ['commands'], 2))
-    client.forget('commands')
+    client.invalidateTopic('commands')
     const [record] = recordsFrom(['a 5'])
     await passing(bench, produce(client, 'commands', [{ ...record!, partition: 1 }]))
     await pass(2500)
@@ -190,7 +190,7 @@ describe('an offline device', () => {
     await pass(1500)
     await passing(bench, deleteTopics(client, ['commands']))
     await passing(bench, createTopics(client, [{ name: 'commands', numPartitions: 2 }]))
-    client.forget('commands')
+    client.invalidateTopic('commands')
     await pass(2500)
     await restart(port, 'kill', () => write('commands', ['a 1', 'a 2']))
     await pass(1500)
@@ -275,25 +275,25 @@ test.each(sampleOf([2, 3]))(
     const wake = async (name) => {
       const device = on.device()
       connections.get(name)!.push(device)
-      device.acknowledges = below(random, 3) > 0
+      device.acknowledges = randomBelow(random, 3) > 0
       return device.connect(name, KEPT)
     }
     for (const name of names) await (await wake(name)).subscribe(`d/${name}/cmd`)
     const written = new Map(names.map((name) => [name, 0]))
     let { port } = on
     for (let step = 0; step < 30; step++) {
-      const name = names[below(random, 3)]!
-      const count = below(random, 8) === 0 ? 1200 : 1 + below(random, 5)
+      const name = names[randomBelow(random, 3)]!
+      const count = randomBelow(random, 8) === 0 ? 1200 : 1 + randomBelow(random, 5)
       await on.write(
         'commands',
         numbers(count, written.get(name)).map((i) => `${name} ${i}`),
       )
       written.set(name, written.get(name)! + count)
-      const choice = below(random, 6)
+      const choice = randomBelow(random, 6)
       if (choice === 0) port = await on.restart(port, 'kill')
       else if (choice < 3) await wake(name)
       else if (choice === 3) connections.get(name)!.at(-1)!.link.destroy(null)
-      await on.pass(below(random, 700))
+      await on.pass(randomBelow(random, 700))
     }
     for (const name of names) (await wake(name)).acknowledgeAll()
     await on.pass(3000)

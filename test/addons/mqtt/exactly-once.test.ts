@@ -1,6 +1,6 @@
 // QoS 2 delivery from Samsa's own port to subscribers.
 import { describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { MAX_QUEUED_MESSAGES, MAX_WAITING_MESSAGES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
@@ -108,11 +108,11 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
     for (const payload of sent) publisher.publish('a', payload, 2)
     await until(bench, () => publisher.acknowledged().length === sent.length)
     for (let round = 0; round < 2000 && receiver.delivered.length < sent.length; round++) {
-      receiver.process(reader, below(random, 40))
-      if (below(random, 2) === 0) await pass(20)
-      if (below(random, 5) > 0) continue
+      receiver.process(reader, randomBelow(random, 40))
+      if (randomBelow(random, 2) === 0) await pass(20)
+      if (randomBelow(random, 5) > 0) continue
       reader.link.destroy(null)
-      reader = await resume('reader', MANUAL, { receiveMaximum: 1 + below(random, 30) })
+      reader = await resume('reader', MANUAL, { receiveMaximum: 1 + randomBelow(random, 30) })
     }
     expect(receiver.delivered).toEqual(sent)
   })

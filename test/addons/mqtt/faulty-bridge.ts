@@ -43,16 +43,16 @@ export async function prepareBridge(isFive = true) {
   const existing = new Set<string>()
   const stored = new Set<string>()
   const done = <Value>(work: Promise<Value>) => passing(harness, work)
-  const launch = (routes, say) =>
+  const launch = (routes, log) =>
     startBridge({
       network,
       clock,
       bootstrap: [{ host: 'localhost', port: 9092 }],
       routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
-      say,
+      log,
       mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge' },
-      failed: (message) => say('error', message),
+      failed: (message) => log('error', message),
     })
   async function collect(topic) {
     for (const { value } of await done(recordsOf(client, topic))) stored.add(String(value))
@@ -80,7 +80,7 @@ export async function prepareBridge(isFive = true) {
     async remove(topic) {
       if (topic !== 'commands') await collect(topic)
       await done(deleteTopics(client, [topic]))
-      client.forget(topic)
+      client.invalidateTopic(topic)
       existing.delete(topic)
     },
     command(key, value, partition = 0, timestamp = clock.now()) {

@@ -26,7 +26,7 @@ async function start(routes = [OUT], version?: 4 | 5) {
       bootstrap: [{ host: 'localhost', port: 9092 }],
       routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
-      say: (_level, message) => said.push(message),
+      log: (_level, message) => said.push(message),
       mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge', version },
       failed: (sentence) => said.push(sentence),
     })

@@ -57,7 +57,7 @@ async function open(
       bootstrap: [{ host: 'localhost', port: 9092 }],
       routes: routes.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
-      say: (_level, message) => said.push(message),
+      log: (_level, message) => said.push(message),
     }),
   )
   kills.set(port, kill)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { loadPacketFormat, PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
 
 const format = loadPacketFormat()
@@ -12,13 +12,13 @@ function publish(topic: string, size: number): Buffer {
 test('reassembles packets from arbitrary chunks', () => {
   const random = seededRandom(5)
   const sizes = Array.from({ length: 200 }, () =>
-    below(random, below(random, 10) === 0 ? 40_000 : 300),
+    randomBelow(random, randomBelow(random, 10) === 0 ? 40_000 : 300),
   )
   const stream = Buffer.concat(sizes.map((size, index) => publish(`t${index}`, size)))
   const cutter = new PacketSplitter(50_000)
   const found: [string, number][] = []
   for (let at = 0; at < stream.length;) {
-    const end = at + 1 + below(random, below(random, 5) === 0 ? 20_000 : 30)
+    const end = at + 1 + randomBelow(random, randomBelow(random, 5) === 0 ? 20_000 : 30)
     const chunk = Buffer.from(stream.subarray(at, end))
     cutter.offer(chunk, (bytes) => {
       const packet = format.parse(bytes)
@@ -78,7 +78,10 @@ test('corrupt MQTT 5 packets either parse or are reported as malformed', () => {
   const outcomes = new Set<string>()
   for (let round = 0; round < 2000; round++) {
     const bytes = Buffer.from(packets[round % packets.length]!)
-    bytes[2 + below(random, bytes.length - 2)] = below(random, below(random, 2) === 0 ? 256 : 43)
+    bytes[2 + randomBelow(random, bytes.length - 2)] = randomBelow(
+      random,
+      randomBelow(random, 2) === 0 ? 256 : 43,
+    )
     try {
       outcomes.add(format.parse(bytes, 5).cmd)
     } catch (error) {

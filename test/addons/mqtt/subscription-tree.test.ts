@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { SubscriptionTree } from '../../../src/addons/mqtt/subscription-tree.ts'
 import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
 
@@ -8,16 +8,17 @@ test('the tree finds the same subscribers as matching every filter', () => {
   const tree = new SubscriptionTree<number>()
   const held = new Map<string, { filter: string; subscriber: number; qos: 0 | 1 }>()
   const levels = (choice: readonly string[]): string =>
-    Array.from({ length: 1 + below(random, 4) }, () => choice[below(random, choice.length)]).join(
-      '/',
-    )
+    Array.from(
+      { length: 1 + randomBelow(random, 4) },
+      () => choice[randomBelow(random, choice.length)],
+    ).join('/')
   for (let step = 0; step < 600; step++) {
-    const rest = below(random, 4) === 0 ? '/#' : ''
-    const filter = below(random, 30) === 0 ? '#' : levels(['a', 'b', '+', '', '$x']) + rest
-    const subscriber = below(random, 5)
-    const qos = below(random, 2) as 0 | 1
+    const rest = randomBelow(random, 4) === 0 ? '/#' : ''
+    const filter = randomBelow(random, 30) === 0 ? '#' : levels(['a', 'b', '+', '', '$x']) + rest
+    const subscriber = randomBelow(random, 5)
+    const qos = randomBelow(random, 2) as 0 | 1
     const name = `${filter} ${subscriber}`
-    if (below(random, 3) === 0) {
+    if (randomBelow(random, 3) === 0) {
       tree.remove(filter, subscriber)
       held.delete(name)
     } else {

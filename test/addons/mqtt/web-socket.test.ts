@@ -1,7 +1,7 @@
 // Tests MQTT over WebSockets on the built-in port. This file builds and parses the frames itself,
 // following RFC 6455.
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
@@ -103,7 +103,7 @@ test.each([4, 5])(
       ]
       const stream = Buffer.concat([...pieces, frame(0x80, bytes.subarray(3))])
       for (let at = 0; at < stream.length;) {
-        page.send(stream.subarray(at, (at += at < 50 ? 1 + below(random, 3) : 9001)))
+        page.send(stream.subarray(at, (at += at < 50 ? 1 + randomBelow(random, 3) : 9001)))
       }
       await until(on.bench, () => page.packets(version).length === 3 + index)
     }
@@ -213,7 +213,7 @@ function bridgeTo({ clock, network }, port: number, said: string[]) {
     bootstrap: [{ host: 'localhost', port: 9092 }],
     routes: ['cars/# => copies', 'cars/{key}/obd <= out'].map((text) => parseAnyRoute(text, '')),
     deadLetterTopic: 'dead',
-    say: (_level, message) => said.push(message),
+    log: (_level, message) => said.push(message),
     mqtt: { network, address: { host: 'localhost', port }, clientId: 'bridge', webSocket },
     failed: (sentence) => said.push(sentence),
   })

@@ -92,7 +92,7 @@ export async function startTarget(options: StartKafkaOptions = {}) {
       }
     },
     async records(topic: string): Promise<ConsumedRecord[]> {
-      client.forget(topic)
+      client.invalidateTopic(topic)
       const found: ConsumedRecord[] = []
       for await (const batch of consume(client, topic, { codecs: new Codecs() })) {
         found.push(...batch)

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { topologies } from './topologies.ts'
@@ -14,7 +14,7 @@ const turn = () => new Promise((resolve) => setImmediate(resolve))
 function dawdler(seed: number) {
   const random = seededRandom(seed)
   return async (value) => {
-    for (let left = below(random, 40); left > 0; left--) await Promise.resolve()
+    for (let left = randomBelow(random, 40); left > 0; left--) await Promise.resolve()
     return value
   }
 }

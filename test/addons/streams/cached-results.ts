@@ -1,5 +1,5 @@
 // Compares the final results of a topology with and without the record cache.
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { bytesOf } from '../../../protocol/records/binary.ts'
 import {
   type KTable,
@@ -162,7 +162,7 @@ export function finalResults(
     const [topic, time, key, value] = line.slice(2).split('\t')
     if (topic === 'wall') advance(Number(time))
     else pipe(topic, orNull(key), orNull(value), Number(time))
-    if (below(random, 25) === 0) commit()
+    if (randomBelow(random, 25) === 0) commit()
   }
   commit()
   const results = new Map<string, string>()

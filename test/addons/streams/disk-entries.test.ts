@@ -2,7 +2,7 @@
 // failures.
 import assert from 'node:assert'
 import { expect, onTestFinished, test, vi } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { DiskEntries } from '../../../src/addons/streams/state/disk/disk-entries.ts'
@@ -41,10 +41,11 @@ function machine() {
 /** Applies the same random changes to the entries and the model, and compares a few reads. */
 function play(entries: Entries, model: Map<string, number>, random, steps: number): void {
   const anyKey = () =>
-    ['', '\0', '\xff'][below(random, 3)]! + String(below(random, 400)).slice(below(random, 2))
+    ['', '\0', '\xff'][randomBelow(random, 3)]! +
+    String(randomBelow(random, 400)).slice(randomBelow(random, 2))
   for (let step = 0; step < steps; step++) {
-    const [key, number] = [anyKey(), below(random, 250)]
-    if (below(random, 3) === 0) model.delete(key)
+    const [key, number] = [anyKey(), randomBelow(random, 250)]
+    if (randomBelow(random, 3) === 0) model.delete(key)
     else model.set(key, number)
     const stored = entry(number, number === 0 ? 100_000 : number)
     // Short values are normally binary strings, which are stored differently.
@@ -53,9 +54,9 @@ function play(entries: Entries, model: Map<string, number>, random, steps: numbe
     const other = anyKey()
     assert.equal(entries.get(other)?.timestamp, model.get(other))
   }
-  const [from, before] = [anyKey(), below(random, 2) === 0 ? null : anyKey()]
+  const [from, before] = [anyKey(), randomBelow(random, 2) === 0 ? null : anyKey()]
   // A store that is never scanned keeps its saved entries in memory.
-  if (below(random, 3) === 0) assertSame(entries, model, from, before)
+  if (randomBelow(random, 3) === 0) assertSame(entries, model, from, before)
 }
 
 function assertSame(
@@ -96,7 +97,7 @@ test.each(seedsOf(1, 3))(
       assert.ok(offset >= sure, 'a save that has returned is kept')
       const model = new Map(saved[offset])
       assertSame(entries, model)
-      let left = below(random, 60)
+      let left = randomBelow(random, 60)
       fs.decide(({ kind }) =>
         kind !== 'read' && left-- === 0 ? { kind: 'die', bytes: 9 } : undefined,
       )
@@ -105,12 +106,12 @@ test.each(seedsOf(1, 3))(
           play(entries, model, random, 40)
           entries.save(placeAt(saved.push(new Map(model)) - 1))
           sure = saved.length - 1
-          if (below(random, 2) === 0) entries.release()
-          for (let turns = below(random, 3); turns > 0; turns--) clock.runTick()
+          if (randomBelow(random, 2) === 0) entries.release()
+          for (let turns = randomBelow(random, 3); turns > 0; turns--) clock.runTick()
         }
       }).toThrow(`cannot read or write the state in ${DIRECTORY}`)
       clock.settle()
-      memory.crash(() => (['synced', 'written', 'torn'] as const)[below(random, 3)]!)
+      memory.crash(() => (['synced', 'written', 'torn'] as const)[randomBelow(random, 3)]!)
       mostRuns = Math.max(mostRuns, memory.readdir(DIRECTORY).length)
     }
     expect(saved.length).toBeGreaterThan(50)
@@ -259,9 +260,14 @@ test.each([
   let newest = -Infinity
   for (let step = 0; step < 900; step++) {
     const timed = entries.timed(retentionMs)
-    const anyTime = () => Math.floor(step / 3) - below(random, below(random, 3) === 0 ? 170 : 4)
-    const key = { id: ['a', 'a\0', 'b'][below(random, 3)]!, time: anyTime(), tie: below(random, 2) }
-    const number = below(random, 4)
+    const anyTime = () =>
+      Math.floor(step / 3) - randomBelow(random, randomBelow(random, 3) === 0 ? 170 : 4)
+    const key = {
+      id: ['a', 'a\0', 'b'][randomBelow(random, 3)]!,
+      time: anyTime(),
+      tie: randomBelow(random, 2),
+    }
+    const number = randomBelow(random, 4)
     timed.set(key, values[number] ?? null)
     if (number < 3) newest = Math.max(newest, key.time)
     if (number < 3) model.set(show(key, ''), { ...key, number })

@@ -1,7 +1,7 @@
 // Compares the hash table of the stores with a Map, and its sort with that of strings.
 import assert from 'node:assert'
 import { expect, test, vi } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { sortRows } from '../../../src/addons/streams/state/disk/sort-rows.ts'
 import { EntryTable, NO_ROW } from '../../../src/addons/streams/state/entry-table.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -16,15 +16,18 @@ function contents(table) {
 
 /** Returns keys that often are prefixes of each other, and have the lowest and highest byte. */
 function anyKey(random): string {
-  const tail = Array.from({ length: below(random, 7) }, () => '\0a\xff'[below(random, 3)])
-  return ['', 'prefix', 'p'.repeat(255)][below(random, 3)] + tail.join('')
+  const tail = Array.from(
+    { length: randomBelow(random, 7) },
+    () => '\0a\xff'[randomBelow(random, 3)],
+  )
+  return ['', 'prefix', 'p'.repeat(255)][randomBelow(random, 3)] + tail.join('')
 }
 
 function anyValue(random) {
-  const length = [0, 3, 8, 30, 256, 257][below(random, 6)]!
-  const byte = below(random, 256)
+  const length = [0, 3, 8, 30, 256, 257][randomBelow(random, 6)]!
+  const byte = randomBelow(random, 256)
   const text = String.fromCharCode(byte).repeat(length)
-  return [text, text, null, new Uint8Array(length).fill(byte)][below(random, 4)]!
+  return [text, text, null, new Uint8Array(length).fill(byte)][randomBelow(random, 4)]!
 }
 
 test.each(seedsOf(1, 2))('behaves like a Map while it grows and shrinks (seed %i)', (seed) => {
@@ -36,7 +39,7 @@ test.each(seedsOf(1, 2))('behaves like a Map while it grows and shrinks (seed %i
       const row = table.find(key)
       assert.deepEqual(row === NO_ROW ? undefined : table.value(row), model.get(key)?.[0])
       model.delete(key)
-      if (below(random, 4) === 0) table.delete(key)
+      if (randomBelow(random, 4) === 0) table.delete(key)
       else {
         table.set(key, value, step + 0.5)
         model.set(key, [value, step + 0.5])

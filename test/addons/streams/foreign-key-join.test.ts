@@ -1,7 +1,7 @@
 // Tests foreign-key joins when rows change again before their subscriptions get a response.
 import assert from 'node:assert'
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { bytesOf } from '../../../protocol/records/binary.ts'
 import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { type ErrorPolicy, StreamsBuilder } from '../../../src/addons/streams/index.ts'
@@ -98,7 +98,7 @@ test.each([
   if (policy === 'skip') values.push('!1', '!2')
   for (let seed = 0; seed < sampleSize(300); seed++) {
     const random = seededRandom(seed)
-    const pick = <T>(from: readonly T[]) => from[below(random, from.length)]
+    const pick = <T>(from: readonly T[]) => from[randomBelow(random, from.length)]
     const { send, deliver, pending, results } = delayed(kind, policy)
     const tables = { orders: new Map(), customers: new Map() }
     const write = (topic: keyof typeof tables, key: string, value: string | null) => {
@@ -106,9 +106,9 @@ test.each([
       send(topic, key, value)
     }
     for (let step = 0; step < 40 || pending.length > 0; step++) {
-      if (pending.length > 0 && (step >= 40 || below(random, 3) > 0)) {
-        deliver(below(random, pending.length))
-      } else if (below(random, 3) === 0)
+      if (pending.length > 0 && (step >= 40 || randomBelow(random, 3) > 0)) {
+        deliver(randomBelow(random, pending.length))
+      } else if (randomBelow(random, 3) === 0)
         write('customers', pick(['a', 'b']), pick(['X', 'Y', null]))
       else write('orders', pick(['1', '2']), pick(values))
     }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Origins } from '../../../src/addons/streams/runtime/origins.ts'
 
 test.each([false, true])(
@@ -9,9 +9,9 @@ test.each([false, true])(
     const [random, origins] = [seededRandom(1), new Origins(keepsInputs)]
     const inputs = Array.from({ length: 5000 }, (_, i) => {
       return {
-        topic: `t${below(random, 2)}`,
-        partition: below(random, 3),
-        offset: 2 ** 40 + i - below(random, 20),
+        topic: `t${randomBelow(random, 2)}`,
+        partition: randomBelow(random, 3),
+        offset: 2 ** 40 + i - randomBelow(random, 20),
       }
     })
     const tags = Int32Array.from(inputs, (input) =>

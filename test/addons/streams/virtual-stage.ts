@@ -71,7 +71,7 @@ export async function virtualStage(topics: Record<string, number>, set: string[]
   const records = async (topic: string, partitions?: number[]) => {
     const found: ConsumedRecord[] = []
     const read = async () => {
-      admin.forget(topic)
+      admin.invalidateTopic(topic)
       for await (const some of consume(admin, topic, {
         codecs: new Codecs(),
         committed: true,

@@ -72,9 +72,9 @@ describe('directories that pass inspection', () => {
   test('reuses the inspected metadata unless the files have changed', () => {
     holding({ [ZERO]: apache.STATIC_0_0, [LOG]: apache.STATIC_LOG })
     const inspection = inspectDirectory(fs, DATA, undefined)
-    expect(inspection.unchanged()!.records).toHaveLength(7)
+    expect(inspection.loadedIfUnchanged()!.records).toHaveLength(7)
     writeFile(memory, `${DATA}/${LOG}`, logWith(Buffer.from([1, 60, 0, 0])))
-    expect(inspection.unchanged()).toBeUndefined()
+    expect(inspection.loadedIfUnchanged()).toBeUndefined()
   })
 
   test('leaves corruption to be reported after the directory is locked', () => {

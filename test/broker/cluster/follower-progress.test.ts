@@ -20,7 +20,7 @@ beforeEach(async () => {
   await write(LEADER, ['a'])
 })
 
-const replica = (id: number) => cluster.node(id)!.parts!.partitions.held('t', 0)!
+const replica = (id: number) => cluster.node(id)!.parts!.partitions.localReplica('t', 0)!
 const logged = () => cluster.lines.filter((line) => /replicat(e|ing) /.test(line))
 
 async function write(id: number, values: string[], acks = -1, topic = 't') {

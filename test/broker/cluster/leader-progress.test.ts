@@ -18,7 +18,8 @@ beforeEach(async () => {
   await cluster.pass(1000)
 })
 
-const replica = (id: number, index = 0) => cluster.node(id)!.parts!.partitions.held('t', index)!
+const replica = (id: number, index = 0) =>
+  cluster.node(id)!.parts!.partitions.localReplica('t', index)!
 const logged = (text: string) => cluster.lines.filter((line) => line.includes(text))
 
 async function write(baseSequence: number) {

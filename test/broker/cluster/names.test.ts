@@ -13,7 +13,7 @@ test('a broker that sees deletion and creation in one update replicates the whol
   const late = controller === 3 ? 2 : 3
   const partitions = Array.from({ length: 12 }, () => [1, late])
   await bench.createTopic('t', ...partitions)
-  await bench.until(() => bench.node(late)!.parts!.partitions.held('t', 11) !== undefined)
+  await bench.until(() => bench.node(late)!.parts!.partitions.localReplica('t', 11) !== undefined)
   bench.pause(late)
   const draft = { topicNames: ['t'], timeoutMs: 1000 }
   const deleted = bench.link(1).send(DeleteTopics, 5, draft)

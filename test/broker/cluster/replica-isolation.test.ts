@@ -63,7 +63,7 @@ test('a full disk does not block a truncation in another log directory', async (
   files.decide(({ kind, path }) =>
     kind === 'write' && /^\/b\/[^/]*$/.test(path) ? { kind: 'fail', code: 'ENOSPC' } : undefined,
   )
-  const replicas = ['other', 't'].map((topic) => partitions(FOLLOWER).held(topic, 0)!)
+  const replicas = ['other', 't'].map((topic) => partitions(FOLLOWER).localReplica(topic, 0)!)
   for (const replica of replicas) partitions(FOLLOWER).truncations.add(replica, 1)
   await cluster.pass(3000)
   expect(replicas.map(({ state }) => state)).toEqual(['follower', 'truncating'])

@@ -2,7 +2,7 @@
 // nodes are killed and the clock jumps. A read_committed consumer must see each transaction
 // completely or not at all, and must not see open transactions.
 import { describe, expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../base/random.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
@@ -44,11 +44,11 @@ class Simulation {
   async run(nodes: number): Promise<void> {
     for (const client of this.#clients) expect(await client.init(TIMEOUT_MS)).toBe(0)
     for (let step = 0; step < STEPS; step++) {
-      const dice = below(this.#random, 24)
-      if (dice === 0) await this.#killAndBoot(1 + below(this.#random, nodes))
+      const dice = randomBelow(this.#random, 24)
+      if (dice === 0) await this.#killAndBoot(1 + randomBelow(this.#random, nodes))
       else if (dice === 1) this.#bench.clock.advance(TIMEOUT_MS * 2)
       else if (dice < 5) await this.#look()
-      else await this.#act(this.#clients[below(this.#random, this.#clients.length)]!)
+      else await this.#act(this.#clients[randomBelow(this.#random, this.#clients.length)]!)
     }
     // A new producer with the same transactional ID aborts any transaction left open.
     for (const client of this.#clients) await this.#startAnew(client)
@@ -76,9 +76,9 @@ class Simulation {
       this.#open.set(client, txn)
       this.#all.push(txn)
     }
-    const dice = below(this.#random, 8)
+    const dice = randomBelow(this.#random, 8)
     if (txn.values.size === 0 || dice < 5) {
-      const partition = below(this.#random, PARTITIONS)
+      const partition = randomBelow(this.#random, PARTITIONS)
       const value = `${client.id}:${this.#serial++}`
       const errorCode = await client.write('t', partition, value)
       txn.values.set(partition, [...(txn.values.get(partition) ?? []), value])
@@ -89,7 +89,7 @@ class Simulation {
       const errorCode = await client.commitOffset('g', 't', txn.offset)
       return errorCode === errors.NONE ? undefined : this.#startAnew(client)
     }
-    const committed = dice === 6 || below(this.#random, 2) === 0
+    const committed = dice === 6 || randomBelow(this.#random, 2) === 0
     const errorCode = await client.end(committed)
     const isLate = this.#bench.clock.monotonic() - txn.startedAt >= TIMEOUT_MS
     if (!isLate) expect(errorCode).toBe(errors.NONE)

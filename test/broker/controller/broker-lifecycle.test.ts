@@ -18,7 +18,7 @@ function registered(responses: number[]) {
     appliedOffset: () => 0,
     directories: () => ({ offlineLogDirs: [], cordonedLogDirs: [] }),
     heartbeatMs: 1000,
-    isFit: () => true,
+    isHealthy: () => true,
     registrationMs: 60_000,
     replaced: () => undefined,
   })

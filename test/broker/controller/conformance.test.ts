@@ -1,5 +1,5 @@
 import { NO_TOKENS } from '../../../src/broker/controller/delegation-tokens.ts'
-import { below } from '../../../base/random.ts'
+import { randomBelow } from '../../../base/random.ts'
 import {
   controllerMachine,
   type ControllerInput,
@@ -39,11 +39,11 @@ conformanceSuite<ControllerTypes<number>>('the controller', {
   image: () => null,
   token: (serial) => serial,
   input(random, token, state) {
-    const name = `t${below(random, 4)}`
+    const name = `t${randomBelow(random, 4)}`
     const permissions = ALL_PERMISSIONS
-    const id = 1 + below(random, 3)
+    const id = 1 + randomBelow(random, 3)
     const epoch = state.brokers.get(id)?.epoch ?? 0
-    const dice = below(random, 6)
+    const dice = randomBelow(random, 6)
     const input: ControllerInput<number> = [
       {
         kind: 'createTopics',
@@ -61,7 +61,7 @@ conformanceSuite<ControllerTypes<number>>('the controller', {
       {
         kind: 'brokerHeartbeat',
         token,
-        request: { ...heartbeat(id, epoch, epoch), wantFence: below(random, 4) === 0 },
+        request: { ...heartbeat(id, epoch, epoch), wantFence: randomBelow(random, 4) === 0 },
         permissions,
       } as const,
       {
@@ -74,7 +74,7 @@ conformanceSuite<ControllerTypes<number>>('the controller', {
         kind: 'createPartitions',
         token,
         request: {
-          topics: [{ name, count: 3 + below(random, 3), assignments: null }],
+          topics: [{ name, count: 3 + randomBelow(random, 3), assignments: null }],
           timeoutMs: 1,
           validateOnly: false,
         },

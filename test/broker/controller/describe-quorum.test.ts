@@ -6,7 +6,12 @@ const NOW = 1_700_000_000_000
 
 function progress(endOffset: number, fetchedAgoMs: number, caughtUpAgoMs: number) {
   const fetchedAt = MONOTONIC - fetchedAgoMs
-  return { endOffset, fetchedAt, caughtUpAt: MONOTONIC - caughtUpAgoMs, heardAt: fetchedAt }
+  return {
+    endOffset,
+    fetchedAt,
+    caughtUpAt: MONOTONIC - caughtUpAgoMs,
+    lastAcknowledgedAt: fetchedAt,
+  }
 }
 
 function described(nodeId: number) {

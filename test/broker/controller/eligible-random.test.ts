@@ -2,7 +2,7 @@
 // broker failures and min.insync.replicas changes. The model also tracks each log's contents, to
 // check that a cleanly elected leader has every committed record.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../base/random.ts'
 import { newRecord } from '../../../src/broker/controller/records.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { ControllerUnderTest, heartbeat, registration } from './harness.ts'
@@ -110,17 +110,17 @@ class Story {
 
   step(): void {
     const { model } = this
-    const id = REPLICAS[below(this.#random, REPLICAS.length)]!
+    const id = REPLICAS[randomBelow(this.#random, REPLICAS.length)]!
     const isUp = model.up.has(id)
     const canJoin = model.leader >= 0 && isUp && !model.isr.includes(id)
-    const choice = below(this.#random, 10)
+    const choice = randomBelow(this.#random, 10)
     if (choice < 4) model.produce()
-    else if (choice === 4) this.#setMinimum(1 + below(this.#random, 3))
+    else if (choice === 4) this.#setMinimum(1 + randomBelow(this.#random, 3))
     else if (canJoin && choice < 8) this.#join(id)
     else if (isUp && id === CONTROLLER && choice > 7) this.#restart(id, { isClean: false })
     else if (isUp) this.#fence(id)
     else if (choice < 7) this.#return(id)
-    else this.#restart(id, { isClean: below(this.#random, 2) === 0 })
+    else this.#restart(id, { isClean: randomBelow(this.#random, 2) === 0 })
   }
 
   #fence(id: number): void {
@@ -142,7 +142,7 @@ class Story {
     this.#epochs.set(id, this.controller.call('registerBroker', request).brokerEpoch)
     if (!isClean) {
       const { logs } = this.model
-      logs.set(id, below(this.#random, logs.get(id)! + 1))
+      logs.set(id, randomBelow(this.#random, logs.get(id)! + 1))
     }
     this.model.leaves(id, { isClean })
     this.#return(id)

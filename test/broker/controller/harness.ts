@@ -12,7 +12,10 @@ import {
 import { NO_TOKENS } from '../../../src/broker/controller/delegation-tokens.ts'
 import { SUPPORTED_FEATURES } from '../../../src/broker/controller/features.ts'
 import type { MetadataImage } from '../../../src/broker/controller/image.ts'
-import { MetadataLoader, type Published } from '../../../src/broker/controller/metadata-loader.ts'
+import {
+  MetadataLoader,
+  type PublishedImage,
+} from '../../../src/broker/controller/metadata-loader.ts'
 import { type MetadataRecord, newRecord } from '../../../src/broker/controller/records.ts'
 import type { ConfigValidators } from '../../../src/broker/controller/validators.ts'
 import { StateMachineHost } from '../../../src/broker/machine/host.ts'
@@ -52,7 +55,7 @@ export class ControllerUnderTest {
   readonly records: MetadataRecord[] = []
   readonly publisher = new MetadataLoader(CLUSTER_ID)
   readonly host: StateMachineHost<ControllerTypes<number>>
-  last: Published | undefined
+  last: PublishedImage | undefined
   readonly clock = new VirtualClock()
   /** Returns the end offset of a broker's copy of the metadata log. */
   fetchedEnd: (brokerId: number) => number = () => Infinity
@@ -105,7 +108,7 @@ export class ControllerUnderTest {
       },
       maxOpenRequests: 10,
     })
-    this.host.lead()
+    this.host.becomeLeader()
   }
 
   call<Kind extends CallKind>(

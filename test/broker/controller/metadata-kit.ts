@@ -10,7 +10,7 @@ import { ALL_PERMISSIONS } from '../../../src/broker/controller/active-controlle
 import {
   Metadata,
   type MetadataOptions,
-  type StarvedLog,
+  type ResumableLog,
 } from '../../../src/broker/controller/metadata.ts'
 import { snapshotRecords } from '../../../src/broker/controller/snapshot-records.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
@@ -32,7 +32,7 @@ export class MetadataKit {
   metadata!: Metadata
   identity: OpenedIdentity | undefined
   /** The logs that reported running out of disk space. */
-  readonly starved: StarvedLog[] = []
+  readonly starved: ResumableLog[] = []
   /** Schedules the completion of a background file operation, such as a sync. */
   defer = (run: () => void): void => this.clock.endOfTurn(run)
   #seed = 1
@@ -77,7 +77,7 @@ export class MetadataKit {
       controllerEndpoints: [],
       logDirectories: () => [{ id: identity.directoryId, isOnline: true, isCordoned: false }],
       failed: (error) => this.failures.push(error),
-      starved: (log) => void this.starved.push(log),
+      outOfSpace: (log) => void this.starved.push(log),
       unexpected: (error) => this.failures.push(error),
       report: () => undefined,
       ...change,

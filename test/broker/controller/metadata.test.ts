@@ -249,13 +249,13 @@ describe('snapshots', () => {
   test('postpones snapshots while startup still needs the records of deleted topics', () => {
     const kit = new MetadataKit()
     const needed = { isNeeded: true }
-    kit.start({ snapshotBytes: 1, mayForget: () => !needed.isNeeded })
+    kit.start({ snapshotBytes: 1, mayTakeSnapshot: () => !needed.isNeeded })
     kit.createTopic('t')
     const { id } = kit.metadata.image().topicsByName.get('t')!
     kit.call('deleteTopics', { topicNames: ['t'], topics: [], timeoutMs: 1000 })
     expect(scanMetadataLog(kit.fs, LOG).snapshot).toBeUndefined()
     kit.crash()
-    const again = kit.start({ snapshotBytes: 1, mayForget: () => !needed.isNeeded })
+    const again = kit.start({ snapshotBytes: 1, mayTakeSnapshot: () => !needed.isNeeded })
     expect(again.wasDeleted(id)).toBe(true)
     needed.isNeeded = false
     kit.createTopic('u')

@@ -35,7 +35,7 @@ test('a request that waits for a controller keeps its own copy of the secrets', 
   const metadata = { call: (_kind, request) => (requested = request), isActive: () => false }
   const node = { metadata, authorizer: null, isControllerListener: () => false }
   const requester = { connection: {}, client: { principal: ANONYMOUS }, permissions: null }
-  const context = { node, ...requester, version: 0, later: () => ({}) }
+  const context = { node, ...requester, version: 0, defer: () => ({}) }
   alterUserScramCredentials.serve(context as never, { deletions: [], upsertions })
   frame.fill(0)
   expect(requested.upsertions).toMatchObject([

@@ -29,7 +29,7 @@ test("an unauthorized heartbeat does not supersede the broker's connection", () 
   const context = {
     permissions: { authorize: () => false },
     client: { principal: 'alice' },
-    node: { notices: { once: () => undefined } },
+    node: { notices: { logOnce: () => undefined } },
     connection: { heartbeatFrom: (id) => heard.push(id) > 0 },
   }
   const response = brokerHeartbeat.serve(context as never, { brokerId: 1 } as never)

@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest'
-import { seededRandom, below } from '../../../base/random.ts'
+import { seededRandom, randomBelow } from '../../../base/random.ts'
 import { MetadataTopic } from '../../../protocol/api/03-metadata.ts'
 import { encode } from '../../../protocol/schema/codec.ts'
 import { EncodedItems } from '../../../protocol/wire/part.ts'
@@ -87,8 +87,8 @@ test('matches uncached encoding after random topic changes', () => {
   const kept = new EncodedTopicCache()
   let topics: TopicImage[] = []
   for (let step = 0; step < sampleSize(2000); step++) {
-    const at = below(random, topics.length + 1)
-    const what = below(random, 5)
+    const at = randomBelow(random, topics.length + 1)
+    const what = randomBelow(random, 5)
     if (what <= 1) topics = [...topics, topic(`t${step}`)]
     else if (what === 2) topics = topics.toSpliced(at, 1)
     else if (what === 3) topics = topics.map((one, i) => (i === at ? topic(one.name, one.id) : one))

@@ -85,7 +85,7 @@ export class GroupHarness {
       clientId,
       permissions: null,
       connection: { id: 1, ...this.software, socket: { remote: { host: '::1', port: 1 } } },
-      later: () => later,
+      defer: () => later,
     }
     const body = decode(api.request, version, encode(api.request, version, request as never))
     const result = handler.serve(context as never, body)

@@ -10,8 +10,8 @@ function bench() {
 
 test('logs each notice once, and at most 1000 distinct notices', () => {
   const { lines, notices } = bench()
-  for (let i = 0; i < 3; i++) notices.once('again')
-  for (let i = 0; i < 2000; i++) notices.once(`line ${i}`)
+  for (let i = 0; i < 3; i++) notices.logOnce('again')
+  for (let i = 0; i < 2000; i++) notices.logOnce(`line ${i}`)
   expect(lines.filter((line) => line === 'again')).toHaveLength(1)
   expect(lines).toHaveLength(1000)
 })

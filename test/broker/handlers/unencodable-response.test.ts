@@ -7,7 +7,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { ERROR_CODES, isPresent, type Kind } from '../../../protocol/schema/kind.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
-import { failureInPlaceOf } from '../../../src/broker/handlers/error-response.ts'
+import { fallbackErrorResponse } from '../../../src/broker/handlers/error-response.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { newTopic } from '../../support/requests.ts'
@@ -59,7 +59,7 @@ function brokenResponse(kind: Kind, version: number): Record<string, unknown> {
 
 test.each(apis as readonly Api[])('the replacement for $name is an error', (api) => {
   for (let version = api.versions.min; version <= api.versions.max; version++) {
-    const failure = failureInPlaceOf(api, version, brokenResponse(api.response.kind, version))
+    const failure = fallbackErrorResponse(api, version, brokenResponse(api.response.kind, version))
     const sent = decode(api.response, version, encode(api.response, version, failure))
     expect(JSON.stringify(sent), `version ${version}`).toMatch(/rrorCode":-1/)
   }

@@ -8,17 +8,17 @@ const write = (producerId, epoch = 0) => ({ producerId, epoch, supportsEpochBump
 test('keeps all pending verifications and the newest 10,000 failed ones', () => {
   const verifications = new Verifications()
   const writes = Array.from({ length: 10_001 }, (_, id) => ({ ...write(id), fenced() {} }))
-  const checks = writes.map((one) => verifications.begin(partition, one, 0))
-  expect(checks.filter((check) => !verifications.holds(check))).toEqual([])
+  const checks = writes.map((one) => verifications.start(partition, one, 0))
+  expect(checks.filter((check) => !verifications.isCurrent(check))).toEqual([])
   for (const [i, check] of checks.entries()) verifications.release(check, writes[i])
-  expect(checks.filter((check) => !verifications.holds(check))).toEqual([checks[0]])
+  expect(checks.filter((check) => !verifications.isCurrent(check))).toEqual([checks[0]])
 })
 
 test('a batch cannot overtake one that failed verification, whatever an older epoch sends', () => {
   const verifications = new Verifications()
   const send = (epoch, baseSequence) => {
     const one = { ...write(1, epoch), fenced() {} }
-    const check = verifications.begin(partition, one, baseSequence)
+    const check = verifications.start(partition, one, baseSequence)
     verifications.release(check, one)
     return check.lowestSequence
   }

@@ -6,7 +6,7 @@
 // must append nothing.
 import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
-import { below, seededRandom, type Random } from '../../../base/random.ts'
+import { randomBelow, seededRandom, type Random } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { StateMachineHost, type StateMachineLog } from '../../../src/broker/machine/host.ts'
 import type { StateMachine, StateMachineTypes } from '../../../src/broker/machine/machine.ts'
@@ -66,9 +66,9 @@ class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
   append(
     records: readonly RecordType[],
   ): { firstOffset: number; lastOffset: number } | { failure: string } {
-    if (below(this.#random, 12) === 0) return { failure: 'no space left' }
+    if (randomBelow(this.#random, 12) === 0) return { failure: 'no space left' }
     // An offset gap simulates control batches, which state machines do not see.
-    const firstOffset = this.end + below(this.#random, 2)
+    const firstOffset = this.end + randomBelow(this.#random, 2)
     this.batches.push({ firstOffset, records })
     this.end = firstOffset + records.length
     this.appendedTo(this.end)
@@ -99,7 +99,7 @@ class UnreliableLog<RecordType> implements StateMachineLog<RecordType> {
 
   commitSome(): void {
     const open = this.batches.filter(({ firstOffset }) => firstOffset >= this.committed)
-    const batch = open[below(this.#random, Math.max(1, open.length))]
+    const batch = open[randomBelow(this.#random, Math.max(1, open.length))]
     if (batch !== undefined) this.committed = batch.firstOffset + batch.records.length
   }
 
@@ -172,9 +172,9 @@ function playSchedule<T extends StateMachineTypes>(
     )
     return subject.hard(state)
   }
-  host.lead()
+  host.becomeLeader()
   for (let step = 0; step < 150 && host.phase() === 'leading'; step++) {
-    const dice = below(random, 20)
+    const dice = randomBelow(random, 20)
     if (dice < 13) {
       const token = subject.token(step)
       const next = subject.input(random, token, host.state())
@@ -189,10 +189,10 @@ function playSchedule<T extends StateMachineTypes>(
       log.commitSome()
       host.committed(log.highWatermark())
     } else if (dice < 19) {
-      clock.advance(below(random, 5_000))
+      clock.advance(randomBelow(random, 5_000))
     } else {
       log.loseTail()
-      host.lead()
+      host.becomeLeader()
     }
     if (host.phase() === 'leading') expect(subject.hard(host.state())).toEqual(replayed())
   }

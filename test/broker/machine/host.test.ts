@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { StateMachineHost, type RejectionReason } from '../../../src/broker/machine/host.ts'
 import type { StateMachine } from '../../../src/broker/machine/machine.ts'
@@ -123,7 +123,7 @@ function start(maxOpenRequests = 10) {
 describe('the machine host', () => {
   test("delays a write's response, and any read that saw the write, until it is committed", () => {
     const { log, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
     host.submit({ kind: 'read', name: 'a', token: 'r' }, 'r')
     expect(said).toEqual([])
@@ -136,7 +136,7 @@ describe('the machine host', () => {
 
   test('times out a response whose record is not committed in time, and continues', () => {
     const { log, clock, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
     clock.advance(3000)
     host.submit({ kind: 'read', name: 'a', token: 'r' }, 'r')
@@ -144,7 +144,7 @@ describe('the machine host', () => {
     expect(said).toEqual(['w: late'])
     clock.advance(3000)
     expect(said).toEqual(['w: late', 'r: late'])
-    expect([host.isHolding(), host.openRequests()]).toEqual([false, 0])
+    expect([host.hasHeldEffects(), host.openRequests()]).toEqual([false, 0])
     log.committed = 1
     host.submit({ kind: 'read', name: 'a', token: 'r2' }, 'r2')
     expect(said.at(-1)).toBe('r2=2')
@@ -152,7 +152,7 @@ describe('the machine host', () => {
 
   test('fails pending responses and rebuilds its state when an append fails', () => {
     const { log, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'add', name: 'a', by: 2, token: 'w' }, 'w')
     log.full = true
     host.submit({ kind: 'add', name: 'a', by: 3, token: 'x' }, 'x')
@@ -163,7 +163,7 @@ describe('the machine host', () => {
   test('rejects requests before it leads, when it is full and after it resigns', () => {
     const { said, host } = start(1)
     host.submit({ kind: 'read', name: 'a', token: 'early' }, 'early')
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'park', token: 'p' }, 'p')
     host.submit({ kind: 'park', token: 'q' }, 'q')
     host.resign()
@@ -172,7 +172,7 @@ describe('the machine host', () => {
 
   test('reports a response that cannot be delivered, and continues', () => {
     const { log, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     for (const token of ['x', 'deaf', 'y']) {
       host.submit({ kind: 'add', name: 'a', by: 1, token }, token)
     }
@@ -187,7 +187,7 @@ describe('the machine host', () => {
 
   test('fails pending responses when the leader epoch changes', () => {
     const { log, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'add', name: 'a', by: 1, token: 'w' }, 'w')
     log.epoch = 1
     host.submit({ kind: 'add', name: 'a', by: 1, token: 'x' }, 'x')
@@ -196,19 +196,19 @@ describe('the machine host', () => {
 
   test('delivers fired timers as inputs and ignores timers from before a rebuild', () => {
     const { clock, said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'park', token: 'p' }, 'p')
     clock.advance(100)
     expect(said).toEqual(['p=-1'])
     host.submit({ kind: 'park', token: 'q' }, 'q')
-    host.lead()
+    host.becomeLeader()
     clock.advance(1000)
     expect(said).toEqual(['p=-1', 'q: not-leader'])
   })
 
   test('stops and rejects all requests after an invariant violation', () => {
     const { said, host } = start()
-    host.lead()
+    host.becomeLeader()
     host.submit({ kind: 'park', token: 'p' }, 'p')
     host.submit({ kind: 'boom' })
     host.submit({ kind: 'read', name: 'a', token: 'r' }, 'r')
@@ -221,11 +221,11 @@ conformanceSuite<CounterTypes>('counters', {
   image: () => null,
   token: (serial) => `t${serial}`,
   input(random, token) {
-    const name = `c${below(random, 3)}`
-    const dice = below(random, 4)
+    const name = `c${randomBelow(random, 3)}`
+    const dice = randomBelow(random, 4)
     if (dice === 0) return { input: { kind: 'read', name, token }, token }
     if (dice === 1) return { input: { kind: 'park', token }, token }
-    return { input: { kind: 'add', name, by: below(random, 9), token }, token }
+    return { input: { kind: 'add', name, by: randomBelow(random, 9), token }, token }
   },
   hard: (state) => new Map(state.sums),
 })
@@ -263,14 +263,14 @@ test('sends a message once its records are committed, but never after a rebuild'
     unexpected: () => undefined,
     maxOpenRequests: 1,
   })
-  host.lead()
+  host.becomeLeader()
   host.submit('first')
   host.submit('second')
-  expect([sent, host.isHolding()]).toEqual([[], true])
+  expect([sent, host.hasHeldEffects()]).toEqual([[], true])
   log.committed = 1
   host.committed(1)
   expect(sent).toEqual(['first'])
-  host.lead()
+  host.becomeLeader()
   host.committed(2)
-  expect([sent, host.isHolding()]).toEqual([['first'], false])
+  expect([sent, host.hasHeldEffects()]).toEqual([['first'], false])
 })

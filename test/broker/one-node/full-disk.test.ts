@@ -1,7 +1,7 @@
 // Tests a broker that runs out of disk space or file descriptors and then gets them back. It must
 // lose no acknowledged record, duplicate none, and recover without a restart.
 import { beforeEach, describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
@@ -462,12 +462,15 @@ test.each(seedsOf(1, 6))(
     const produce = (partition: number): void => {
       const ledger = ledgers[partition]!
       if (ledger.open === undefined) {
-        const padding = 'x'.repeat(below(random, 400))
+        const padding = 'x'.repeat(randomBelow(random, 400))
         ledger.open = { value: `${partition}:${ledger.sent}${padding}`, sequence: ledger.sent++ }
       }
       const { value, sequence } = ledger.open
       const batch = batchOf([value], { producerId, producerEpoch: 0, baseSequence: sequence })
-      const draft = produceDraft('ledger', batch, { partition, acks: below(random, 2) * 2 - 1 })
+      const draft = produceDraft('ledger', batch, {
+        partition,
+        acks: randomBelow(random, 2) * 2 - 1,
+      })
       const response = produced(link.sendRequest(Produce, 9, draft))
       if (response.errorCode === errors.KAFKA_STORAGE_ERROR) rejected++
       else {
@@ -481,16 +484,16 @@ test.each(seedsOf(1, 6))(
       }
     }
     for (let step = 0; step < 300; step++) {
-      const dice = below(random, 12)
-      if (dice < 8) produce(below(random, 3))
+      const dice = randomBelow(random, 12)
+      if (dice < 8) produce(randomBelow(random, 3))
       else if (dice === 8) {
         const code = commit(offset + 1)
         if (code === errors.NONE) offset++
         else expect(code).toBe(errors.NOT_COORDINATOR)
       } else if (dice === 9) {
-        fill(below(random, 1500))
+        fill(randomBelow(random, 1500))
       } else if (dice === 10) makeRoom()
-      else bench.advance(below(random, 8000))
+      else bench.advance(randomBelow(random, 8000))
     }
     makeRoom()
     bench.advance(60_000)

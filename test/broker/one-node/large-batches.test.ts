@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { connectClient, consume, produce } from '../../../src/client/index.ts'
 import { startBroker } from '../../../src/index.ts'
@@ -40,10 +40,13 @@ test('large batches reach both early and late consumers unchanged', async () => 
   }
   let reading: Promise<void> | undefined
   for (let round = 0; round < ROUNDS; round++) {
-    const length = below(random, 4) === 0 ? below(random, 5000) : 60_000 + below(random, 700_000)
+    const length =
+      randomBelow(random, 4) === 0
+        ? randomBelow(random, 5000)
+        : 60_000 + randomBelow(random, 700_000)
     const value = noise.subarray(0, length)
     sent.push(value)
-    const compression = below(random, 3) === 0 ? 'lz4' : 'none'
+    const compression = randomBelow(random, 3) === 0 ? 'lz4' : 'none'
     await produce(producer, 'large', [{ key: null, value }], { compression, codecs })
     reading ??= read(early, true)
   }

@@ -535,7 +535,7 @@ test.each([
   [false, ['t-0 future', 't-1']],
 ])('a move waits for a gap in the log only on a follower (leads: %s)', async (leads, expected) => {
   const harness = await filled()
-  const partition = harness.parts.partitions.held('t', 0)!
+  const partition = harness.parts.partitions.localReplica('t', 0)!
   vi.spyOn(partition, 'leads', 'get').mockReturnValue(leads)
   vi.spyOn(partition.log, 'gapFrom', 'get').mockReturnValue(0)
   move(harness, '/b')
@@ -546,7 +546,7 @@ test.each([
 test('a move does not copy a partition whose log can no longer be trusted', async () => {
   const harness = await filled()
   move(harness, '/b')
-  harness.parts.partitions.held('t', 0)!.fence()
+  harness.parts.partitions.localReplica('t', 0)!.fence()
   harness.advance(5000)
   expect(onDisk(harness, '/data')).toEqual(['t-0'])
 })

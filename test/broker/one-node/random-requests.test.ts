@@ -2,7 +2,7 @@
 // must get a response or have its connection closed with a reason, and none may cause an internal
 // error.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { encode } from '../../../protocol/schema/codec.ts'
@@ -68,17 +68,19 @@ class Sense {
 
   #scalar(value: unknown, name: string): unknown {
     const random = this.#random
-    if (name.endsWith('Ms')) return below(random, 1000)
+    if (name.endsWith('Ms')) return randomBelow(random, 1000)
     if (name === 'port') return value
-    if (below(random, 3) === 0) return value
+    if (randomBelow(random, 3) === 0) return value
     if (name === 'records') return batchOf(['x', 'y'])
     const { strings, topicId } = this.#known
     if (name.endsWith('Id') && typeof value === 'string' && value.length === UUID_LENGTH) {
       return topicId
     }
-    if (typeof value === 'string') return strings[below(random, strings.length)]
+    if (typeof value === 'string') return strings[randomBelow(random, strings.length)]
     if (typeof value !== 'number') return value
-    return below(random, 12) === 0 ? EXTREMES[below(random, EXTREMES.length)] : below(random, 8) - 2
+    return randomBelow(random, 12) === 0
+      ? EXTREMES[randomBelow(random, EXTREMES.length)]
+      : randomBelow(random, 8) - 2
   }
 }
 
@@ -107,21 +109,21 @@ class Trial {
   }
 
   any(): void {
-    const handler = handlers[below(this.#random, handlers.length)]!
+    const handler = handlers[randomBelow(this.#random, handlers.length)]!
     const versions = versionsOf(handler)
-    this.play(handler, versions[below(this.#random, versions.length)]!)
+    this.play(handler, versions[randomBelow(this.#random, versions.length)]!)
   }
 
   /** Sends a request with bytes changed, removed or inserted in its body. */
   mangled(): void {
     const random = this.#random
-    const { api, min, max } = handlers[below(random, handlers.length)]!
-    const version = min + below(random, max - min + 1)
+    const { api, min, max } = handlers[randomBelow(random, handlers.length)]!
+    const version = min + randomBelow(random, max - min + 1)
     let body: Uint8Array = this.#body(api, version).body
-    for (let changes = 1 + below(random, 4); changes > 0; changes--) {
-      const at = below(random, body.length + 1)
-      const bytes = random.bytes(below(random, 5))
-      const rest = body.subarray(at + below(random, 6))
+    for (let changes = 1 + randomBelow(random, 4); changes > 0; changes--) {
+      const at = randomBelow(random, body.length + 1)
+      const bytes = random.bytes(randomBelow(random, 5))
+      const rest = body.subarray(at + randomBelow(random, 6))
       body = Buffer.concat([body.subarray(0, at), bytes, rest])
     }
     this.#send(api, version, { body, what: Buffer.from(body).toString('hex') })

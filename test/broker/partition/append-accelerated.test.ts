@@ -2,7 +2,7 @@
 // accelerator, for valid batches of every shape and for corrupt ones.
 import { beforeEach, expect, test, vi } from 'vitest'
 import { accelerator } from '../../../base/accelerator.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, CRC_AT, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
@@ -42,42 +42,45 @@ const material = Buffer.concat([
 ])
 
 function valueOf(random, size) {
-  const start = below(random, material.length - size)
+  const start = randomBelow(random, material.length - size)
   return material.subarray(start, start + size)
 }
 
 function batchOf(random) {
-  if (below(random, 6) === 0) return Buffer.from(foreign[below(random, foreign.length)])
-  const count = 1 + below(random, below(random, 50) === 0 ? 400 : 12)
-  const size = below(random, 20) === 0 ? 3000 : 200
+  if (randomBelow(random, 6) === 0) return Buffer.from(foreign[randomBelow(random, foreign.length)])
+  const count = 1 + randomBelow(random, randomBelow(random, 50) === 0 ? 400 : 12)
+  const size = randomBelow(random, 20) === 0 ? 3000 : 200
   const records = Array.from({ length: count }, (_, i) => ({
-    offset: below(random, 200) === 0 ? i + 1 : i,
-    timestamp: below(random, 100) === 0 ? -1 : NOW + below(random, 2000) - 1000,
-    key: below(random, 10) === 0 ? null : valueOf(random, below(random, 20)),
-    value: below(random, 20) === 0 ? null : valueOf(random, below(random, size)),
-    headers: below(random, 5) === 0 ? [{ key: 'h', value: valueOf(random, below(random, 9)) }] : [],
+    offset: randomBelow(random, 200) === 0 ? i + 1 : i,
+    timestamp: randomBelow(random, 100) === 0 ? -1 : NOW + randomBelow(random, 2000) - 1000,
+    key: randomBelow(random, 10) === 0 ? null : valueOf(random, randomBelow(random, 20)),
+    value: randomBelow(random, 20) === 0 ? null : valueOf(random, randomBelow(random, size)),
+    headers:
+      randomBelow(random, 5) === 0
+        ? [{ key: 'h', value: valueOf(random, randomBelow(random, 9)) }]
+        : [],
   }))
-  return buildBatch(records, { codec: below(random, 2) * 3 }, codecs)
+  return buildBatch(records, { codec: randomBelow(random, 2) * 3 }, codecs)
 }
 
 /** Corrupts some bytes at or after `from`, and usually updates the checksum to match. */
 function damage(bytes, random, from) {
-  for (let left = below(random, 3); left >= 0; left--) {
-    bytes[from + below(random, bytes.length - from)] = below(random, 256)
+  for (let left = randomBelow(random, 3); left >= 0; left--) {
+    bytes[from + randomBelow(random, bytes.length - from)] = randomBelow(random, 256)
   }
   const view = new BatchView(bytes)
-  if (below(random, 8) > 0 && view.end === bytes.length) {
+  if (randomBelow(random, 8) > 0 && view.end === bytes.length) {
     bytes.writeUInt32BE(view.computeCrc(), CRC_AT)
   }
 }
 
 function settingsOf(random) {
-  const one = (values) => values[below(random, values.length)]
+  const one = (values) => values[randomBelow(random, values.length)]
   return {
     ...SETTINGS,
     validateRecords: true,
-    compacted: below(random, 4) === 0,
-    logAppendTime: below(random, 5) === 0,
+    compacted: randomBelow(random, 4) === 0,
+    logAppendTime: randomBelow(random, 5) === 0,
     timestampBeforeMaxMs: one([Infinity, 2000, 500]),
     timestampAfterMaxMs: one([3_600_000, 500]),
     targetCodec: one([-1, -1, -1, 0, 3]),
@@ -100,7 +103,7 @@ test.each(seedsOf(1, 4))(
     let taken = 0
     for (let round = 0; round < ROUNDS; round++) {
       const bytes = batchOf(random)
-      const kind = below(random, 4)
+      const kind = randomBelow(random, 4)
       if (kind === 1) damage(bytes, random, RECORD_BATCH_OVERHEAD - 4)
       if (kind === 2) damage(bytes, random, CRC_AT)
       const settings = settingsOf(random)

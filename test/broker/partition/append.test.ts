@@ -459,6 +459,6 @@ test.each([true, false])('reports a failed read unless its disk went offline: %s
   const onError = vi.fn()
   const partition = partitionOn(openPartition().log, { onError, diskFailed: () => isOffline })
   const failure = new LogFailure('/data/t-0', 'read', new Error('EIO'))
-  expect(partition.reading(vi.fn().mockThrow(failure), Number)).toBe(errors.KAFKA_STORAGE_ERROR)
+  expect(partition.guardRead(vi.fn().mockThrow(failure), Number)).toBe(errors.KAFKA_STORAGE_ERROR)
   expect(onError.mock.calls).toEqual(isOffline ? [] : [[failure]])
 })

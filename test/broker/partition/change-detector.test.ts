@@ -6,7 +6,7 @@ import {
 
 function round(marks: ChangeDetector, values: readonly number[]): boolean {
   marks.begin()
-  for (const value of values) marks.note(value)
+  for (const value of values) marks.observe(value)
   return marks.end()
 }
 

@@ -42,27 +42,30 @@ function disk() {
 
 test('each step of a move is durable when it returns', () => {
   const { open, crash } = disk()
-  const future = open().makeFuture('a', 0, TOPIC_ID, SOURCE)
+  const future = open().createFuture('a', 0, TOPIC_ID, SOURCE)
   expect([crash().futureOf('a', 0, TOPIC_ID), open().sourceOf(future)]).toEqual([future, SOURCE])
   open().markComplete(future)
   expect(crash().sourceOf(future)).toBeUndefined()
   open().markIncomplete(future, SOURCE)
   expect(crash().sourceOf(future)).toBe(SOURCE)
   open().promote(future, 'a', 0)
-  expect([crash().holds('a', 0, TOPIC_ID), open().sourceOf('/logs/a-0')]).toEqual([true, undefined])
+  expect([crash().hasPartition('a', 0, TOPIC_ID), open().sourceOf('/logs/a-0')]).toEqual([
+    true,
+    undefined,
+  ])
   open().removeNow('a', 0)
-  expect(crash().holds('a', 0, TOPIC_ID)).toBe(false)
+  expect(crash().hasPartition('a', 0, TOPIC_ID)).toBe(false)
 })
 
 test.each(['stray', 'delete'])('a promotion renames the previous directory to -%s', (suffix) => {
   const { open, create, suffixes } = disk()
   create()
-  const future = open().makeFuture('a', 0, TOPIC_ID, SOURCE)
+  const future = open().createFuture('a', 0, TOPIC_ID, SOURCE)
   const directories = open()
   expect(directories.futures()).toHaveLength(1)
   if (suffix === 'delete') directories.release('a', 0)
   directories.promote(future, 'a', 0)
-  expect([suffixes(), directories.futures(), directories.holds('a', 0, TOPIC_ID)]).toEqual([
+  expect([suffixes(), directories.futures(), directories.hasPartition('a', 0, TOPIC_ID)]).toEqual([
     ['0', suffix],
     [],
     true,
@@ -85,7 +88,7 @@ test.each([
 ] as const)('at startup, a replica that is %j leaves %j', (place, expected) => {
   const { clock, open, create, suffixes } = disk()
   create()
-  Array.from(open().settle(() => place))
+  Array.from(open().reconcile(() => place))
   clock.settle()
   expect(suffixes()).toEqual(expected)
 })

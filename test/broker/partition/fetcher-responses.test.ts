@@ -38,7 +38,7 @@ function following(epochs: number[] = [], kit = new LogKit()) {
     maxBytes: 1000,
     partitionMaxBytes: 1000,
     backoffMs: 1000,
-    throttle: { isSet: () => false } as never,
+    throttle: { hasRateLimit: () => false } as never,
     settleSoon: () => undefined,
     truncate: (_, offset: number, removed = 'end') => truncations.push([offset, removed]),
   }
@@ -218,7 +218,7 @@ test('does not wait for the sync of a closed log', () => {
 
 test('does not mistake a bug for a failure of the log', () => {
   const { partition, respond } = following()
-  vi.spyOn(partition, 'replicate').mockThrowOnce(new TypeError('a bug'))
+  vi.spyOn(partition, 'appendAsFollower').mockThrowOnce(new TypeError('a bug'))
   expect(() => respond({ records: batchAt(0) })).toThrow('a bug')
   expect(partition.state).toBe('follower')
 })

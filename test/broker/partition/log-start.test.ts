@@ -26,7 +26,7 @@ function followerWithReader() {
 test("a follower wakes its readers once when it adopts the leader's log start offset", () => {
   const { partition, seen } = followerWithReader()
   for (let i = 0; i < 2; i++) {
-    partition.replicate(Buffer.alloc(0), { highWatermark: 3, logStartOffset: 3 })
+    partition.appendAsFollower(Buffer.alloc(0), { highWatermark: 3, logStartOffset: 3 })
     partition.settle()
   }
   expect([seen, partition.highWatermark]).toEqual([['OFFSET_OUT_OF_RANGE'], 3])
@@ -36,7 +36,7 @@ test("a follower wakes its readers when its log restarts at the leader's log sta
   const { partition, seen } = followerWithReader()
   partition.beginTruncation()
   partition.log.truncateFullyAndStartAt(9)
-  partition.truncated()
+  partition.endTruncation()
   partition.settle()
   expect([seen, partition.highWatermark]).toEqual([['OFFSET_OUT_OF_RANGE'], 9])
 })

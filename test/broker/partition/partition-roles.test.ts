@@ -24,15 +24,15 @@ function replica(name: 'leader' | 'follower') {
 test('an election during a truncation takes effect when the truncation ends', () => {
   const { partition } = replica('follower')
   partition.beginTruncation()
-  partition.takeRole(roleOf('leader', 6))
+  partition.applyRole(roleOf('leader', 6))
   expect([partition.leads, errorName(partition.check(-1, 'any replica'))]).toEqual([
     false,
     'NOT_LEADER_OR_FOLLOWER',
   ])
-  expect(partition.truncated()).toBe(true)
+  expect(partition.endTruncation()).toBe(true)
   expect(partition).toMatchObject({ leads: true, leaderEpoch: 6, epochStartOffset: 3 })
   expect(partition.log.leaderEpochs.latest().epoch).toBe(6)
-  expect(partition.truncated()).toBe(false)
+  expect(partition.endTruncation()).toBe(false)
 })
 
 test.each([
@@ -41,15 +41,15 @@ test.each([
 ])('a truncation that ends in epoch %i reports a change: %s', (epoch, hasChanged) => {
   const { partition } = replica('follower')
   partition.beginTruncation()
-  partition.takeRole(roleOf('follower', epoch))
-  expect(partition.truncated()).toBe(hasChanged)
+  partition.applyRole(roleOf('follower', epoch))
+  expect(partition.endTruncation()).toBe(hasChanged)
 })
 
 test('a partition whose other replicas were removed commits on its own', () => {
   const { partition } = replica('leader')
   const role = roleOf('leader', 6)
   expect(partition.isReplicated).toBe(true)
-  partition.takeRole({ ...role, assignment: { ...role.assignment, replicas: [1], isr: [1] } })
+  partition.applyRole({ ...role, assignment: { ...role.assignment, replicas: [1], isr: [1] } })
   partition.settle()
   expect(partition).toMatchObject({ isReplicated: false, replicas: undefined, highWatermark: 3 })
 })
@@ -60,13 +60,13 @@ test('a leader that becomes a follower fails its writes and wakes its readers on
     { requiredOffset: 3, settled: (_, code) => events.push(errorName(code)) },
     true,
   )
-  for (const epoch of [6, 7]) partition.takeRole(roleOf('follower', epoch))
+  for (const epoch of [6, 7]) partition.applyRole(roleOf('follower', epoch))
   expect(events).toEqual(['NOT_LEADER_OR_FOLLOWER', 'woken'])
 })
 
 test('a follower wakes its readers only when its high watermark moves', () => {
   const { partition, events } = replica('follower')
-  partition.replicate(Buffer.alloc(0), { highWatermark: 7, logStartOffset: 0 })
+  partition.appendAsFollower(Buffer.alloc(0), { highWatermark: 7, logStartOffset: 0 })
   partition.settle()
   partition.settle()
   expect([events, partition.highWatermark, partition.lag]).toEqual([['woken'], 3, 4])

@@ -224,7 +224,7 @@ test('startup, first writes, deletion and shutdown are spread over several ticks
   const again = place.open(true)
   again.publishInSlices(IMAGE, change([], [topicOf(ID, COUNT)]))
   expect([...again.opened()].length).toBeLessThan(COUNT)
-  const opened = again.settled()
+  const opened = again.allApplied()
   expect(await place.longestTurn()).toBeLessThan(80)
   await opened
   expect([...again.all()].map(({ log }) => log.logEndOffset)).toEqual(Array(COUNT).fill(1))
@@ -321,7 +321,7 @@ test('a topic recreated while the old partitions are still closing starts empty'
 function openAgain(place: Place): void {
   const again = place.open(true)
   again.publish(IMAGE, change([], [topicOf(OTHER_ID, COUNT)]))
-  again.settleDirectories(publisherOf(topicOf(OTHER_ID, COUNT)))
+  again.reconcileDirectories(publisherOf(topicOf(OTHER_ID, COUNT)))
   place.virtual.settle()
   const found = [...again.all()].map(({ topicId, log }) => [topicId, log.logEndOffset])
   expect(found).toEqual(Array(COUNT).fill([OTHER_ID, 1]))
@@ -375,7 +375,7 @@ test('directories awaiting removal at shutdown are not treated as stray at the n
   written(place)
   place.partitions.publish(IMAGE, change([topicOf(ID, COUNT)], []))
   expect(place.partitions.close()).toBe(true)
-  place.open(true).settleDirectories(IMAGE)
+  place.open(true).reconcileDirectories(IMAGE)
   place.virtual.settle()
   expect(place.fs.readdir('/data').filter((name) => name.startsWith('t-'))).toEqual([])
   expect(place.notes).toEqual([])

@@ -17,7 +17,7 @@ beforeEach(() => {
 })
 
 function fetched(replicaId: number, offset: number): void {
-  replicas.fetched({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
+  replicas.recordFetch({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
 }
 
 function request(): number[] | undefined {

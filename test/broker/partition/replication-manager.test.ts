@@ -13,7 +13,7 @@ function leading() {
   const assignment = { replicas: [1, 2, 3], isr: [1, 2], leaderEpoch: 5, partitionEpoch: 7 }
   const replicas = new ReplicaTracker(1, assignment, 0)
   for (const [replicaId, offset] of [[2, END] as const, [3, 8] as const]) {
-    replicas.fetched({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
+    replicas.recordFetch({ replicaId, brokerEpoch: 1, offset, logStartOffset: 0 }, END, 100)
   }
   const log = { promisedEndOffset: END }
   const place = { topicId: 'id', index: 0, leaderEpoch: 5, state: 'leader' }
@@ -44,7 +44,7 @@ test.each([
   ['has nothing to change', { errorCode: errors.NONE, partitionEpoch: 7 }],
 ])('rechecks the high watermark when the controller gets an ISR expansion and %s', (_, said) => {
   const { partition, replication, looked, responses } = leading()
-  replication.fetched(partition as never)
+  replication.onFollowerFetch(partition as never)
   replication.endTick()
   expect(partition.replicas.replicatedEnd(END, 2)).toBe(8)
   responses[0]({ topics: [{ topicId: 'id', partitions: [{ partitionIndex: 0, ...said }] }] })
@@ -64,7 +64,7 @@ test('rechecks the high watermark periodically in case a follower has stopped fe
 
 test('retries a failed AlterPartition request without waiting for a fetch', () => {
   const { partition, replication, responses, alarms } = leading()
-  replication.fetched(partition as never)
+  replication.onFollowerFetch(partition as never)
   replication.endTick()
   responses[0]({ rejected: errors.REQUEST_TIMED_OUT })
   alarms.shift()()
@@ -73,14 +73,14 @@ test('retries a failed AlterPartition request without waiting for a fetch', () =
 
 test('proposes a pending ISR change when new metadata arrives', () => {
   const { partition, replication, responses } = leading()
-  replication.fetched(partition as never)
-  replication.follow([])
+  replication.onFollowerFetch(partition as never)
+  replication.updateFetchers([])
   expect(responses).toHaveLength(1)
 })
 
 test('ignores an AlterPartition response after it has stopped', () => {
   const { partition, replication, responses, alarms, looked } = leading()
-  replication.fetched(partition as never)
+  replication.onFollowerFetch(partition as never)
   replication.endTick()
   replication.stop()
   responses[0]({ rejected: errors.REQUEST_TIMED_OUT })
@@ -91,7 +91,7 @@ test.each([{ rejected: errors.NOT_CONTROLLER }, { errorCode: errors.NOT_CONTROLL
   'logs the error if an ISR change still fails after a minute: %j',
   (response) => {
     const { partition, replication, responses, warnings, clock } = leading()
-    replication.fetched(partition as never)
+    replication.onFollowerFetch(partition as never)
     replication.endTick()
     clock.monotonic = () => 60_000
     responses[0](response)
@@ -101,7 +101,7 @@ test.each([{ rejected: errors.NOT_CONTROLLER }, { errorCode: errors.NOT_CONTROLL
 
 test('proposes no ISR change for a partition that was fenced in the same tick', () => {
   const { partition, replication, responses } = leading()
-  replication.fetched(partition as never)
+  replication.onFollowerFetch(partition as never)
   partition.state = 'failed'
   replication.endTick()
   expect(responses).toEqual([])
@@ -116,8 +116,8 @@ test('a new epoch of the same leader is fetched without waiting for the old requ
   const replication = new ReplicationManager({
     clock,
     maxWaitMs: 500,
-    throttle: { isSet: () => false },
-    partitions: { held: () => partition },
+    throttle: { hasRateLimit: () => false },
+    partitions: { localReplica: () => partition },
     brokerEpoch: () => 1,
     image: () => ({
       topicsByName: new Map([['t', { partitions: [assignment] }]]),
@@ -127,8 +127,8 @@ test('a new epoch of the same leader is fetched without waiting for the old requ
   } as never)
   for (const epoch of [5, 5, 6]) {
     assignment.leaderEpoch = epoch
-    partition.takeRole(roleOf('follower', epoch))
-    replication.follow(['t'])
+    partition.applyRole(roleOf('follower', epoch))
+    replication.updateFetchers(['t'])
     clock.settle()
   }
   expect(epochs).toEqual([5, 6])

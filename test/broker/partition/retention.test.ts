@@ -282,7 +282,7 @@ test('deletes one slice of segments per tick until the log fails', () => {
   const partitions = { directories: { writeLater: (_, done) => done(true) } }
   const touched = vi.fn()
   const retention = new Retention({ clock, partitions, touched } as never)
-  for (let i = 0; i < 3; i++) retention.startsMoved([partition], () => undefined)
+  for (let i = 0; i < 3; i++) retention.checkpointStartOffsets([partition], () => undefined)
   for (const ticks of [1, 2]) {
     clock.runTick()
     expect(dropBelowStart).toHaveBeenCalledTimes(ticks)

@@ -55,7 +55,7 @@ class Followers {
       for (let i = 0; i < BATCHES; i++) {
         const ids = { producerId: i, producerEpoch: 0, baseSequence: 0 }
         const batch = records(2, { baseOffset: i * 2, partitionLeaderEpoch: 1, ...ids })
-        partition.replicate(batch, { highWatermark: 8, logStartOffset: 0 })
+        partition.appendAsFollower(batch, { highWatermark: 8, logStartOffset: 0 })
         if (i === 2) expect(partition.log.roll()).toBeUndefined()
       }
       expect(partition.log.sync()).toBeUndefined()
@@ -105,7 +105,7 @@ class Followers {
   }
 
   at(index: number): Partition {
-    return this.partitions.held('t', index)!
+    return this.partitions.localReplica('t', index)!
   }
 
   truncate(offset: number): void {

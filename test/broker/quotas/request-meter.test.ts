@@ -23,7 +23,7 @@ function start(apiKey = METADATA) {
 test('counts time on the event loop but not waiting time', () => {
   const quick = start()
   clock.advance(400)
-  quick.waits()
+  quick.pauseTiming()
   clock.advance(50_000)
   expect(quick.throttleMs()).toBe(0)
   const slow = start()
@@ -38,7 +38,7 @@ test('time spent writing a response counts toward the next request', () => {
   const first = start()
   expect(first.throttleMs()).toBe(0)
   clock.advance(1010)
-  first.written()
+  first.recordWriteTime()
   expect(start().throttleMs()).toBeGreaterThan(0)
 })
 
@@ -49,7 +49,7 @@ test('inter-broker requests are not throttled', () => {
   clock.advance(5000)
   for (const meter of [markers, follower]) {
     expect(meter.throttleMs()).toBe(0)
-    meter.written()
+    meter.recordWriteTime()
   }
   expect(request.used.rate(clock.monotonic())).toBe(0)
 })

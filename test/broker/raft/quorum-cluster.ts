@@ -3,7 +3,7 @@
 // src/broker/raft/quorum.ts, and each log is an in-memory list of epochs. With dynamic voters
 // (KIP-853), leaders add and remove voters, and disks are replaced. Raft's safety properties are
 // checked after each event.
-import { type Random, below } from '../../../base/random.ts'
+import { type Random, randomBelow } from '../../../base/random.ts'
 import { assertTransition } from '../../../src/broker/raft/invariants.ts'
 import * as rules from '../../../src/broker/raft/quorum.ts'
 import type { DurableQuorum, LogEnd, Quorum } from '../../../src/broker/raft/quorum.ts'
@@ -109,9 +109,9 @@ export class QuorumCluster {
   constructor(random: Random, voters: number, observers = 0, changes = false) {
     this.#random = random
     this.#changes = changes
-    this.#crashShare = (below(random, 2) === 0 ? 0.01 : 0.06) / (changes ? 3 : 1)
-    this.#jumpShare = below(random, 2) === 0 ? 0.1 : 0.4
-    this.#mostRecords = below(random, 2) === 0 ? 1 : 5
+    this.#crashShare = (randomBelow(random, 2) === 0 ? 0.01 : 0.06) / (changes ? 3 : 1)
+    this.#jumpShare = randomBelow(random, 2) === 0 ? 0.1 : 0.4
+    this.#mostRecords = randomBelow(random, 2) === 0 ? 1 : 5
     const ids = Array.from({ length: voters }, (_, i) => i)
     const first: Voters = changes ? new Map(ids.map((id) => [id, `disk ${id}`])) : NOBODY
     this.#disks = voters + observers
@@ -155,18 +155,19 @@ export class QuorumCluster {
     if (this.#changes) {
       const change = this.#random.float()
       if (change < 0.08) return this.#changeVoters()
-      if (change < 0.084) return this.#replaceDisk(below(this.#random, this.nodes.length))
+      if (change < 0.084) return this.#replaceDisk(randomBelow(this.#random, this.nodes.length))
     }
     const draw = this.#random.float()
-    const node = this.nodes[below(this.#random, this.nodes.length)]!
+    const node = this.nodes[randomBelow(this.#random, this.nodes.length)]!
     if (draw < this.#crashShare) this.#crash(node)
     else if (draw < 2 * this.#crashShare) this.#restart(node)
     else if (draw < 0.5) this.#deliver()
     else if (draw < 0.72) this.#work(node)
     else if (draw < 0.9)
-      this.#pass(below(this.#random, this.#random.float() < this.#jumpShare ? 3000 : 120))
+      this.#pass(randomBelow(this.#random, this.#random.float() < this.#jumpShare ? 3000 : 120))
     else if (draw < 0.95) this.#append(node)
-    else if (draw < 0.97) this.#messages.splice(below(this.#random, this.#messages.length + 1), 1)
+    else if (draw < 0.97)
+      this.#messages.splice(randomBelow(this.#random, this.#messages.length + 1), 1)
     else if (draw < 0.985 && node.isUp) {
       this.#move(node, rules.resign(node.rules, node.quorum, this.moment()))
     } else if (draw < 0.99 && node.isUp) {
@@ -210,7 +211,8 @@ export class QuorumCluster {
     node.isUp = false
     if (this.#changes) node.fetchId = 0
     // Any prefix of the unsynced records may have reached the disk.
-    const kept = node.syncedLength + below(this.#random, node.log.length - node.syncedLength + 1)
+    const kept =
+      node.syncedLength + randomBelow(this.#random, node.log.length - node.syncedLength + 1)
     node.log.length = kept
     node.syncedLength = kept
     this.#note(`${node.rules.nodeId} crashes with ${kept} records`)
@@ -234,12 +236,12 @@ export class QuorumCluster {
     node.quorum = next
     const { epoch } = next
     this.#checkVote(node, next)
-    node.disk = rules.durable(next)
+    node.disk = rules.durableState(next)
     if (next.role.name === 'leader' && (before.role.name !== 'leader' || before.epoch !== epoch)) {
       this.#lead(node)
     }
     this.#checkCommitted(node)
-    if (rules.hasLeft(node.rules, node.quorum)) {
+    if (rules.isRemovedLeader(node.rules, node.quorum)) {
       this.#move(node, rules.resign(node.rules, node.quorum, this.moment()))
     }
   }
@@ -257,7 +259,7 @@ export class QuorumCluster {
   /** Lets a leader add or remove one voter if it is allowed to. The leader may be a stale one. */
   #changeVoters(): void {
     const leaders = this.nodes.filter((node) => node.isUp && node.quorum.role.name === 'leader')
-    const leader = leaders[below(this.#random, leaders.length)]
+    const leader = leaders[randomBelow(this.#random, leaders.length)]
     if (leader === undefined || voterChangeBlocker(leader.rules, leader.quorum) !== undefined)
       return
     const { rules: own, quorum } = leader
@@ -267,13 +269,14 @@ export class QuorumCluster {
     const candidates = this.nodes.filter(
       ({ settings }) => !voters.has(settings.nodeId) && isCaughtUp(own, quorum, settings, this.now),
     )
-    const removes = lost.length > 0 || candidates.length === 0 || below(this.#random, 2) === 0
+    const removes = lost.length > 0 || candidates.length === 0 || randomBelow(this.#random, 2) === 0
     if (removes) {
       if (voters.size === 1) return
       const from = lost.length > 0 ? lost : ids
-      voters.delete(from[below(this.#random, from.length)]!)
+      voters.delete(from[randomBelow(this.#random, from.length)]!)
     } else {
-      const { nodeId, directoryId } = candidates[below(this.#random, candidates.length)]!.settings
+      const { nodeId, directoryId } =
+        candidates[randomBelow(this.#random, candidates.length)]!.settings
       voters.set(nodeId, directoryId!)
     }
     this.#note(`${own.nodeId} makes the voters ${[...voters].join(' ')}`)
@@ -334,7 +337,7 @@ export class QuorumCluster {
   }
 
   #logMoved(node: Node): void {
-    this.#move(node, rules.logMoved(node.quorum, endOf(node.log)))
+    this.#move(node, rules.logEndChanged(node.quorum, endOf(node.log)))
     const now = this.#rulesOf(node, node.log)
     if (
       now.votersOffset === node.rules.votersOffset &&
@@ -369,7 +372,7 @@ export class QuorumCluster {
     if (role.name === 'leader') return
     const requested = this.#changes ? this.nodes.map(({ settings }) => settings.nodeId) : voters
     const to =
-      role.name === 'follower' ? leaderId : requested[below(this.#random, requested.length)]!
+      role.name === 'follower' ? leaderId : requested[randomBelow(this.#random, requested.length)]!
     const waits = this.#changes ? role.name !== 'unattached' : voters.includes(nodeId)
     if (to === nodeId || (role.name !== 'follower' && waits)) return
     const last = endOf(node.log).epoch
@@ -389,7 +392,7 @@ export class QuorumCluster {
   }
 
   #deliver(doubled = 0.05): void {
-    const at = below(this.#random, this.#messages.length)
+    const at = randomBelow(this.#random, this.#messages.length)
     const message = this.#messages[at]
     if (message === undefined) return
     if (this.#random.float() >= doubled) this.#messages.splice(at, 1)
@@ -460,7 +463,7 @@ export class QuorumCluster {
   }
 
   #learn(node: Node, heard: Response): void {
-    this.#move(node, rules.leaderLearned(node.rules, node.quorum, heard, this.moment()))
+    this.#move(node, rules.observeLeader(node.rules, node.quorum, heard, this.moment()))
   }
 
   #serve(node: Node, request: Extract<Message, { kind: 'fetch' }>): void {
@@ -490,7 +493,10 @@ export class QuorumCluster {
     }
     const by = { nodeId: from, directoryId, offset }
     this.#move(node, rules.handleFetchRequest(node.rules, node.quorum, by, this.moment()))
-    const records = node.log.slice(offset, offset + 1 + below(this.#random, this.#mostRecords))
+    const records = node.log.slice(
+      offset,
+      offset + 1 + randomBelow(this.#random, this.#mostRecords),
+    )
     const { highWatermark } = node.quorum
     this.#send({ ...response, records, highWatermark, diverging: undefined })
   }

@@ -63,7 +63,7 @@ describe('one voter', () => {
   test('commits records of earlier epochs only together with one of its own', () => {
     const opened = quorum.openQuorum(rules, NEW, { epoch: 7, offset: 10 }, at(0))
     expect(quorum.logSynced(rules, opened, 10).highWatermark).toBe(-1)
-    const appended = quorum.logMoved(opened, { epoch: 8, offset: 11 })
+    const appended = quorum.logEndChanged(opened, { epoch: 8, offset: 11 })
     expect(appended.highWatermark).toBe(-1)
     expect(quorum.logSynced(rules, appended, 11).highWatermark).toBe(11)
   })
@@ -121,7 +121,7 @@ describe('three voters', () => {
     expect(quorum.handleVoteRequest(rules, state, request, at(110)).isGranted).toBe(false)
     state = quorum.handleLeaderDisconnect(state, at(120))
     expect(quorum.handleVoteRequest(rules, state, request, at(130)).isGranted).toBe(true)
-    expect(quorum.wakeAt(state)).toBeLessThanOrEqual(170)
+    expect(quorum.nextTimeoutAt(state)).toBeLessThanOrEqual(170)
   })
 
   test('votes once per epoch, and only for a log that is at least as up to date', () => {
@@ -148,33 +148,35 @@ describe('three voters', () => {
     state = quorum.handleVoteResponse(rules, state, { ...pre, from: 2, isGranted: true }, at(1510))
     state = quorum.handleVoteResponse(rules, state, { ...pre, from: 3, isGranted: false }, at(1520))
     expect(state).toMatchObject({ epoch: 0, isNew: true, role: { name: 'unattached' } })
-    state = quorum.leaderLearned(rules, state, { epoch: 7, leaderId: 3 }, at(1600))
-    state = quorum.logMoved(state, { epoch: 6, offset: 10 })
+    state = quorum.observeLeader(rules, state, { epoch: 7, leaderId: 3 }, at(1600))
+    state = quorum.logEndChanged(state, { epoch: 6, offset: 10 })
     // A voter with a partial log still counts as new, and the stored state keeps that across a
     // restart.
     state = quorum.logSynced(rules, quorum.handleFetchResponse(rules, state, 20, at(1700)), 10)
     expect(quorum.handleFetchResponse(rules, state, 20, at(1750)).isNew).toBe(true)
-    const again = quorum.openQuorum(rules, quorum.durable(state), state.logEnd, at(1800))
+    const again = quorum.openQuorum(rules, quorum.durableState(state), state.logEnd, at(1800))
     expect(again.isNew).toBe(true)
-    state = quorum.logSynced(rules, quorum.logMoved(state, { epoch: 7, offset: 20 }), 20)
+    state = quorum.logSynced(rules, quorum.logEndChanged(state, { epoch: 7, offset: 20 }), 20)
     state = quorum.handleFetchResponse(rules, state, 20, at(1900))
     expect(state.isNew).toBe(false)
   })
 
   test('throws if it learns of two leaders in one epoch', () => {
     const heard = { epoch: 1, leaderId: 2 }
-    expect(() => quorum.leaderLearned(rules, leading(), heard, at(2000))).toThrow('a second leader')
+    expect(() => quorum.observeLeader(rules, leading(), heard, at(2000))).toThrow('a second leader')
     expect(quorum.namesSecondLeader(leading(), heard)).toBe(true)
   })
 
   test("a resigning leader's first successor starts an election at once, and the next later", () => {
     const stored = { epoch: 4, leaderId: 2, votedId: -1 }
     let opened = quorum.openQuorum(rules, stored, { epoch: 4, offset: 9 }, at(0))
-    expect(quorum.wakeAt(opened)).toBeLessThanOrEqual(200)
+    expect(quorum.nextTimeoutAt(opened)).toBeLessThanOrEqual(200)
     opened = quorum.handleFetchResponse(rules, opened, 9, at(5))
     const end = { epoch: 4, leaderId: 2, successors: [1, 3] }
-    expect(quorum.wakeAt(quorum.handleEndQuorumEpoch(rules, opened, end, at(10)))).toBe(10)
+    expect(quorum.nextTimeoutAt(quorum.handleEndQuorumEpoch(rules, opened, end, at(10)))).toBe(10)
     const second = { ...end, successors: [3, 1] }
-    expect(quorum.wakeAt(quorum.handleEndQuorumEpoch(rules, opened, second, at(10)))).toBe(510)
+    expect(quorum.nextTimeoutAt(quorum.handleEndQuorumEpoch(rules, opened, second, at(10)))).toBe(
+      510,
+    )
   })
 })

@@ -65,7 +65,7 @@ test('a leader that lost records on a full disk rejects appends, and resigns whe
   clock.settle()
   expect(events).toEqual(['failed to write'])
   expect(raft.append([Buffer.from('next')])).toEqual({ failure: expect.stringContaining('ENOSPC') })
-  expect(raft.appendControls([])).toBeUndefined()
+  expect(raft.appendControlRecords([])).toBeUndefined()
   expect(() => raft.flushNow()).toThrow('ENOSPC')
   fs.decide(() => undefined)
   expect(raft.resume()).toBeUndefined()
@@ -74,7 +74,7 @@ test('a leader that lost records on a full disk rejects appends, and resigns whe
 
 test('closing releases connections, files and waiting requests', () => {
   const { fs, raft, events } = elected()
-  raft.whenMoved(() => events.push('woken'))
+  raft.addFetchWaiter(() => events.push('woken'))
   raft.close()
   expect([events, fs.openPaths()]).toEqual([['closed 2', 'closed 3', 'woken'], []])
   expect(raft.append([Buffer.from('late')])).toEqual({ failure: 'the metadata log is closed' })
@@ -84,7 +84,7 @@ test.each([true, false])('waiting fetches wake up only if a write succeeds: %s',
   const { fs, raft } = elected()
   const wake = vi.fn()
   raft.append([Buffer.from('value')])
-  raft.whenMoved(wake)
+  raft.addFetchWaiter(wake)
   if (!succeeds) fs.decide(() => ({ kind: 'fail', code: 'ENOSPC' }))
   raft.flush()
   expect(wake).toHaveBeenCalledTimes(succeeds ? 1 : 0)

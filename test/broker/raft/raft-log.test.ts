@@ -186,7 +186,7 @@ test('a downloaded snapshot replaces the older ones', () => {
   snapshot(2)
   const id = { endOffset: 10, epoch: 6 }
   writeFile(fs, log.snapshotPath(id), snapshotBytes({ ...infoOf(10), id }, [], 0))
-  log.takeSnapshot(id)
+  log.installSnapshot(id)
   expect([log.newestSnapshot, listSnapshots(fs, DIRECTORY)]).toEqual([id, [id]])
 })
 

@@ -20,7 +20,7 @@ function rulesWith(ids: readonly number[], votersOffset: number) {
 function leading() {
   const rules = rulesWith([1], 0)
   const opened = quorum.openQuorum(rules, NEW, { epoch: 1, offset: 9 }, at(0))
-  return { rules, opened: quorum.logMoved(opened, { epoch: 2, offset: 10 }) }
+  return { rules, opened: quorum.logEndChanged(opened, { epoch: 2, offset: 10 }) }
 }
 
 test('a voter change waits until the epoch and the previous change are committed', () => {
@@ -31,7 +31,7 @@ test('a voter change waits until the epoch and the previous change are committed
   const two = rulesWith([1, 2], 10)
   const changed = quorum.votersChanged(
     two,
-    quorum.logMoved(ready, { epoch: 2, offset: 11 }),
+    quorum.logEndChanged(ready, { epoch: 2, offset: 11 }),
     at(10),
   )
   expect(voterChangeBlocker(two, changed)).toBe('voters not committed')
@@ -100,7 +100,10 @@ test('a removed leader does not count itself, and leads until its removal is com
   const three = rulesWith([1, 2, 3], 0)
   const opened = quorum.openQuorum(rulesWith([1], 0), NEW, { epoch: 1, offset: 9 }, at(0))
   const two = { ...rulesWith([2, 3], 10), isRemoved: true }
-  let state = quorum.logMoved(quorum.votersChanged(three, opened, at(0)), { epoch: 2, offset: 11 })
+  let state = quorum.logEndChanged(quorum.votersChanged(three, opened, at(0)), {
+    epoch: 2,
+    offset: 11,
+  })
   state = quorum.logSynced(two, quorum.votersChanged(two, state, at(0)), 11)
   state = quorum.handleFetchRequest(
     two,
@@ -108,14 +111,14 @@ test('a removed leader does not count itself, and leads until its removal is com
     { nodeId: 2, directoryId: 'disk 2', offset: 11 },
     at(5),
   )
-  expect([state.highWatermark, quorum.hasLeft(two, state)]).toEqual([-1, false])
+  expect([state.highWatermark, quorum.isRemovedLeader(two, state)]).toEqual([-1, false])
   state = quorum.handleFetchRequest(
     two,
     state,
     { nodeId: 3, directoryId: 'disk 3', offset: 11 },
     at(6),
   )
-  expect([state.highWatermark, quorum.hasLeft(two, state)]).toEqual([11, true])
+  expect([state.highWatermark, quorum.isRemovedLeader(two, state)]).toEqual([11, true])
 })
 
 test('a removed voter campaigns, without its own vote, until its removal is known committed', () => {
@@ -131,7 +134,7 @@ test('a removed voter campaigns, without its own vote, until its removal is know
 test('a removed leader looks for the new leader once all successors are notified', () => {
   const opened = quorum.openQuorum(rulesWith([1], 0), NEW, { epoch: 1, offset: 9 }, at(0))
   const two = { ...rulesWith([2, 3], 9), isRemoved: true }
-  const moved = quorum.logMoved(opened, { epoch: 2, offset: 10 })
+  const moved = quorum.logEndChanged(opened, { epoch: 2, offset: 10 })
   const { epoch } = opened
   const resigned = quorum.resign(two, quorum.votersChanged(two, moved, at(0)), at(5))
   const one = quorum.handleQuorumEpochResponse(two, resigned, { nodeId: 2, epoch }, at(6))

@@ -44,7 +44,7 @@ test('ignores a leftover snapshot that ends before the log starts', () => {
   const node = followerWith([4, 4])
   // The process exits after a download has replaced its log, before it deletes its old snapshot.
   putSnapshot(node, 4, 7)
-  node.raft.log.takeSnapshot({ epoch: 4, endOffset: 7 })
+  node.raft.log.installSnapshot({ epoch: 4, endOffset: 7 })
   node.raft.log.append(recordAt(7, 4), 4)
   putSnapshot(node, 4, 2)
   const { log } = restarted(node).raft

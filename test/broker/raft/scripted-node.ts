@@ -73,7 +73,7 @@ export function scriptedNode({
       linkTo: linkTo as never,
       seeds: [],
       isKnown: (id) => id < 9,
-      learn: (id, { host }) => events.push(`learned ${id} at ${host}`),
+      recordAddress: (id, { host }) => events.push(`learned ${id} at ${host}`),
       follow: (voters) => voterSets.push(voters.map(({ voterId }) => voterId)),
       retryBackoffMs: BACKOFF_MS,
       joins,
@@ -87,7 +87,7 @@ export function scriptedNode({
     committed: (offset) => events.push(`committed ${offset}`),
     leaderChanged: () => undefined,
     received: ({ length }) => events.push(`received ${length}`),
-    cutOff: (offset) => events.push(`truncated to ${offset}`),
+    truncated: (offset) => events.push(`truncated to ${offset}`),
     replaced: ({ length }) => events.push(`replaced with ${length}`),
     ...options,
   })

@@ -23,7 +23,7 @@ function idleLeader() {
     rules: { nodeId: 1, voters: [1, 2, 3] },
     step: () => true,
     whenMoved: (run: () => void) => waiting.add(run),
-    forget: (run: () => void) => waiting.delete(run),
+    removeFetchWaiter: (run: () => void) => waiting.delete(run),
     wake: () => [...waiting].forEach((run) => run()),
   }
   const server = new RaftServer({
@@ -55,7 +55,7 @@ test('a node with a new disk rejects vote requests addressed to its old director
   const quorum = { epoch: 3, leaderId: -1, votedId: -1, logEnd, role: { name: 'unattached' } }
   const directories = new Map([[2, 'old disk']])
   const own = { nodeId: 2, directoryId: 'new disk', voters: [2], directories }
-  const driver = { quorum, rules: own, step, observeLeader: vi.fn(), learn: vi.fn() }
+  const driver = { quorum, rules: own, step, observeLeader: vi.fn(), recordAddress: vi.fn() }
   const clock = new VirtualClock()
   const server = new RaftServer({
     raft: driver,

@@ -26,7 +26,7 @@ const open = (stored = {}) =>
   quorum.openQuorum(RULES, { epoch: 1, leaderId: -1, votedId: -1, ...stored }, END, at(0))
 const prospective = () => timeOut(open())
 const candidate = () => vote(prospective(), 2)
-const leader = () => quorum.logMoved(vote(candidate(), 2), { epoch: 2, offset: 10 })
+const leader = () => quorum.logEndChanged(vote(candidate(), 2), { epoch: 2, offset: 10 })
 const resigned = () => quorum.resign(RULES, leader(), at(0))
 const follower = () => quorum.handleFetchResponse(RULES, open({ leaderId: 0 }), 5, at(0))
 const fetched = (state: quorum.Quorum, nodeId: number, offset: number) =>
@@ -64,7 +64,7 @@ test('a stored vote or leader applies only if the log has no later epoch', () =>
   const roles = (epoch: number) => [0, 1].map((leaderId) => open({ epoch, leaderId }).role.name)
   expect(roles(1)).toEqual(['follower', 'resigned'])
   expect(roles(0)).toEqual(['unattached', 'unattached'])
-  expect(quorum.durable(open({ ...voted, leaderId: 0 })).votedId).toBe(-1)
+  expect(quorum.durableState(open({ ...voted, leaderId: 0 })).votedId).toBe(-1)
 })
 
 test('a vote counts once, and only for the round that requested it', () => {
@@ -87,7 +87,7 @@ test('a round ends as soon as it cannot be won', () => {
 
 test('a second leader of an epoch is an error, and the leader of an older epoch is ignored', () => {
   const learn = (state: quorum.Quorum, epoch: number, leaderId: number) =>
-    quorum.leaderLearned(RULES, state, { epoch, leaderId }, at(0))
+    quorum.observeLeader(RULES, state, { epoch, leaderId }, at(0))
   expect(() => learn(follower(), 1, 2)).toThrow('a second leader')
   expect(learn(follower(), 0, 2)).toEqual(follower())
   expect(learn(open(), 1, 1)).toEqual(open())

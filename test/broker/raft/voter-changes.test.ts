@@ -145,7 +145,7 @@ test('static voters are upgraded once, when all their directories are known', ()
   server.changes.upgradeKraftVersion()
   server.changes.upgradeKraftVersion()
   replicated(node, [2])
-  expect(raft.voters.now().voters.map(({ endpoints }) => endpoints[0].host)).toEqual([
+  expect(raft.voters.latest().voters.map(({ endpoints }) => endpoints[0].host)).toEqual([
     'node1',
     'node2',
     'node4',

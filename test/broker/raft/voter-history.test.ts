@@ -5,8 +5,8 @@ import {
   votersRecord,
 } from '../../../src/broker/raft/control-records.ts'
 import {
-  cutHistory,
-  forgetBefore,
+  truncateHistory,
+  dropBefore,
   newestVoters,
   STATIC_VOTERS,
   votersBefore,
@@ -33,15 +33,18 @@ const HISTORY = withControls(
 
 test('the newest voters record applies until it is truncated', () => {
   expect(newestVoters(HISTORY)).toEqual({ offset: 20, kraftVersion: 1, voters: voters(1, 2) })
-  expect(cutHistory(HISTORY, 21)).toBe(HISTORY)
-  expect(newestVoters(cutHistory(HISTORY, 20))).toMatchObject({ offset: 11, voters: voters(1) })
-  expect(newestVoters(cutHistory(HISTORY, 10))).toBe(STATIC_VOTERS)
+  expect(truncateHistory(HISTORY, 21)).toBe(HISTORY)
+  expect(newestVoters(truncateHistory(HISTORY, 20))).toMatchObject({
+    offset: 11,
+    voters: voters(1),
+  })
+  expect(newestVoters(truncateHistory(HISTORY, 10))).toBe(STATIC_VOTERS)
 })
 
 test('a snapshot gets the voters at its end offset, and older entries are dropped', () => {
   expect(votersBefore(HISTORY, 20).voters).toEqual(voters(1))
   expect(votersBefore(HISTORY, 5)).toBe(STATIC_VOTERS)
-  const later = forgetBefore(HISTORY, 20)
+  const later = dropBefore(HISTORY, 20)
   expect(later.map(({ offset }) => offset)).toEqual([11, 20])
-  expect(forgetBefore(later, 20)).toBe(later)
+  expect(dropBefore(later, 20)).toBe(later)
 })

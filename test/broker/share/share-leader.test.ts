@@ -47,9 +47,9 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
     log: { logStartOffset: 0, logEndOffset: 10 },
     settings: {},
     check: () => errors.NONE,
-    reading: (read) => read(),
+    guardRead: (read) => read(),
     awaitRecords: (reader) => readers.add(reader),
-    forget: (reader) => readers.delete(reader),
+    removeWaiter: (reader) => readers.delete(reader),
   }
   const grow = (endOffset) => {
     partition.highWatermark = partition.log.logEndOffset = endOffset

@@ -124,18 +124,18 @@ describe('acknowledging', () => {
       { firstOffset: 4, lastOffset: 4, deliveryState: 0, deliveryCount: 1 },
     ])
     expect([records.startOffset, records.nextFetchOffset()]).toEqual([0, 10])
-    records.settled(change, true)
+    records.onWriteComplete(change, true)
     expect([records.startOffset, records.nextFetchOffset()]).toEqual([4, 4])
   })
 
   test('a failed write leaves the records with their member until the lock expires', () => {
     const records = partition()
     take(records, logged('0-9'))
-    records.settled(say(records, [0, 9], accept), false)
+    records.onWriteComplete(say(records, [0, 9], accept), false)
     const again = say(records, [0, 9], accept)
     expect(again.batches).toHaveLength(1)
     expect(records.expire(1000)).toBe(null)
-    records.settled(again, false)
+    records.onWriteComplete(again, false)
     expect(records.expire(1000)?.batches).toMatchObject([{ deliveryState: 0, deliveryCount: 1 }])
     expect(take(records, logged('0-9'), { memberId: 'b', now: 1000 })).toEqual(['0-9 x2'])
   })
@@ -180,7 +180,7 @@ describe('records that fail repeatedly', () => {
     expect(take(records, log, { now: 1000 })).toEqual(['0-0 x2'])
     const last = records.expire(2000)
     expect(last.batches).toMatchObject([{ deliveryState: 4, deliveryCount: 2 }])
-    expect(records.settled(last, false)).toEqual([])
+    expect(records.onWriteComplete(last, false)).toEqual([])
     expect(records.startOffset).toBe(1)
   })
 
@@ -220,7 +220,7 @@ describe('records that fail repeatedly', () => {
     expect(records.startOffset).toBe(0)
     const archived = records.archive(letters[0])
     expect(archived.batches).toMatchObject([{ lastOffset: 1, deliveryState: 4 }])
-    records.settled(archived, true)
+    records.onWriteComplete(archived, true)
     expect(records.startOffset).toBe(10)
   })
 })
@@ -245,7 +245,7 @@ describe('state loaded from a previous leader', () => {
   })
 
   test('unfinished dead-letter writes are resumed', () => {
-    expect(partition({}, written, 10).unfinished()).toMatchObject([
+    expect(partition({}, written, 10).pendingDeadLetters()).toMatchObject([
       { firstOffset: 25, cause: 'delivered too often' },
       { firstOffset: 26, cause: 'rejected' },
     ])
@@ -257,7 +257,7 @@ test('records below the log start offset are no longer acquired by any member', 
   take(records, logged('0-9'))
   const change = say(records, [0, 3], accept)
   records.logStartMoved(6)
-  records.settled(change, true)
+  records.onWriteComplete(change, true)
   expect(records.startOffset).toBe(6)
   expect(say(records, [0, 5], accept)).toBe(null)
   expect(say(records, [0, 9], accept).batches).toMatchObject([{ firstOffset: 6 }])

@@ -2,7 +2,7 @@
 // writes, members that never acknowledge, leader changes and compaction.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { ShareLeader } from '../../../src/broker/share/share-leader.ts'
@@ -67,7 +67,7 @@ class Run {
       [6, () => this.#fetch(this.#one(MEMBERS))],
       [6, () => this.#acknowledge(this.#one(MEMBERS))],
       [3, () => this.#append()],
-      [2, () => this.#clock.advance(below(this.#random, LOCK_MS / 2))],
+      [2, () => this.#clock.advance(randomBelow(this.#random, LOCK_MS / 2))],
       [2, () => this.#persister.respondToNext()],
       [0.3, () => this.#leave(this.#one(MEMBERS))],
       [0.3, () => (this.#persister.isLate = this.#chance(0.5))],
@@ -96,7 +96,7 @@ class Run {
   }
 
   #append() {
-    const size = 1 + below(this.#random, 12)
+    const size = 1 + randomBelow(this.#random, 12)
     const baseOffset = this.#records.length
     this.#batches.push({ baseOffset, lastOffset: baseOffset + size - 1, isAborted: false })
     for (let i = 0; i < size; i++) this.#records.push(new ModelRecord())
@@ -111,10 +111,10 @@ class Run {
     const acquired = this.#leader.acquire({
       memberId,
       mode: this.#chance(0.5) ? 'batch_optimized' : 'record_limit',
-      batchSize: 1 + below(this.#random, 20),
-      maxRecords: 1 + below(this.#random, 20),
+      batchSize: 1 + randomBelow(this.#random, 20),
+      maxRecords: 1 + randomBelow(this.#random, 20),
       fetchOffset,
-      batches: this.#batches.slice(from, from + 1 + below(this.#random, 4)),
+      batches: this.#batches.slice(from, from + 1 + randomBelow(this.#random, 4)),
     })
     const until = this.#clock.monotonic() + LOCK_MS
     for (const { firstOffset, lastOffset, deliveryCount } of acquired) {
@@ -220,7 +220,7 @@ class Run {
         leaderEpoch: this.#epoch++,
         endOffset: () => this.#records.length,
         findStart: () => undefined,
-        startMoves: () => false,
+        mayStartAdvance: () => false,
         lost: () => undefined,
       },
       {
@@ -245,7 +245,7 @@ class Run {
   }
 
   #one(items) {
-    return items[below(this.#random, items.length)]
+    return items[randomBelow(this.#random, items.length)]
   }
 
   #chance(share) {

@@ -25,7 +25,7 @@ function setUp(limits = {}) {
       partitions: indexes.map(of),
       forgotten: forgotten.map(of),
     }
-    return sessions.begin(request, on)
+    return sessions.openOrContinue(request, on)
   }
   return { sessions, events, begin }
 }

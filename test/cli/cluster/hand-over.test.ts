@@ -106,7 +106,7 @@ async function scene() {
     network: bench.wires.shared,
     pause: (ms) => new Promise<void>((resolve) => after(ms, resolve)),
     send: (command) => launcher.execute(command),
-    tell: (_event, text) => state.told.push(text),
+    report: (_event, text) => state.told.push(text),
   }
   context.addFile(`/kafka/libs/kafka_2.13-${KAFKA_VERSION}.jar`, '')
   const tools = { run: async () => undefined, freeMemory: () => Infinity }

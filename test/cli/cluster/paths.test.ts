@@ -8,7 +8,7 @@ import {
   settingsFile,
   writePlan,
 } from '../../../src/cli/cluster/plan.ts'
-import { makeDirectory } from '../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import { FsError } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
@@ -25,7 +25,7 @@ function cluster(directory: string, voters: number, formatted: string[], logDirs
     edit(fs, directory, (text) => text.replace(/^log\.dirs=.*/m, `log.dirs=${logDirs}`))
   }
   for (const each of formatted) {
-    makeDirectory(fs, each)
+    createDirectory(fs, each)
     const identity = `version=1\nnode.id=1\ncluster.id=${plan.clusterId}\n`
     writeFile(fs, `${each}/meta.properties`, Buffer.from(identity))
   }

@@ -12,11 +12,11 @@ import { startKafka } from '../../../src/testing/index.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
 
-const { authority, broker } = ownCertificates(['127.0.0.1'], Date.now())
+const { caCertificate, broker } = ownCertificates(['127.0.0.1'], Date.now())
 const other = ownCertificates(['other'], Date.now()).broker
 const [{ key, chain }] = readPem(broker, null).keys
 const FILES = {
-  ca: authority,
+  ca: caCertificate,
   key,
   cert: chain.join('\n'),
   both: broker,
@@ -30,7 +30,7 @@ async function attempt(options: string) {
   const kafka = await startKafka({ topics: { t: 1 } })
   onTestFinished(() => kafka.stop())
   const server = createServer(
-    { key, cert: FILES.cert, ca: authority, requestCert: true },
+    { key, cert: FILES.cert, ca: caCertificate, requestCert: true },
     (socket) => {
       socket.on('error', () => undefined).once('data', () => socket.write(CONNACK))
     },

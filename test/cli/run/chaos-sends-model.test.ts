@@ -1,7 +1,7 @@
 // Generates applications and their test suites, and checks the verdicts of 'failed-send' against
 // each application's real reaction to the rejected record.
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import type { TestKafka } from '../../../src/testing/index.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { eventually, startConsumer, startSender } from '../../testing/hazards/clients.ts'
@@ -17,7 +17,7 @@ const REACTIONS = [
 
 function generate(seed: number) {
   const random = seededRandom(seed)
-  const pick = <const Item>(...items: Item[]): Item => items[below(random, items.length)]
+  const pick = <const Item>(...items: Item[]): Item => items[randomBelow(random, items.length)]
   return {
     reaction: REACTIONS[seed % REACTIONS.length],
     commits: pick('each record', 'each poll', 'on close'),
@@ -46,7 +46,7 @@ type Model = ReturnType<typeof generate>
 async function runSuite(model: Model, kafka: TestKafka, seed: number) {
   const { reaction, commits } = model
   const random = seededRandom(seed)
-  const id = () => String(10_000_000 + below(random, 80_000_000))
+  const id = () => String(10_000_000 + randomBelow(random, 80_000_000))
   const letters = () => id().replaceAll(/\d/g, (digit) => 'klmnopqrst'[digit])
   const keyOf = (n: number) =>
     ({ none: null, distinct: `key-${n}`, random: id(), equal: 'key' })[model.keys]
@@ -175,7 +175,7 @@ async function check(model: Model, seed: number) {
 /** A correct handler, beside code that writes without an input while the handler holds one. */
 function generateUnprompted(seed: number) {
   const random = seededRandom(seed)
-  const pick = <const Item>(...items: Item[]): Item => items[below(random, items.length)]
+  const pick = <const Item>(...items: Item[]): Item => items[randomBelow(random, items.length)]
   return {
     source: (['startup loop', 'HTTP handler', 'timer'] as const)[seed % 3],
     sharesProducer: pick(true, false),
@@ -197,7 +197,7 @@ test.each(seedsOf(1, 72))(
     let isDropped = false
     const { verdicts } = await play(async (kafka, execution) => {
       const random = seededRandom(seed * 100 + execution)
-      const id = () => String(10_000_000 + below(random, 80_000_000))
+      const id = () => String(10_000_000 + randomBelow(random, 80_000_000))
       const clientId = model.isNamed ? 'billing-producer' : 'kafkajs'
       const app = await startConsumer(kafka, { commit: false })
       const send = await startSender(kafka, clientId)

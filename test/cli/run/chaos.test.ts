@@ -146,7 +146,7 @@ test('a named cluster gets the hazards, even if it is stopped early', async () =
 
 test("a parallel worker's broker gets the hazards", async () => {
   let pid = 0
-  const behind = async () => [{ pid, begun: '1', parent: 1, command: '[pytest-xdist idle]' }]
+  const behind = async () => [{ pid, startTime: '1', parent: 1, command: '[pytest-xdist idle]' }]
   const programs = async () => ({ behind, isRunning: async () => true })
   const command: Command = async (environment) => {
     pid = 11

@@ -11,9 +11,9 @@ import { connectMqtt } from '../../support/mqtt-client.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const XDIST = 'python3 -u -c import sys;exec(eval(sys.stdin.readline()))'
-const SERVER = { pid: 5, begun: '5', parent: 1, command: 'node server.js' }
-const PYTEST = { pid: 10, begun: '1', parent: 1, command: 'python3 /bin/pytest -n 2' }
-const gw = (pid) => [{ pid, begun: '2', parent: 10, command: XDIST }, PYTEST]
+const SERVER = { pid: 5, startTime: '5', parent: 1, command: 'node server.js' }
+const PYTEST = { pid: 10, startTime: '1', parent: 1, command: 'python3 /bin/pytest -n 2' }
+const gw = (pid) => [{ pid, startTime: '2', parent: 10, command: XDIST }, PYTEST]
 
 const clients = []
 afterEach(async () => {
@@ -96,7 +96,7 @@ test('each worker gets its own broker at the same address', async () => {
     const record = await as(gw(12), () => sendRequest('GET', '/topics/orders/records'))
     expect(record.value).toBe('of the second')
     // A child process of a worker uses that worker's broker.
-    const child = [{ pid: 13, begun: '3', parent: 12, command: 'service' }, ...gw(12)]
+    const child = [{ pid: 13, startTime: '3', parent: 12, command: 'service' }, ...gw(12)]
     expect(await as(child, () => sendRequest('GET', '/topics/orders/records'))).toEqual(record)
   })
   expect({ code, error }).toEqual({ code: 0, error: '' })
@@ -167,7 +167,7 @@ test('stops the broker of an exited worker when the next worker connects', async
 
 test('recognizes workers by their command lines', () => {
   const isWorker = (command) =>
-    workerAmong([{ pid: 2, begun: '1', parent: 1, command }]) !== undefined
+    workerAmong([{ pid: 2, startTime: '1', parent: 1, command }]) !== undefined
   const go = '/tmp/go-build364/b001/billing.test -test.paniconexit0 -test.timeout=10m0s'
   const java =
     'java -jar /app/target/surefire/surefirebooter-2026_6.jar /app/target/surefire x-jvmRun1'
@@ -232,7 +232,7 @@ test('each worker has its own MQTT port at MQTT_URL, which its reset clears', as
 
 test("recognizes Django's workers, but not other multiprocessing children", () => {
   const workerIn = (...commands) =>
-    workerAmong(commands.map((command, pid) => ({ pid, begun: '1', parent: pid + 1, command })))
+    workerAmong(commands.map((command, pid) => ({ pid, startTime: '1', parent: pid + 1, command })))
       ?.pid
   const django = 'python manage.py test shop --parallel 3'
   const spawned = 'python -c from multiprocessing.spawn import spawn_main; … --multiprocessing-fork'

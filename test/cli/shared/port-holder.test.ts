@@ -33,7 +33,7 @@ test.each([
   [{ command: 'node b c.js secret', words: ['node', 'b c.js', 'secret'] }, 'node b c.js'],
   [{ command: 'npm start secret', words: ['npm start secret'] }, 'npm start'],
 ])('shows whole paths, and nothing after the script: %j', async (holder, shown) => {
-  const listeningOn = async () => ({ pid: 7, parent: 1, begun: '', ...holder })
+  const listeningOn = async () => ({ pid: 7, parent: 1, startTime: '', ...holder })
   const context = fakeContext({
     programs: async () => Object.assign(programsHere(), { listeningOn }),
   })

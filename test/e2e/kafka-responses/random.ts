@@ -1,7 +1,7 @@
 // Generates random request sequences from a seed. They use all API versions, some invalid values,
 // and so few topics and partitions that requests interact. A sequence is a plain list of draws, so
 // a failing sequence can be shrunk to the requests that matter.
-import { below, seededRandom, type Random } from '../../../base/random.ts'
+import { randomBelow, seededRandom, type Random } from '../../../base/random.ts'
 import { simpleBatch } from './batch.ts'
 import { listAt, numberAt, textAt } from './pick.ts'
 import { fetchRequest, gone, makeTopic, produceRequest, usable, type Topic } from './steps.ts'
@@ -73,7 +73,7 @@ const KINDS = {
     const numPartitions = one(random, [1, 2, 3, -1, 0])
     const topics = [{ name, numPartitions, replicationFactor: one(random, [1, 1, 1, -1, 0]) }]
     const version = versionOf(t, 'CreateTopics', random)
-    const validateOnly = below(random, 8) === 0
+    const validateOnly = randomBelow(random, 8) === 0
     const body = await t.sendRequest('CreateTopics', version, { topics, validateOnly }, { label })
     if (validateOnly || numberAt(body, 'topics.0.errorCode') !== 0) return
     await usable(t, name, numPartitions === -1 ? 1 : numPartitions)
@@ -132,8 +132,8 @@ const KINDS = {
 
   async produce(t, state, random, label) {
     const version = versionOf(t, 'Produce', random, 3)
-    const idempotent = state.producerId >= 0 && below(random, 2) === 0
-    const records = simpleBatch(1 + below(random, 4), {
+    const idempotent = state.producerId >= 0 && randomBelow(random, 2) === 0
+    const records = simpleBatch(1 + randomBelow(random, 4), {
       ...(idempotent
         ? {
             producerId: state.producerId,
@@ -156,10 +156,10 @@ const KINDS = {
     const version = versionOf(t, 'Fetch', random)
     const request = fetchRequest(topicOf(t, state, random), {
       partition: one(random, [0, 0, 1, 2]),
-      offset: below(random, 14) - 1,
+      offset: randomBelow(random, 14) - 1,
       maxBytes: one(random, [1, 200, 1_000_000]),
       partitionMaxBytes: one(random, [1, 150, 1_000_000]),
-      isolationLevel: below(random, 2),
+      isolationLevel: randomBelow(random, 2),
       currentLeaderEpoch: one(random, [-1, -1, 0, 1]),
     })
     await t.call('Fetch', version, request, { label })
@@ -176,9 +176,9 @@ const KINDS = {
       -4,
       -5,
       0,
-      1_700_000_000_000 + below(random, 50),
+      1_700_000_000_000 + randomBelow(random, 50),
     ])
-    const partition = { partitionIndex: below(random, 3), timestamp }
+    const partition = { partitionIndex: randomBelow(random, 3), timestamp }
     const topics = [{ name: topicName(t, random), partitions: [partition] }]
     await t.call('ListOffsets', version, { replicaId: -1, topics }, { label })
     void state
@@ -197,7 +197,7 @@ const KINDS = {
 
   async epochs(t, state, random, label) {
     const version = versionOf(t, 'OffsetForLeaderEpoch', random)
-    const partition = { partition: below(random, 2), leaderEpoch: below(random, 3) - 1 }
+    const partition = { partition: randomBelow(random, 2), leaderEpoch: randomBelow(random, 3) - 1 }
     const topics = [{ topic: topicName(t, random), partitions: [partition] }]
     const replica = version >= 3 ? { replicaId: -1 } : {}
     await t.call('OffsetForLeaderEpoch', version, { ...replica, topics }, { label })
@@ -253,9 +253,12 @@ const KINDS = {
   async commit(t, state, random, label) {
     const version = versionOf(t, 'OffsetCommit', random)
     const { groupId, memberId, generationId } = member(state, random)
-    const isMember = below(random, 2) === 0
+    const isMember = randomBelow(random, 2) === 0
     const topic = topicOf(t, state, random)
-    const partition = { partitionIndex: below(random, 3), committedOffset: below(random, 9) }
+    const partition = {
+      partitionIndex: randomBelow(random, 3),
+      committedOffset: randomBelow(random, 9),
+    }
     const request = {
       groupId,
       memberId: isMember ? memberId : '',
@@ -270,7 +273,7 @@ const KINDS = {
     const topic = topicOf(t, state, random)
     const id = version >= 8 ? { topicId: topic.id } : {}
     const some = [{ name: topic.name, ...id, partitionIndexes: [0, 1, 2] }]
-    const topics = version >= 2 && below(random, 2) === 0 ? null : some
+    const topics = version >= 2 && randomBelow(random, 2) === 0 ? null : some
     const groupId = state.group
     const request = version >= 8 ? { groups: [{ groupId, topics }] } : { groupId, topics }
     await t.call('OffsetFetch', version, request, { label })
@@ -318,7 +321,7 @@ function versionOf(t: Trial, api: string, random: Random, from = 0): number {
 }
 
 function one<T>(random: Random, options: readonly T[]): T {
-  return options[below(random, options.length)]!
+  return options[randomBelow(random, options.length)]!
 }
 
 /** Formats a failing sequence for the report, as space-separated `kind:seed` pairs. */

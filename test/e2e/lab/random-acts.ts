@@ -1,5 +1,5 @@
 // Generates lab runs with random actions at random times.
-import { below, randomOf } from '../../../base/random.ts'
+import { randomBelow, randomOf } from '../../../base/random.ts'
 import type { Action, RecordedAction, NodeAction } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent, Setup } from '../../../src/addons/lab/events.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
@@ -31,7 +31,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
   const random = randomOf(seed, 'viewer')
   const setup = {
     seed,
-    topics: [{ name: 'orders', partitions: 1 + below(random, 2), replicas: 3 }],
+    topics: [{ name: 'orders', partitions: 1 + randomBelow(random, 2), replicas: 3 }],
   }
   const lab = await Lab.start(setup)
   const events: LabEvent[] = [lab.begin()]
@@ -42,7 +42,7 @@ export async function playRandom(seed: number): Promise<RandomRun> {
     lab.passTo(to)
   }
   for (let i = 0; i < ACTS; i++) {
-    time += below(random, MAX_PAUSE_MS)
+    time += randomBelow(random, MAX_PAUSE_MS)
     await passTo(time)
     const act = anyAct(random, i, lab)
     const event = await lab.act(act)
@@ -55,21 +55,21 @@ export async function playRandom(seed: number): Promise<RandomRun> {
 }
 
 function anyAct(random: ReturnType<typeof randomOf>, i: number, lab: Lab): Action {
-  const node = 1 + below(random, 3)
-  const other = 1 + ((node + below(random, 2)) % 3)
+  const node = 1 + randomBelow(random, 3)
+  const other = 1 + ((node + randomBelow(random, 2)) % 3)
   const message = [...lab.view.messages.values()].at(-1)?.id ?? 1
-  const kind = below(random, 13)
+  const kind = randomBelow(random, 13)
   if (kind < 4) {
-    const acks = (['all', '1', '0'] as const)[below(random, 3)]!
-    const key = below(random, 2) === 0 ? null : `key ${below(random, 5)}`
+    const acks = (['all', '1', '0'] as const)[randomBelow(random, 3)]!
+    const key = randomBelow(random, 2) === 0 ? null : `key ${randomBelow(random, 5)}`
     const idempotent = acks === 'all'
     return { do: 'write', topic: 'orders', key, value: `record ${i}`, acks, idempotent }
   }
-  if (kind < 7) return { do: ON_NODES[below(random, ON_NODES.length)]!, node }
-  if (kind < 8) return { do: below(random, 2) === 0 ? 'cut' : 'mend', from: node, to: other }
+  if (kind < 7) return { do: ON_NODES[randomBelow(random, ON_NODES.length)]!, node }
+  if (kind < 8) return { do: randomBelow(random, 2) === 0 ? 'cut' : 'mend', from: node, to: other }
   if (kind < 9) return { do: 'lose', message }
   if (kind === 10) {
-    const value = String(1 + below(random, 3))
+    const value = String(1 + randomBelow(random, 3))
     return { do: 'set', topic: 'orders', name: 'min.insync.replicas', value }
   }
   if (kind > 10) {

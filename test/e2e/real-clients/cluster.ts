@@ -11,7 +11,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
 import { median } from '../../../bench/method/statistics.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { apacheLibs } from '../apache-kafka/libs.ts'
 import { sleep, until } from '../../support/until.ts'
 import { Child } from './child.ts'
@@ -102,9 +102,9 @@ async function disturb(
   const counts = { kill: 0, pause: 0, restart: 0, 'of them the active controller': 0 }
   while (performance.now() < end) {
     const view = await nodes.whole()
-    await sleep(below(random, 1500))
+    await sleep(randomBelow(random, 1500))
     const ofController = random.float() < 0.3 && (view.controller?.id ?? -1) > 0
-    const node = ofController ? view.controller!.id : 1 + below(random, 3)
+    const node = ofController ? view.controller!.id : 1 + randomBelow(random, 3)
     if (node === view.controller?.id) counts['of them the active controller']++
     const draw = random.float()
     if (draw < 0.6) {
@@ -112,12 +112,12 @@ async function disturb(
       const led = view.partitions.filter(({ leader }) => leader === node).map(({ name }) => name)
       const gap = untilWritten(writers, led, nodes.command({ name: 'kill', node }))
       gaps.push(await gap)
-      await sleep(below(random, 3000))
+      await sleep(randomBelow(random, 3000))
       await nodes.command({ name: 'restart', node })
     } else if (draw < 0.8) {
       counts.pause++
       await nodes.command({ name: 'pause', node })
-      await sleep(500 + below(random, 12_000))
+      await sleep(500 + randomBelow(random, 12_000))
       await nodes.command({ name: 'resume', node })
       await sleep(RESUMED_MS)
     } else {

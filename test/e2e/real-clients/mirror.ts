@@ -97,7 +97,7 @@ export const mirror: Check = {
 }
 
 async function startSource(trial: Trial, home: string) {
-  const { authority, broker } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
+  const { caCertificate, broker } = ownCertificates(['localhost', '127.0.0.1'], systemClock().now())
   const write = (name: string, text: string): string => {
     writeFileSync(path.join(home, name), text)
     return path.join(home, name)
@@ -143,7 +143,7 @@ async function startSource(trial: Trial, home: string) {
     'sasl.mechanism=PLAIN',
     `sasl.jaas.config=${PLAIN} username="reader" password="secret";`,
     'ssl.truststore.type=PEM',
-    `ssl.truststore.location=${write('ca.pem', authority)}`,
+    `ssl.truststore.location=${write('ca.pem', caCertificate)}`,
   ]
   const file = write('login.properties', login.join('\n'))
   return { there, from: ['--from', `127.0.0.1:${safePort}`, '--command-config', file] }

@@ -24,10 +24,10 @@ export interface Login {
 
 export async function securedLogin(directory: string): Promise<Login> {
   const clock = systemClock()
-  const { authority, broker } = ownCertificates(['localhost', '127.0.0.1'], clock.now())
+  const { caCertificate, broker } = ownCertificates(['localhost', '127.0.0.1'], clock.now())
   const at = (name: string): string => path.join(directory, name)
   writeFileSync(at('broker.pem'), broker)
-  writeFileSync(at('ca.pem'), authority)
+  writeFileSync(at('ca.pem'), caCertificate)
   const properties = {
     'security.protocol': 'SASL_SSL',
     'sasl.mechanism': 'PLAIN',
@@ -46,7 +46,7 @@ export async function securedLogin(directory: string): Promise<Login> {
     KAFKA_CLIENT_PROPERTIES: at('client.properties'),
   })
   const security = await clientSecurity(new Map(Object.entries(properties)), () =>
-    Buffer.from(authority),
+    Buffer.from(caCertificate),
   )
   const users = 'username="node" password="between" user_node="between" user_alice="secret"'
   return {

@@ -4,7 +4,7 @@
 // process must be in the dead letter topic.
 import path from 'node:path'
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { hostPort } from '../apache-kafka/apache.ts'
 import type { Cluster, Endpoint } from '../apache-kafka/cluster.ts'
 import { apacheLibs, requireTool } from '../apache-kafka/libs.ts'
@@ -102,8 +102,8 @@ async function work(trial: Trial, broker: Cluster, count: number): Promise<Child
   const living = (): Child[] => members.filter((member) => !member.hasEnded())
   const kills = trial.isFull ? 12 : 4
   for (let i = 0; i < kills; i++) {
-    await sleep(1000 + below(random, 2000))
-    await living()[below(random, living().length)]!.kill()
+    await sleep(1000 + randomBelow(random, 2000))
+    await living()[randomBelow(random, living().length)]!.kill()
     join()
   }
   await until('each record to be accepted or given up', 180_000, async () => {

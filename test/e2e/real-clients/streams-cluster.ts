@@ -4,7 +4,7 @@
 //
 // `--minutes=M` sets the duration (default: 1). `--seed=N` selects the sequence of faults.
 import { systemClock } from '../../../base/clock.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { type Client, connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { moveLeader } from '../../../src/testing/brokers/move-leader.ts'
@@ -58,20 +58,20 @@ async function disturb(trial: Trial, nodes: SamsaCluster, client: Client): Promi
     await nodes.whole()
     const { topics } = await client.metadata(null)
     for (let round = 0; round < 12; round++) {
-      const { name, partitions } = topics[below(random, topics.length)]!
-      const partition = below(random, partitions.length)
+      const { name, partitions } = topics[randomBelow(random, topics.length)]!
+      const partition = randomBelow(random, partitions.length)
       // The move can fail, because the replica may have left the ISR since `whole` returned.
-      await moveLeader(client, { topic: name!, partition, to: 1 + below(random, 3) }).then(
+      await moveLeader(client, { topic: name!, partition, to: 1 + randomBelow(random, 3) }).then(
         () => moves++,
         () => undefined,
       )
-      await sleep(below(random, 400))
+      await sleep(randomBelow(random, 400))
     }
     if (random.float() < 0.5) continue
-    const node = 1 + below(random, 3)
+    const node = 1 + randomBelow(random, 3)
     await nodes.command({ name: 'kill', node })
     kills++
-    await sleep(below(random, 4000))
+    await sleep(randomBelow(random, 4000))
     await nodes.command({ name: 'restart', node })
   }
   await nodes.whole()

@@ -3,7 +3,7 @@
 // `--brokers=HOST:PORT` uses an existing, empty cluster of any Kafka implementation instead.
 import path from 'node:path'
 import { systemClock } from '../../../base/clock.ts'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../../src/client/admin.ts'
 import {
@@ -81,8 +81,8 @@ export const streamsKills: Check = {
     if (!Number.isInteger(kills)) throw new Error('streams-kills expects a number in --kills')
     for (let kill = 0; kill < kills; kill++) {
       for (const instance of instances) await instance.first('working', HEAL_MS)
-      await sleep(below(random, 1000))
-      const victim = below(random, 2)
+      await sleep(randomBelow(random, 1000))
+      const victim = randomBelow(random, 2)
       await instances[victim]!.kill()
       instances[victim] = start()
     }

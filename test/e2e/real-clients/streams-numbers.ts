@@ -104,7 +104,7 @@ export async function judge(trial: Trial, client: Client, name: Name, sent: numb
 }
 
 async function committed(client: Client, topic: string): Promise<[string, string][]> {
-  client.forget(topic)
+  client.invalidateTopic(topic)
   const found: [string, string][] = []
   for await (const records of consume(client, topic, { codecs: new Codecs(), committed: true })) {
     for (const { key, value } of records) {

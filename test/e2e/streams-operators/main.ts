@@ -3,7 +3,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { mavenLibs } from '../real-clients/maven.ts'
 import { runProgram } from '../../support/program.ts'
 
@@ -62,15 +62,15 @@ export function withJava<T>(use: (java: (...words: string[]) => string, work: st
  */
 export function input(seed: number): string[] {
   const random = seededRandom(seed)
-  const pick = (from: readonly string[]) => from[below(random, from.length)]!
+  const pick = (from: readonly string[]) => from[randomBelow(random, from.length)]!
   const lines: string[] = []
   for (let i = 0, time = seed % 2 === 0 ? 20 : 0; i < RECORDS; i++) {
-    time += below(random, 5) === 0 ? below(random, 25) : below(random, 3)
-    const at = Math.max(0, time - (below(random, 3) === 0 ? below(random, 30) : 0))
+    time += randomBelow(random, 5) === 0 ? randomBelow(random, 25) : randomBelow(random, 3)
+    const at = Math.max(0, time - (randomBelow(random, 3) === 0 ? randomBelow(random, 30) : 0))
     const key = pick(['k', 'l', 'x', 'yy', '-'])
     const value = pick(['k', 'l', 'x', 'yy', 'zzz', '-'])
     lines.push(['> ' + pick(['a', 'a', 'b']), at, key, value].join('\t'))
-    if (below(random, 10) === 0) lines.push(`> wall\t${below(random, 30)}`)
+    if (randomBelow(random, 10) === 0) lines.push(`> wall\t${randomBelow(random, 30)}`)
   }
   return lines
 }

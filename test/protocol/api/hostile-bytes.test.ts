@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { compileReader } from '../../../protocol/schema/compile.ts'
 import { encode } from '../../../protocol/schema/codec.ts'
 import { array, int8, message, string } from '../../../protocol/schema/index.ts'
@@ -30,7 +30,7 @@ describe.each(messages.map((of) => [of.name, of] as const))('%s', (_name, of) =>
         outcome(of, version, bytes)
       }
       for (let i = 0; i < sampleSize(20); i++)
-        outcome(of, version, Buffer.from(random.bytes(below(random, 80))))
+        outcome(of, version, Buffer.from(random.bytes(randomBelow(random, 80))))
     }
   })
 })

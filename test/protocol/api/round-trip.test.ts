@@ -1,6 +1,6 @@
 // Round-trips every version of every message through both the compiled and the interpreted codec.
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { compileReader, compileWriter } from '../../../protocol/schema/compile.ts'
 import { interpretReader, interpretWriter } from '../../../protocol/schema/interpret.ts'
 import type { Member } from '../../../protocol/schema/kind.ts'
@@ -52,7 +52,7 @@ function keysOf(message: Message): readonly string[] {
 
 function written(write: (writer: Writer, value: unknown) => void, value: unknown): Buffer {
   // A small slab, so that it has to grow in the middle of most messages.
-  const writer = new Writer(16 + below(random, 100))
+  const writer = new Writer(16 + randomBelow(random, 100))
   write(writer, value)
   return writer.toBuffer()
 }

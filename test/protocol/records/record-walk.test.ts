@@ -2,7 +2,7 @@
 // records of every shape and on corrupt ones. The cursor has two code paths, which must agree on
 // what they accept and on every field.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../base/random.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
 import { sampleSize } from '../../support/sample.ts'
 
@@ -55,14 +55,14 @@ function varint(value: number, padded = 0): number[] {
 function recordOf(random: Random, index: number): number[] {
   const sizes = [-1, -1, 0, 1, 5, 62, 63, 64, 65, 300, 8191, 8192, 9000]
   const times = [0, 0, 1, -1, 63, -64, 64, 8191, 8192, 1_048_575, 1_048_576, -3e9, 2 ** 52]
-  const pick = (list: readonly number[]): number => list[below(random, list.length)]!
-  const pad = (): number => (below(random, 20) === 0 ? 1 : 0)
+  const pick = (list: readonly number[]): number => list[randomBelow(random, list.length)]!
+  const pad = (): number => (randomBelow(random, 20) === 0 ? 1 : 0)
   const blob = (length: number): number[] => [
     ...varint(length, pad()),
     ...random.bytes(Math.max(0, length)),
   ]
-  const headers = below(random, 6) === 0 ? 1 + below(random, 2) : 0
-  const body = [below(random, 2), ...varint(pick(times), pad()), ...varint(index, pad())]
+  const headers = randomBelow(random, 6) === 0 ? 1 + randomBelow(random, 2) : 0
+  const body = [randomBelow(random, 2), ...varint(pick(times), pad()), ...varint(index, pad())]
   body.push(...blob(pick(sizes)), ...blob(pick(sizes)), ...varint(headers, pad()))
   for (let i = 0; i < headers; i++) body.push(...blob(3), ...blob(pick(sizes)))
   return [...varint(body.length, pad()), ...body]
@@ -149,14 +149,14 @@ function walk(bytes: Uint8Array, count: number): Plain[] | undefined {
 /** Applies the kinds of corruption that a fast path could miss. */
 function damaged(random: Random, records: readonly number[][]): Uint8Array {
   const bytes = Uint8Array.from(records.flat())
-  const victim = below(random, records.length)
+  const victim = randomBelow(random, records.length)
   const start = records.slice(0, victim).flat().length
   const end = start + records[victim]!.length
   // The varints are near the start of a record. The rest is mostly the value.
-  const front = start + below(random, Math.min(12, end - start))
-  switch (below(random, 5)) {
+  const front = start + randomBelow(random, Math.min(12, end - start))
+  switch (randomBelow(random, 5)) {
     case 0:
-      bytes[front] = below(random, 256)
+      bytes[front] = randomBelow(random, 256)
       return bytes
     case 1:
       bytes[front]! ^= 1
@@ -170,7 +170,10 @@ function damaged(random: Random, records: readonly number[][]): Uint8Array {
       bytes[end - 1] = 2
       return bytes
     default:
-      return bytes.subarray(0, bytes.length - 1 - below(random, Math.min(6, bytes.length - 1)))
+      return bytes.subarray(
+        0,
+        bytes.length - 1 - randomBelow(random, Math.min(6, bytes.length - 1)),
+      )
   }
 }
 
@@ -179,7 +182,7 @@ test('reads valid records and rejects corrupt ones as the format specifies', () 
   const rounds = sampleSize(600)
   let rejected = 0
   for (let round = 0; round < rounds; round++) {
-    const count = 1 + below(random, 4)
+    const count = 1 + randomBelow(random, 4)
     const records = Array.from({ length: count }, (_, index) => recordOf(random, index))
     const bytes = round % 3 === 0 ? Uint8Array.from(records.flat()) : damaged(random, records)
     const expected = readAll(bytes, count)

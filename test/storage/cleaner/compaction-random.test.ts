@@ -2,7 +2,7 @@
 // repeatedly with small offset maps and segments. The result is compared with a model of the
 // compaction rules.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../base/random.ts'
 import { KeyHash } from '../../../storage/cleaner/key-hash.ts'
 import { OffsetMap } from '../../../storage/cleaner/offset-map.ts'
 import { seedsOf } from '../../support/seeds.ts'
@@ -26,12 +26,12 @@ class Run {
 
   constructor(seed: number) {
     this.random = seededRandom(seed)
-    this.kit = new CleanerKit({ segmentBytes: [300, 900, 1 << 20][below(this.random, 3)]! })
+    this.kit = new CleanerKit({ segmentBytes: [300, 900, 1 << 20][randomBelow(this.random, 3)]! })
     this.reopen()
   }
 
   step(): string {
-    const dice = below(this.random, 100)
+    const dice = randomBelow(this.random, 100)
     if (dice < 55) return this.put()
     if (dice < 70) return this.finish()
     if (dice < 78) return this.seal()
@@ -42,15 +42,15 @@ class Run {
 
   put(): string {
     const { random, kit } = this
-    const pairs = Array.from({ length: 1 + below(random, 4) }, () => this.pair())
-    const kind = below(random, 5)
-    const producerId = kind < 2 ? undefined : 10 + below(random, 2) + (kind === 2 ? 0 : 10)
+    const pairs = Array.from({ length: 1 + randomBelow(random, 4) }, () => this.pair())
+    const kind = randomBelow(random, 5)
+    const producerId = kind < 2 ? undefined : 10 + randomBelow(random, 2) + (kind === 2 ? 0 : 10)
     if (producerId === undefined) return this.note(kit.put(pairs), pairs)
     const baseSequence = this.sequences.get(producerId) ?? 0
     this.sequences.set(producerId, baseSequence + pairs.length)
     const transactional = producerId >= 20
     if (transactional && !this.open.has(producerId)) this.open.set(producerId, this.txns++)
-    const codec = below(random, 3) === 0 ? 3 : 0
+    const codec = randomBelow(random, 3) === 0 ? 3 : 0
     const fields = { producerId, producerEpoch: 0, baseSequence, transactional, codec }
     const txn = this.open.get(producerId)
     const base = kit.put(pairs, fields)
@@ -59,8 +59,8 @@ class Run {
 
   pair(): Pair {
     const { random } = this
-    const key = below(random, 20) === 0 ? null : `k${below(random, 7)}`
-    return [key, below(random, 5) === 0 ? null : `${below(random, 1000)}`]
+    const key = randomBelow(random, 20) === 0 ? null : `k${randomBelow(random, 7)}`
+    return [key, randomBelow(random, 5) === 0 ? null : `${randomBelow(random, 1000)}`]
   }
 
   note(base: number, pairs: readonly Pair[], more: Partial<ModelBatch> = {}): string {
@@ -72,8 +72,8 @@ class Run {
   finish(): string {
     const producerIds = [...this.open.keys()]
     if (producerIds.length === 0) return 'nothing to finish'
-    const producerId = producerIds[below(this.random, producerIds.length)]!
-    const how = below(this.random, 2) === 0 ? 'commit' : 'abort'
+    const producerId = producerIds[randomBelow(this.random, producerIds.length)]!
+    const how = randomBelow(this.random, 2) === 0 ? 'commit' : 'abort'
     const txn = this.open.get(producerId)!
     this.open.delete(producerId)
     const base = this.kit.finish(producerId, how)
@@ -89,15 +89,15 @@ class Run {
   }
 
   wait(): string {
-    this.kit.clock.advance(DAY / (1 + below(this.random, 3)))
+    this.kit.clock.advance(DAY / (1 + randomBelow(this.random, 3)))
     return 'wait'
   }
 
   reopen(): string {
     const { kit, random } = this
     expect(kit.log.close()).toBeUndefined()
-    const cleanShutdown = below(random, 2) === 0
-    const recoveryPoint = below(random, this.model.end + 1)
+    const cleanShutdown = randomBelow(random, 2) === 0
+    const recoveryPoint = randomBelow(random, this.model.end + 1)
     kit.open({
       cleanShutdown,
       recoveryPoint,
@@ -116,9 +116,9 @@ class Run {
     if (dirtyBytes === 0) return 'nothing to clean'
     expect(upTo).toBe(limit)
     const limits = {
-      mapBytes: 24 * (3 + below(random, 12)),
+      mapBytes: 24 * (3 + randomBelow(random, 12)),
       mapLoadFactor: 0.9,
-      bufferBytes: 100 + below(random, 1000),
+      bufferBytes: 100 + randomBelow(random, 1000),
       maxDecompressedBytes: 1e6,
     }
     const size = { bytes: limits.mapBytes, loadFactor: limits.mapLoadFactor }

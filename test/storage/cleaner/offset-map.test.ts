@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { KeyHash } from '../../../storage/cleaner/key-hash.ts'
 import { OffsetMap } from '../../../storage/cleaner/offset-map.ts'
 import { SECRET } from './cleaner-kit.ts'
@@ -40,8 +40,8 @@ test('behaves like a Map until it is full', () => {
   const map = new OffsetMap(new KeyHash(SECRET), { bytes: 24 * 2000, loadFactor: 0.9 }, 1e9)
   const expected = new Map<string, number>()
   const bytes = Buffer.alloc(40)
-  for (let offset = 2 ** 40; ; offset += 1 + below(random, 5)) {
-    const key = `key ${below(random, 4000)}`
+  for (let offset = 2 ** 40; ; offset += 1 + randomBelow(random, 5)) {
+    const key = `key ${randomBelow(random, 4000)}`
     const length = bytes.write(key, 2)
     if (!map.put(bytes, 2, length, offset)) break
     expected.set(key, offset)

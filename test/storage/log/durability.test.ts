@@ -1,7 +1,7 @@
 // Checks each guarantee of docs/reference/durability.md against a process crash, a power loss, a
 // full disk and I/O errors, at every file operation in turn.
 import { describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { SyncSlots } from '../../../storage/log/background-sync.ts'
 import { FaultyFileSystem, type Decide } from '../../../storage/fs/faulty-fs.ts'
 import { FsError } from '../../../storage/fs/fs-error.ts'
@@ -361,7 +361,7 @@ describe('a full disk', () => {
       files.decide(() => undefined)
       if (log.state !== 'failed' || shortageOf(log.failure) === undefined) continue
       expect([at, log.resume()]).toEqual([at, undefined])
-      kit.append(1 + below(random, 3), { partitionLeaderEpoch: 9 })
+      kit.append(1 + randomBelow(random, 3), { partitionLeaderEpoch: 9 })
       expect([at, log.flushWrites()]).toEqual([at, undefined])
       const here = { batches: replayed(log), epochs: log.leaderEpochs.entries() }
       kit.memory.crash(() => 'written')

@@ -1,7 +1,7 @@
 // Generates batches of every kind for the randomized log test. Records are encoded and compressed
 // once for all runs. Each append only fills in the header of a copy, which makes a million appends
 // affordable.
-import { type Random, below, seededRandom } from '../../../base/random.ts'
+import { type Random, randomBelow, seededRandom } from '../../../base/random.ts'
 import {
   ATTRIBUTES_AT,
   BASE_SEQUENCE_AT,
@@ -56,7 +56,7 @@ let patterns: readonly Pattern[] | undefined
 export function dataBatch(random: Random, choice: BatchChoice): ModelBatch {
   const { base, epoch, producer } = choice
   const pattern = chosen(random, choice)
-  const isAppendTime = pattern.hasTimes && below(random, 12) === 0
+  const isAppendTime = pattern.hasTimes && randomBelow(random, 12) === 0
   const baseTimestamp = pattern.hasTimes ? choice.timestamp : -1
   const maxTimestamp = baseTimestamp + (isAppendTime ? 30 : pattern.largestDelta)
   const bytes = Buffer.from(pattern.bytes)
@@ -128,7 +128,7 @@ export function markerBatch(choice: MarkerChoice): ModelBatch {
 function chosen(random: Random, { isKeyed, count }: BatchChoice): Pattern {
   patterns ??= makePatterns()
   for (;;) {
-    const pattern = patterns[below(random, patterns.length)]!
+    const pattern = patterns[randomBelow(random, patterns.length)]!
     if (isKeyed && !pattern.isKeyed) continue
     if (count === undefined || pattern.records.length === count) return pattern
   }
@@ -145,17 +145,17 @@ function makePatterns(): Pattern[] {
   for (let i = 0; i < BATCHES_OF_A_CODEC * 5; i++) {
     const isKeyed = i % 3 !== 0
     const hasTimes = i % 20 !== 19
-    const count = 1 + below(random, 5)
-    const size = [20, 60, 200, 2500][below(random, 4)]!
+    const count = 1 + randomBelow(random, 5)
+    const size = [20, 60, 200, 2500][randomBelow(random, 4)]!
     const records = Array.from({ length: count }, (_, offsetDelta) => ({
       offsetDelta,
       // The first record has the base timestamp. Later records may be older.
-      timestampDelta: hasTimes && offsetDelta > 0 ? below(random, 30) - 8 : 0,
-      key: isKeyed ? `key-${below(random, KEYS)}` : null,
+      timestampDelta: hasTimes && offsetDelta > 0 ? randomBelow(random, 30) - 8 : 0,
+      key: isKeyed ? `key-${randomBelow(random, KEYS)}` : null,
       value:
-        isKeyed && below(random, 4) === 0
+        isKeyed && randomBelow(random, 4) === 0
           ? null
-          : `${i}-${offsetDelta}-`.padEnd(below(random, size), 'x'),
+          : `${i}-${offsetDelta}-`.padEnd(randomBelow(random, size), 'x'),
     }))
     const bytes = buildBatch(
       records.map(({ timestampDelta, key, value }) => ({

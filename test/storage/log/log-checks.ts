@@ -1,6 +1,6 @@
 // Compares a log with its model. A run makes millions of comparisons, so they work on bytes and
 // numbers and build an error message only on a mismatch.
-import { type Random, below } from '../../../base/random.ts'
+import { type Random, randomBelow } from '../../../base/random.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import type { Log } from '../../../storage/log/log.ts'
@@ -47,7 +47,7 @@ export function checkEpochs(log: Log, model: LogModel, random: Random): void {
   const found = log.leaderEpochs.entries().map(({ epoch, startOffset }) => [epoch, startOffset])
   const expected = model.epochs.map(({ epoch, start }) => [epoch, start])
   same('epochs', String(found), String(expected))
-  const epoch = below(random, (model.epochs.at(-1)?.epoch ?? 0) + 3) - 1
+  const epoch = randomBelow(random, (model.epochs.at(-1)?.epoch ?? 0) + 3) - 1
   const requested = JSON.stringify(log.endOffsetForEpoch(epoch))
   same(`end of epoch ${epoch}`, requested, JSON.stringify(model.endOf(epoch)))
 }

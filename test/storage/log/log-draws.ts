@@ -1,6 +1,6 @@
 // Picks random steps, offsets, batches and settings for the randomized log test. Most choices are
 // valid and some are not. They depend only on the model, never on the log under test.
-import { type Random, below } from '../../../base/random.ts'
+import { type Random, randomBelow } from '../../../base/random.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
 import { dataBatch } from './log-batches.ts'
 import { LIMITS } from './log-kit.ts'
@@ -62,7 +62,7 @@ export function drawnStep(random: Random): Step {
 }
 
 export function drawn<T>(random: Random, ...values: readonly T[]): T {
-  return values[below(random, values.length)]!
+  return values[randomBelow(random, values.length)]!
 }
 
 export function drawnLimits(
@@ -89,16 +89,16 @@ export function drawnLimits(
 
 /** Returns an offset that is usually inside a batch and sometimes out of range. */
 export function drawnOffset(random: Random, model: LogModel): number {
-  if (below(random, 10) === 0) return model.start - 1 + below(random, 3)
-  if (below(random, 10) === 0) return Math.max(0, model.end - 1 + below(random, 3))
+  if (randomBelow(random, 10) === 0) return model.start - 1 + randomBelow(random, 3)
+  if (randomBelow(random, 10) === 0) return Math.max(0, model.end - 1 + randomBelow(random, 3))
   const first = model.indexOf(model.start)
-  const batch = model.batches[first + below(random, model.batches.length - first)]
+  const batch = model.batches[first + randomBelow(random, model.batches.length - first)]
   if (batch === undefined) return model.end
-  return Math.max(model.start, batch.base + below(random, batch.last - batch.base + 1))
+  return Math.max(model.start, batch.base + randomBelow(random, batch.last - batch.base + 1))
 }
 
 export function drawnProducer(random: Random): number {
-  return 1 + below(random, PRODUCERS)
+  return 1 + randomBelow(random, PRODUCERS)
 }
 
 export interface Place {
@@ -118,33 +118,34 @@ export function drawnBatch(
 ): ModelBatch {
   const place = {
     // A follower of a compacted log gets offsets with gaps.
-    base: model.end + (below(random, 25) === 0 ? below(random, 20) : 0),
+    base: model.end + (randomBelow(random, 25) === 0 ? randomBelow(random, 20) : 0),
     epoch: leaderEpoch,
-    timestamp: now + below(random, 50) - 10,
+    timestamp: now + randomBelow(random, 50) - 10,
     // A topic may have accepted records without keys before compaction was enabled.
-    isKeyed: isCompacted && below(random, 10) > 0,
+    isKeyed: isCompacted && randomBelow(random, 10) > 0,
   }
-  if (below(random, 3) === 0) return dataBatch(random, place)
+  if (randomBelow(random, 3) === 0) return dataBatch(random, place)
   const id = drawnProducer(random)
   const known = model.producers.get(id)
-  const kind = below(random, 12)
-  const sent = known?.sent[below(random, known.sent.length)]
+  const kind = randomBelow(random, 12)
+  const sent = known?.sent[randomBelow(random, known.sent.length)]
   const isOpen = known?.open !== undefined
-  const isTransactional = below(random, 8) === 0 ? !isOpen : isOpen || below(random, 3) === 0
-  let epoch = known?.epoch ?? below(random, 3)
+  const isTransactional =
+    randomBelow(random, 8) === 0 ? !isOpen : isOpen || randomBelow(random, 3) === 0
+  let epoch = known?.epoch ?? randomBelow(random, 3)
   const newest = known?.sent.at(-1)
   let firstSequence = newest === undefined ? 0 : follow(newest.lastSequence, 1)
-  const isAnyones = known === undefined && below(random, 3) === 0
-  if (isAnyones) firstSequence = 0x7fff_ffff - below(random, 9)
+  const isAnyones = known === undefined && randomBelow(random, 3) === 0
+  if (isAnyones) firstSequence = 0x7fff_ffff - randomBelow(random, 9)
   let count: number | undefined
   if (kind === 0 && sent !== undefined) {
     firstSequence = sent.firstSequence
     count = 1 + countBetween(sent.firstSequence, sent.lastSequence)
-  } else if (kind === 1) firstSequence = follow(firstSequence, 1 + below(random, 3))
+  } else if (kind === 1) firstSequence = follow(firstSequence, 1 + randomBelow(random, 3))
   else if (kind === 2) epoch = Math.max(0, epoch - 1)
   else if (kind === 3) {
     epoch++
-    firstSequence = below(random, 3) === 0 ? 1 : 0
+    firstSequence = randomBelow(random, 3) === 0 ? 1 : 0
   }
   const producer = { id, epoch, firstSequence, isTransactional }
   return dataBatch(random, { ...place, producer, ...(count === undefined ? {} : { count }) })

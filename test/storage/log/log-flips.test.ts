@@ -3,7 +3,7 @@
 // index must never cause a wrong read. The seed selects the bit, the codec and the length of the
 // log.
 import { describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { BatchView, checkBatch } from '../../../protocol/records/batch.ts'
 import { buildControlBatch } from '../../../protocol/records/control.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
@@ -34,7 +34,7 @@ function planOf(seed: number): Plan {
   return {
     rounds: 2 + ((seed - 1) % 3),
     codec: (seed - 1) % CODECS,
-    nextBit: () => 1 << below(random, 8),
+    nextBit: () => 1 << randomBelow(random, 8),
   }
 }
 

@@ -8,7 +8,7 @@ import type { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { FileRegion } from '../../../storage/segment/file-region.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
-import { Log, type LogOptions, type Truncated } from '../../../storage/log/log.ts'
+import { Log, type LogOptions, type TruncationScope } from '../../../storage/log/log.ts'
 import type { LogFailure, LogReport } from '../../../storage/segment/log-failure.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
 import type { LogLimits } from '../../../storage/segment/log-context.ts'
@@ -91,7 +91,7 @@ export class LogKit {
 export function truncateInSteps(
   { log, clock }: Pick<LogKit, 'log' | 'clock'>,
   offset: number,
-  removed: Truncated = 'end',
+  removed: TruncationScope = 'end',
   between: () => void = () => undefined,
 ): LogFailure | undefined {
   const failure = log.beginTruncation(offset, removed)

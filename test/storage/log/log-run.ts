@@ -1,7 +1,7 @@
 // Runs a seeded random workload on a log and its model, with file system faults, restarts, kills
 // and power losses. It also simulates the checkpoint files that the partition layer keeps. The
 // expected results are defined in log-model.ts and log-checks.ts.
-import { type Random, below, seededRandom } from '../../../base/random.ts'
+import { type Random, randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { cleanablePart } from '../../../storage/cleaner/cleanable.ts'
@@ -86,8 +86,8 @@ export class LogRun {
 
   constructor(seed: number) {
     this.random = seededRandom(seed)
-    this.#isCompacted = below(this.random, 2) === 0
-    this.#deleteRetentionMs = [0, 5000, EXPIRATION_MS][below(this.random, 3)]!
+    this.#isCompacted = randomBelow(this.random, 2) === 0
+    this.#deleteRetentionMs = [0, 5000, EXPIRATION_MS][randomBelow(this.random, 3)]!
     this.kit = new LogKit(this.#drawnLimits(), 96 * 1024)
     this.kit.log.abandon()
     this.#files = new FaultyFileSystem(this.kit.memory)
@@ -100,14 +100,14 @@ export class LogRun {
   step(): Step {
     const name = drawnStep(this.random)
     this.#files.operations.length = 0
-    if (below(this.random, FAULT_EVERY) === 0) this.#armFault()
+    if (randomBelow(this.random, FAULT_EVERY) === 0) this.#armFault()
     this[name]()
     this.#calmDown()
     this.#faultMet = false
     const { log } = this.kit
     checks.checkEnds(log, this.model)
     checkProducers(log, this.model)
-    const isQuiet = QUIET.has(name) && !this.#isChanged && below(this.random, 10) > 0
+    const isQuiet = QUIET.has(name) && !this.#isChanged && randomBelow(this.random, 10) > 0
     const recent = this.model.batches.at(-8)?.base ?? 0
     checks.checkBatches(log, this.model, Math.max(this.model.start, isQuiet ? recent : 0))
     this.#isChanged = false
@@ -129,7 +129,7 @@ export class LogRun {
     const { random, model, kit } = this
     const place = { epoch: this.#epoch, now: kit.clock.now(), isCompacted: this.#isCompacted }
     this.#append(drawnBatch(random, model, place))
-    if (below(this.random, 2) === 0) this.flush()
+    if (randomBelow(this.random, 2) === 0) this.flush()
   }
 
   /** Writes a new or repeated transaction marker, as the transaction coordinator does. */
@@ -137,17 +137,17 @@ export class LogRun {
     const { random, model } = this
     const producerId = drawnProducer(random)
     const known = model.producers.get(producerId)
-    const transactionVersion = 1 + below(random, 2)
-    const raises = transactionVersion === 2 && below(random, 4) > 0
-    const epochStep = raises ? 1 : below(random, 8) === 0 ? -1 : 0
+    const transactionVersion = 1 + randomBelow(random, 2)
+    const raises = transactionVersion === 2 && randomBelow(random, 4) > 0
+    const epochStep = raises ? 1 : randomBelow(random, 8) === 0 ? -1 : 0
     const choice: MarkerChoice = {
       base: model.end,
       epoch: this.#epoch,
       timestamp: this.kit.clock.now(),
       producerId,
       producerEpoch: Math.max(0, (known?.epoch ?? 0) + epochStep),
-      marker: below(random, 2) === 0 ? 'commit' : 'abort',
-      coordinatorEpoch: Math.max(0, (known?.coordinatorEpoch ?? 0) + below(random, 4) - 1),
+      marker: randomBelow(random, 2) === 0 ? 'commit' : 'abort',
+      coordinatorEpoch: Math.max(0, (known?.coordinatorEpoch ?? 0) + randomBelow(random, 4) - 1),
     }
     const batch = markerBatch(choice)
     const { producerEpoch, coordinatorEpoch } = choice
@@ -170,7 +170,7 @@ export class LogRun {
 
   sync(): void {
     const { log, clock } = this.kit
-    const isLater = below(this.random, 2) === 0
+    const isLater = randomBelow(this.random, 2) === 0
     let failure: LogFailure | undefined
     const wasSynced = this.#attempt(() => {
       if (!isLater) return log.sync()
@@ -189,9 +189,9 @@ export class LogRun {
     const { random, model, kit } = this
     const request = {
       offset: drawnOffset(this.random, this.model),
-      maxBytes: below(random, [300, 8000][below(random, 2)]!),
-      upTo: below(random, 3) === 0 ? drawnOffset(this.random, this.model) : Infinity,
-      minOneMessage: below(random, 2) === 0,
+      maxBytes: randomBelow(random, [300, 8000][randomBelow(random, 2)]!),
+      upTo: randomBelow(random, 3) === 0 ? drawnOffset(this.random, this.model) : Infinity,
+      minOneMessage: randomBelow(random, 2) === 0,
     }
     this.#look(() => checks.checkRead(kit.log, model, request))
   }
@@ -204,8 +204,8 @@ export class LogRun {
 
   byTime(): void {
     const { random, model, kit } = this
-    const near = model.batches[below(random, model.batches.length)]?.maxTimestamp ?? NOW
-    const target = Math.max(0, near + below(random, 60) - 30)
+    const near = model.batches[randomBelow(random, model.batches.length)]?.maxTimestamp ?? NOW
+    const target = Math.max(0, near + randomBelow(random, 60) - 30)
     this.#look(() => checks.checkTimes(kit.log, model, target))
   }
 
@@ -233,8 +233,8 @@ export class LogRun {
    */
   raiseEpoch(): void {
     const { model, random, kit } = this
-    this.#epoch += 1 + below(random, 2)
-    if (below(random, 2) === 0) return
+    this.#epoch += 1 + randomBelow(random, 2)
+    if (randomBelow(random, 2) === 0) return
     kit.log.leaderEpochs.assign(this.#epoch, kit.log.logEndOffset)
     model.noteEpoch(this.#epoch, model.end)
   }
@@ -242,7 +242,7 @@ export class LogRun {
   truncate(): void {
     const { model, random, kit } = this
     const first = model.indexOf(model.start)
-    const chosen = first + below(random, model.batches.length - first + 1)
+    const chosen = first + randomBelow(random, model.batches.length - first + 1)
     // Never truncate to the end of an offset gap. After a restart, only a batch could show that the
     // log extended that far.
     const before = model.batches[chosen - 1]
@@ -260,7 +260,7 @@ export class LogRun {
 
   startOver(): void {
     const { model, random, kit } = this
-    const offset = Math.max(0, model.end + below(random, 200) - 100)
+    const offset = Math.max(0, model.end + randomBelow(random, 200) - 100)
     this.#dropHeld()
     const may = { left: 0, start: offset, isCut: true }
     const restart = () =>
@@ -294,7 +294,7 @@ export class LogRun {
   retain(): void {
     const { kit, model, random } = this
     const { log } = kit
-    const most = below(random, 2) === 0 ? 2 : Infinity
+    const most = randomBelow(random, 2) === 0 ? 2 : Infinity
     const expected = this.#calmly(() =>
       startAfterRetention(log, model, {
         most,
@@ -358,7 +358,7 @@ export class LogRun {
     for (;;) {
       let step: string
       try {
-        step = cleaning.step(1 + below(this.random, 2000))
+        step = cleaning.step(1 + randomBelow(this.random, 2000))
       } catch (error) {
         if (!(error instanceof LogCleaningError)) throw error
         if (!this.#faultMet) throw error
@@ -366,7 +366,7 @@ export class LogRun {
       }
       if (step === 'waiting') clock.settle()
       else if (step !== 'more') return step
-      const dice = below(this.random, 60)
+      const dice = randomBelow(this.random, 60)
       if (dice === 0) this.crash()
       else if (dice < 4) this.append()
       else if (dice === 5) this.holdRead()
@@ -380,14 +380,14 @@ export class LogRun {
   #drop(start: number): void {
     const { model, kit, random } = this
     model.deleteBefore(start)
-    if (below(random, 12) === 0) return this.crash()
+    if (randomBelow(random, 12) === 0) return this.crash()
     this.#startCheckpoint = model.start
-    const most = below(random, 2) === 0 ? 1 : Infinity
+    const most = randomBelow(random, 2) === 0 ? 1 : Infinity
     const isDone = this.#attempt(() => {
       const dropped = kit.log.dropBelowStart(most)
       return dropped instanceof LogFailure ? dropped : undefined
     })
-    if (isDone && below(random, 2) === 0) this.#wait(120_000)
+    if (isDone && randomBelow(random, 2) === 0) this.#wait(120_000)
   }
 
   configure(): void {
@@ -396,7 +396,8 @@ export class LogRun {
   }
 
   pass(): void {
-    const ms = below(this.random, 20) === 0 ? EXPIRATION_MS / 2 : below(this.random, 2000)
+    const ms =
+      randomBelow(this.random, 20) === 0 ? EXPIRATION_MS / 2 : randomBelow(this.random, 2000)
     this.#wait(ms)
   }
 
@@ -418,7 +419,7 @@ export class LogRun {
     this.#checkpoint = kit.log.checkpointableRecoveryPoint()
     this.#startCheckpoint = model.start
     checks.same('recovery point of a closed log', kit.log.recoveryPoint, model.end)
-    const losesPower = below(random, 3) === 0
+    const losesPower = randomBelow(random, 3) === 0
     const { epochs } = model
     if (losesPower) this.#losePower()
     // Data that was rebuilt in memory is not written unless something else was, so an earlier
@@ -441,7 +442,7 @@ export class LogRun {
   crash(): void {
     const { model, random, kit } = this
     this.#noteBackground()
-    const isKilled = below(random, 2) === 0
+    const isKilled = randomBelow(random, 2) === 0
     const left = isKilled ? model.written : model.synced
     const written = Math.max(model.written, ...this.#uncut.map((before) => before.end))
     const most = isKilled ? model.written : written
@@ -450,8 +451,8 @@ export class LogRun {
     this.#restart({ cleanShutdown: false, left })
     const { logEndOffset } = kit.log
     checks.claim(logEndOffset <= most, () => `ends at ${logEndOffset}, was written up to ${most}`)
-    if (!isKilled || below(random, 3) > 0) return
-    const [once, twice] = [below(random, 2) === 0, below(random, 3) === 0]
+    if (!isKilled || randomBelow(random, 3) > 0) return
+    const [once, twice] = [randomBelow(random, 2) === 0, randomBelow(random, 3) === 0]
     if (once) this.append()
     if (twice) this.sync()
     this.crash()
@@ -491,14 +492,14 @@ export class LogRun {
   /** Makes one of the first file operations of this step fail. */
   #armFault(): void {
     const { random } = this
-    const at = below(random, 14)
+    const at = randomBelow(random, 14)
     const code = drawn(random, 'EIO', 'ENOSPC', 'ENOSPC')
-    const isTorn = below(random, 3) === 0
+    const isTorn = randomBelow(random, 3) === 0
     this.#fault = ({ index, kind, length }): Fault | undefined => {
       if (index !== at) return undefined
       this.#faultMet = true
       if (kind !== 'write' || !isTorn) return { kind: 'fail', code }
-      return { kind: 'tear', bytes: below(random, length), code }
+      return { kind: 'tear', bytes: randomBelow(random, length), code }
     }
     this.#files.decide(this.#fault)
   }
@@ -556,9 +557,9 @@ export class LogRun {
       checks.same('end of a failed log', log.logEndOffset, log.writtenEndOffset)
       checks.claim(log.writtenEndOffset >= left, () => `only ${log.writtenEndOffset} is written`)
       this.#expectRejection()
-      if (below(random, 2) === 0 && this.#goesOn(left, may)) return
+      if (randomBelow(random, 2) === 0 && this.#goesOn(left, may)) return
     }
-    const next = below(random, 3)
+    const next = randomBelow(random, 3)
     // The truncation may have reached only the page cache, so the disk may still have the old data.
     if (next < 2 && may.isCut === true) this.#uncut.push(model.copy())
     if (next === 0) log.abandon()
@@ -609,7 +610,7 @@ export class LogRun {
 
   #losePower(): void {
     const outcomes: Survival[] = ['synced', 'written', 'torn']
-    this.kit.memory.crash(() => outcomes[below(this.random, 3)]!)
+    this.kit.memory.crash(() => outcomes[randomBelow(this.random, 3)]!)
     this.#returned = this.#uncut.splice(0)
     this.#forgetProcess()
   }
@@ -626,7 +627,7 @@ export class LogRun {
     this.#clock = new LifeClock(this.kit.clock)
     this.kit.fs = this.#files = new FaultyFileSystem(this.kit.memory)
     this.#shared = this.#drawnShared()
-    this.kit.tail = new TailCache([32, 96, 1024][below(this.random, 3)]! * 1024)
+    this.kit.tail = new TailCache([32, 96, 1024][randomBelow(this.random, 3)]! * 1024)
   }
 
   #open(stop: { cleanShutdown: boolean; logStartOffset: number; recoveryPoint: number }): void {
@@ -756,7 +757,7 @@ export class LogRun {
     const { log } = this.kit
     if (log.recoveryPoint > this.model.synced) this.#uncut = []
     this.model.synced = Math.max(this.model.synced, log.recoveryPoint)
-    const dice = below(this.random, 3)
+    const dice = randomBelow(this.random, 3)
     if (dice === 0) this.#checkpoint = log.checkpointableRecoveryPoint()
     if (dice === 1) this.#startCheckpoint = log.logStartOffset
   }

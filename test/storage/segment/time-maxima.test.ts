@@ -1,7 +1,7 @@
 // Tests timestamp lookups over many segments: how many segments they access, and that the results
 // match a linear search.
 import { expect, test, vi } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { Segment } from '../../../storage/segment/segment.ts'
 import { TimeMaxima } from '../../../storage/segment/time-maxima.ts'
@@ -42,31 +42,34 @@ function firstByLooking(values: readonly number[], from: number, target: number)
 test('finds the same first segment for a timestamp as a linear search', () => {
   const random = seededRandom(5)
   for (let round = 0; round < 300; round++) {
-    const times = new Times(Array.from({ length: below(random, 12) }, () => below(random, 20) - 1))
+    const times = new Times(
+      Array.from({ length: randomBelow(random, 12) }, () => randomBelow(random, 20) - 1),
+    )
     const maxima = new TimeMaxima(times)
     for (let step = 0; step < 20; step++) {
-      const from = below(random, 3)
-      const target = below(random, 22)
+      const from = randomBelow(random, 3)
+      const target = randomBelow(random, 22)
       const expected = firstByLooking(times.values, from, target)
       expect(maxima.firstReaching(from, target)).toBe(expected)
       const rest = times.values.slice(from)
       const latest = rest.length === 0 ? -1 : from + rest.indexOf(Math.max(...rest))
       expect(maxima.latest(from)).toBe(latest)
-      const change = below(random, 6)
-      if (change === 0) times.values.push(below(random, 20))
+      const change = randomBelow(random, 6)
+      if (change === 0) times.values.push(randomBelow(random, 20))
       if (change === 1) {
-        times.values.splice(below(random, times.length + 1), 1)
+        times.values.splice(randomBelow(random, times.length + 1), 1)
         maxima.forget()
       }
       // The last segment can grow without notification.
-      if (change === 2 && times.length > 0) times.values[times.length - 1]! += below(random, 5)
+      if (change === 2 && times.length > 0)
+        times.values[times.length - 1]! += randomBelow(random, 5)
     }
   }
 })
 
 test('reads the max timestamp of each sealed segment only once', () => {
   const random = seededRandom(6)
-  const times = new Times(Array.from({ length: 4096 }, (_, i) => i + below(random, 100)))
+  const times = new Times(Array.from({ length: 4096 }, (_, i) => i + randomBelow(random, 100)))
   const maxima = new TimeMaxima(times)
   maxima.firstReaching(0, 5000)
   expect(times.requested).toBe(4096)
@@ -93,7 +96,7 @@ function manySegments(count: number): { kit: LogKit; timestamps: number[] } {
   const kit = new LogKit()
   const timestamps: number[] = []
   for (let i = 0; i < count; i++) {
-    const timestamp = 1000 + 10 * i + below(random, 200)
+    const timestamp = 1000 + 10 * i + randomBelow(random, 200)
     kit.append(1, { timestamp })
     timestamps.push(timestamp)
     expect(kit.log.roll()).toBeUndefined()

@@ -8,7 +8,7 @@ import {
   connectClient,
   Consumer,
   type ConsumerOptions,
-  type Polled,
+  type PolledPartition,
   type TopicPartition,
 } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
@@ -52,7 +52,7 @@ interface AppOptions extends Partial<ConsumerOptions> {
   readonly onAssigned?: () => Promise<unknown>
   /** Whether the consumer continues after a rebalance, instead of going back to its commit. */
   readonly keepsPosition?: boolean
-  readonly commit?: false | ((consumer: Consumer, polled: Polled[]) => Promise<unknown>)
+  readonly commit?: false | ((consumer: Consumer, polled: PolledPartition[]) => Promise<unknown>)
 }
 
 /**

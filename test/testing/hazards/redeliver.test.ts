@@ -5,7 +5,7 @@ import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import {
   LATEST,
   listOffsets,
-  type Polled,
+  type PolledPartition,
   TransactionalProducer,
 } from '../../../src/client/index.ts'
 import {
@@ -398,7 +398,7 @@ test('reports transactional commits without a member ID as not tried', async () 
   const client = await connect(kafka, 'writer')
   const producer = await TransactionalProducer.open({ client, transactionalId: 'anonymous' })
   onClose(() => producer.close())
-  const commit = async (_, [{ topic, partition, nextOffset }]: Polled[]) => {
+  const commit = async (_, [{ topic, partition, nextOffset }]: PolledPartition[]) => {
     const offsets = [{ topic, partition, offset: nextOffset }]
     await producer.sendOffsets('billing', offsets, { memberId: '', generationId: -1 })
     await producer.commit()

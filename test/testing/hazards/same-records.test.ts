@@ -2,7 +2,7 @@
 // Each group must receive the records that it receives without a hazard, apart from repeats and
 // from the tombstones that the test has asked for.
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { below, seededRandom } from '../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Producer } from '../../../src/client/index.ts'
 import { HAZARD_KINDS } from '../../../src/testing/hazards/hazard.ts'
 import { startKafka } from '../../../src/testing/index.ts'
@@ -26,7 +26,7 @@ afterAll(() => kafka.stop())
 
 function scenarioOf(seed: number) {
   const random = seededRandom(seed)
-  const pick = <Value>(...values: Value[]): Value => values[below(random, values.length)]
+  const pick = <Value>(...values: Value[]): Value => values[randomBelow(random, values.length)]
   const groups = Array.from({ length: pick(2, 3) }, (_, i) => {
     const reset = pick('earliest' as const, 'latest' as const)
     const memberId = Buffer.from(`member-of-group${i}`).toString('base64url')

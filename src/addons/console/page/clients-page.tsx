@@ -302,7 +302,7 @@ function Metrics({ client: { metrics } }: { readonly client: ClientInfo }) {
                   .map(([label, text]) => `${label} ${text}`)
                   .join(', ')}
               </td>
-              <td class="number">{figure.format(value)}</td>
+              <td class="number">{numberFormat.format(value)}</td>
             </tr>
           ))}
         </tbody>
@@ -311,4 +311,4 @@ function Metrics({ client: { metrics } }: { readonly client: ClientInfo }) {
   )
 }
 
-const figure = new Intl.NumberFormat('en', { maximumFractionDigits: 3 })
+const numberFormat = new Intl.NumberFormat('en', { maximumFractionDigits: 3 })

@@ -76,13 +76,17 @@ export function SendBackListed({
   readonly topic: string
   readonly rows: readonly RecordRow[]
 }) {
-  const letters = rows.flatMap((row) => {
+  const deadLetters = rows.flatMap((row) => {
     const { partition, offset, transaction = 'committed' } = row
     const to = deadLetterInRow(row)?.origin?.topic
     return to === undefined || transaction !== 'committed' ? [] : { partition, offset, to }
   })
   return (
-    <SendBack topic={topic} letters={letters} label={`Send back ${count(letters.length)} listed`} />
+    <SendBack
+      topic={topic}
+      letters={deadLetters}
+      label={`Send back ${count(deadLetters.length)} listed`}
+    />
   )
 }
 
@@ -91,16 +95,16 @@ interface Props {
   readonly letters: readonly Letter[]
 }
 
-function SendBack({ topic, letters, label }: Props & { readonly label: string }) {
+function SendBack({ topic, letters: deadLetters, label }: Props & { readonly label: string }) {
   // Records that arrive while the dialog is open are not added to it.
   const [chosen, setChosen] = useState<readonly Letter[]>()
   const canChange = useCanChange()
   return (
     <>
-      {canChange && letters.length > 0 ? (
+      {canChange && deadLetters.length > 0 ? (
         <button
           class="button"
-          onClick={() => setChosen(letters.toSorted((a, b) => a.offset - b.offset))}
+          onClick={() => setChosen(deadLetters.toSorted((a, b) => a.offset - b.offset))}
         >
           {label}
         </button>
@@ -112,9 +116,13 @@ function SendBack({ topic, letters, label }: Props & { readonly label: string })
   )
 }
 
-function SendBackDialog({ topic, letters, onClose }: Props & { readonly onClose: () => void }) {
+function SendBackDialog({
+  topic,
+  letters: deadLetters,
+  onClose,
+}: Props & { readonly onClose: () => void }) {
   // After a failure, another attempt sends only the records that were not acknowledged.
-  const [left, setLeft] = useState(letters)
+  const [left, setLeft] = useState(deadLetters)
   const isOpen = useRef(true)
   useEffect(() => () => void (isOpen.current = false), [])
   const action = useAction(async () => {
@@ -129,13 +137,13 @@ function SendBackDialog({ topic, letters, onClose }: Props & { readonly onClose:
       throw new Error(failure.error + (failure.unsure > 0 ? unsure : ''))
     }
   })
-  const sentCount = letters.length - left.length
+  const sentCount = deadLetters.length - left.length
   return (
     <Dialog title="Send back dead letters" onClose={onClose}>
       <ul>
-        {Array.from(new Set(letters.map(({ to }) => to)), (to) => (
+        {Array.from(new Set(deadLetters.map(({ to }) => to)), (to) => (
           <li key={to}>
-            {plural(letters.filter((one) => one.to === to).length, 'record')} to{' '}
+            {plural(deadLetters.filter((one) => one.to === to).length, 'record')} to{' '}
             <a href={pathTo('topics', to)}>
               <bdi>{to}</bdi>
             </a>
@@ -144,7 +152,7 @@ function SendBackDialog({ topic, letters, onClose }: Props & { readonly onClose:
       </ul>
       {sentCount === 0 ? null : (
         <p role="status">
-          Sent {count(sentCount)} of {plural(letters.length, 'record')}.
+          Sent {count(sentCount)} of {plural(deadLetters.length, 'record')}.
         </p>
       )}
       {left.length === 0 ? null : (

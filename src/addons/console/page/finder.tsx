@@ -104,7 +104,7 @@ function resultsFor(targets: readonly Target[], text: string): readonly Target[]
 function best(targets: readonly Target[], text: string): readonly Target[] {
   const ranked = targets.flatMap((target) => {
     const at = target.name.toLowerCase().indexOf(text)
-    const rank = at === 0 ? 0 : at > 0 ? 1 : hasLetters(target.name.toLowerCase(), text) ? 2 : 3
+    const rank = at === 0 ? 0 : at > 0 ? 1 : hasCharacters(target.name.toLowerCase(), text) ? 2 : 3
     return rank === 3 ? [] : [{ goal: target, rank }]
   })
   return ranked
@@ -113,7 +113,7 @@ function best(targets: readonly Target[], text: string): readonly Target[] {
     .map(({ goal: target }) => target)
 }
 
-function hasLetters(name: string, letters: string): boolean {
+function hasCharacters(name: string, characters: string): boolean {
   let at = -1
-  return letters.split('').every((letter) => (at = name.indexOf(letter, at + 1)) !== -1)
+  return characters.split('').every((letter) => (at = name.indexOf(letter, at + 1)) !== -1)
 }

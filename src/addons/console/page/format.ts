@@ -1,16 +1,16 @@
 // Formats numbers, sizes and times for display. Times use the browser's time zone.
 import type { Content } from '../contract.ts'
 
-const whole = new Intl.NumberFormat('en')
+const integerFormat = new Intl.NumberFormat('en')
 const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 })
 
 export function count(value: number): string {
-  return whole.format(value)
+  return integerFormat.format(value)
 }
 
 /** Formats a count for a narrow column, abbreviating large values, as in 1.2M. */
 export function briefCount(value: number): string {
-  return value < 100_000 ? whole.format(value) : short.format(value)
+  return value < 100_000 ? integerFormat.format(value) : short.format(value)
 }
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'] as const

@@ -36,8 +36,8 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   // Sorting by member count or lag needs the statistics of all groups, not only of the visible
   // ones.
   const requested = order.sort === 'name' ? matching.slice(...seen) : matching
-  const figures = useStats(requested.map(({ group }) => group))
-  const groups = useMemo(() => sorted(matching, figures, order), [matching, figures])
+  const stats = useStats(requested.map(({ group }) => group))
+  const groups = useMemo(() => sorted(matching, stats, order), [matching, stats])
   return (
     <section class="page">
       <header class="bar">
@@ -55,7 +55,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
         head={<Heads {...order} />}
         row={(index) => {
           const group = groups[index]!
-          return <GroupRow key={group.group} group={group} figures={figures.get(group.group)} />
+          return <GroupRow key={group.group} group={group} stats={stats.get(group.group)} />
         }}
       >
         {response !== undefined && groups.length === 0 ? (
@@ -74,13 +74,13 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
 /** Sorts the groups. Groups with an unknown value come last. */
 function sorted(
   groups: readonly GroupEntry[],
-  figures: ReadonlyMap<string, GroupStats>,
+  stats: ReadonlyMap<string, GroupStats>,
   { sort, isUp }: Order<Sort>,
 ): readonly GroupEntry[] {
   if (sort === 'name') return groups
   const rankOf = ({ group }: GroupEntry): number => {
-    const figure = figures.get(group)?.[sort] ?? null
-    return figure === null ? Number.MAX_VALUE : isUp ? figure : -figure
+    const sortValue = stats.get(group)?.[sort] ?? null
+    return sortValue === null ? Number.MAX_VALUE : isUp ? sortValue : -sortValue
   }
   return groups.toSorted((one, other) => rankOf(one) - rankOf(other))
 }
@@ -105,11 +105,11 @@ function Heads(order: Order<Sort>) {
 
 interface GroupRowProps {
   readonly group: GroupEntry
-  readonly figures: GroupStats | undefined
+  readonly stats: GroupStats | undefined
 }
 
-function GroupRow({ group: { group, state, type, status }, figures }: GroupRowProps) {
-  const { members, topics } = figures ?? { members: null, topics: [] }
+function GroupRow({ group: { group, state, type, status }, stats }: GroupRowProps) {
+  const { members, topics } = stats ?? { members: null, topics: [] }
   return (
     <div class="row" role="row">
       <span role="cell" class="name" title={group}>
@@ -117,7 +117,7 @@ function GroupRow({ group: { group, state, type, status }, figures }: GroupRowPr
           <bdi>{group}</bdi>
         </a>
         {type === 'classic' ? null : <span class="badge">{type}</span>}
-        {status === undefined ? <HeldBadge of={figures} /> : null}
+        {status === undefined ? <HeldBadge of={stats} /> : null}
       </span>
       <span role="cell">
         {status === undefined ? (
@@ -132,7 +132,7 @@ function GroupRow({ group: { group, state, type, status }, figures }: GroupRowPr
         {members ?? ''}
       </span>
       <span role="cell" class="number">
-        {figures === undefined ? '' : <LagValue of={figures} />}
+        {stats === undefined ? '' : <LagValue of={stats} />}
       </span>
       <span role="cell" class="faint name" title={topics.join(', ')}>
         {topics.join(', ')}
@@ -142,7 +142,7 @@ function GroupRow({ group: { group, state, type, status }, figures }: GroupRowPr
 }
 
 function useStats(names: readonly string[]): ReadonlyMap<string, GroupStats> {
-  const [figures, setFigures] = useState<ReadonlyMap<string, GroupStats>>(new Map())
+  const [stats, setStats] = useState<ReadonlyMap<string, GroupStats>>(new Map())
   const key = names.join('\n')
   usePolled(key, POLL_INTERVAL_MS, async (signal) => {
     for (let at = 0; at < names.length; at += CHUNK_SIZE) {
@@ -151,10 +151,10 @@ function useStats(names: readonly string[]): ReadonlyMap<string, GroupStats> {
         { groups: names.slice(at, at + CHUNK_SIZE) },
         signal,
       )
-      setFigures(
+      setStats(
         (before) => new Map([...before, ...found.map((each) => [each.group, each] as const)]),
       )
     }
   })
-  return figures
+  return stats
 }

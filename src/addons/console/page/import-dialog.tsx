@@ -30,7 +30,7 @@ interface Choice {
   readonly keepsPartitions: boolean
   readonly isRetimed: boolean
   /** Incremented whenever the file must be read again. */
-  readonly turn: number
+  readonly reloadCount: number
 }
 
 const NO_CHOICE: Choice = {
@@ -38,14 +38,14 @@ const NO_CHOICE: Choice = {
   form: {},
   keepsPartitions: false,
   isRetimed: false,
-  turn: 0,
+  reloadCount: 0,
 }
 
 export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: ImportProps) {
   const [choice, setChoice] = useState(NO_CHOICE)
   const { file, form } = choice
   const setForm = (changed: RecordForm) =>
-    setChoice({ ...choice, form: changed, turn: choice.turn + 1 })
+    setChoice({ ...choice, form: changed, reloadCount: choice.reloadCount + 1 })
   const { found, wrong, fix, read } = useSummary(topic, choice, setForm)
   // Progress is stored so that the user can close the dialog, change a topic setting and resume the
   // import.
@@ -54,7 +54,7 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
   useEffect(() => () => left.abort(), [])
   const [triedTurn, setTriedTurn] = useState<number>()
   const { isBusy, error, start } = useAction(async (from: Progress) => {
-    setTriedTurn(choice.turn)
+    setTriedTurn(choice.reloadCount)
     const write = (records: readonly RecordDraft[]) => callApi('write', { topic, records })
     await runImport(
       { ...choice, ...sourceOf(topic, choice), signal: left.signal, write, keep },
@@ -62,7 +62,7 @@ export function ImportDialog({ topic: { name: topic, id, policy }, onClose }: Im
     )
   })
   const progress = kept !== null && kept.mark === found?.mark && kept.next > 0 ? kept : undefined
-  const isTried = triedTurn === choice.turn
+  const isTried = triedTurn === choice.reloadCount
   return (
     <Dialog title={`Import into ${topic}`} onClose={onClose}>
       <ImportFields choice={choice} found={found} isBusy={isBusy} set={setChoice} />
@@ -94,7 +94,7 @@ function sourceOf(topic: string, { file, form }: Choice, signal?: AbortSignal): 
 /** Validates the chosen file. Selects the format values for JSON that has no "value" field. */
 function useSummary(topic: string, choice: Choice, setForm: (form: RecordForm) => void) {
   const [read, setRead] = useState(0)
-  const { response, error } = usePolled(`${choice.turn}`, 0, async (signal) => {
+  const { response, error } = usePolled(`${choice.reloadCount}`, 0, async (signal) => {
     setRead(0)
     if (choice.file === undefined) return undefined
     try {
@@ -155,7 +155,7 @@ interface ImportFieldsProps {
 
 function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
   const { keepsPartitions } = choice
-  const turn = choice.turn + 1
+  const reloadCount = choice.reloadCount + 1
   return (
     <>
       <label class="stacked">
@@ -170,7 +170,7 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
               file: currentTarget.files?.[0],
               form: choice.file === undefined ? choice.form : {},
               isRetimed: false,
-              turn,
+              reloadCount,
             })
           }}
         />
@@ -178,7 +178,7 @@ function ImportFields({ choice, found, isBusy, set }: ImportFieldsProps) {
       <FormatField
         form={choice.form}
         isBusy={isBusy}
-        onChange={(form) => set({ ...choice, form, turn })}
+        onChange={(form) => set({ ...choice, form, reloadCount })}
       />
       <label class="check">
         <input

@@ -58,11 +58,11 @@ function Leaf({ json, path, isLast, onFind }: NodeProps) {
   const kind = json.startsWith('"') ? 'text' : /^[-\d]/.test(json) ? 'number' : 'word'
   // Show escapes such as \u00e9 as the characters that they stand for.
   const text = kind === 'text' ? JSON.stringify(JSON.parse(json)) : json
-  const isCut = text.length > MAX_TEXT_LENGTH && !isWhole
+  const isTruncated = text.length > MAX_TEXT_LENGTH && !isWhole
   return (
     <>
-      <span class={`json-${kind}`}>{isCut ? text.slice(0, MAX_TEXT_LENGTH) : text}</span>
-      {isCut ? (
+      <span class={`json-${kind}`}>{isTruncated ? text.slice(0, MAX_TEXT_LENGTH) : text}</span>
+      {isTruncated ? (
         <button class="json-more" onClick={() => setIsWhole(true)}>
           … {count(text.length - MAX_TEXT_LENGTH)} more characters
         </button>

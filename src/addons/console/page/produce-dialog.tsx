@@ -152,13 +152,13 @@ function useTarget(from: string, partitions: number, isFree: boolean) {
 function failureOf({ left, failure }: WriteResult, total: number, isCut: boolean): string {
   const { error, unsure } = failure!
   const done = `${count(total - left.length)} of ${count(total)} records were produced`
-  const said =
+  const message =
     total === 1
       ? error
       : `${error} ${done}${isCut ? '. The remaining records are still in the form' : ''}.`
   return unsure === 0
-    ? said
-    : `${said} ${plural(unsure, 'record')} got no acknowledgment and may have been written anyway.`
+    ? message
+    : `${message} ${plural(unsure, 'record')} got no acknowledgment and may have been written anyway.`
 }
 
 /** Memoizes the placeholder, because measuring a large value on every render would be too slow. */

@@ -36,7 +36,7 @@ interface PanelProps {
 export function RecordPanel(props: PanelProps) {
   const { topic, partition, offset, row, decoders, onClose, onFind, onSendAgain } = props
   const canChange = useCanChange()
-  const known = row === undefined ? undefined : wholeFrom(row)
+  const known = row === undefined ? undefined : fullRecordFrom(row)
   const place = { topic, partition, offset, decoders }
   const { response, error } = usePolled(
     `${partition}:${offset}:${known !== undefined}:${JSON.stringify(decoders)}`,
@@ -190,7 +190,12 @@ export const MARKS = {
  * Builds the complete record from a list row. Returns undefined if the row is truncated, binary or
  * decoded, in which case the record must be fetched.
  */
-function wholeFrom({ partition, offset, timestamp, ...row }: RecordRow): FullRecord | undefined {
+function fullRecordFrom({
+  partition,
+  offset,
+  timestamp,
+  ...row
+}: RecordRow): FullRecord | undefined {
   if (row.hasMoreHeaders === true) return undefined
   const parts = [row.key, row.value, ...row.headers.map(({ value }) => value)]
   if (parts.some((part) => part?.isCut === true || part?.isBinary === true)) return undefined

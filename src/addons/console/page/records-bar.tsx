@@ -66,7 +66,7 @@ function SearchField({ params }: { readonly params: RecordsParams }) {
   const search = (text: string): void => {
     updateQuery({ q: text, record: null, ...(text === params.text ? {} : { as: null }) })
   }
-  const turn = (): void => {
+  const toggle = (): void => {
     updateQuery({ q: typed, as: kind === 'text' ? 'expression' : 'text', record: null })
   }
   return (
@@ -100,7 +100,7 @@ function SearchField({ params }: { readonly params: RecordsParams }) {
             type="button"
             class="badge kind"
             title="Switch between text and expression search"
-            onClick={turn}
+            onClick={toggle}
           >
             {kind}
           </button>

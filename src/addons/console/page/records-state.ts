@@ -276,8 +276,8 @@ export interface Records extends RecordsState {
   readonly setAtTop: (isAtTop: boolean) => void
 }
 
-/** Returns the records for a query. Changing `turn` runs the same query again. */
-export function useRecords(query: RecordsQuery, isLive: boolean, turn: number): Records {
+/** Returns the records for a query. Changing `reloadCount` runs the same query again. */
+export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: number): Records {
   const [listState, setListed] = useState(INITIAL_STATE)
   const loader = useRef<RecordsLoader>(undefined)
   const key = JSON.stringify(query)
@@ -286,7 +286,7 @@ export function useRecords(query: RecordsQuery, isLive: boolean, turn: number): 
     loader.current = own
     void own.begin(isLive)
     return () => own.close()
-  }, [key, turn])
+  }, [key, reloadCount])
   useEffect(() => loader.current?.setLive(isLive), [isLive])
   return {
     ...listState,

@@ -25,16 +25,21 @@ interface RecordsViewProps {
    * A counter that reloads the list when it changes. It is incremented when a dialog closes,
    * because the dialog may have modified the topic.
    */
-  readonly turn: number
+  readonly reloadCount: number
   readonly produce: (like?: FullRecord) => void
   readonly decoders: Decoders
   readonly setDecoders: (decoders: Decoders) => void
 }
 
 export function RecordsView(props: RecordsViewProps) {
-  const { topic, facts, query, turn, produce, decoders, setDecoders } = props
+  const { topic, facts, query, reloadCount, produce, decoders, setDecoders } = props
   const params = parseRecordsParams(topic, query)
-  const records = useCurrentRecords({ ...params.query, decoders }, params.isLive, facts, turn)
+  const records = useCurrentRecords(
+    { ...params.query, decoders },
+    params.isLive,
+    facts,
+    reloadCount,
+  )
   const scroller = useRef<HTMLDivElement>(null)
   const { open } = params
   const { rows } = records
@@ -100,10 +105,10 @@ function useCurrentRecords(
   query: RecordsQuery,
   isLive: boolean,
   facts: TopicInfo | undefined,
-  turn: number,
+  reloadCount: number,
 ): Records {
   const [returns, setReturns] = useState(0)
-  const records = useRecords(query, isLive, turn + returns)
+  const records = useRecords(query, isLive, reloadCount + returns)
   const isBack = records.leaderless.some((each) => (facts?.partitions[each]?.leader ?? -1) >= 0)
   useEffect(() => {
     if (isBack) setReturns(returns + 1)

@@ -45,7 +45,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
     callApi('topic', { topic }, signal),
   )
   const [dialog, setDialog] = useState<OpenDialog>()
-  const [turn, setTurn] = useState(0)
+  const [reloadCount, setTurn] = useState(0)
   const [decoders, setDecoders] = useDecoders(topic)
   const canChange = useCanChange()
   const produce = (like?: FullRecord): void => {
@@ -53,7 +53,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
   }
   const done = (): void => {
     setDialog(undefined)
-    setTurn(turn + 1)
+    setTurn(reloadCount + 1)
   }
   return (
     <section class="page">
@@ -95,7 +95,7 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       ) : tab === 'settings' ? (
         <SettingsView of={{ topic }} query={query} />
       ) : (
-        <RecordsView {...{ topic, facts, query, turn, produce, decoders, setDecoders }} />
+        <RecordsView {...{ topic, facts, query, reloadCount, produce, decoders, setDecoders }} />
       )}
       <TopicDialogs {...{ topic, facts, query, decoders, doing: dialog, done }} />
     </section>

@@ -21,8 +21,8 @@ const CHUNK_SIZE = 500
 const AGAIN_MS = 2000
 
 export function useStats(topics: readonly TopicEntry[], seen: readonly string[]): StatsByTopic {
-  const [figures, setFigures] = useState<StatsByTopic>(new Map())
-  const known = useRef(figures)
+  const [stats, setStats] = useState<StatsByTopic>(new Map())
+  const known = useRef(stats)
   const look = async (names: readonly string[], signal: AbortSignal): Promise<void> => {
     if (names.length === 0) return
     const found = await callApi('topicFigures', { topics: names }, signal)
@@ -41,7 +41,7 @@ export function useStats(topics: readonly TopicEntry[], seen: readonly string[])
       })
     }
     known.current = next
-    if (!signal.aborted) setFigures(next)
+    if (!signal.aborted) setStats(next)
   }
   const names = topics.map(({ name }) => name).join(' ')
   useEffect(() => {
@@ -71,5 +71,5 @@ export function useStats(topics: readonly TopicEntry[], seen: readonly string[])
       clearInterval(timer)
     }
   }, [])
-  return figures
+  return stats
 }

@@ -31,7 +31,7 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
     callApi('topics', {}, signal),
   )
   const [isCreating, setIsCreating] = useState(false)
-  const { topics, figures, sort, isUp, setSeen } = useSorted(response ?? [], query)
+  const { topics, stats, sort, isUp, setSeen } = useSorted(response ?? [], query)
   const hidden = (response ?? []).filter(({ isInternal }) => isInternal).length
   const close = (): void => {
     setIsCreating(false)
@@ -53,9 +53,7 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
         count={topics.length}
         onSeen={(first, last) => setSeen([first, last])}
         head={<Heads sort={sort} isUp={isUp} />}
-        row={(index) => (
-          <TopicRow key={topics[index]!.name} topic={topics[index]!} figures={figures} />
-        )}
+        row={(index) => <TopicRow key={topics[index]!.name} topic={topics[index]!} stats={stats} />}
       >
         {response !== undefined && topics.length === 0 ? (
           <EmptyState isFiltered={query.has('q')} create={() => setIsCreating(true)} />
@@ -81,13 +79,10 @@ function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
       return (withInternal || !isInternal) && name.toLowerCase().includes(wanted)
     })
   }, [all, wanted, withInternal])
-  const figures = useStats(matching, names)
-  const topics = useMemo(
-    () => sorted(matching, figures, sort, isUp),
-    [matching, figures, sort, isUp],
-  )
+  const stats = useStats(matching, names)
+  const topics = useMemo(() => sorted(matching, stats, sort, isUp), [matching, stats, sort, isUp])
   useEffect(() => setNames(topics.slice(...seen).map(({ name }) => name)), [topics, seen])
-  return { topics, figures, sort, isUp, setSeen }
+  return { topics, stats, sort, isUp, setSeen }
 }
 
 interface TopicsBarProps {
@@ -151,12 +146,12 @@ function Heads(order: Order<Sort>) {
 
 interface TopicRowProps {
   readonly topic: TopicEntry
-  readonly figures: StatsByTopic
+  readonly stats: StatsByTopic
 }
 
-function TopicRow({ topic, figures }: TopicRowProps) {
+function TopicRow({ topic, stats }: TopicRowProps) {
   const { name, partitions, leaderless, behind } = topic
-  const found = figures.get(name)
+  const found = stats.get(name)
   return (
     <div class="row" role="row">
       <span role="cell" class="name" title={name}>
@@ -201,7 +196,7 @@ function shown(value: number | null | undefined, format: (value: number) => stri
 
 function sorted(
   topics: readonly TopicEntry[],
-  figures: StatsByTopic,
+  stats: StatsByTopic,
   sort: Sort,
   isUp: boolean,
 ): readonly TopicEntry[] {
@@ -209,7 +204,7 @@ function sorted(
   if (sort === 'name') return isUp ? topics : topics.toReversed()
   const value = (topic: TopicEntry): number => {
     if (sort === 'partitions') return topic.partitions
-    return figures.get(topic.name)?.[sort] ?? -1
+    return stats.get(topic.name)?.[sort] ?? -1
   }
   return topics.toSorted((one, other) => sign * (value(one) - value(other)))
 }

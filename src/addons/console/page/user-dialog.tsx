@@ -28,7 +28,7 @@ export function UserDialog({ of, others = [], onClose }: UserProps) {
     await callApi('setPassword', { user, password, mechanisms })
     onClose()
   })
-  const turn = (name: Mechanism): void => {
+  const toggle = (name: Mechanism): void => {
     setMechanisms(MECHANISMS.filter((each) => mechanisms.includes(each) !== (each === name)))
   }
   return (
@@ -57,7 +57,7 @@ export function UserDialog({ of, others = [], onClose }: UserProps) {
               <input
                 type="checkbox"
                 checked={mechanisms.includes(name)}
-                onChange={() => turn(name)}
+                onChange={() => toggle(name)}
               />
               {name}
             </label>

@@ -34,7 +34,7 @@ interface Directory {
 
 export class DiskObserver {
   readonly #cluster: Cluster
-  readonly #book: TableStore
+  readonly #tableStore: TableStore
   readonly #id: number
   readonly #directories = new Map<string, Directory>()
   /** The bytes of each `.log` file when it was last read, by its key in the `files` table. */
@@ -43,9 +43,9 @@ export class DiskObserver {
   #files: FaultyFileSystem | undefined
   #operations = 0
 
-  constructor(cluster: Cluster, book: TableStore, id: number) {
+  constructor(cluster: Cluster, tableStore: TableStore, id: number) {
     this.#cluster = cluster
-    this.#book = book
+    this.#tableStore = tableStore
     this.#id = id
   }
 
@@ -57,7 +57,7 @@ export class DiskObserver {
     this.#files = node?.files
     this.#operations = operations.length
     const opened = node?.state === 'failed' ? [] : [...(node?.parts?.partitions.opened() ?? [])]
-    for (const partition of this.#book.view.partitions.keys()) {
+    for (const partition of this.#tableStore.view.partitions.keys()) {
       if (isInternal(partition)) continue
       const log = opened.find(({ name }) => name === partition)?.log
       const active = log?.state === 'open' ? log.segments().active() : undefined
@@ -85,14 +85,14 @@ export class DiskObserver {
       if (bytes === undefined) {
         this.#readBatches(key, NO_BYTES)
         this.#contents.delete(key)
-        this.#book.set('files', key, undefined)
-      } else if (baseOffset === undefined) this.#book.set('files', key, { bytes })
+        this.#tableStore.set('files', key, undefined)
+      } else if (baseOffset === undefined) this.#tableStore.set('files', key, { bytes })
       else {
         const recovery = this.#readBatches(key, readFile(this.#disk, path)!)
         const isActive = active?.baseOffset === baseOffset
         const index = isActive ? active.indexes().offset : this.#readIndex(path, baseOffset, bytes)
         const segment = { baseOffset, isActive, index: entriesOf(index) }
-        this.#book.set('files', key, { bytes, segment, ...(recovery && { recovery }) })
+        this.#tableStore.set('files', key, { bytes, segment, ...(recovery && { recovery }) })
       }
     }
   }
@@ -108,17 +108,17 @@ export class DiskObserver {
     this.#contents.set(key, content)
     let same = 0
     while (same < before.length && before[same] === content[same]) same++
-    let recovery = this.#book.get('files', key)?.recovery
-    const outdated = same < before.length ? batchesOf(this.#book.view, key) : []
+    let recovery = this.#tableStore.get('files', key)?.recovery
+    const outdated = same < before.length ? batchesOf(this.#tableStore.view, key) : []
     for (const { position, bytes, isTorn } of outdated) {
       if (position + bytes <= same) continue
-      this.#book.set('batches', `${key}/${position}`, undefined)
+      this.#tableStore.set('batches', `${key}/${position}`, undefined)
       if (isTorn) recovery = { position, bytes }
     }
     for (const batch of same < content.length ? batchesIn(content) : []) {
       if (batch.end <= same) continue
       const row = rowOf(batch)
-      this.#book.set('batches', `${key}/${batch.start}`, row)
+      this.#tableStore.set('batches', `${key}/${batch.start}`, row)
       if (row.isTorn) recovery = undefined
     }
     return recovery

@@ -67,7 +67,7 @@ export class Course {
     this.bookmarks = bookmarks
     this.language = urlOptions.language
     this.#isEmbedded = urlOptions.form === 'embed'
-    this.#begin(urlOptions)
+    this.#openInitialLesson(urlOptions)
     player.listen(() => this.#evaluateChecks())
   }
 
@@ -220,7 +220,7 @@ export class Course {
   }
 
   /** Opens what the URL requests, or else the most recently opened lesson. */
-  #begin(urlOptions: UrlOptions): void {
+  #openInitialLesson(urlOptions: UrlOptions): void {
     const simulation = simulationInUrl()
     if (simulation !== undefined) {
       return this.#player.open({ seed: simulation.seed, topics: [], simulation })

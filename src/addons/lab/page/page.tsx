@@ -83,7 +83,7 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
 function Clusters({ player, course, glossary }: PageProps & { readonly glossary: ComponentChild }) {
   const { run, shown, selected } = player
   const [record, setRecord] = useState<string>()
-  const hasBegun = run.recording.events.length > 0
+  const hasStarted = run.recording.events.length > 0
   const failure = shown.find((one) => one.failure !== undefined)?.failure
   return (
     <>
@@ -95,12 +95,12 @@ function Clusters({ player, course, glossary }: PageProps & { readonly glossary:
         ))}
         {course.notice !== undefined && <p class="notice warn">{course.notice()}</p>}
         {failure !== undefined && <Failure course={course} why={failure} />}
-        {!hasBegun && failure === undefined && (
+        {!hasStarted && failure === undefined && (
           <p class="waiting">{t`Starting three brokers and electing a controller…`}</p>
         )}
-        {hasBegun && <ComparisonView player={player} />}
+        {hasStarted && <ComparisonView player={player} />}
         <div class="stages">
-          {(hasBegun ? shown : []).map((one) => (
+          {(hasStarted ? shown : []).map((one) => (
             <Stage key={one.name} player={player} run={one} selected={record} select={setRecord} />
           ))}
         </div>

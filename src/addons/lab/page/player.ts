@@ -70,7 +70,7 @@ export class Player {
     this.#pendingLines = []
     this.time = until
     this.selected = undefined
-    this.#begin({ setup, acts, until, steps, first })
+    this.#start({ setup, acts, until, steps, first })
     this.#follows = steps.length > 0
   }
 
@@ -172,7 +172,7 @@ export class Player {
       return
     }
     const acts = run.acts.filter(({ at }) => at <= this.time)
-    this.#begin({ setup: run.setup, acts, until: this.time, parent: run })
+    this.#start({ setup: run.setup, acts, until: this.time, parent: run })
     this.other = run
     this.run.act(act)
     this.isPlaying = true
@@ -197,7 +197,7 @@ export class Player {
     this.#show(this.time)
   }
 
-  #begin(options: Omit<RunOptions, 'name'>): void {
+  #start(options: Omit<RunOptions, 'name'>): void {
     const used = new Set(this.runs.map(({ name }) => name))
     const names = Array.from({ length: 26 }, (_, i) => String.fromCharCode(65 + i))
     const name = names.find((one) => !used.has(one))!

@@ -51,7 +51,7 @@ export class Run {
   readonly #waiting: WorkerCommand[] = []
   readonly #closing = new AbortController()
   readonly #onChange: () => void
-  readonly #book = new TableStore()
+  readonly #tableStore = new TableStore()
   readonly #pendingDecodes = new Map<number, (content: Content) => void>()
   readonly #repeated: readonly RecordedAction[]
 
@@ -114,10 +114,10 @@ export class Run {
 
   /** Rebuilds the narration in the page's current language. */
   rebuildNarration(): void {
-    const book = new TableStore()
+    const tableStore = new TableStore()
     this.moments = this.recording.events.flatMap((event) => {
-      book.play(event.changes)
-      return event.number > 0 ? momentsOf(event, book.view) : []
+      tableStore.play(event.changes)
+      return event.number > 0 ? momentsOf(event, tableStore.view) : []
     })
   }
 
@@ -169,16 +169,16 @@ export class Run {
     this.#onChange()
   }
 
-  #add(heard: readonly WorkerEvent[], now: number): void {
-    const events = heard.map((event) => this.#applyEvent(event))
+  #add(received: readonly WorkerEvent[], now: number): void {
+    const events = received.map((event) => this.#applyEvent(event))
     this.recording.add(events, now)
   }
 
   /** Applies an event from the worker and narrates it once, so later rendering is only a lookup. */
-  #applyEvent(heard: WorkerEvent): LabEvent {
-    const event = { ...heard, changes: this.#book.learn(heard.changes) }
+  #applyEvent(received: WorkerEvent): LabEvent {
+    const event = { ...received, changes: this.#tableStore.learn(received.changes) }
     if (event.number > 0)
-      for (const one of momentsOf(event, this.#book.view)) this.moments.push(one)
+      for (const one of momentsOf(event, this.#tableStore.view)) this.moments.push(one)
     return event
   }
 }

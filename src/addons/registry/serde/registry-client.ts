@@ -472,7 +472,7 @@ export class RegistryClient {
     })
     const json = parsedOrNull(response.body) as { message?: unknown; error_code?: unknown } | null
     if (response.status >= 200 && response.status < 300) return json
-    const said =
+    const message =
       typeof json?.message === 'string' ? json.message.slice(0, 2000) : shortened(response.body)
     const hint =
       response.status === 401 && user === undefined
@@ -480,7 +480,7 @@ export class RegistryClient {
         : ''
     throw new RegistryError(
       `The schema registry at ${url.origin} returned HTTP ${response.status}: ` +
-        `${said.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
+        `${message.replaceAll(/\p{Cc}+/gu, ' ')}${hint}`,
       response.status,
       typeof json?.error_code === 'number' ? json.error_code : undefined,
     )
@@ -511,8 +511,8 @@ function describeConnectionError({ message }: Error): string {
 }
 
 function parseUrl(text: string): URL {
-  const whole = text.includes('://') ? text.trim() : `http://${text.trim()}`
-  if (/^https?:/i.test(whole) && URL.canParse(whole)) return new URL(whole)
+  const withScheme = text.includes('://') ? text.trim() : `http://${text.trim()}`
+  if (/^https?:/i.test(withScheme) && URL.canParse(withScheme)) return new URL(withScheme)
   // The error omits the text because it may contain a password.
   throw new RegistryError(
     'Invalid schema registry URL: expected a URL such as http://localhost:8081.',

@@ -83,7 +83,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
     const partition = record.integer('partition') ?? (id === undefined ? null : Number(id))
     const content = { key: keys.bytes(record, 'key'), value: values.bytes(record, 'value') }
     const count = records.push({ ...content, partition, timestamp })
-    if (count % RECORDS_PER_TICK === 0) await client.pause()
+    if (count % RECORDS_PER_TICK === 0) await client.yieldToEventLoop()
   }
   const offsets = (await session.sender.send(topic, records)).map(offsetOf)
   const isForbidden = offsets.some(({ error_code: code }) => code === NOT_AUTHORIZED)

@@ -130,7 +130,7 @@ async function produceAll(
     } catch (error) {
       responses.push(Promise.resolve(toRecordError(error)))
     }
-    if (responses.length % RECORDS_PER_TICK === 0) await call.client.pause()
+    if (responses.length % RECORDS_PER_TICK === 0) await call.client.yieldToEventLoop()
   }
   return Promise.all(responses)
 }

@@ -118,13 +118,13 @@ async function create({ request, client, cluster }: ClusterCall): Promise<Served
   }
   const validateOnly = body.flag('validate_only') ?? false
   const draft = { topics: [wanted], timeoutMs: client.requestTimeoutMs, validateOnly }
-  const made = (await client.send(CreateTopics, draft, { to: 'controller' })).topics[0]!
-  check(made, `topic ${name}`)
+  const created = (await client.send(CreateTopics, draft, { to: 'controller' })).topics[0]!
+  check(created, `topic ${name}`)
   if (!validateOnly) await awaitMetadata(client, name, (topic) => topic !== undefined)
   const shown = {
     ...topicOf(cluster, { name, isInternal: false, partitions: [], topicAuthorizedOperations: 0 }),
-    replication_factor: made.replicationFactor,
-    partitions_count: made.numPartitions,
+    replication_factor: created.replicationFactor,
+    partitions_count: created.numPartitions,
   }
   return { status: validateOnly ? 200 : 201, location: cluster.url('topics', name), ...json(shown) }
 }

@@ -61,9 +61,12 @@ export function asyncCalls<K, V, VR>(
   return (context) => {
     const timed = timer(context, timeoutMs, `${operator} timed out after ${timeoutMs} ms`)
     const measured = (key: K, value: V) => {
-      const began = context.currentSystemTimeMs()
+      const startedAt = context.currentSystemTimeMs()
       return timed((signal) => work(value, key, { signal })).finally(() => {
-        slowestMs = Math.max(context.currentSystemTimeMs() - began, DECAY_FACTOR * (slowestMs ?? 0))
+        slowestMs = Math.max(
+          context.currentSystemTimeMs() - startedAt,
+          DECAY_FACTOR * (slowestMs ?? 0),
+        )
       })
     }
     const rows = new Map<string, KeyCalls>()

@@ -126,17 +126,17 @@ function cogrouped<K, KR, VR>(
     describeNamed('the aggregation', storeName),
   )
   const { retentionMs = 0 } = materialized
-  const made = kind({ name: storeName, serdes, retentionMs, isShared: true })
+  const created = kind({ name: storeName, serdes, retentionMs, isShared: true })
   const parents = members.map(({ aggregator }, i) => {
     const name = graph.newName('COGROUPKSTREAM-AGGREGATE-')
     const input = { name: `${storeName}-${i}`, fold: foldOf(initializer, aggregator) }
-    graph.process(name, made.processor(input), [stages[i]!.name], [made.store])
+    graph.process(name, created.processor(input), [stages[i]!.name], [created.store])
     return name
   })
   const name = graph.newName('COGROUPKSTREAM-MERGE-')
   graph.process(name, forwardAll, parents)
   const sources = copartition(`the cogroup ${name}`, ...stages)
-  const { key, closesAfterMs } = made
+  const { key, closesAfterMs } = created
   const result = { ...stages[0]!, name, key, value: serdes.value, sources, closesAfterMs }
-  return graph.factories.table(result, made.view)
+  return graph.factories.table(result, created.view)
 }

@@ -74,11 +74,11 @@ abstract class Aggregations<K, V, KR> {
       describeNamed('the aggregation', storeName),
     )
     const { retentionMs = 0 } = materialized
-    const made = kind({ name: storeName, serdes, retentionMs, isShared: false })
-    graph.process(name, made.processor({ name: storeName, fold }), [from.name], [made.store])
-    const { key, closesAfterMs = from.closesAfterMs } = made
+    const created = kind({ name: storeName, serdes, retentionMs, isShared: false })
+    graph.process(name, created.processor({ name: storeName, fold }), [from.name], [created.store])
+    const { key, closesAfterMs = from.closesAfterMs } = created
     const result = { ...from, name, key, value: serdes.value, closesAfterMs }
-    return graph.factories.table(result, made.view)
+    return graph.factories.table(result, created.view)
   }
 }
 

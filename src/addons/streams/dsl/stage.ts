@@ -145,10 +145,10 @@ export function addRepartition<K, V>(
   const source = isGenerated ? numbered[2]! : `${topic}-source`
   const known = graph.passages.get(topic)
   if (known === undefined) {
-    const made = { from: stage.name, source, keepsNullKeys: false }
-    graph.passages.set(topic, made)
+    const created = { from: stage.name, source, keepsNullKeys: false }
+    graph.passages.set(topic, created)
     const filter = isGenerated ? numbered[1]! : `${topic}-filter`
-    graph.process(filter, withKey(made, stage.isMisplaced), [stage.name])
+    graph.process(filter, withKey(created, stage.isMisplaced), [stage.name])
     const partitions = passage.partitions ?? null
     addRepartitionNodes({ ...stage, name: filter }, { topic, sink, source, key, value, partitions })
   } else if (known.from !== stage.name) throw nameTaken(topic)

@@ -12,7 +12,7 @@ import {
   hasCode,
   LAST_STABLE,
   listOffsets,
-  type Polled,
+  type PolledPartition,
   type RecordBuffer,
   type TopicPartitionOffset,
 } from '../../../client/index.ts'
@@ -281,7 +281,7 @@ export class ActiveTask {
   }
 
   /** Lets the serdes of the topic fetch what they need to deserialize these records. */
-  async prepare({ topic, records }: Polled): Promise<void> {
+  async prepare({ topic, records }: PolledPartition): Promise<void> {
     for (const source of this.positions.get(topic)!.queue.sources) {
       await this.#options.prepare(source, records, topic)
     }
@@ -291,13 +291,13 @@ export class ActiveTask {
    * Returns false if polled records do not continue at the expected offset, or if the topic was
    * recreated.
    */
-  isContinuedBy({ topic, topicId, fromOffset }: Polled): boolean {
+  isContinuedBy({ topic, topicId, fromOffset }: PolledPartition): boolean {
     const position = this.positions.get(topic)!
     return topicId === position.topicId && fromOffset === position.next
   }
 
   /** Queues the next polled records of a topic. */
-  add({ topic, topicId, records, fromOffset, nextOffset }: Polled): void {
+  add({ topic, topicId, records, fromOffset, nextOffset }: PolledPartition): void {
     const position = this.positions.get(topic)!
     assert(
       records.length === 0 ||

@@ -70,8 +70,12 @@ export class Planner {
     const changed = [...counts].filter(([topic, count]) => count !== this.#counts.get(topic))
     if (changed.length === 0 && counts.size === this.#counts.size) return this.#plan
     const plan = planOf(topology, names, counts)
-    const made = new Map(this.#plan.internalTopics.map((each) => [each.name, each.partitions]))
-    const misfit = plan.internalTopics.find(({ name, partitions }) => partitions !== made.get(name))
+    const internalPartitionCounts = new Map(
+      this.#plan.internalTopics.map((each) => [each.name, each.partitions]),
+    )
+    const misfit = plan.internalTopics.find(
+      ({ name, partitions }) => partitions !== internalPartitionCounts.get(name),
+    )
     if (misfit !== undefined) {
       const sources = changed
         .filter(([topic]) => !names.isOwn(topic))
@@ -79,8 +83,8 @@ export class Planner {
           const before = this.#counts.get(topic)
           return `${topic} has ${count} partitions (${before ? `previously ${before}` : 'new topic'})`
         })
-      const what = `${sources.join('; ')}, but ${misfit.name} still has ${made.get(misfit.name)}`
-      const hint = partitionAdvice(topology, made.get(misfit.name)!)
+      const what = `${sources.join('; ')}, but ${misfit.name} still has ${internalPartitionCounts.get(misfit.name)}`
+      const hint = partitionAdvice(topology, internalPartitionCounts.get(misfit.name)!)
       throw new StreamsError(
         'NOT_COPARTITIONED',
         `${what}, so keys would be separated from their state; ${hint}`,

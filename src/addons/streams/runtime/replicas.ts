@@ -52,7 +52,7 @@ export async function fetchTopicOffsets(
   topic: string,
   partition: number | null,
 ): Promise<TopicOffsets> {
-  client.forget(topic)
+  client.invalidateTopic(topic)
   const { topicId, partitions } = await client.topic(topic)
   const requested = partition === null ? partitions.map((one) => one.partitionIndex) : [partition]
   const starts = await listOffsets(client, topic, requested, EARLIEST)

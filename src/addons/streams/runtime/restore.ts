@@ -102,7 +102,7 @@ export interface GlobalUpdates {
   /** Called when the store fails, which stops the updates. */
   fail(error: unknown): void
   /** Called with the error when reading stalls, and with null when it resumes. */
-  trouble(error: unknown): void
+  onRetriableError(error: unknown): void
 }
 
 /**
@@ -114,9 +114,9 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
   const positions = new Map(replica.offsets)
   await prepareKept(to.prepare, store, topic)
   let isStalled = false
-  const trouble = (error: unknown) => {
+  const onRetriableError = (error: unknown) => {
     isStalled = error !== null
-    to.trouble(error)
+    to.onRetriableError(error)
   }
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
@@ -128,7 +128,7 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
       from,
       reset,
       committed: true,
-      ...(follow && { trouble }),
+      ...(follow && { onRetriableError }),
     }
     for await (const records of consume(client, topic, options)) {
       await to.prepare(store.serdes, records, topic)
@@ -149,13 +149,13 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
       const alarm = client.clock.at(client.clock.monotonic() + to.metadataMaxAgeMs, end)
       to.signal.addEventListener('abort', end)
       try {
-        if (isStalled) await read(false, to.signal).then(() => trouble(null))
+        if (isStalled) await read(false, to.signal).then(() => onRetriableError(null))
         await read(true, round.signal)
         await addNew(client, topic, positions)
       } catch (error) {
         if (to.signal.aborted) return
         if (error instanceof StreamsError) return to.fail(error)
-        trouble(error)
+        onRetriableError(error)
         await client.sleep(RETRY_MS)
       } finally {
         alarm.cancel()
@@ -172,7 +172,7 @@ async function addNew(
   topic: string,
   positions: Map<number, number>,
 ): Promise<void> {
-  client.forget(topic)
+  client.invalidateTopic(topic)
   const { partitions } = await client.topic(topic)
   const fresh = partitions
     .map(({ partitionIndex }) => partitionIndex)

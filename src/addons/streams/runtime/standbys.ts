@@ -2,7 +2,12 @@
 // that this instance can take them over without a full restore. It runs alongside the worker, with
 // its own consumer.
 import type { Codecs } from '../../../../protocol/records/index.ts'
-import { type Client, Consumer, isRetriableError, type Polled } from '../../../client/index.ts'
+import {
+  type Client,
+  Consumer,
+  isRetriableError,
+  type PolledPartition,
+} from '../../../client/index.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import type { Names, PlannedTask } from './plan.ts'
 import { fetchTopicOffsets, type Replicas } from './replicas.ts'
@@ -98,7 +103,7 @@ export class Standbys {
     while (!this.#isClosed) {
       try {
         const { signal } = (this.#interrupt = new AbortController())
-        await this.#begin(consumer)
+        await this.#openAssigned(consumer)
         this.#error = undefined
         const polled = await consumer.poll({ timeoutMs: POLL_MS, maxBytes: POLL_BYTES, signal })
         for (const one of polled) await this.#receive(one)
@@ -114,7 +119,7 @@ export class Standbys {
   /**
    * Opens newly assigned stores, and positions the consumer at the next offset of each changelog.
    */
-  async #begin(consumer: Consumer): Promise<void> {
+  async #openAssigned(consumer: Consumer): Promise<void> {
     const { client, replicas } = this.#options
     const assign = () => {
       const read = this.#followed.filter(({ kept }) => kept?.replica.isReusable === true)
@@ -135,11 +140,11 @@ export class Standbys {
     }
   }
 
-  async #receive(polled: Polled): Promise<void> {
+  async #receive(polled: PolledPartition): Promise<void> {
     const one = this.#find(polled)
     if (one === undefined || one.kept === null) return
     if (polled.fromOffset !== one.next) {
-      // The changelog was truncated or recreated. `#begin` checks whether the local state is still
+      // The changelog was truncated or recreated. `#openAssigned` checks whether the local state is still
       // usable.
       one.kept = null
       return

@@ -234,7 +234,7 @@ export class TaskGroup {
   /** Writes the buffered output, and commits the offsets of the processed records. */
   async flush(): Promise<void> {
     const { client, awaitTopic, failed, key, monitor } = this.#options
-    while (!this.#emitCached()) await client.pause()
+    while (!this.#emitCached()) await client.yieldToEventLoop()
     const tasks = this.#openTasks()
     const parts = tasks.map(({ active, outbox }, i) => {
       active.task.assertDrained()

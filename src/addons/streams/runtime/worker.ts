@@ -10,7 +10,7 @@ import {
   type Client,
   type Consumer,
   isRetriableError,
-  type Polled,
+  type PolledPartition,
   type RecordBuffer,
   type TopicPartition,
 } from '../../../client/index.ts'
@@ -228,8 +228,8 @@ export class Worker {
    * them.
    */
   async work(
-    first: readonly Polled[],
-    pollBacklog: (timeoutMs: number) => Promise<Polled[]>,
+    first: readonly PolledPartition[],
+    pollBacklog: (timeoutMs: number) => Promise<PolledPartition[]>,
   ): Promise<void> {
     const { cache, client, clock, consumer } = this.#options
     const commitAt = clock.monotonic() + (cache === undefined ? COMMIT_MS : CACHED_COMMIT_MS)
@@ -246,7 +246,7 @@ export class Worker {
       await this.#distribute(polled)
       const isLast = polled.length === 0 || !consumer.hasBacklog()
       // Requests are sent at the end of a tick. Let the next Fetch go out before processing starts.
-      if (!isLast) await client.pause()
+      if (!isLast) await client.yieldToEventLoop()
       await forEachGroup((group) => group.run(isLast ? -Infinity : commitAt))
       if (isLast) break
       // A slow Fetch must not delay the punctuators and the finished results for long.
@@ -272,7 +272,7 @@ export class Worker {
     return bytes >= FLUSH_BYTES
   }
 
-  async #distribute(polled: readonly Polled[]): Promise<void> {
+  async #distribute(polled: readonly PolledPartition[]): Promise<void> {
     const { monitor, persist, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
       const wait = requestWait(
@@ -292,7 +292,7 @@ export class Worker {
     for (const { active } of this.#tasks.values()) active.updateEnds()
   }
 
-  #receive(task: ActiveTask, polled: Polled): void {
+  #receive(task: ActiveTask, polled: PolledPartition): void {
     const { topic, topicId, partition, fromOffset: offset } = polled
     const { next, topicId: knownId } = task.positions.get(topic)!
     const expected = topicId === knownId ? next : 0

@@ -41,7 +41,8 @@ export function Viewer({ timelines, selection, select, isGrowing = false }: View
     return followed.current.path
   }, [selection])
   const paths = useMemo(
-    () => timelines.map((one) => (one === timeline ? path : pathOfTwin(one, timeline, path))),
+    () =>
+      timelines.map((one) => (one === timeline ? path : pathOfSimilarRecord(one, timeline, path))),
     [path],
   )
   useLayoutEffect(() => {
@@ -73,15 +74,15 @@ export function Viewer({ timelines, selection, select, isGrowing = false }: View
 }
 
 /** Returns the path in `other` of the record that is most like the one that `path` follows. */
-function pathOfTwin(other: Timeline, own: Timeline | undefined, path: readonly number[]) {
+function pathOfSimilarRecord(other: Timeline, own: Timeline | undefined, path: readonly number[]) {
   const index = path.map((step) => own!.events[step]!.record).find((one) => one !== undefined)
   if (index === undefined) return NO_PATH
   const { topic, key, value } = own!.records[index]!
-  const twin = other.records.findIndex(
+  const similar = other.records.findIndex(
     (one) =>
       one.topic === topic && textOf(one.key) === textOf(key) && textOf(one.value) === textOf(value),
   )
-  return twin === -1 ? NO_PATH : pathOf(other, twin)
+  return similar === -1 ? NO_PATH : pathOf(other, similar)
 }
 
 interface ToolbarProps {

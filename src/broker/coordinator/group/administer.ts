@@ -17,9 +17,9 @@ import {
   type GroupContext,
   allGroups,
   append,
-  cancel,
+  cancelTimer,
   findGroup,
-  fits,
+  fitsInBatch,
   isFull,
   timerKey,
 } from './shard-state.ts'
@@ -38,7 +38,7 @@ export function describeGroups(
     if (group !== undefined) return describe(group)
     const isKnownError = caller.apiVersion >= 6
     return {
-      ...blank(groupId),
+      ...blankDescription(groupId),
       groupState: 'Dead',
       errorCode: isKnownError ? errors.GROUP_ID_NOT_FOUND : errors.NONE,
       errorMessage: isKnownError ? `Group ${groupId} not found.` : null,
@@ -74,7 +74,7 @@ export function deleteGroups(
     const { bytes, records } = context
     const before = records.length
     deleteAllOffsets(context, groupId)
-    if (!fits(context, [])) {
+    if (!fitsInBatch(context, [])) {
       // The tombstones do not fit into one batch. Apache Kafka also fails the deletion in this
       // case.
       records.length = before
@@ -119,7 +119,7 @@ export function cleanUp(context: GroupContext): boolean {
 function deleteGroup(context: GroupContext, group: ClassicGroup): void {
   const { groupId } = group
   for (const memberId of group.pendingMembers.keys()) {
-    cancel(context, timerKey('session', groupId, memberId))
+    cancelTimer(context, timerKey('session', groupId, memberId))
   }
   context.state.soft.groups.delete(groupId)
   append(context, { kind: 'group', group: groupId, value: null })
@@ -128,7 +128,7 @@ function deleteGroup(context: GroupContext, group: ClassicGroup): void {
 function describe(group: ClassicGroup): DescribedGroup {
   const isStable = group.state === 'Stable'
   return {
-    ...blank(group.groupId),
+    ...blankDescription(group.groupId),
     groupState: group.state,
     protocolType: group.protocolType ?? '',
     protocolData: isStable ? (group.protocolName ?? '') : '',
@@ -143,7 +143,7 @@ function describe(group: ClassicGroup): DescribedGroup {
   }
 }
 
-function blank(groupId: string): DescribedGroup {
+function blankDescription(groupId: string): DescribedGroup {
   return {
     errorCode: errors.NONE,
     errorMessage: null,

@@ -4,7 +4,7 @@
 import { classifyTimer } from './classic/session.ts'
 import { consumerGroupOf } from './consumer/consumer-records.ts'
 import { startTimer } from './modern/member-timers.ts'
-import { arm, findGroup, type GroupContext, timerKey } from './shard-state.ts'
+import { setTimer, findGroup, type GroupContext, timerKey } from './shard-state.ts'
 
 /**
  * Lets the sessions expire that ran out during a suspension and have not been renewed since. Apache
@@ -18,7 +18,7 @@ export function expireOverdueSessions(context: GroupContext, groupId: string): v
   const { members = [], pendingMembers = [] } = findGroup(context, groupId) ?? {}
   for (const [memberId, session] of [...members, ...pendingMembers]) {
     const key = timerKey('session', groupId, memberId)
-    if (isOverdue(key, session.sessionDeadline)) session.sessionDeadline = arm(context, key, 0)
+    if (isOverdue(key, session.sessionDeadline)) session.sessionDeadline = setTimer(context, key, 0)
   }
   const kind = 'consumer-session'
   for (const memberId of consumerGroupOf(context.state, groupId)?.members.keys() ?? []) {

@@ -161,7 +161,7 @@ export function append(context: GroupContext, record: GroupRecord): void {
  * Returns whether the records still fit into the batch that the current operation writes. If not,
  * the log would reject them, so they must not be written.
  */
-export function fits(context: GroupContext, records: readonly GroupRecord[]): boolean {
+export function fitsInBatch(context: GroupContext, records: readonly GroupRecord[]): boolean {
   let bytes = context.bytes
   for (const record of records) bytes += sizeBound(record)
   return bytes + BATCH_HEADER_BYTES <= context.environment.image.settings.maxBatchBytes
@@ -192,14 +192,14 @@ export type TimerKind =
   | `${ProtocolType}-${string}`
 
 /** Starts or restarts a timer, and returns the monotonic time at which it is due. */
-export function arm(context: GroupContext, key: string, delayMs: number): number {
+export function setTimer(context: GroupContext, key: string, delayMs: number): number {
   const at = context.environment.monotonic + delayMs
   context.state.soft.extendedTimers.delete(key)
   context.effects.push({ kind: 'timer', key, at })
   return at
 }
 
-export function cancel(context: GroupContext, key: string): void {
+export function cancelTimer(context: GroupContext, key: string): void {
   context.state.soft.extendedTimers.delete(key)
   context.effects.push({ kind: 'cancel', key })
 }

@@ -11,7 +11,7 @@ import { cleanUp, deleteGroups, describeGroups, listGroups } from './administer.
 import {
   connectionClosed,
   ghostTimerFired,
-  suspectRestoredMembers,
+  startEvictionTimers,
   trackRestoredMembers,
 } from './classic/ghosts.ts'
 import { heartbeat, sessionTimerFired } from './classic/heartbeat.ts'
@@ -49,7 +49,7 @@ import {
   allGroups,
   respond,
   append,
-  arm,
+  setTimer,
   createShardState,
   findGroup,
   parseTimerKey,
@@ -91,11 +91,11 @@ export const groupMachine: StateMachine<GroupTypes> = {
     const context: GroupContext = { state, environment, records: [], bytes: 0, effects: [] }
     return { response: handleImmediateRequest(context, input) }
   },
-  isWrite: ({ kind }) => WRITES.has(kind),
+  isWrite: ({ kind }) => WRITE_INPUTS.has(kind),
 }
 
 /** Joins and heartbeats are not listed, because they must keep their members' sessions alive. */
-const WRITES: ReadonlySet<GroupInput['kind']> = new Set([
+const WRITE_INPUTS: ReadonlySet<GroupInput['kind']> = new Set([
   'offset-commit',
   'txn-offset-commit',
   'end-transaction',
@@ -122,7 +122,7 @@ function route(context: GroupContext, input: GroupInput | HostInput): void {
     case 'timer':
       return timerFired(context, input.key)
     case 'loaded':
-      return loaded(context)
+      return onLoaded(context)
     default:
       return respond(context, input.token, handleImmediateRequest(context, input))
   }
@@ -139,7 +139,7 @@ function join(context: GroupContext, input: Input<'join'>): void {
   const { groupId, memberId } = request
   if (memberId === '') {
     expireOverdueSessions(context, groupId)
-    suspectRestoredMembers(context, groupId)
+    startEvictionTimers(context, groupId)
   }
   const other = modernProtocolOf(context.state, groupId)
   if (other === undefined) return joinGroup(context, input)
@@ -202,7 +202,7 @@ function handleImmediateRequest(context: GroupContext, input: ImmediateRequest):
     case 'offset-delete':
       return deleteOffsets(context, input.request)
     case 'consumer-heartbeat':
-      if (input.request.memberEpoch === 0) suspectRestoredMembers(context, input.request.groupId)
+      if (input.request.memberEpoch === 0) startEvictionTimers(context, input.request.groupId)
       return consumerHeartbeat(context, input.caller, input.request)
     case 'streams-heartbeat':
       return streamsHeartbeat(context, input.caller, input.request)
@@ -223,7 +223,7 @@ function timerFired(context: GroupContext, key: string): void {
   if (other !== undefined) return other.timerFired(context, timer)
   if (kind === 'expiry') {
     const isDone = cleanUp(context)
-    return armExpiry(context, isDone ? undefined : 0)
+    return scheduleExpiry(context, isDone ? undefined : 0)
   }
   if (kind === 'topics')
     return deleteOffsetsOfTopics(context, context.state.soft.deletedTopics.splice(0))
@@ -239,7 +239,7 @@ function timerFired(context: GroupContext, key: string): void {
  * Starts all session timeouts afresh, because members could not send heartbeats while the shard was
  * loading.
  */
-function loaded(context: GroupContext): void {
+function onLoaded(context: GroupContext): void {
   for (const group of allGroups(context)) {
     for (const member of group.members.values()) renewSession(context, group, member)
     // If group.max.size was lowered below the group's size, a rebalance keeps only the members that
@@ -251,13 +251,13 @@ function loaded(context: GroupContext): void {
   }
   for (const protocol of modernProtocols) protocol.loaded(context)
   trackRestoredMembers(context)
-  armExpiry(context)
+  scheduleExpiry(context)
 }
 
-function armExpiry(context: GroupContext, delayMs?: number): void {
+function scheduleExpiry(context: GroupContext, delayMs?: number): void {
   const intervalMs =
     context.environment.image.settings.broker['offsets.retention.check.interval.ms']
-  arm(context, timerKey('expiry'), delayMs ?? intervalMs)
+  setTimer(context, timerKey('expiry'), delayMs ?? intervalMs)
 }
 
 function apply({ hard }: ShardState, record: GroupRecord, offset: number): void {

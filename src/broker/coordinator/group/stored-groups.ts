@@ -5,7 +5,7 @@
 // therefore come before the records of their group, and a group can be followed by a group of
 // another type with no tombstones in between. For this reason, a record with a value determines the
 // group's type, and a tombstone only affects a group of its own type or an empty stand-in (see
-// `isLeftOver`).
+// `isUnusedSimpleGroup`).
 import { type CommittedOffsets, hasPending } from '../offsets/committed-offsets.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import type { ProtocolRecord, ProtocolRecordName } from './protocol-record.ts'
@@ -57,7 +57,7 @@ function hasType<Type extends GroupType>(
 }
 
 /** Stands in for a group that has committed offsets in the log but no group record. */
-const SIMPLE: StoredClassicGroup = {
+const SIMPLE_GROUP: StoredClassicGroup = {
   type: 'classic',
   metadata: {
     protocolType: '',
@@ -74,7 +74,7 @@ const SIMPLE: StoredClassicGroup = {
  * listed and to expire.
  */
 export function ensureGroup({ groups }: HardState, groupId: string): void {
-  if (!groups.has(groupId)) groups.set(groupId, SIMPLE)
+  if (!groups.has(groupId)) groups.set(groupId, SIMPLE_GROUP)
 }
 
 export function applyClassicRecord(
@@ -103,7 +103,7 @@ export function applyProtocolRecord<Type extends ProtocolType>(
   const { groupId } = record.key
   const group = storedGroup(hard, replay.type, groupId)
   if (record.value === null && record.name === replay.endsWith) {
-    if (group !== undefined || isLeftOver(hard, groupId)) hard.groups.delete(groupId)
+    if (group !== undefined || isUnusedSimpleGroup(hard, groupId)) hard.groups.delete(groupId)
   } else if (group !== undefined) {
     replay.change(group, record)
   } else if (record.value !== null) {
@@ -117,7 +117,7 @@ export function applyProtocolRecord<Type extends ProtocolType>(
  * Returns whether the group is only a stand-in with no offsets left. This happens when the log held
  * nothing of a consumer, share or streams group but its offsets, which were then deleted.
  */
-function isLeftOver({ groups, offsets }: HardState, groupId: string): boolean {
-  if (groups.get(groupId) !== SIMPLE) return false
+function isUnusedSimpleGroup({ groups, offsets }: HardState, groupId: string): boolean {
+  if (groups.get(groupId) !== SIMPLE_GROUP) return false
   return !offsets.byGroup.has(groupId) && !hasPending(offsets, groupId)
 }

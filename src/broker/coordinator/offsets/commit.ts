@@ -15,7 +15,7 @@ import type {
 } from '../group/messages.ts'
 import { modernProtocolOf } from '../group/protocols.ts'
 import type { GroupRecord } from '../group/records.ts'
-import { type GroupContext, append, findGroup, fits } from '../group/shard-state.ts'
+import { type GroupContext, append, findGroup, fitsInBatch } from '../group/shard-state.ts'
 
 export function commitOffsets(
   context: GroupContext,
@@ -52,7 +52,7 @@ type Topic = Commit['topics'][number]
 type Partition = Topic['partitions'][number]
 
 /** The fields that are the same for all offsets of one commit. */
-interface Common {
+interface CommonOffsetFields {
   readonly producerId: number
   readonly producerEpoch?: number
   readonly expireTimestamp: number
@@ -61,7 +61,7 @@ interface Common {
 function write(
   context: GroupContext,
   request: Commit,
-  common: Common,
+  common: CommonOffsetFields,
 ): OffsetCommitResponseTopic[] {
   // Despite the name of the key, Apache Kafka counts UTF-16 code units rather than bytes.
   const maxLength = context.environment.image.settings.broker['offset.metadata.max.bytes']
@@ -72,7 +72,8 @@ function write(
       .filter((partition) => !isTooLong(partition))
       .map((partition) => recordOf(context, { group: request.groupId, topic, partition }, common)),
   )
-  if (!fits(context, records)) return respondToAll(request, () => errors.UNKNOWN_SERVER_ERROR)
+  if (!fitsInBatch(context, records))
+    return respondToAll(request, () => errors.UNKNOWN_SERVER_ERROR)
   for (const record of records) append(context, record)
   return respondToAll(request, (partition) =>
     isTooLong(partition) ? errors.OFFSET_METADATA_TOO_LARGE : errors.NONE,
@@ -96,7 +97,7 @@ function respondToAll(
 function recordOf(
   context: GroupContext,
   { group, topic, partition }: { group: string; topic: Topic; partition: Partition },
-  { expireTimestamp, ...producer }: Common,
+  { expireTimestamp, ...producer }: CommonOffsetFields,
 ): GroupRecord {
   // Only version 1, which Apache Kafka 4.0 removed, has this field.
   const { commitTimestamp = -1 } = partition as { readonly commitTimestamp?: number }

@@ -11,7 +11,7 @@ import {
   type DeletedTopic,
   type GroupContext,
   append,
-  arm,
+  setTimer,
   findGroup,
   isFull,
   timerKey,
@@ -82,7 +82,7 @@ export function deleteOffsetsOfTopics(
   }
   if (left === 0) return
   pushAll(context.state.soft.deletedTopics, deleted)
-  arm(context, timerKey('topics'), 0)
+  setTimer(context, timerKey('topics'), 0)
 }
 
 const MINUTE_MS = 60_000

@@ -42,7 +42,7 @@ function fetchNamed(context: GroupContext, request: OffsetFetchGroup): OffsetFet
       const stored = getOffset(offsets.byGroup, key)
       if (stored === undefined || isOfAnotherTopic(stored, topicId))
         return noOffset(partition, errors.NONE)
-      return committed(partition, stored)
+      return toResponsePartition(partition, stored)
     }),
   }))
 }
@@ -56,7 +56,7 @@ function fetchAll(context: GroupContext, request: OffsetFetchGroup): OffsetFetch
     partitions: Array.from(partitions, ([partition, stored]): ResponsePartition =>
       isUnstable(context, request, { group, topic, partition })
         ? noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)
-        : committed(partition, stored),
+        : toResponsePartition(partition, stored),
     ),
   }))
 }
@@ -70,7 +70,7 @@ function isOfAnotherTopic(stored: StoredOffset, topicId: string): boolean {
   return stored.topicId !== ZERO_UUID && topicId !== ZERO_UUID && stored.topicId !== topicId
 }
 
-function committed(partitionIndex: number, stored: StoredOffset): ResponsePartition {
+function toResponsePartition(partitionIndex: number, stored: StoredOffset): ResponsePartition {
   return {
     partitionIndex,
     committedOffset: stored.offset,

@@ -10,7 +10,13 @@ import {
 } from './messages.ts'
 import type { Snapshot } from './record-codec.ts'
 import { coordinatorKey, type SharePartition } from './share-partition.ts'
-import { append, combined, fits, type PartitionState, type ShareContext } from './shard-state.ts'
+import {
+  append,
+  combineStateBatches,
+  fitsInBatch,
+  type PartitionState,
+  type ShareContext,
+} from './shard-state.ts'
 
 type Requests = { readonly [Kind in ShareCallKind]: ShareExchange[Kind]['request'] }
 
@@ -59,9 +65,9 @@ function validateRequest(
     const verb = kind === 'read' ? 'Read' : 'Write'
     return invalid(`${verb} operation on uninitialized share partition not allowed.`)
   }
-  if (leaderEpoch !== undefined && leaderEpoch < known!.leaderEpoch) return OLD_LEADER
+  if (leaderEpoch !== undefined && leaderEpoch < known!.leaderEpoch) return FENCED_LEADER
   if (stateEpoch !== undefined && known !== undefined && stateEpoch < known.stateEpoch) {
-    return OLD_STATE
+    return FENCED_STATE
   }
   const topic = environment.image.topicsById.get(of.topicId)
   return topic?.partitions[of.partition] === undefined ? UNKNOWN_PARTITION : undefined
@@ -71,11 +77,11 @@ function invalid(errorMessage: string): StateError {
   return { errorCode: errors.INVALID_REQUEST, errorMessage }
 }
 
-const OLD_LEADER: StateError = {
+const FENCED_LEADER: StateError = {
   errorCode: errors.FENCED_LEADER_EPOCH,
   errorMessage: 'The leader epoch in the request is older than the epoch on the broker.',
 }
-const OLD_STATE: StateError = {
+const FENCED_STATE: StateError = {
   errorCode: errors.FENCED_STATE_EPOCH,
   errorMessage: 'The coordinator rejected the request because the state epoch did not match.',
 }
@@ -134,7 +140,7 @@ function read(
   const { stateEpoch, startOffset, deliveryCompleteCount, stateBatches } = snapshot
   if (request.leaderEpoch !== snapshot.leaderEpoch) {
     const unchanged = { ...request, stateEpoch, startOffset, deliveryCompleteCount }
-    change(context, of, { ...unchanged, stateBatches: [] })
+    writeUpdate(context, of, { ...unchanged, stateBatches: [] })
   }
   return { partition: of.partition, ...SUCCESS, stateEpoch, startOffset, stateBatches }
 }
@@ -147,13 +153,13 @@ function write(
   // The old and new batches must fit into one snapshot, and each new batch can split an old one in
   // two.
   const batches = snapshot.stateBatches.length + 2 * request.stateBatches.length
-  if (!fits(context, of, batches)) return errorResponse('write', of.partition, TOO_LARGE)
-  change(context, of, { ...request, leaderEpoch: snapshot.leaderEpoch })
+  if (!fitsInBatch(context, of, batches)) return errorResponse('write', of.partition, TOO_LARGE)
+  writeUpdate(context, of, { ...request, leaderEpoch: snapshot.leaderEpoch })
   return { partition: of.partition, ...SUCCESS }
 }
 
 /** Writes an update record, or a full snapshot once enough updates have accumulated. */
-function change(context: ShareContext, of: SharePartition, to: Requests['write']): void {
+function writeUpdate(context: ShareContext, of: SharePartition, to: Requests['write']): void {
   const { environment, state } = context
   const { snapshot: old, updates } = state.hard.partitions.get(coordinatorKey(of))!
   const { snapshotEpoch, stateEpoch } = old
@@ -162,7 +168,7 @@ function change(context: ShareContext, of: SharePartition, to: Requests['write']
   const deliveryCompleteCount = completeCount(old, to)
   const common = { leaderEpoch, startOffset, deliveryCompleteCount }
   if (updates < environment.image.updatesPerSnapshot) {
-    const stateBatches = combined([], to.stateBatches, startOffset)
+    const stateBatches = combineStateBatches([], to.stateBatches, startOffset)
     return append(context, {
       kind: 'update',
       of,
@@ -175,7 +181,7 @@ function change(context: ShareContext, of: SharePartition, to: Requests['write']
     stateEpoch,
     createTimestamp: environment.now,
     writeTimestamp: environment.now,
-    stateBatches: combined(old.stateBatches, to.stateBatches, startOffset),
+    stateBatches: combineStateBatches(old.stateBatches, to.stateBatches, startOffset),
   }
   append(context, { kind: 'snapshot', of, value })
 }

@@ -81,7 +81,7 @@ export function createShareState(): ShareState {
  * Returns whether another record with this many state batches fits into the record batch that the
  * current operation writes.
  */
-export function fits(context: ShareContext, of: SharePartition, batches: number): boolean {
+export function fitsInBatch(context: ShareContext, of: SharePartition, batches: number): boolean {
   return context.bytes + sizeBound(of, batches) <= context.environment.image.maxBatchBytes
 }
 
@@ -90,7 +90,7 @@ export function append(context: ShareContext, record: ShareRecord): void {
   context.bytes += sizeBound(record.of, record.value?.stateBatches.length ?? 0)
 }
 
-export function arm(context: ShareContext, key: string, delayMs: number): void {
+export function setTimer(context: ShareContext, key: string, delayMs: number): void {
   context.effects.push({ kind: 'timer', key, at: context.environment.monotonic + delayMs })
 }
 
@@ -115,7 +115,7 @@ export function afterUpdate(
   update: Update,
   offset: number,
 ): PartitionState {
-  const known = before ?? { ...NOTHING, groupId, topicId, partition, snapshotOffset: offset }
+  const known = before ?? { ...EMPTY_STATE, groupId, topicId, partition, snapshotOffset: offset }
   const { snapshot: old } = known
   const startOffset = update.startOffset === -1 ? old.startOffset : update.startOffset
   const snapshot: Snapshot = {
@@ -123,13 +123,13 @@ export function afterUpdate(
     leaderEpoch: update.leaderEpoch === -1 ? old.leaderEpoch : update.leaderEpoch,
     startOffset,
     deliveryCompleteCount: update.deliveryCompleteCount,
-    stateBatches: combined(old.stateBatches, update.stateBatches, startOffset),
+    stateBatches: combineStateBatches(old.stateBatches, update.stateBatches, startOffset),
   }
   const leaderEpoch = Math.max(known.leaderEpoch, update.leaderEpoch)
   return { ...known, snapshot, updates: known.updates + 1, leaderEpoch }
 }
 
-export function combined(
+export function combineStateBatches(
   batches: readonly StateBatch[],
   added: readonly StateBatch[],
   startOffset: number,
@@ -141,7 +141,7 @@ export function combined(
  * The state to which an update is applied if there is no snapshot. A pruned log can start with
  * updates for a partition whose tombstone comes later.
  */
-const NOTHING = {
+const EMPTY_STATE = {
   snapshot: {
     snapshotEpoch: 0,
     stateEpoch: 0,

@@ -11,9 +11,9 @@ import {
   afterSnapshot,
   afterUpdate,
   append,
-  arm,
+  setTimer,
   createShareState,
-  fits,
+  fitsInBatch,
   type Prune,
   type ShareImage,
   type ShareState,
@@ -61,8 +61,8 @@ function route(context: ShareContext, input: ShareInput | HostInput): void {
   const { pruneIntervalMs, coldSnapshotIntervalMs } = context.environment.image
   switch (input.kind) {
     case 'loaded':
-      arm(context, 'prune', pruneIntervalMs)
-      return arm(context, 'snapshots', coldSnapshotIntervalMs)
+      setTimer(context, 'prune', pruneIntervalMs)
+      return setTimer(context, 'snapshots', coldSnapshotIntervalMs)
     case 'topics-deleted':
       for (const id of input.topicIds) context.state.soft.deletedTopics.add(id)
       return removeDeletedTopics(context)
@@ -94,7 +94,7 @@ function prune(context: ShareContext): void {
     soft.prunedTo = beforeOffset
     context.effects.push({ kind: 'send', message: { beforeOffset } })
   }
-  arm(context, 'prune', context.environment.image.pruneIntervalMs)
+  setTimer(context, 'prune', context.environment.image.pruneIntervalMs)
 }
 
 /**
@@ -115,7 +115,7 @@ function writeColdSnapshots(context: ShareContext): void {
     old.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value })
   }
   const isDone = areAllCold || appendAll(context, old)
-  arm(context, 'snapshots', isDone ? coldSnapshotIntervalMs : 0)
+  setTimer(context, 'snapshots', isDone ? coldSnapshotIntervalMs : 0)
 }
 
 function removeDeletedTopics(context: ShareContext): void {
@@ -126,7 +126,7 @@ function removeDeletedTopics(context: ShareContext): void {
     tombstones.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value: null })
   }
   if (appendAll(context, tombstones)) soft.deletedTopics.clear()
-  else arm(context, 'topics', 0)
+  else setTimer(context, 'topics', 0)
 }
 
 /**
@@ -153,7 +153,7 @@ function resetClearedTopics(context: ShareContext): void {
     fresh.push({ kind: 'snapshot', of: { groupId, topicId, partition }, value })
   }
   if (appendAll(context, fresh)) clearedTopics.clear()
-  else arm(context, 'cleared', 0)
+  else setTimer(context, 'cleared', 0)
 }
 
 /**
@@ -162,7 +162,8 @@ function resetClearedTopics(context: ShareContext): void {
  */
 function appendAll(context: ShareContext, records: readonly ShareRecord[]): boolean {
   for (const record of records) {
-    if (fits(context, record.of, record.value?.stateBatches.length ?? 0)) append(context, record)
+    if (fitsInBatch(context, record.of, record.value?.stateBatches.length ?? 0))
+      append(context, record)
     else if (context.records.length > 0) return false
   }
   return true

@@ -30,8 +30,8 @@ export function combineBatches(
 
 function mergeBatch(batches: StateBatch[], added: StateBatch): void {
   // Include batches that are only adjacent to the added one, because they may be joined with it.
-  const from = firstWith(batches, ({ lastOffset }) => lastOffset >= added.firstOffset - 1)
-  const to = firstWith(batches, ({ firstOffset }) => firstOffset > added.lastOffset + 1)
+  const from = binarySearch(batches, ({ lastOffset }) => lastOffset >= added.firstOffset - 1)
+  const to = binarySearch(batches, ({ firstOffset }) => firstOffset > added.lastOffset + 1)
   const pieces: StateBatch[] = []
   let next = added.firstOffset
   for (const old of batches.slice(from, to)) {
@@ -51,7 +51,10 @@ function mergeBatch(batches: StateBatch[], added: StateBatch): void {
  * Returns the index of the first batch that passes the test, by binary search. All later batches
  * must pass too.
  */
-function firstWith(batches: readonly StateBatch[], passes: (batch: StateBatch) => boolean): number {
+function binarySearch(
+  batches: readonly StateBatch[],
+  passes: (batch: StateBatch) => boolean,
+): number {
   let low = 0
   let high = batches.length
   while (low < high) {

@@ -9,7 +9,7 @@ import {
   type ProducerResponse,
   errorResponse,
 } from './messages.ts'
-import { change, previousProducer, sendMarkers, type TxnContext } from './shard-state.ts'
+import { writeTransition, previousProducer, sendMarkers, type TxnContext } from './shard-state.ts'
 import {
   isEnding,
   isExhausted,
@@ -25,7 +25,7 @@ type Request = EndRequest & { readonly freshProducerId: number | undefined }
  * The result of validating an EndTxn request: it ends the transaction, repeats an earlier request,
  * or fails with an error code.
  */
-type Verdict = 'ends' | 'is repeated' | number
+type EndTxnValidation = 'ends' | 'is repeated' | number
 
 export function endTransaction(
   context: TxnContext,
@@ -57,14 +57,14 @@ function currentProducer(
     return { errorCode: errors.NONE, producerId, producerEpoch }
   if (freshProducerId === undefined) return 'needs a producer id'
   const to = { producerId: freshProducerId, producerEpoch: 0 }
-  change(context, transactionalId, { from: known, to })
+  writeTransition(context, transactionalId, { from: known, to })
   return { errorCode: errors.NONE, ...to }
 }
 
 function validateEndV1(
   known: Transaction,
   { producerId, producerEpoch, isCommit }: Request,
-): Verdict {
+): EndTxnValidation {
   if (known.producerId !== producerId) return errors.INVALID_PRODUCER_ID_MAPPING
   if (known.producerEpoch !== producerEpoch) return errors.PRODUCER_FENCED
   if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
@@ -77,7 +77,11 @@ function validateEndV1(
  * Validates an EndTxn request under transaction version 2, in which the epoch distinguishes a retry
  * from the next transaction.
  */
-function validateEndV2(context: TxnContext, known: Transaction, request: Request): Verdict {
+function validateEndV2(
+  context: TxnContext,
+  known: Transaction,
+  request: Request,
+): EndTxnValidation {
   const { transactionalId, producerId, producerEpoch, isCommit } = request
   if (isEnding(known)) return errors.CONCURRENT_TRANSACTIONS
   const gotNextId =
@@ -110,7 +114,11 @@ function prepareEndV1(context: TxnContext, known: Transaction, request: Request)
   const { transactionalId, isCommit, producerId, producerEpoch } = request
   const state = isCommit ? 'PrepareCommit' : 'PrepareAbort'
   const to = { state, nextProducerId: NO_PRODUCER_ID, clientVersion: 0 } as const
-  sendMarkers(context, transactionalId, change(context, transactionalId, { from: known, to }))
+  sendMarkers(
+    context,
+    transactionalId,
+    writeTransition(context, transactionalId, { from: known, to }),
+  )
   return { errorCode: errors.NONE, producerId, producerEpoch }
 }
 
@@ -124,7 +132,7 @@ function prepareEndV2(
   const endsId = isExhausted(producerEpoch)
   if (endsId && freshProducerId === undefined) return 'needs a producer id'
   const nextProducerId = endsId ? freshProducerId! : NO_PRODUCER_ID
-  const prepared = change(context, transactionalId, {
+  const prepared = writeTransition(context, transactionalId, {
     from: known,
     to: {
       state: isCommit ? 'PrepareCommit' : 'PrepareAbort',
@@ -159,7 +167,7 @@ export function abortAndFence(
 ): void {
   const { transactionVersion } = context.environment.image
   const raisesEpochs = transactionVersion >= 2
-  const prepared = change(context, transactionalId, {
+  const prepared = writeTransition(context, transactionalId, {
     from: known,
     to: {
       state: 'PrepareAbort',
@@ -180,7 +188,7 @@ export function complete(context: TxnContext, ended: EndedTransaction): void {
   if (known.producerId !== producerId || known.producerEpoch !== producerEpoch) return
   const { nextProducerId } = known
   const changesId = nextProducerId !== NO_PRODUCER_ID
-  change(context, transactionalId, {
+  writeTransition(context, transactionalId, {
     from: known,
     to: {
       state: known.state === 'PrepareCommit' ? 'CompleteCommit' : 'CompleteAbort',

@@ -10,7 +10,7 @@ import {
   type ProducerResponse,
   errorResponse,
 } from './messages.ts'
-import { change, previousProducer, type TxnContext } from './shard-state.ts'
+import { writeTransition, previousProducer, type TxnContext } from './shard-state.ts'
 import {
   isEnding,
   isExhausted,
@@ -30,7 +30,7 @@ export function initProducerId(
   const known = context.state.hard.transactions.get(transactionalId)
   if (known === undefined) {
     if (freshProducerId === undefined) return 'needs a producer id'
-    const from = { ...NEW, producerId: freshProducerId }
+    const from = { ...NEW_TRANSACTION, producerId: freshProducerId }
     return writeEmptyTransaction(context, request, {
       from,
       producerId: freshProducerId,
@@ -101,7 +101,7 @@ function writeEmptyTransaction(
   const { from, epochBefore, producerId, producerEpoch } = next
   const producer = { producerId, producerEpoch }
   const empty = { state: 'Empty', partitions: [], startTimestamp: -1 } as const
-  change(context, transactionalId, {
+  writeTransition(context, transactionalId, {
     from,
     to: { ...producer, timeoutMs, ...empty },
     ...(epochBefore !== undefined && { epochBefore }),
@@ -109,7 +109,7 @@ function writeEmptyTransaction(
   return { errorCode: errors.NONE, ...producer }
 }
 
-const NEW: Transaction = {
+const NEW_TRANSACTION: Transaction = {
   producerId: NO_PRODUCER_ID,
   producerEpoch: NO_EPOCH,
   previousProducerId: NO_PRODUCER_ID,

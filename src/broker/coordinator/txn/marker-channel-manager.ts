@@ -107,14 +107,14 @@ export class TransactionMarkerChannelManager {
 
   #write(task: Task, partitions: readonly TopicPartitions[]): void {
     if (task.isCancelled) return
-    const { byLeader, waiting } = this.#sort(task, partitions)
+    const { byLeader, waiting } = this.#groupByLeader(task, partitions)
     for (const brokerId of byLeader.keys()) task.inFlight.add(brokerId)
     this.#retryOrEnd(task, waiting)
     for (const [brokerId, theirs] of byLeader) {
       const marker = markerOf(task)
       this.#options.write({ brokerId, marker, partitions: theirs }, (outcome) => {
         task.inFlight.delete(brokerId)
-        this.#retryOrEnd(task, this.#unwritten(task, theirs, outcome))
+        this.#retryOrEnd(task, this.#partitionsToRetry(task, theirs, outcome))
       })
     }
   }
@@ -131,7 +131,7 @@ export class TransactionMarkerChannelManager {
     if (toRetry.length === 0 && inFlight.size === 0) this.#end(task)
   }
 
-  #noteIfStalled(task: Task, topic: string, index: number, errorCode: number): void {
+  #logIfStalled(task: Task, topic: string, index: number, errorCode: number): void {
     if (task.isCancelled || task.isStallLogged) return
     if (this.#options.clock.monotonic() - task.startedAt < GRACE_MS) return
     task.isStallLogged = true
@@ -141,7 +141,7 @@ export class TransactionMarkerChannelManager {
     )
   }
 
-  #sort(
+  #groupByLeader(
     task: Task,
     partitions: readonly TopicPartitions[],
   ): {
@@ -154,7 +154,7 @@ export class TransactionMarkerChannelManager {
       for (const index of indexes) {
         const leader = this.#options.leaderOf(topic, index)
         if (leader === undefined) continue
-        if (leader < 0) this.#noteIfStalled(task, topic, index, errors.LEADER_NOT_AVAILABLE)
+        if (leader < 0) this.#logIfStalled(task, topic, index, errors.LEADER_NOT_AVAILABLE)
         const isReady = leader >= 0 && !task.inFlight.has(leader)
         const found = isReady ? (byLeader.get(leader) ?? []) : waiting
         if (isReady) byLeader.set(leader, found)
@@ -168,7 +168,7 @@ export class TransactionMarkerChannelManager {
    * Returns the partitions that need a retry. Cancels the task if a partition reports that the
    * marker is fenced.
    */
-  #unwritten(
+  #partitionsToRetry(
     task: Task,
     partitions: readonly TopicPartitions[],
     outcome: MarkerOutcome,
@@ -179,7 +179,7 @@ export class TransactionMarkerChannelManager {
         const errorCode = outcome(topic, index)
         if (errorCode === errors.NONE) continue
         if (!isFenced(errorCode)) {
-          this.#noteIfStalled(task, topic, index, errorCode)
+          this.#logIfStalled(task, topic, index, errorCode)
           add(again, topic, index)
           continue
         }

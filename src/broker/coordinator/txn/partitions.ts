@@ -3,7 +3,7 @@
 // transaction before accepting that write.
 import { errors } from '../../../../protocol/errors.ts'
 import type { PartitionsRequest } from './messages.ts'
-import { arm, change, fits, type TxnContext } from './shard-state.ts'
+import { setTimer, writeTransition, fitsInBatch, type TxnContext } from './shard-state.ts'
 import { hasPartition, isEnding, LAST_EPOCH, type Transaction, union } from './transaction.ts'
 
 /** Adds partitions to the transaction, and returns one error code for all of them. */
@@ -21,10 +21,10 @@ export function addPartitions(context: TxnContext, request: PartitionsRequest): 
   )
   if (isOpen && isKnown) return errors.NONE
   const all = union(isOpen ? known.partitions : [], partitions)
-  if (!fits(context, transactionalId, all)) return errors.UNKNOWN_SERVER_ERROR
+  if (!fitsInBatch(context, transactionalId, all)) return errors.UNKNOWN_SERVER_ERROR
   const startTimestamp = isOpen ? known.startTimestamp : context.environment.now
   const to = { state: 'Ongoing', partitions: all, startTimestamp, clientVersion } as const
-  change(context, transactionalId, { from: known, to })
+  writeTransition(context, transactionalId, { from: known, to })
   scheduleTimeoutCheck(context)
   return errors.NONE
 }
@@ -34,7 +34,7 @@ export function scheduleTimeoutCheck(context: TxnContext): void {
   const { soft } = context.state
   if (soft.isTimeoutCheckScheduled) return
   soft.isTimeoutCheckScheduled = true
-  arm(context, 'timeouts', context.environment.image.timeoutCheckIntervalMs)
+  setTimer(context, 'timeouts', context.environment.image.timeoutCheckIntervalMs)
 }
 
 /**

@@ -60,7 +60,7 @@ export function createTxnState(): TxnState {
  * fields that it cannot store. If `epochBefore` is given, it is remembered as the previous epoch,
  * so that a retry with that epoch is recognized.
  */
-export function change(
+export function writeTransition(
   context: TxnContext,
   transactionalId: string,
   { from, to, epochBefore }: Change,
@@ -81,7 +81,7 @@ export function change(
  * Returns whether another record fits into the batch that the current operation writes. The log
  * rejects a batch that is too large.
  */
-export function fits(
+export function fitsInBatch(
   { bytes, environment }: TxnContext,
   transactionalId: string,
   partitions: readonly TopicPartitions[],
@@ -147,6 +147,6 @@ export function sendMarkers(
   context.effects.push({ kind: 'send', message })
 }
 
-export function arm(context: TxnContext, key: string, delayMs: number): void {
+export function setTimer(context: TxnContext, key: string, delayMs: number): void {
   context.effects.push({ kind: 'timer', key, at: context.environment.monotonic + delayMs })
 }

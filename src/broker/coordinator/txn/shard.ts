@@ -8,9 +8,9 @@ import type { EndedTransaction, ListedTransaction, TxnResponse, TxnRequest } fro
 import { addPartitions, scheduleTimeoutCheck, verifyPartitions } from './partitions.ts'
 import type { TxnRecord } from './record-codec.ts'
 import {
-  arm,
+  setTimer,
   createTxnState,
-  fits,
+  fitsInBatch,
   sendMarkers,
   sizeBound,
   type TxnImage,
@@ -82,7 +82,7 @@ function route(context: TxnContext, input: TxnInput | HostInput): void {
     case 'timer':
       return input.key === 'expiry' ? expireTransactionalIds(context) : abortTimedOut(context)
     case 'loaded':
-      return loaded(context)
+      return onLoaded(context)
     default: {
       const { token } = input
       context.effects.push({ kind: 'respond', token, response: responseTo(context, input) })
@@ -111,12 +111,12 @@ function responseTo(context: TxnContext, { kind, request }: TxnRequest): TxnResp
  * Resends the markers of all prepared transactions, because the previous coordinator may not have
  * written them.
  */
-function loaded(context: TxnContext): void {
+function onLoaded(context: TxnContext): void {
   for (const [transactionalId, transaction] of context.state.hard.transactions) {
     if (isEnding(transaction)) sendMarkers(context, transactionalId, transaction)
     else if (transaction.state === 'Ongoing') scheduleTimeoutCheck(context)
   }
-  arm(context, 'expiry', context.environment.image.expirationCheckIntervalMs)
+  setTimer(context, 'expiry', context.environment.image.expirationCheckIntervalMs)
 }
 
 /**
@@ -130,13 +130,13 @@ function abortTimedOut(context: TxnContext): void {
     if (transaction.state !== 'Ongoing') continue
     if (transaction.startTimestamp + transaction.timeoutMs >= environment.now)
       scheduleTimeoutCheck(context)
-    else if (fits(context, transactionalId, transaction.partitions)) {
+    else if (fitsInBatch(context, transactionalId, transaction.partitions)) {
       abortAndFence(context, transactionalId, transaction, {
         exceededTimeoutMs: transaction.timeoutMs,
       })
     } else if (context.records.length > 0) {
       state.soft.isTimeoutCheckScheduled = true
-      return arm(context, 'timeouts', 0)
+      return setTimer(context, 'timeouts', 0)
     } else {
       // The record is too large even for an empty batch, because max.message.bytes was lowered. Try
       // again at the next check.
@@ -151,12 +151,12 @@ function expireTransactionalIds(context: TxnContext): void {
   for (const [transactionalId, transaction] of state.hard.transactions) {
     if (isEnding(transaction) || transaction.state === 'Ongoing') continue
     if (transaction.lastUpdateTimestamp > environment.now - expirationMs) continue
-    if (!fits(context, transactionalId, [])) return arm(context, 'expiry', 0)
+    if (!fitsInBatch(context, transactionalId, [])) return setTimer(context, 'expiry', 0)
     state.soft.before.delete(transactionalId)
     context.records.push({ transactionalId, value: null, version: 0 })
     context.bytes += sizeBound(transactionalId, [])
   }
-  arm(context, 'expiry', expirationCheckIntervalMs)
+  setTimer(context, 'expiry', expirationCheckIntervalMs)
 }
 
 function list(

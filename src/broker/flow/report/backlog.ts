@@ -37,6 +37,6 @@ function isLagReadable(partition: Partition, offset: number): boolean {
   const from = Math.max(offset, log.logStartOffset)
   if (from >= end) return false
   const hasAborted = (): boolean => log.abortedTxns(from, end).length > 0
-  if (end === highWatermark && !partition.reading(hasAborted, () => true)) return true
+  if (end === highWatermark && !partition.guardRead(hasAborted, () => true)) return true
   return batchesBetween(partition, from, end).some((one) => !one.isControl && !one.isAborted)
 }

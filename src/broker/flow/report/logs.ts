@@ -39,7 +39,7 @@ export function batchesBetween(partition: Partition, from: number, to: number): 
   if (records === null) return []
   try {
     const read = (): SentBatch[] => batchesIn(records, to - 1, partition.log.abortedTxns(from, to))
-    return partition.reading(read, () => [])
+    return partition.guardRead(read, () => [])
   } finally {
     records.release()
   }

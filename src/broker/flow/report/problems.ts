@@ -1,7 +1,7 @@
 // The notices that only the map shows, and the titles of all problems. Warnings belong in
 // diagnosis.ts, so that `samsa findings` lists them too.
 import { plural } from '../../../../base/number-text.ts'
-import { nearest } from '../../../config/nearest.ts'
+import { closestMatch } from '../../../config/nearest.ts'
 import type { FlowClient, FlowProblem } from '../../../telemetry/flow.ts'
 import { STATUS_TITLES } from '../../../telemetry/group-status.ts'
 import type { Problem } from '../../../telemetry/problem.ts'
@@ -56,7 +56,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
   }
   if (!isUnwritten(use)) return undefined
   // After a restart of the broker, the producers of a working topic may simply be idle.
-  if (use.offsets > 0 && !hasUnreadTwin(topic, all)) return undefined
+  if (use.offsets > 0 && !hasSimilarUnreadTopic(topic, all)) return undefined
   const since = use.offsets > 0 ? ' since the broker was started or reset' : ''
   return {
     kind: 'no-writer',
@@ -83,11 +83,11 @@ function similar(topic: string, all: readonly TopicUse[], kind: keyof typeof COU
   if (all.length > MAX_COMPARED_TOPICS) return ''
   const [fits, text] = COUNTERPARTS[kind]
   const names = all.filter(fits).map(({ name }) => name)
-  const found = nearest(topic, names)
+  const found = closestMatch(topic, names)
   return found === undefined ? '' : ` The similar topic ${found} ${text}.`
 }
 
-function hasUnreadTwin(topic: string, all: readonly TopicUse[]): boolean {
+function hasSimilarUnreadTopic(topic: string, all: readonly TopicUse[]): boolean {
   if (all.length > MAX_COMPARED_TOPICS) return false
   const plain = plainName(topic)
   return all.filter(isUnread).some(({ name }) => isTypo(name, topic) || plainName(name) === plain)

@@ -5,7 +5,7 @@ import { removeFile } from '../../../../storage/fs/whole-file.ts'
 import { inspectDirectory } from '../../../broker/assembly/inspect-directory.ts'
 import { directoryFailure } from '../../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
-import { wrapped } from '../../shared/arguments.ts'
+import { wrapText } from '../../shared/arguments.ts'
 import type { CommandContext } from '../../shared/context.ts'
 import { withProgramName, shellWord } from '../../shared/hints.ts'
 import { addOnCommands } from '../add-ons.ts'
@@ -108,7 +108,7 @@ async function rollingOf(
         `No cluster is running in ${directory}. Run 'samsa cluster start' to start it.`,
       )
     },
-    tell(event, text) {
+    report(event, text) {
       context.log(
         `${json ? JSON.stringify(event) : withProgramName(withDataDirOption(text, directory), program)}\n`,
       )
@@ -131,11 +131,11 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   }
   const moving = nodesLeft(plan, goal, chosen)
   if (moving.length === 0) {
-    on.tell({ event: 'nothing to do' }, `There are no nodes left to move to ${goal.name}.`)
+    on.report({ event: 'nothing to do' }, `There are no nodes left to move to ${goal.name}.`)
     if (hasLauncher && !options['dry-run']) await finish(run, true)
     return 0
   }
-  on.tell(
+  on.report(
     { event: 'checking', nodes: moving },
     `Checking whether ${nodesNamed(moving)} can move to ${goal.name} ...`,
   )
@@ -150,7 +150,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
   reportFindings(run, findings)
   if (options['dry-run']) {
     const rest = isUp || isSingleBroker ? '' : UNCHECKED_NOTE
-    on.tell({ event: 'checked' }, `All checks passed.${rest}`)
+    on.report({ event: 'checked' }, `All checks passed.${rest}`)
     return 0
   }
   const work = async (through: HandOverContext): Promise<void> => {
@@ -171,7 +171,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
     const latest = settingsFindings(run, planOf(run, false).plan, true)
     reportFindings(
       run,
-      latest.filter(({ text }) => !findings.some((told) => told.text === text)),
+      latest.filter(({ text }) => !findings.some((reported) => reported.text === text)),
     )
   }
   if (goal.takesEnded) takeEnded(run, moving)
@@ -282,7 +282,7 @@ async function untilStopped({ on, context }: Run): Promise<void> {
   const text = `Stop the broker that uses ${on.directory} by pressing Ctrl-C in its terminal`
   if (context.isInteractive !== true)
     throw new StartFailure(`${text}, then run this command again.`)
-  on.tell(
+  on.report(
     { event: 'waiting', lack: 'the broker is still running.' },
     `${text}. Waiting for that broker to stop ...`,
   )
@@ -329,19 +329,19 @@ async function finish({ on }: Run, hasLauncher: boolean): Promise<void> {
   const plan = readPlan(on.fs, on.directory)!
   if (plan.nodes === 1) {
     const text = addOnCommands(plan, on.directory)
-    on.tell({ event: 'add-ons', text }, text)
+    on.report({ event: 'add-ons', text }, text)
   }
   if (isHandedOver(plan)) {
     const { text } = (await on.send({ name: 'leave' })) as { readonly text: string }
     // A launcher in this terminal prints the message itself.
-    if (hasLauncher) on.tell({ event: 'left', nodes: nodes.map(({ id }) => id) }, text)
+    if (hasLauncher) on.report({ event: 'left', nodes: nodes.map(({ id }) => id) }, text)
     return
   }
   const rows = nodes.map(({ id, address, program }) => `  node ${id}  ${address}  ${program}`)
   const stay = hasLauncher
     ? []
     : ['The cluster keeps running in this terminal. Press Ctrl-C to stop it.']
-  on.tell(
+  on.report(
     { event: 'done', nodes },
     ['All nodes are running and in sync:', ...rows, ...stay].join('\n'),
   )
@@ -357,7 +357,7 @@ function reportFindings(
   const width = Math.max(40, (context.screen?.().columns ?? Infinity) - MARGIN)
   for (const { kind, text } of findings) {
     const typed = withProgramName(withDataDirOption(text, on.directory), context.program)
-    const lines = wrapped(typed, width).join(`\n${' '.repeat(MARGIN)}`)
+    const lines = wrapText(typed, width).join(`\n${' '.repeat(MARGIN)}`)
     const line = JSON.stringify({ event: 'finding', kind, text: typed })
     context.log(`${launching.json ? line : kind.padEnd(MARGIN) + lines}\n`)
   }
@@ -394,7 +394,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
     ...settingsFindings(run, plan, false),
   ])
   if (options['dry-run']) {
-    on.tell({ event: 'checked' }, 'All checks passed.')
+    on.report({ event: 'checked' }, 'All checks passed.')
     return 0
   }
   // Use an absolute path, because the scripts change their working directory.
@@ -411,7 +411,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   } catch (error) {
     throw directoryFailure(on.directory, error)
   }
-  on.tell(
+  on.report(
     {
       event: 'planned',
       folder,

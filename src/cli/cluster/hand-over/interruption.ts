@@ -27,7 +27,7 @@ export async function untilInterrupted(
     if (state.isOver) return
     // A second Ctrl-C ends the process at once, so this message already says how to resume.
     const text = `Stopping after the current step. To resume, run: ${command}`
-    on.tell({ event: 'interrupting', resume: command }, text)
+    on.report({ event: 'interrupting', resume: command }, text)
   })
   const send: HandOverContext['send'] = (each) =>
     state.isInterrupted ? Promise.reject(new StartFailure('Interrupted.')) : on.send(each)
@@ -60,6 +60,6 @@ export function reportNodesLeft(
     ...nodes.map(({ id, program }) => `  node ${id}  ${program}`),
     `To resume, run: ${command}`,
   ]
-  on.tell({ event: 'interrupted', nodes, left, resume: command }, lines.join('\n'))
+  on.report({ event: 'interrupted', nodes, left, resume: command }, lines.join('\n'))
   return true
 }

@@ -2,7 +2,7 @@
 // machines. It does not change the cluster.
 import path from 'node:path'
 import { readMetaProperties } from '../../../../storage/directory/identity.ts'
-import { makeDirectory } from '../../../../storage/fs/durable-directory.ts'
+import { createDirectory } from '../../../../storage/fs/durable-directory.ts'
 import { join } from '../../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../../storage/fs/whole-file.ts'
 import {
@@ -215,7 +215,7 @@ function directoryIdOf({ fs, directory }: ClusterDirectory, id: number): string 
  */
 export function writeMove({ fs, directory }: ClusterDirectory, move: Move): string {
   const folder = join(directory, 'hand-over')
-  makeDirectory(fs, folder)
+  createDirectory(fs, folder)
   const files = moveFiles(move)
   const isKept = (name: string): boolean =>
     name.endsWith('.properties') &&

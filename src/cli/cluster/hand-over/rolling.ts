@@ -24,7 +24,7 @@ export interface HandOverContext extends ClusterDirectory, NetworkAccess {
    */
   readonly send: (command: Command) => Promise<unknown>
   /** Reports progress, as `event` with --json and as `text` otherwise. */
-  readonly tell: (event: object, text: string) => void
+  readonly report: (event: object, text: string) => void
 }
 
 /** Returns the `chosen` nodes that have not moved yet. An empty `chosen` means all nodes. */
@@ -80,17 +80,17 @@ export async function roll(
   try {
     for (let next = await nextNode(on, goal, left); next !== undefined;) {
       const step = count - left().length + 1
-      const began = on.clock.monotonic()
+      const startedAt = on.clock.monotonic()
       const node = next
-      on.tell(
+      on.report(
         { event: 'moving', node, to: goal.name, step, of: count },
         `Moving node ${node} to ${goal.name} (${step} of ${count}) ...`,
       )
       const target = await prepared(on, goal, node)
       await on.send({ name: 'swap', node, ...target })
       next = await nextNode(on, goal, left)
-      const took = Math.round(on.clock.monotonic() - began)
-      on.tell({ event: 'moved', node, took }, `  done after ${(took / 1000).toFixed(1)} s`)
+      const took = Math.round(on.clock.monotonic() - startedAt)
+      on.report({ event: 'moved', node, took }, `  done after ${(took / 1000).toFixed(1)} s`)
     }
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
@@ -133,7 +133,7 @@ async function nextNode(
 ): Promise<number | undefined> {
   const { clock } = on
   let last = { lack: '', since: 0 }
-  let told = { lack: '', at: clock.monotonic() }
+  let lastReport = { lack: '', at: clock.monotonic() }
   for (;;) {
     const status = await statusOf(on)
     const [ended] = endedOf(status, goal, left())
@@ -151,9 +151,9 @@ async function nextNode(
           `minutes: ${lack}`,
       )
     }
-    if (lack !== told.lack && now - told.at >= REPORT_AFTER_MS) {
-      told = { lack, at: now }
-      on.tell({ event: 'waiting', lack }, `  waiting: ${lack}`)
+    if (lack !== lastReport.lack && now - lastReport.at >= REPORT_AFTER_MS) {
+      lastReport = { lack, at: now }
+      on.report({ event: 'waiting', lack }, `  waiting: ${lack}`)
     }
     await on.pause(POLL_INTERVAL_MS)
   }

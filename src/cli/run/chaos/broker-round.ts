@@ -24,7 +24,7 @@ export interface BrokerRoundOptions {
   readonly maxExecutions: number
   readonly execute: (sends: SendSetup | undefined) => Promise<Execution>
   readonly isInterrupted: () => boolean
-  readonly say: (text: string) => void
+  readonly print: (text: string) => void
 }
 
 /** `executions` starts with one that has shown new harm, if any has. */
@@ -32,7 +32,7 @@ export async function playBrokerRound(
   round: PlannedRound,
   options: BrokerRoundOptions,
 ): Promise<{ readonly result: RoundResult; readonly executions: readonly Execution[] }> {
-  const { evidence, repeat, maxExecutions, isInterrupted, say } = options
+  const { evidence, repeat, maxExecutions, isInterrupted, print } = options
   const isSend = round.hazard === 'failed-send'
   const planned = isSend ? outputsIn(evidence) : []
   const knownTopics = [
@@ -54,7 +54,7 @@ export async function playBrokerRound(
       notTried ??= `No execution was left for ${name}. --chaos-only failed-send tries all outputs.`
     }
     if (notTried === null) {
-      say(`Output ${outputs.length + 1} of ${planned.length}: ${name}`)
+      print(`Output ${outputs.length + 1} of ${planned.length}: ${name}`)
       trials.push(
         await confirmed(
           round,
@@ -78,14 +78,14 @@ export async function playBrokerRound(
 async function confirmed(
   { name }: PlannedRound,
   sends: SendSetup | undefined,
-  { evidence, execute, isInterrupted, say }: BrokerRoundOptions,
+  { evidence, execute, isInterrupted, print }: BrokerRoundOptions,
 ): Promise<Execution[]> {
   const calm = (evidence.calm.sends ?? []).filter(
     (one) => sends?.target && isSamePair(one, sends.target),
   )
   const first = compared(await execute(sends), calm)
   if (isInterrupted() || !brokerVerdicts(first, evidence).some(isNewHarm)) return [first]
-  say(`Round ${name} failed. Repeating it to confirm the result.`)
+  print(`Round ${name} failed. Repeating it to confirm the result.`)
   return [first, compared(await execute(sends), calm)]
 }
 

@@ -1,6 +1,6 @@
 // The options of `samsa run` that select hazards, and the rounds that follow from them.
 import { invalidTopicName } from '../../../broker/controller/topic-name.ts'
-import { nearest } from '../../../config/nearest.ts'
+import { closestMatch } from '../../../config/nearest.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardRule } from '../../../testing/hazards/hazard.ts'
 import { recordsName } from '../../../testing/hazards/wording.ts'
@@ -308,7 +308,7 @@ function kindsIn(option: string, text: string, known: readonly HazardKind[]): Ha
   return text.split(',').map((name) => {
     const kind = known.find((one) => one === name.trim())
     if (kind !== undefined) return kind
-    const near = nearest(name, known)
+    const near = closestMatch(name, known)
     throw usageFailure(
       `Invalid value '${name}' for ${option}: expected one of ${known.join(', ')}.` +
         (near === undefined ? '' : ` Did you mean ${near}?`),

@@ -102,7 +102,7 @@ export class ChaosRounds {
       : []
     const alone = plan.rounds.filter((round) => !together.includes(round))
     const total = 1 + alone.length + Math.min(1, together.length)
-    this.#say(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
+    this.#print(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
     const observed = plan.rounds.find(({ hazard }) => hazard === 'failed-send')?.rules
     this.#calm = await this.#attempt(
       { rules: [], traffic: plan.traffic, ...(observed && { sends: { observed } }) },
@@ -131,10 +131,10 @@ export class ChaosRounds {
     if (obstacle !== undefined) return this.#finish(untriedResult(round, obstacle))
     const missing = missingTraffic(round, this.#calm.traffic)
     if (missing !== undefined) {
-      this.#say(`${title}: ${round.name} (skipped: the calm round had no traffic for it)`)
+      this.#print(`${title}: ${round.name} (skipped: the calm round had no traffic for it)`)
       return this.#finish(untriedResult(round, missing))
     }
-    this.#say(`${title}: ${round.name} (${HAZARD_TEXTS[round.rules[0]!.kind].summary})`)
+    this.#print(`${title}: ${round.name} (${HAZARD_TEXTS[round.rules[0]!.kind].summary})`)
     if (isJudgedByBroker(round.hazard)) return this.#finish(await this.#brokerRound(round))
     return this.#finish(await this.#confirm(round, await this.#execute(round)))
   }
@@ -145,14 +145,14 @@ export class ChaosRounds {
     const spent = this.#results
       .filter((one) => one.hazard === null || one.hazard === 'redeliver')
       .flatMap(({ attempts }) => attempts).length
-    this.#say('Tests may fail in this round. Samsa judges it by the requests of your clients.')
+    this.#print('Tests may fail in this round. Samsa judges it by the requests of your clients.')
     const { result, executions } = await playBrokerRound(round, {
       evidence: { calm: this.#calm, accepted: this.#accepted },
       repeat: repeatCommand(hazard),
       maxExecutions: plan.isBasic ? MAX_BASIC_EXECUTIONS - spent : Infinity,
       execute: (sends) => this.#watchedAttempt({ ...round, sends }),
       isInterrupted: () => this.#interruption !== undefined,
-      say: (text) => this.#say(text),
+      print: (text) => this.#print(text),
     })
     for (const execution of executions) this.#witnesses.push(execution)
     if (this.#interruption === undefined) return this.#withSuggestions(result, executions[0]!)
@@ -179,12 +179,12 @@ export class ChaosRounds {
     if (parts.length === 1) return void (await this.#plainRound(parts[0]!, title))
     const round = combinedRound(parts)
     const kinds = new Set(round.rules.map(({ kind }) => kind))
-    this.#say(`${title}: combined (${[...kinds].join(', ')})`)
+    this.#print(`${title}: combined (${[...kinds].join(', ')})`)
     const first = await this.#execute(round)
     if (first.outcome !== 'failed' || this.#interruption !== undefined) {
       return void this.#finish(await this.#confirm(round, first))
     }
-    this.#say('Round combined failed. Trying its hazards one by one.')
+    this.#print('Round combined failed. Trying its hazards one by one.')
     const index = this.#results.length
     const attempts = [attemptOf(first.execution)]
     const reason = 'The round failed, so Samsa tried its hazards one by one.'
@@ -207,13 +207,13 @@ export class ChaosRounds {
     const failed = first.tests.filter(({ isAccepted }) => !isAccepted)
     let isSettled = first.outcome !== 'failed'
     if (!isSettled && this.#interruption === undefined && canRepeatAlone(first)) {
-      this.#say(`Round ${name} failed. Repeating ${plural(failed.length, 'failed test')} alone.`)
+      this.#print(`Round ${name} failed. Repeating ${plural(failed.length, 'failed test')} alone.`)
       const only = failed.map(({ test }) => test.name)
       judged.push(await this.#execute(round, only))
       isSettled = confirms(judged[1]!, first)
     }
     if (!isSettled && this.#interruption === undefined) {
-      this.#say(
+      this.#print(
         judged.length === 1
           ? `Round ${name} failed. Repeating it to rule out a flaky test.`
           : 'The tests did not fail in the same way alone. Repeating the whole command.',
@@ -257,7 +257,7 @@ export class ChaosRounds {
         .map(warningOf)
     }
     if (candidates.some(({ isRepeatable }) => !isRepeatable)) {
-      this.#say('Repeating the calm round to check that its output is the same each time.')
+      this.#print('Repeating the calm round to check that its output is the same each time.')
       const again = await this.#watchedAttempt({ name: 'calm', rules: [] })
       const calm = this.#results[0]!
       this.#finish({ ...calm, attempts: [...calm.attempts, attemptOf(again)] }, 0)
@@ -299,7 +299,7 @@ export class ChaosRounds {
     let stalled = false
     const events: StallEvents = {
       slow: (elapsedMs, untilStopMs, limit) =>
-        this.#say(
+        this.#print(
           `Round ${name} will be stopped in ${seconds(untilStopMs, 0)} unless the command exits` +
             (limit === 'total' ? '' : ' or Samsa can inject the hazard') +
             `. This round has been running for ${seconds(elapsedMs, 0)}, and the round without ` +
@@ -313,7 +313,7 @@ export class ChaosRounds {
           total: `has reached its time limit of ${time}`,
           exit: `is still running ${time} after its last test`,
         }[limit]
-        this.#say(`Round ${name} ${problem}. Stopping it.`)
+        this.#print(`Round ${name} ${problem}. Stopping it.`)
       },
     }
     let readTests = (): TestRun => NO_TESTS
@@ -347,7 +347,7 @@ export class ChaosRounds {
     return result
   }
 
-  #say(text: string): void {
+  #print(text: string): void {
     this.#context.error(notice(text))
   }
 }

@@ -1,7 +1,7 @@
 // Formats the failed tests of a round, grouped by the hazard event that they share.
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../../base/wrap.ts'
 import { maskedTopic } from '../../../testing/output/masking.ts'
 import type { FailedTest, RoundResult } from './round-result.ts'
 import { type Detail, FULL_DETAIL } from './screen.ts'
@@ -147,7 +147,7 @@ function messageLines(message: string, { quotedLines }: Detail): string[] {
   const lines = message
     .split(/\r?\n/)
     .filter((line) => line.trim() !== '')
-    .flatMap((line) => wrapped(printable(line.replaceAll('\t', ' ').trimEnd()), width))
+    .flatMap((line) => wrapText(printable(line.replaceAll('\t', ' ').trimEnd()), width))
   const shown = lines.slice(0, quotedLines)
   if (lines.length > shown.length) shown[shown.length - 1] += ' ...'
   return shown.map((line) => indent + clipped(line, width))
@@ -163,5 +163,5 @@ function clipped(line: string, width: number): string {
 
 /** Client IDs and names come from the wire, so control characters are escaped. */
 export function paragraph(text: string, indent = INDENT): string[] {
-  return wrapped(printable(text), TERMINAL_COLUMNS - indent.length).map((line) => indent + line)
+  return wrapText(printable(text), TERMINAL_COLUMNS - indent.length).map((line) => indent + line)
 }

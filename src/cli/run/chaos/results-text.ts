@@ -1,7 +1,7 @@
 // Formats the results of a chaos run for one screen of 80 columns. Commands to copy are not split.
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
-import { TERMINAL_COLUMNS, wrapped } from '../../../../base/wrap.ts'
+import { TERMINAL_COLUMNS, wrapText } from '../../../../base/wrap.ts'
 import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
 import { describeMissingRedelivery } from '../../../testing/hazards/wording.ts'
 import { matcher } from '../../../testing/hazards/spared-readers.ts'
@@ -318,7 +318,7 @@ function outputText(
 ): string {
   if (outputWarnings.length === 0) return ''
   const items = outputWarnings.map(({ round, message }) =>
-    wrapped(printable(message), TERMINAL_COLUMNS - 14)
+    wrapText(printable(message), TERMINAL_COLUMNS - 14)
       .map((line, i) => `  ${(i === 0 ? round : '').padEnd(10)}  ${line}`)
       .join('\n'),
   )

@@ -45,11 +45,11 @@ export interface ConsoleTarget {
  */
 export async function openConsole(
   context: CommandContext,
-  wishes: ConsoleFlags,
+  flags: ConsoleFlags,
   { addresses, ...looked }: ConsoleTarget,
 ): Promise<ConsolePort | undefined> {
-  const text = wishes['console-port']
-  if (wishes['no-console']) {
+  const text = flags['console-port']
+  if (flags['no-console']) {
     if (text === undefined) return undefined
     throw usageFailure('--console-port and --no-console cannot be used together.')
   }
@@ -75,12 +75,12 @@ export async function openConsole(
 export function telemetryOf(
   context: CommandContext,
   config: BrokerConfig,
-  wishes: ConsoleFlags,
+  flags: ConsoleFlags,
 ): Telemetry | undefined {
   const isOfCluster = context.environment[CLUSTER_NODE_VARIABLE] !== undefined
   const isSeen = isOfCluster
     ? config.get('samsa.profile') !== 'kafka'
-    : !wishes['no-console'] && hasConsole(context, config, wishes)
+    : !flags['no-console'] && hasConsole(context, config, flags)
   return isSeen ? new Telemetry(context.clock) : undefined
 }
 
@@ -93,9 +93,9 @@ export function telemetryOf(
 export function hasConsole(
   { environment }: CommandContext,
   config: BrokerConfig,
-  wishes: ConsoleFlags,
+  flags: ConsoleFlags,
 ): boolean {
-  if (wishes['console-port'] !== undefined || wishes['no-console']) return true
+  if (flags['console-port'] !== undefined || flags['no-console']) return true
   const isBroker = config.get('process.roles')?.includes('broker') !== false
   const isAlone = environment[CLUSTER_NODE_VARIABLE] === undefined
   return isBroker && isAlone && config.get('samsa.profile') !== 'kafka'

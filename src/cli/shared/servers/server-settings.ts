@@ -1,7 +1,7 @@
 // Reads the settings of `samsa schema-registry` and `samsa rest-proxy` in the same way as
 // Confluent's servers do. The command line overrides prefixed environment variables, which override
 // the properties file.
-import { dotted } from '../../../config/environment.ts'
+import { toDottedKey } from '../../../config/environment.ts'
 import { joinContinuedLines, parseProperties } from '../../../config/properties.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
@@ -88,7 +88,7 @@ function entriesOf(
   const given = new Map(properties.map(({ name, value }) => [name, value]))
   for (const [variable, value] of Object.entries(context.environment)) {
     if (!variable.startsWith(prefix) || value === undefined || value.startsWith('tcp://')) continue
-    given.set(dotted(variable.slice(prefix.length)), joinContinuedLines(value))
+    given.set(toDottedKey(variable.slice(prefix.length)), joinContinuedLines(value))
   }
   for (const text of set) {
     const at = text.indexOf('=')

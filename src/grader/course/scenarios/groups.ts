@@ -63,13 +63,13 @@ async function membership(setup: Setup): Promise<void> {
   await a.leave()
   await leaving.explains(b.expectHeartbeat('REBALANCE_IN_PROGRESS'), 'wrong-response')
   await joinAlone(b)
-  const strangers = new Rule(
+  const unknownMembers = new Rule(
     'Reject a member ID that is not in the group, before you look at the generation.',
   )
-  await strangers.explains(a.expectHeartbeat('UNKNOWN_MEMBER_ID'), 'wrong-response')
-  await strangers.explains(a.sendSync([], 'UNKNOWN_MEMBER_ID').response(), 'wrong-response')
-  await strangers.explains(a.sendJoin('UNKNOWN_MEMBER_ID').response(), 'wrong-response')
-  await strangers.explains(a.leave('UNKNOWN_MEMBER_ID'), 'wrong-response')
+  await unknownMembers.explains(a.expectHeartbeat('UNKNOWN_MEMBER_ID'), 'wrong-response')
+  await unknownMembers.explains(a.sendSync([], 'UNKNOWN_MEMBER_ID').response(), 'wrong-response')
+  await unknownMembers.explains(a.sendJoin('UNKNOWN_MEMBER_ID').response(), 'wrong-response')
+  await unknownMembers.explains(a.leave('UNKNOWN_MEMBER_ID'), 'wrong-response')
 }
 
 async function protocols({ run, cluster }: Setup): Promise<void> {

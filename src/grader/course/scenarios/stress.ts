@@ -1,6 +1,6 @@
 // The last scenario of stages 2 to 6. The stages differ in their faults, and in the part that gets
 // most of the work. Counts bound the work, so a slow machine takes longer and checks no less.
-import { below, shuffled } from '../../../../base/random.ts'
+import { randomBelow, shuffled } from '../../../../base/random.ts'
 import { TOPIC } from '../cluster.ts'
 import type { Setup } from '../scenario.ts'
 import { audit, auditEpochsAfterRestart } from '../stress/audit.ts'
@@ -217,7 +217,7 @@ async function replaceDeadLeader(setup: Setup, histories: readonly History[]): P
 
 function anyFollower(setup: Setup): number {
   const followers = allBut(setup, setup.cluster.state.leader)
-  return followers[below(setup.random, followers.length)]!
+  return followers[randomBelow(setup.random, followers.length)]!
 }
 
 function allBut({ cluster }: Setup, nodeId: number): number[] {

@@ -1,6 +1,6 @@
 // Concurrent offset commits. OffsetFetch must return one of the commits that can have been the
 // last, and then keep returning it, also after a restart.
-import { below, type Random, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 import { OffsetCommit, OffsetFetch } from '../../../../protocol/api/index.ts'
 import type { Connection } from '../connection.ts'
 import { plain } from '../rule.ts'
@@ -70,7 +70,7 @@ export class Commits {
     random: Random,
   ): Promise<void> {
     const commits = slots.map(async (slot, i) => {
-      const offsets = [0, 1].map(() => below(random, 10 ** (1 + below(random, 12))))
+      const offsets = [0, 1].map(() => randomBelow(random, 10 ** (1 + randomBelow(random, 12))))
       const stored = await Promise.all(
         offsets.map((offset, k) =>
           this.#commit(connections[(2 * i + k) % connections.length]!, slot, offset),

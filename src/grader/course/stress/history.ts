@@ -1,6 +1,6 @@
 // The invariants of one partition, which are the same in all stages. They hold for every order in
 // which a broker may serve concurrent requests, and none of them involves time.
-import { below, type Random } from '../../../../base/random.ts'
+import { randomBelow, type Random } from '../../../../base/random.ts'
 import { type BatchView, intactBatches, MAGIC_AT } from '../../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../../protocol/records/index.ts'
 import { type CheckFailure, partitionName, type Reason } from '../../failure.ts'
@@ -51,9 +51,9 @@ export class History {
   newWrite(random: Random, acks: number, minBytes = 0): Write {
     const number = this.#writes.length
     const id = `${this.name}#${number}`
-    const count = below(random, 4) === 0 ? 2 + below(random, 4) : 1
-    const isHuge = minBytes === 0 && below(random, 150) === 0
-    const key = Buffer.alloc(minBytes + below(random, isHuge ? 90_000 : 60), number % 256)
+    const count = randomBelow(random, 4) === 0 ? 2 + randomBelow(random, 4) : 1
+    const isHuge = minBytes === 0 && randomBelow(random, 150) === 0
+    const key = Buffer.alloc(minBytes + randomBelow(random, isHuge ? 90_000 : 60), number % 256)
     const records = Array.from({ length: count }, (_, i) => {
       return { timestamp: TIMESTAMP + number, key: i === 0 ? key : null, value: Buffer.from(id) }
     })

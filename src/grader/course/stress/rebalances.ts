@@ -1,7 +1,7 @@
 // Members join and leave at the same moment. A broker may need any number of generations for that,
 // but the members of each generation must agree on it.
 import { minOf } from '../../../../base/arrays.ts'
-import { below, type Random, seededRandom, shuffled } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom, shuffled } from '../../../../base/random.ts'
 import { Heartbeat, JoinGroup, LeaveGroup, SyncGroup } from '../../../../protocol/api/index.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
@@ -61,7 +61,7 @@ class RacingGroup {
   async play(connections: readonly Connection[], random: Random): Promise<void> {
     let members = connections.map(newMember)
     for (let wave = 0; wave < WAVES; wave++) {
-      const leaving = wave === 0 ? 0 : 1 + below(random, MEMBERS / 2)
+      const leaving = wave === 0 ? 0 : 1 + randomBelow(random, MEMBERS / 2)
       members = shuffled(random, members)
       const joins = members.map(async ({ connection, memberId }, i) => {
         if (i < leaving) {

@@ -1,6 +1,6 @@
 // Concurrent producers and consumers. Each has its own random generator, and all batches are built
 // in advance, so the order of the responses does not change what is written.
-import { below, type Random, seededRandom, shuffled } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom, shuffled } from '../../../../base/random.ts'
 import { ACKS_ALL, LONG_MS, MAX_FETCH_BYTES } from '../orders.ts'
 import { Rule } from '../rule.ts'
 import type { Setup } from '../scenario.ts'
@@ -40,7 +40,8 @@ export async function playRound(
   const readers = await Client.open(cluster, READERS)
   const plans = producers.map((_, i) =>
     Array.from({ length: round.requestsPerProducer }, () => {
-      const targets = below(random, 5) === 0 ? shuffled(random, histories) : histories.slice(0, 1)
+      const targets =
+        randomBelow(random, 5) === 0 ? shuffled(random, histories) : histories.slice(0, 1)
       return targets.map((history) => history.newWrite(random, i % 2 === 0 ? 1 : ACKS_ALL))
     }),
   )
@@ -100,11 +101,11 @@ async function browse(
 ): Promise<void> {
   for (let sent = 0; sent < count && !client.isStale; sent += PIPELINE_DEPTH) {
     const requests = Array.from({ length: PIPELINE_DEPTH }, (_, i) => {
-      const back = below(random, i % 2 === 0 ? 4 : history.committed)
+      const back = randomBelow(random, i % 2 === 0 ? 4 : history.committed)
       return client.fetch([
         history.query(
           Math.max(0, history.committed - back),
-          i % 4 === 0 ? MAX_FETCH_BYTES : 1 + below(random, 1000),
+          i % 4 === 0 ? MAX_FETCH_BYTES : 1 + randomBelow(random, 1000),
         ),
       ])
     })
@@ -170,7 +171,7 @@ export async function raceWakeUps(
     const target = named.at(round % 10 === 0 ? -1 : 0)!
     const queries = named.map((history) => history.query(history.committed, MAX_FETCH_BYTES))
     const fetch = (client: Client) => client.fetch(queries, LONG_MS)
-    const position = below(random, consumers.length)
+    const position = randomBelow(random, consumers.length)
     const early = consumers.slice(0, position).map(fetch)
     const writing = producer!.produce([target.newWrite(random, ACKS_ALL)])
     const reading = Promise.all([...early, ...consumers.slice(position).map(fetch)])

@@ -101,18 +101,19 @@ function hasEnoughDeadLetters(trial: Trial, checkpoint: Checkpoint): boolean {
 /** Each rejected record has a dead letter with its key or value, or each input has one. */
 function hasMatchingDeadLetters(trial: Trial, period: Period): boolean {
   const { own, writer } = trial
-  const letters = deadLettersIn(trial, period.stored)
+  const deadLetters = deadLettersIn(trial, period.stored)
   const inputs = inputsUntil(trial, period)
   const withKey = tally(writer.keys.slice(0, inputs), (key) => key)
   const isMatchedBy = (part: 'key' | 'value'): ((record: Fingerprints) => boolean) => {
-    const [sent, found] = [own.sent, letters].map((list) => tally(list, (one) => one[part]))
+    const [sent, found] = [own.sent, deadLetters].map((list) => tally(list, (one) => one[part]))
     // One dead letter covers all outputs of its input.
     const inputsOf = (label: string): number => (part === 'key' && withKey(label)) || Infinity
     return ({ [part]: label }) =>
       label !== '' && found!(label) >= Math.min(sent!(label), inputsOf(label))
   }
   const [byKey, byValue] = [isMatchedBy('key'), isMatchedBy('value')]
-  const isMatched = letters.length >= inputs || own.sent.every((one) => byKey(one) || byValue(one))
+  const isMatched =
+    deadLetters.length >= inputs || own.sent.every((one) => byKey(one) || byValue(one))
   return isMatched && coversTransaction(trial, period)
 }
 

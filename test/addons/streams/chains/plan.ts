@@ -1,6 +1,6 @@
 // Generates a topology as data, so that Samsa (run.ts), the model (model.ts) and Kafka Streams
 // (RandomTopologies.java in test/e2e/streams-operators) can all run it.
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 
 export interface Step {
   id: number
@@ -53,13 +53,13 @@ const OPERATORS: Record<string, [string[][], string, string[]?]> = {
 
 export function planOf(seed: number) {
   const random = seededRandom(seed)
-  const pick = <T>(options: T[]): T => options[below(random, options.length)]
-  const topics = ['a', 'b', 'c'].slice(0, 2 + below(random, 2))
+  const pick = <T>(options: T[]): T => options[randomBelow(random, options.length)]
+  const topics = ['a', 'b', 'c'].slice(0, 2 + randomBelow(random, 2))
   const steps: Step[] = topics.map((variant, id) => {
     const operator = pick(['stream', 'stream', 'table'])
     return { id, operator, variant, parents: [], yields: operator }
   })
-  for (const size = steps.length + 3 + below(random, 6); steps.length < size;) {
+  for (const size = steps.length + 3 + randomBelow(random, 6); steps.length < size;) {
     const [operator, [takes, gives, variants = ['-']]] = pick(Object.entries(OPERATORS))
     const parents = takes.map((kinds) => {
       const fitting = steps.filter(({ yields }) => kinds.includes(yields))
@@ -76,9 +76,9 @@ export function planOf(seed: number) {
   let time = 100
   const input = Array.from({ length: 40 }, () => ({
     topic: pick(topics),
-    timestamp: (time += below(random, 4)) - pick([0, 0, 0, below(random, 25)]),
+    timestamp: (time += randomBelow(random, 4)) - pick([0, 0, 0, randomBelow(random, 25)]),
     key: pick([...KEYS, ...KEYS, null]),
-    value: below(random, 7) === 0 ? null : `${below(random, 100)}`,
+    value: randomBelow(random, 7) === 0 ? null : `${randomBelow(random, 100)}`,
   }))
   return { steps, input }
 }

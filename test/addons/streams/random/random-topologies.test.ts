@@ -1,7 +1,7 @@
 // Compares the final tables of random topologies with a plain model, with each size of the record
 // cache and with crashes.
 import { describe, expect, test, vi } from 'vitest'
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 import { scratchDirectory } from '../../../support/samsa-process.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { GUARANTEES, PATIENT, stage } from '../stage.ts'
@@ -46,7 +46,7 @@ describe.each(seedsOf(1, 3))('on a broker, with seed %i', (seed) => {
     await produce(scenario.events.slice(0, half))
     const first = await run(scenario.builder, options)
     await kafka.waitForNoLag('app', PATIENT)
-    const nth = 1 + below(random, 6)
+    const nth = 1 + randomBelow(random, 6)
     const fault = kafka.faults.add({ api: 'Produce', clientId: 'app', nth, then: 'hang' })
     await produce(scenario.events.slice(half))
     // A small topology may finish with fewer requests.

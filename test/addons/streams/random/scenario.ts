@@ -1,7 +1,7 @@
 // Generates a small topology with its input, and computes each table's final rows from the whole
 // input at once. Every value is a sorted list of the events that contributed to it.
 import assert from 'node:assert/strict'
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 import {
   type KTable,
   Serdes,
@@ -94,11 +94,12 @@ const WINDOWS = {
 
 function eventsOf(random, partitions: number): Event[] {
   let time = 100
-  const events = Array.from({ length: 10 + below(random, 50) }, (_, i) => ({
-    topic: INPUTS[below(random, 2)],
-    key: KEYS[below(random, KEYS.length)],
+  const events = Array.from({ length: 10 + randomBelow(random, 50) }, (_, i) => ({
+    topic: INPUTS[randomBelow(random, 2)],
+    key: KEYS[randomBelow(random, KEYS.length)],
     id: `e${i}`,
-    timestamp: (time += below(random, 5)) - below(random, 2) * below(random, GRACE_MS - 1),
+    timestamp:
+      (time += randomBelow(random, 5)) - randomBelow(random, 2) * randomBelow(random, GRACE_MS - 1),
   }))
   for (let partition = 0; partition < partitions; partition++) {
     let key = LAST
@@ -227,27 +228,28 @@ function joined(method: string, left: Table, right: Table, { isForeign, as }): T
 /** Every table writes its updates to the topic `out`, with keys of the form 'TABLE KEY'. */
 export function scenarioOf(seed: number, partitions = 1) {
   const random = seededRandom(seed)
-  const pick = <T>(options: T[]): T => options[below(random, options.length)]
+  const pick = <T>(options: T[]): T => options[randomBelow(random, options.length)]
   const [builder, events] = [new StreamsBuilder(), eventsOf(random, partitions)]
   const retentionMs = pick([0, 10_000])
   const sources = sourcesOf(builder, events, retentionMs)
   const tables: Table[] = []
   const steps = [`retention ${retentionMs}`]
   const add = (step: string, table: Table) => steps.push(`t${tables.push(table) - 1} = ${step}`)
-  for (let left = 1 + below(random, 2); left > 0; left--) {
+  for (let left = 1 + randomBelow(random, 2); left > 0; left--) {
     const [kind, topic, i] = [pick(Object.keys(sources)), pick(INPUTS), tables.length]
     add(`${kind}(${topic})`, sources[kind](topic))
-    if (kind !== 'cogroup' && below(random, 3) === 0)
+    if (kind !== 'cogroup' && randomBelow(random, 3) === 0)
       add(`t${i}.suppress()`, suppressed(tables[i], `s${i}`))
   }
-  for (let left = 2 + below(random, 5); left > 0; left--) {
+  for (let left = 2 + randomBelow(random, 5); left > 0; left--) {
     const from = pick([tables.at(-1), pick(tables)])
     const method = pick([...Object.keys(UNARY), 'groupBy', 'join', 'join', 'leftJoin', 'outerJoin'])
     const call = `t${tables.indexOf(from)}.${method}`
     if (method in UNARY) add(`${call}()`, { ...from, ...UNARY[method](from, `t${tables.length}`) })
     else {
       const other = pick(tables.filter(({ keyKind }) => keyKind === from.keyKind))
-      const isForeign = from.keyKind === 'plain' && method !== 'outerJoin' && below(random, 4) === 0
+      const isForeign =
+        from.keyKind === 'plain' && method !== 'outerJoin' && randomBelow(random, 4) === 0
       const as = (seed + left) % 3 === 0 && !isForeign ? `t${tables.length}` : undefined
       const step = `${call}(t${tables.indexOf(other)}${isForeign ? ', foreignKey' : ''}${as ? ', as' : ''})`
       add(step, joined(method, from, other, { isForeign, as }))

@@ -3,7 +3,7 @@
 // and the cause. After the repair it must arrive, unless a message has reported its loss.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 import { type KafkaStreams, TimeWindows } from '../../../../src/addons/streams/index.ts'
 import { NETWORK } from '../../../../src/addons/streams/options.ts'
 import { NodeNetwork } from '../../../../src/simulation/simulated-network.ts'
@@ -40,7 +40,7 @@ const TOPOLOGIES = {
 
 async function setUp(seed: number) {
   const random = seededRandom(seed)
-  const pick = <T>(options: readonly T[]): T => options[below(random, options.length)]
+  const pick = <T>(options: readonly T[]): T => options[randomBelow(random, options.length)]
   const shape = pick(Object.keys(TOPOLOGIES))
   const { internal, define } = TOPOLOGIES[shape]
   const possible = Object.keys(MISTAKES).filter(
@@ -81,7 +81,7 @@ function ledgerOf({ stage, options }: Awaited<ReturnType<typeof setUp>>) {
   const isReported = (message: RegExp) => stage.messages.some((line) => message.test(line))
   const send = async (topic: string, { aheadMs = 0, padding = 0, partition = 0 } = {}) => {
     const id = `id${count++}`
-    stage.admin.forget(topic)
+    stage.admin.invalidateTopic(topic)
     const value = `${stage.now() + aheadMs}${' '.repeat(padding)}`
     const [{ baseOffset }] = await stage.send(topic, [value], { key: id, partition })
     waiting.add(id)

@@ -1,6 +1,6 @@
 // Runs a scenario's tasks, outboxes and at-least-once writer over topics that are arrays. Each
 // record is a Produce request of its own, so a crash can separate any two records.
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import { CacheBudget } from '../../../../src/addons/streams/cache-budget.ts'
 import { Outbox } from '../../../../src/addons/streams/runtime/outbox.ts'
@@ -63,7 +63,7 @@ export async function simulate(
     const sending = []
     const write = () => {
       while (sending.length > 0) {
-        const i = below(random, sending.length)
+        const i = randomBelow(random, sending.length)
         const { topic, records, done } = sending[i]
         if (records.length > 0 && count-- > 0) append(topic, records.shift().record)
         else {
@@ -95,21 +95,26 @@ export async function simulate(
     const { part, task, outbox, committed } = running
     const offsets = part.topics.map((topic: string, i: number) => {
       const from = committed.offsets[i]
-      const records = logOf(topic).slice(from, from + below(random, 20))
+      const records = logOf(topic).slice(from, from + randomBelow(random, 20))
       for (const record of records) task.add(record)
       return from + records.length
     })
-    while (task.process()) if (task.isWaiting() && below(random, 3) === 0) await task.release()
+    while (task.process())
+      if (task.isWaiting() && randomBelow(random, 3) === 0) await task.release()
     while (task.isWaiting()) await task.release()
     while (task.emitCached());
     const output = outbox.take()
-    if (crashes > 0 && below(random, 2) === 0) {
+    if (crashes > 0 && randomBelow(random, 2) === 0) {
       crashes--
       const sizeOf = (buffers) => buffers.flatMap((buffer) => [...buffer.records()]).length
       const [results, changes] = [sizeOf(output.results), sizeOf(output.changes)]
-      const counts = [below(random, results + 1), results + below(random, changes + 1), Infinity]
+      const counts = [
+        randomBelow(random, results + 1),
+        results + randomBelow(random, changes + 1),
+        Infinity,
+      ]
       // The records of an aborted transaction are never read.
-      if (!isExactlyOnce) await deliver(output, counts[[0, 1, 1, 1, 2][below(random, 5)]])
+      if (!isExactlyOnce) await deliver(output, counts[[0, 1, 1, 1, 2][randomBelow(random, 5)]])
       task.close()
       Object.assign(running, open(part, committed))
     } else {
@@ -127,6 +132,6 @@ export async function simulate(
       part.topics.some((topic, i) => committed.offsets[i] < logOf(topic).length),
     )
     if (behind.length === 0) return logOf('out')
-    await runBatch(behind[below(random, behind.length)])
+    await runBatch(behind[randomBelow(random, behind.length)])
   }
 }

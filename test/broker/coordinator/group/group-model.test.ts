@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
-import { type Random, below, seededRandom } from '../../../../base/random.ts'
+import { type Random, randomBelow, seededRandom } from '../../../../base/random.ts'
 import type { JoinGroupResponse } from '../../../../src/broker/coordinator/group/messages.ts'
 import { groupMachine } from '../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../support/seeds.ts'
@@ -214,7 +214,7 @@ function assign(response: JoinGroupResponse): { memberId: string; assignment: Bu
 }
 
 function act(random: Random, consumer: Consumer): void {
-  const dice = below(random, 100)
+  const dice = randomBelow(random, 100)
   if (dice < 2) return consumer.crash()
   switch (consumer.state) {
     case 'out':
@@ -255,12 +255,12 @@ for (const seed of seedsOf(1, 40)) {
     const random = seededRandom(seed)
     const bench = new ShardHarness({ ghostEviction: seed % 2 === 0 }, seed)
     const world = new World()
-    const count = 3 + below(random, 3)
+    const count = 3 + randomBelow(random, 3)
     const consumers = Array.from({ length: count }, (_, name) => new Consumer(bench, name, world))
     for (let step = 0; step < 600; step++) {
-      act(random, consumers[below(random, count)]!)
-      if (below(random, 3) === 0) bench.clock.advance(below(random, 1_500))
-      if (below(random, 150) === 0) bench.restart()
+      act(random, consumers[randomBelow(random, count)]!)
+      if (randomBelow(random, 3) === 0) bench.clock.advance(randomBelow(random, 1_500))
+      if (randomBelow(random, 150) === 0) bench.restart()
       checkAssignments(bench)
       checkOffsets(bench, world)
     }

@@ -1,7 +1,7 @@
 // Checks the group shard against the state machine contract, using random requests with failed
 // appends, delayed commits and lost log tails.
 import { ZERO_UUID } from '../../../../base/uuid.ts'
-import { type Random, below } from '../../../../base/random.ts'
+import { type Random, randomBelow } from '../../../../base/random.ts'
 import type { GroupRequest } from '../../../../src/broker/coordinator/group/messages.ts'
 import type { ShardState } from '../../../../src/broker/coordinator/group/shard-state.ts'
 import {
@@ -35,15 +35,16 @@ function randomInput(
   token: number,
   state: ShardState,
 ): { input: GroupInput; token?: number } {
-  const dice = below(random, 14)
-  if (dice === 0) return { input: { kind: 'connection-closed', connection: below(random, 4) } }
+  const dice = randomBelow(random, 14)
+  if (dice === 0)
+    return { input: { kind: 'connection-closed', connection: randomBelow(random, 4) } }
   if (dice === 1) {
     return { input: { kind: 'topics-deleted', topics: [{ name: 't1', id: ZERO_UUID }] } }
   }
   const caller = {
     ...CALLER,
-    apiVersion: below(random, 2) === 0 ? 3 : 9,
-    connection: below(random, 4),
+    apiVersion: randomBelow(random, 2) === 0 ? 3 : 9,
+    connection: randomBelow(random, 4),
   }
   const request = randomRequest(random, state, dice)
   return { input: { ...request, token, caller } as GroupRequest, token }
@@ -54,12 +55,12 @@ function randomRequest(
   state: ShardState,
   dice: number,
 ): Pick<GroupRequest, 'kind' | 'request'> {
-  const groupId = `g${below(random, 3)}`
+  const groupId = `g${randomBelow(random, 3)}`
   const group = state.soft.groups.get(groupId)
   const ids = [...(group?.members.keys() ?? []), ...(group?.pendingMembers.keys() ?? []), '']
-  const memberId = ids[below(random, ids.length)]!
+  const memberId = ids[randomBelow(random, ids.length)]!
   const member = { groupId, memberId, groupInstanceId: null }
-  const generationId = (group?.generationId ?? 0) - (below(random, 8) === 0 ? 1 : 0)
+  const generationId = (group?.generationId ?? 0) - (randomBelow(random, 8) === 0 ? 1 : 0)
   switch (dice) {
     case 2:
     case 3:
@@ -79,7 +80,7 @@ function randomRequest(
     case 10:
       return { kind: 'delete', request: { groups: [groupId] } }
     case 11: {
-      const partitions = [{ partitionIndex: below(random, 3) }]
+      const partitions = [{ partitionIndex: randomBelow(random, 3) }]
       return { kind: 'offset-delete', request: { groupId, topics: [{ name: 't1', partitions }] } }
     }
     default:
@@ -88,15 +89,15 @@ function randomRequest(
 }
 
 function joinBody(random: Random, groupId: string, memberId: string) {
-  const groupInstanceId = memberId === '' && below(random, 3) === 0 ? 'i1' : null
+  const groupInstanceId = memberId === '' && randomBelow(random, 3) === 0 ? 'i1' : null
   return {
     groupId,
     memberId,
     groupInstanceId,
-    sessionTimeoutMs: 6_000 + below(random, 2) * 20_000,
+    sessionTimeoutMs: 6_000 + randomBelow(random, 2) * 20_000,
     rebalanceTimeoutMs: 5_000,
     protocolType: 'consumer',
-    protocols: [{ name: 'range', metadata: subscription([`t${below(random, 3)}`]) }],
+    protocols: [{ name: 'range', metadata: subscription([`t${randomBelow(random, 3)}`]) }],
     reason: null,
   }
 }
@@ -114,15 +115,15 @@ function commitBody(
   return {
     ...member,
     generationIdOrMemberEpoch: isMember ? member.generationId : -1,
-    retentionTimeMs: below(random, 4) === 0 ? 1_000 : -1,
+    retentionTimeMs: randomBelow(random, 4) === 0 ? 1_000 : -1,
     topics: [
       {
-        name: `t${below(random, 3)}`,
+        name: `t${randomBelow(random, 3)}`,
         topicId: ZERO_UUID,
         partitions: [
           {
-            partitionIndex: below(random, 3),
-            committedOffset: below(random, 1000),
+            partitionIndex: randomBelow(random, 3),
+            committedOffset: randomBelow(random, 1000),
             committedLeaderEpoch: -1,
             committedMetadata: null,
           },

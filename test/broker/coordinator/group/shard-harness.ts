@@ -111,7 +111,7 @@ export class ShardHarness {
       },
       maxOpenRequests: 1000,
     })
-    this.#host.lead()
+    this.#host.becomeLeader()
   }
 
   configure(changes: Changes): void {
@@ -124,7 +124,7 @@ export class ShardHarness {
 
   /** Rebuilds the shard's state by replaying its log, as a new leader does. */
   restart(): void {
-    this.#host.lead()
+    this.#host.becomeLeader()
   }
 
   tell(input: Exclude<GroupInput, GroupRequest>): void {

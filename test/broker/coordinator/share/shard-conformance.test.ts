@@ -1,6 +1,6 @@
 // Checks the share shard against the state machine contract, using random requests with failed
 // appends, delayed commits and lost log tails.
-import { below, type Random } from '../../../../base/random.ts'
+import { randomBelow, type Random } from '../../../../base/random.ts'
 import type { TopicImage } from '../../../../src/broker/controller/image.ts'
 import type { ShareRequest } from '../../../../src/broker/coordinator/share/messages.ts'
 import type { ShareImage } from '../../../../src/broker/coordinator/share/shard-state.ts'
@@ -38,19 +38,21 @@ conformanceSuite<ShareTypes>(
 )
 
 function randomInput(random: Random, token: number): { input: ShareInput; token?: number } {
-  const topicId = ['t', 'u'][below(random, 2)]!
-  if (below(random, 20) === 0) return { input: { kind: 'topics-deleted', topicIds: [topicId] } }
-  if (below(random, 20) === 0) return { input: { kind: 'topics-cleared', topicIds: [topicId] } }
-  const partition = below(random, 3)
-  const of = { groupId: `g${below(random, 3)}`, topicId, partition }
+  const topicId = ['t', 'u'][randomBelow(random, 2)]!
+  if (randomBelow(random, 20) === 0)
+    return { input: { kind: 'topics-deleted', topicIds: [topicId] } }
+  if (randomBelow(random, 20) === 0)
+    return { input: { kind: 'topics-cleared', topicIds: [topicId] } }
+  const partition = randomBelow(random, 3)
+  const of = { groupId: `g${randomBelow(random, 3)}`, topicId, partition }
   const requests = (request: Omit<ShareRequest, 'token' | 'of'>) => ({
     input: { ...request, of, token } as ShareInput,
     token,
   })
-  const stateEpoch = below(random, 3)
-  const leaderEpoch = below(random, 3)
-  const startOffset = below(random, 10) - 1
-  switch (below(random, 8)) {
+  const stateEpoch = randomBelow(random, 3)
+  const leaderEpoch = randomBelow(random, 3)
+  const startOffset = randomBelow(random, 10) - 1
+  switch (randomBelow(random, 8)) {
     case 0:
     case 1:
       return requests({ kind: 'initialize', request: { partition, stateEpoch, startOffset } })
@@ -61,8 +63,8 @@ function randomInput(random: Random, token: number): { input: ShareInput; token?
     case 4:
       return requests({ kind: 'delete', request: { partition } })
     default: {
-      const firstOffset = below(random, 10)
-      const lastOffset = firstOffset + below(random, 5)
+      const firstOffset = randomBelow(random, 10)
+      const lastOffset = firstOffset + randomBelow(random, 5)
       const stateBatches = [{ firstOffset, lastOffset, deliveryState: 2, deliveryCount: 1 }]
       const facts = { partition, stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount: 1 }
       return requests({ kind: 'write', request: { ...facts, stateBatches } })

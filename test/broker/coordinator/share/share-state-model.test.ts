@@ -2,7 +2,7 @@
 // the written state across snapshots, log pruning, crashes and restarts, and requests with a stale
 // leader epoch or state epoch must change nothing.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 import { FindCoordinator } from '../../../../protocol/api/10-find-coordinator.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import type { StateBatch } from '../../../../src/broker/coordinator/share/state-batches.ts'
@@ -36,15 +36,15 @@ test.each(seedsOf(1, 12))('reads return the state that was written (seed %i)', a
   let states = new ShareStates(link, 'g', topicId)
   const models = new Map<number, Model>()
   for (let step = 0; step < 150; step++) {
-    const partition = below(random, 2)
-    const dice = below(random, 30)
+    const partition = randomBelow(random, 2)
+    const dice = randomBelow(random, 30)
     if (dice === 0) {
-      if (below(random, 2) === 0) bench.crash()
+      if (randomBelow(random, 2) === 0) bench.crash()
       else await bench.stop()
       await bench.start()
       link = bench.link()
       states = new ShareStates(link, 'g', topicId)
-    } else if (dice < 4) bench.advance(below(random, 3_000))
+    } else if (dice < 4) bench.advance(randomBelow(random, 3_000))
     else play({ random, states, models, partition })
     check(states, models, partition)
   }
@@ -82,7 +82,7 @@ function play({ random, states, models, partition }: Scene): void {
     )
     return initialize(states, models, partition)
   }
-  const dice = below(random, 20)
+  const dice = randomBelow(random, 20)
   if (dice === 0) {
     expect(states.delete(partition).errorCode).toBe(errors.NONE)
     models.delete(partition)
@@ -91,7 +91,7 @@ function play({ random, states, models, partition }: Scene): void {
     model.leaderEpoch++
     expect(states.read(partition, model.leaderEpoch).errorCode).toBe(errors.NONE)
   } else if (dice < 8) {
-    const isOldLeader = below(random, 2) === 0 && model.leaderEpoch > 0
+    const isOldLeader = randomBelow(random, 2) === 0 && model.leaderEpoch > 0
     const leaderEpoch = model.leaderEpoch - (isOldLeader ? 1 : 0)
     const stateEpoch = model.stateEpoch - (isOldLeader ? 0 : 1)
     const stateBatches = [randomBatch(random, model.startOffset)]
@@ -114,7 +114,7 @@ function initialize(states: ShareStates, models: Map<number, Model>, partition: 
 
 function write({ random, states, partition }: Scene, model: Model): void {
   const { stateEpoch, leaderEpoch, records } = model
-  model.startOffset += below(random, 4) === 0 ? below(random, 6) : 0
+  model.startOffset += randomBelow(random, 4) === 0 ? randomBelow(random, 6) : 0
   const { startOffset } = model
   const stateBatches = [randomBatch(random, startOffset), randomBatch(random, startOffset)]
   const written = { stateEpoch, leaderEpoch, startOffset, stateBatches }
@@ -148,8 +148,8 @@ function lay(records: Map<number, string>, batch: StateBatch): void {
 }
 
 function randomBatch(random: Random, startOffset: number): StateBatch {
-  const firstOffset = startOffset + below(random, 20)
-  const lastOffset = firstOffset + below(random, 6)
-  const deliveryState = [0, 2, 4][below(random, 3)]!
-  return { firstOffset, lastOffset, deliveryState, deliveryCount: 1 + below(random, 5) }
+  const firstOffset = startOffset + randomBelow(random, 20)
+  const lastOffset = firstOffset + randomBelow(random, 6)
+  const deliveryState = [0, 2, 4][randomBelow(random, 3)]!
+  return { firstOffset, lastOffset, deliveryState, deliveryCount: 1 + randomBelow(random, 5) }
 }

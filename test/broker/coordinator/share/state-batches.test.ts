@@ -1,6 +1,6 @@
 // Compares the merging of overlapping ranges with a model that tracks each record individually.
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 import {
   combineBatches,
   type StateBatch,
@@ -38,8 +38,8 @@ test.each(seedsOf(1, 60))('combined ranges match the per-record model (seed %i)'
   let combined: readonly StateBatch[] = []
   let start = 0
   for (let step = 0; step < 60; step++) {
-    const added = Array.from({ length: below(random, 4) }, () => randomBatch(random))
-    if (below(random, 10) === 0) start = Math.min(RECORDS, start + below(random, 5))
+    const added = Array.from({ length: randomBelow(random, 4) }, () => randomBatch(random))
+    if (randomBelow(random, 10) === 0) start = Math.min(RECORDS, start + randomBelow(random, 5))
     combined = combineBatches(combined, added, start)
     for (const one of added) lay(model, one)
     for (const offset of model.keys()) if (offset < start) model.delete(offset)
@@ -49,8 +49,13 @@ test.each(seedsOf(1, 60))('combined ranges match the per-record model (seed %i)'
 })
 
 function randomBatch(random: Random): StateBatch {
-  const first = below(random, RECORDS)
-  return batch(first, first + below(random, 8), [0, 2, 4][below(random, 3)]!, 1 + below(random, 3))
+  const first = randomBelow(random, RECORDS)
+  return batch(
+    first,
+    first + randomBelow(random, 8),
+    [0, 2, 4][randomBelow(random, 3)]!,
+    1 + randomBelow(random, 3),
+  )
 }
 
 function lay(

@@ -1,6 +1,6 @@
 // Checks the transaction shard against the state machine contract, using random requests with
 // failed appends, delayed commits and lost log tails.
-import { below, type Random } from '../../../../base/random.ts'
+import { randomBelow, type Random } from '../../../../base/random.ts'
 import type { TxnRequest } from '../../../../src/broker/coordinator/txn/messages.ts'
 import type { TxnState } from '../../../../src/broker/coordinator/txn/shard-state.ts'
 import {
@@ -35,22 +35,22 @@ function randomInput(
   token: number,
   { state, transactionVersion }: { state: TxnState; transactionVersion: number },
 ): { input: TxnInput; token?: number } {
-  const transactionalId = `t${below(random, 3)}`
+  const transactionalId = `t${randomBelow(random, 3)}`
   const known = state.hard.transactions.get(transactionalId)
   const producerId = known?.producerId ?? 1
-  const producerEpoch = (known?.producerEpoch ?? 0) - (below(random, 6) === 0 ? 1 : 0)
+  const producerEpoch = (known?.producerEpoch ?? 0) - (randomBelow(random, 6) === 0 ? 1 : 0)
   const producer = { transactionalId, producerId, producerEpoch, clientVersion: transactionVersion }
-  const partitions = [{ topic: 't', partitions: [below(random, 3)] }]
-  const isCommit = below(random, 2) === 0
-  const freshProducerId = below(random, 1000)
+  const partitions = [{ topic: 't', partitions: [randomBelow(random, 3)] }]
+  const isCommit = randomBelow(random, 2) === 0
+  const freshProducerId = randomBelow(random, 1000)
   const requests = (request: Omit<TxnRequest, 'token'>) => ({
     input: { ...request, token } as TxnInput,
     token,
   })
-  switch (below(random, 6)) {
+  switch (randomBelow(random, 6)) {
     case 0: {
-      const expected = below(random, 2) === 0 ? null : { producerId, producerEpoch }
-      const timeoutMs = 1 + below(random, 300)
+      const expected = randomBelow(random, 2) === 0 ? null : { producerId, producerEpoch }
+      const timeoutMs = 1 + randomBelow(random, 300)
       const request = { transactionalId, timeoutMs, expected, freshProducerId }
       return requests({ kind: 'init', request })
     }

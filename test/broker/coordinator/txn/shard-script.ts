@@ -91,7 +91,7 @@ class Script {
       broken: thrown,
       maxOpenRequests: 10,
     })
-    this.#host.lead()
+    this.#host.becomeLeader()
   }
 
   play(command: string): string[] {
@@ -99,7 +99,7 @@ class Script {
     const [verb = '', who = '', ...rest] = command.split(' ')
     const given = new Map(rest.map((one) => one.split('=') as [string, string]))
     if (verb === 'advance') this.#clock.advance(Number(who))
-    else if (verb === 'restart') this.#host.lead()
+    else if (verb === 'restart') this.#host.becomeLeader()
     else if (verb === 'marked') {
       for (const ended of this.#sent.splice(0)) this.#host.submit({ kind: 'marked', ended })
     } else if (verb === 'set') this.#setEpoch(who, Number(given.get('epoch')))
@@ -117,7 +117,7 @@ class Script {
       ...this.#producers.get(transactionalId)!,
       producerEpoch,
     })
-    this.#host.lead()
+    this.#host.becomeLeader()
   }
 
   #send(verb: string, transactionalId: string, given: Arguments): void {

@@ -1,5 +1,5 @@
 // The random choices of one step.
-import { below, type Random, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 
 export class Dice {
   readonly #random: Random
@@ -10,7 +10,7 @@ export class Dice {
 
   /** Returns an integer from `min` to `max`, both inclusive. */
   int(min: number, max: number): number {
-    return min + below(this.#random, max - min + 1)
+    return min + randomBelow(this.#random, max - min + 1)
   }
 
   chance(probability: number): boolean {
@@ -18,7 +18,7 @@ export class Dice {
   }
 
   oneOf<Item>(items: readonly Item[]): Item {
-    return items[below(this.#random, items.length)]!
+    return items[randomBelow(this.#random, items.length)]!
   }
 
   someOf<Item>(items: readonly Item[], probability: number): Item[] {

@@ -5,7 +5,7 @@
 import { cpSync, mkdirSync, readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { KAFKA_VERSION } from '../../../../base/kafka-version.ts'
-import { below, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, seededRandom } from '../../../../base/random.ts'
 import { VirtualClock } from '../../../../base/virtual-clock.ts'
 import { Codecs } from '../../../../protocol/records/compression/codecs.ts'
 import { cleanablePart } from '../../../../storage/cleaner/cleanable.ts'
@@ -61,7 +61,7 @@ async function compare(
   { sum, different, unsound }: Found,
 ): Promise<void> {
   const random = seededRandom(seed)
-  const deleteRetentionMs = RETENTIONS[below(random, RETENTIONS.length)]!
+  const deleteRetentionMs = RETENTIONS[randomBelow(random, RETENTIONS.length)]!
   const root = trial.directory()
   const name = 'keyed-0'
   const ours = path.join(root, 'ours', name)
@@ -70,7 +70,7 @@ async function compare(
   for (let round = 1; round <= ROUNDS; round++) {
     mkdirSync(path.dirname(ours), { recursive: true })
     const at = goesOnMs === undefined ? {} : { goesOnMs }
-    const operations = 40 + below(random, 80)
+    const operations = 40 + randomBelow(random, 80)
     const life = { directory: ours, seed: seed * 10 + round, operations, isKeyed: true, ...at }
     const { endMs: now } = live(life)
     const theirs = path.join(root, `theirs-${round}`, name)
@@ -95,7 +95,7 @@ async function compare(
     sum.horizons += found.filter((line) => /"deleteHorizonMs":\d/.test(line)).length
     firstDirtyOffset = end
     // The next round starts either before or after this round's delete horizons expire.
-    goesOnMs = now + below(random, 2 * deleteRetentionMs + 1000)
+    goesOnMs = now + randomBelow(random, 2 * deleteRetentionMs + 1000)
   }
 }
 

@@ -1,7 +1,7 @@
 // Writes partition directories to the real disk by running a random sequence of operations (a
 // "life") on the log engine: appends of every kind and codec, transactions, segment rolls,
 // truncations, record deletions, kills and clean restarts.
-import { below, type Random, seededRandom } from '../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 import { VirtualClock } from '../../../../base/virtual-clock.ts'
 import { buildBatch, type NewRecord } from '../../../../protocol/records/builder.ts'
 import { Codecs } from '../../../../protocol/records/compression/codecs.ts'
@@ -212,6 +212,6 @@ class Player {
   }
 
   #below(bound: number): number {
-    return below(this.#random, bound)
+    return randomBelow(this.#random, bound)
   }
 }

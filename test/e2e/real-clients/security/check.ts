@@ -178,9 +178,9 @@ function certificates(directory: string): Files {
   return {
     broker: write('broker.pem', fresh.broker),
     expired: write('expired.pem', old.broker),
-    ca: write('ca.pem', fresh.authority),
-    otherCa: write('other-ca.pem', other.authority),
-    oldCa: write('old-ca.pem', old.authority),
+    ca: write('ca.pem', fresh.caCertificate),
+    otherCa: write('other-ca.pem', other.caCertificate),
+    oldCa: write('old-ca.pem', old.caCertificate),
   }
 }
 

@@ -1,6 +1,6 @@
 // Generates a random schema, a copy with one change at a random depth, and the name of the change.
 // Half of the pairs are swapped, so "field added" also yields "field added, undone".
-import { below, type Random } from '../../../../base/random.ts'
+import { randomBelow, type Random } from '../../../../base/random.ts'
 import type { SchemaType } from '../../../../src/addons/registry/formats/format.ts'
 
 export interface Pair {
@@ -34,10 +34,10 @@ export function randomPair(type: SchemaType, random: Random): Pair {
 function diceOf(random: Random) {
   let names = 0
   return {
-    one: (of: number) => below(random, of) === 0,
-    pick: <Item>(items: readonly Item[]) => items[below(random, items.length)]!,
+    one: (of: number) => randomBelow(random, of) === 0,
+    pick: <Item>(items: readonly Item[]) => items[randomBelow(random, items.length)]!,
     some: <Item>(make: (index: number) => Item) =>
-      Array.from({ length: 1 + below(random, 3) }, (_, i) => make(i)),
+      Array.from({ length: 1 + randomBelow(random, 3) }, (_, i) => make(i)),
     name: (prefix: string) => `${prefix}${names++}`,
   }
 }

@@ -60,7 +60,10 @@ describe('decompress', () => {
     (frame) => {
       const scratch = new Scratch()
       scratch.begin(CAP)
-      const result = new ZstdDecoder().portable(Buffer.from(frame.bytes, 'base64'), scratch)
+      const result = new ZstdDecoder().decompressPortable(
+        Buffer.from(frame.bytes, 'base64'),
+        scratch,
+      )
       expect(typeof result === 'string' ? result : sha256(result)).toBe(frame.sha256)
     },
   )

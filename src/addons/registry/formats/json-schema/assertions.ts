@@ -7,7 +7,7 @@ import { quoted, shortened } from '../errors.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
 import type { JsonSchema } from './document.ts'
 import type { Check, ValidationRun } from './validation-run.ts'
-import { compareNumbers, identityOf, isMultiple, isWhole } from './values.ts'
+import { compareNumbers, identityOf, isMultiple, isInteger } from './values.ts'
 
 /** Returns the checks for enums, strings and numbers, in the order in which they apply. */
 export function valueChecks(schema: JsonObject, document: JsonSchema): (Check | undefined)[] {
@@ -91,7 +91,7 @@ export function hasType(datum: Datum, bits: number): boolean {
     return (bits & (Array.isArray(datum) ? TYPE_BITS.array : TYPE_BITS.object)) !== 0
   if ((bits & TYPE_BITS.number) !== 0) return true
   if ((bits & TYPE_BITS.integer) === 0) return false
-  return typeof datum === 'number' ? Number.isInteger(datum) : isWhole(datum)
+  return typeof datum === 'number' ? Number.isInteger(datum) : isInteger(datum)
 }
 
 function enumCheck(allowed: Json | undefined): Check | undefined {

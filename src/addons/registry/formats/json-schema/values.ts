@@ -19,7 +19,7 @@ export function isMultiple(number: JsonNumber, of: JsonNumber): boolean {
   return divisor !== 0n && value % divisor === 0n
 }
 
-export function isWhole(number: JsonNumber): boolean {
+export function isInteger(number: JsonNumber): boolean {
   return number.isWrittenAsInteger || exact(number)[1] >= 0
 }
 

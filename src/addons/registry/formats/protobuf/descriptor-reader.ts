@@ -126,7 +126,7 @@ class Reader {
     const oneof =
       json.has('oneof_index') && !isOptional ? oneofs[numberOf(json, 'oneof_index')] : undefined
     const label = textOf(json, 'label')?.replace('LABEL_', '').toLowerCase() ?? 'optional'
-    const isSaid = label !== 'optional' || isOptional || this.#syntax === 'proto2'
+    const isLabelExplicit = label !== 'optional' || isOptional || this.#syntax === 'proto2'
     const group =
       kind === 'group' && this.#syntax === 'proto2' ? take(type.split('.').at(-1)!) : undefined
     const options = optionsOf(json)
@@ -142,7 +142,7 @@ class Reader {
       options.push({ name: ['json_name'], value: { kind: 'string', text: jsonName } })
     }
     return {
-      label: isSaid && oneof === undefined ? label : undefined,
+      label: isLabelExplicit && oneof === undefined ? label : undefined,
       type: group?.name ?? type,
       mapKey: undefined,
       name,

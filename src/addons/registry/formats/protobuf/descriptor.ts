@@ -89,7 +89,7 @@ class Writer {
   readonly #schema: ProtoSchema
   readonly #encoder: ProtobufEncoder
   /** Shared by all options, so that MAX_RECORD_VALUES limits their total. */
-  readonly #cursor = new RecordCursor('options')
+  readonly #optionsCursor = new RecordCursor('options')
   #parts = 0
 
   constructor(schema: ProtoSchema, encoder: ProtobufEncoder) {
@@ -226,8 +226,8 @@ class Writer {
       const value = this.#value(merged(same.map(nestedValue), field), field)
       const alone = new Map([[field.name, value]])
       // An option with an invalid value is omitted, like an unknown option.
-      const misfit = this.#cursor.attempt(() =>
-        this.#encoder.encode(type, alone, undefined, this.#cursor),
+      const misfit = this.#optionsCursor.attempt(() =>
+        this.#encoder.encode(type, alone, undefined, this.#optionsCursor),
       )
       if (misfit === undefined) json.set(field.name, value)
     }

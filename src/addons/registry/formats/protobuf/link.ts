@@ -227,7 +227,7 @@ export class ProtoSchema {
         : (featureText(field.options, key) ?? this.#featureOf(file, key))
     const isMessage = typeof type !== 'string' && type.kind === 'message'
     const isRepeated = label === 'repeated' || mapKey !== undefined
-    const isPackedUnlessSaid =
+    const isPackedByDefault =
       file.edition === undefined
         ? file.syntax === 'proto3'
         : feature('repeated_field_encoding') !== 'EXPANDED'
@@ -235,7 +235,7 @@ export class ProtoSchema {
     // The entries of a map and their values are always length-prefixed.
     const isDelimited =
       isMessage && !type.isMapEntry && !isInMapEntry && feature('message_encoding') === 'DELIMITED'
-    const isPacked = (optionText(field.options, 'packed') ?? String(isPackedUnlessSaid)) === 'true'
+    const isPacked = (optionText(field.options, 'packed') ?? String(isPackedByDefault)) === 'true'
     const jsonName = optionText(field.options, 'json_name')
     const linked: LinkedField = {
       declaration: field,

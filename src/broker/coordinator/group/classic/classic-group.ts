@@ -73,7 +73,7 @@ export interface ClassicGroup {
 
 export const EMPTY_ASSIGNMENT = Buffer.alloc(0)
 
-const PREVIOUS: { readonly [State in GroupState]: readonly GroupState[] } = {
+const VALID_PREVIOUS_STATES: { readonly [State in GroupState]: readonly GroupState[] } = {
   Empty: ['PreparingRebalance'],
   PreparingRebalance: ['Stable', 'CompletingRebalance', 'Empty'],
   CompletingRebalance: ['PreparingRebalance'],
@@ -158,7 +158,7 @@ export function toMetadata(group: ClassicGroup): GroupMetadata {
 
 export function transition(group: ClassicGroup, to: GroupState, now: number): void {
   assert(
-    PREVIOUS[to].includes(group.state),
+    VALID_PREVIOUS_STATES[to].includes(group.state),
     `group ${group.groupId} cannot change from state ${group.state} to ${to}`,
   )
   group.previousState = group.state
@@ -278,7 +278,9 @@ export function selectProtocol(group: ClassicGroup): string {
     assert(choice !== undefined, `member ${member.memberId} supports none of the protocols`)
     votes.set(choice.name, (votes.get(choice.name) ?? 0) + 1)
   }
-  const candidates = [...votes].sort((left, right) => hashOrder(left[0]) - hashOrder(right[0]))
+  const candidates = [...votes].sort(
+    (left, right) => javaHashBucket(left[0]) - javaHashBucket(right[0]),
+  )
   return candidates.reduce((best, next) => (next[1] > best[1] ? next : best))[0]
 }
 
@@ -326,7 +328,7 @@ function protocolCounts(group: ClassicGroup): Map<string, number> {
  * Returns the bucket of the name in a Java hash table with 16 buckets. As in Apache Kafka, a tied
  * vote goes to the protocol that such a table lists first.
  */
-function hashOrder(name: string): number {
+function javaHashBucket(name: string): number {
   const hash = javaHashCode(name)
   return (hash ^ (hash >>> 16)) & 15
 }

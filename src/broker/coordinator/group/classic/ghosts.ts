@@ -20,8 +20,8 @@ import type { Caller } from '../messages.ts'
 import {
   type MemberPresence,
   type GroupContext,
-  arm,
-  cancel,
+  setTimer,
+  cancelTimer,
   findGroup,
   parseTimerKey,
   timerKey,
@@ -43,7 +43,7 @@ export function trackMemberConnection(
 ): void {
   if (!context.environment.image.settings.ghostEviction || !isEvictable(context, groupId, memberId))
     return
-  watch(context, caller, groupId, memberId)
+  trackConnection(context, caller, groupId, memberId)
 }
 
 /**
@@ -57,10 +57,10 @@ export function trackNewMemberConnection(
   { memberId, instanceId }: Pick<ConsumerMember, 'memberId' | 'instanceId'>,
 ): void {
   if (!context.environment.image.settings.ghostEviction || instanceId !== null) return
-  watch(context, caller, groupId, memberId)
+  trackConnection(context, caller, groupId, memberId)
 }
 
-function watch(
+function trackConnection(
   context: GroupContext,
   { connection }: Caller,
   groupId: string,
@@ -74,7 +74,7 @@ function watch(
     present = { groupId, memberId, connections: new Set() }
     members.set(key, present)
   }
-  if (present.connections.size === 0) cancel(context, key)
+  if (present.connections.size === 0) cancelTimer(context, key)
   present.connections.add(connection)
   const keys = byConnection.get(connection)
   if (keys === undefined) byConnection.set(connection, new Set([key]))
@@ -114,7 +114,7 @@ export function connectionClosed(context: GroupContext, connection: number): voi
     if (present === undefined) continue
     present.connections.delete(connection)
     if (present.connections.size > 0) continue
-    if (isGhost(context, present)) arm(context, key, GHOST_GRACE_MS)
+    if (isGhost(context, present)) setTimer(context, key, GHOST_GRACE_MS)
     else members.delete(key)
   }
 }
@@ -140,10 +140,10 @@ export function trackRestoredMembers(context: GroupContext): void {
 }
 
 /** Starts the eviction timers of a group's restored members, because a new member is joining. */
-export function suspectRestoredMembers(context: GroupContext, groupId: string): void {
+export function startEvictionTimers(context: GroupContext, groupId: string): void {
   for (const [memberId, deadline] of context.state.soft.presence.restored.get(groupId) ?? []) {
     const delayMs = Math.max(0, deadline - context.environment.monotonic)
-    arm(context, timerKey('ghost', groupId, memberId), delayMs)
+    setTimer(context, timerKey('ghost', groupId, memberId), delayMs)
   }
 }
 
@@ -177,7 +177,7 @@ function evict(context: GroupContext, key: string, present: MemberPresence): voi
   const { groupId, memberId } = parseTimerKey(key)
   reportLostMember(context, groupId, memberId)
   context.state.soft.presence.members.delete(key)
-  cancel(context, key)
+  cancelTimer(context, key)
   const modern = consumerGroupOf(context.state, groupId)
   if (modern !== undefined) return fenceMember(context, modern, memberId)
   const group = findGroup(context, groupId)

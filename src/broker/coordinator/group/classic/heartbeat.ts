@@ -1,7 +1,7 @@
 // Handles Heartbeat for a classic group (API 12, versions 0-4), and session expiry.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, HeartbeatRequest } from '../messages.ts'
-import { type GroupContext, arm, findGroup, timerKey } from '../shard-state.ts'
+import { type GroupContext, setTimer, findGroup, timerKey } from '../shard-state.ts'
 import { type ClassicGroup, memberOf } from './classic-group.ts'
 import { trackMemberConnection } from './ghosts.ts'
 import { dropMember, dropPendingMember } from './rebalance.ts'
@@ -39,7 +39,7 @@ export function sessionTimerFired(
   if (verdict === 'early') return
   if (verdict === 'suspended') {
     const key = timerKey('session', group.groupId, memberId)
-    session.sessionDeadline = arm(context, key, session.sessionTimeoutMs)
+    session.sessionDeadline = setTimer(context, key, session.sessionTimeoutMs)
     context.state.soft.extendedTimers.add(key)
     return
   }

@@ -11,10 +11,10 @@ import {
   type GroupContext,
   respond,
   append,
-  arm,
+  setTimer,
   findGroup,
   findOrCreateGroup,
-  fits,
+  fitsInBatch,
   timerKey,
 } from '../shard-state.ts'
 import {
@@ -115,7 +115,7 @@ function joinAsNewMember(context: GroupContext, group: ClassicGroup, join: Join)
     clientId: caller.clientId,
     clientHost: caller.clientHost,
     sessionTimeoutMs,
-    sessionDeadline: arm(context, key, sessionTimeoutMs),
+    sessionDeadline: setTimer(context, key, sessionTimeoutMs),
   })
   trackMemberConnection(context, caller, group, memberId)
   rejectJoin(context, join, errors.MEMBER_ID_REQUIRED, memberId)
@@ -232,7 +232,7 @@ function replaceStaticMember(
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
   // The record is too large to write. After a rebalance, the leader may produce a smaller
   // assignment.
-  if (!fits(context, [record])) return rebalanceOrCompleteJoin(context, group)
+  if (!fitsInBatch(context, [record])) return rebalanceOrCompleteJoin(context, group)
   append(context, record)
   const response = joinResponse(group, memberId)
   const special =

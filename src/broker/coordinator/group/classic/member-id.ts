@@ -7,6 +7,6 @@ export function randomUUID(random: DecisionContext<unknown>['random']): string {
   bytes[6] = (bytes[6]! & 0x0f) | 0x40
   bytes[8] = (bytes[8]! & 0x3f) | 0x80
   const hex = bytes.toString('hex')
-  const cut = (from: number, to: number): string => hex.slice(from, to)
-  return [cut(0, 8), cut(8, 12), cut(12, 16), cut(16, 20), cut(20, 32)].join('-')
+  const slice = (from: number, to: number): string => hex.slice(from, to)
+  return [slice(0, 8), slice(8, 12), slice(12, 16), slice(16, 20), slice(20, 32)].join('-')
 }

@@ -3,7 +3,14 @@
 // Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { JoinGroupResponse } from '../messages.ts'
-import { type GroupContext, respond, append, arm, cancel, timerKey } from '../shard-state.ts'
+import {
+  type GroupContext,
+  respond,
+  append,
+  setTimer,
+  cancelTimer,
+  timerKey,
+} from '../shard-state.ts'
 import {
   type ClassicGroup,
   EMPTY_ASSIGNMENT,
@@ -39,7 +46,7 @@ export function completeJoinIfReady(context: GroupContext, group: ClassicGroup):
 export function prepareRebalance(context: GroupContext, group: ClassicGroup): void {
   if (group.state === 'CompletingRebalance') failSyncs(context, group, errors.REBALANCE_IN_PROGRESS)
   group.pendingSyncs.clear()
-  cancel(context, timerKey('sync', group.groupId))
+  cancelTimer(context, timerKey('sync', group.groupId))
   const isInitial = group.state === 'Empty'
   transition(group, 'PreparingRebalance', context.environment.now)
   if (isInitial) return waitForFirstMembers(context, group)
@@ -47,7 +54,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup): vo
   // The timeout is 0 if the group has no members, even if it has pending members, so there is
   // nothing to wait for.
   if (timeoutMs === 0 || hasAllMembersJoined(group)) completeJoin(context, group)
-  else armJoinTimer(context, group, timeoutMs)
+  else startJoinTimer(context, group, timeoutMs)
 }
 
 /**
@@ -55,7 +62,7 @@ export function prepareRebalance(context: GroupContext, group: ClassicGroup): vo
  * dynamic members without one are removed.
  */
 function completeJoin(context: GroupContext, group: ClassicGroup): void {
-  cancel(context, timerKey('join', group.groupId))
+  cancelTimer(context, timerKey('join', group.groupId))
   group.initialDelay = null
   for (const member of group.members.values()) {
     if (member.join !== null || member.groupInstanceId !== null) continue
@@ -65,7 +72,7 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
   if (!electJoinedLeader(group) && group.members.size > 0) {
     // Only static members are left and none of them has rejoined, so wait for another rebalance
     // timeout.
-    armJoinTimer(context, group, rebalanceTimeoutOf(group))
+    startJoinTimer(context, group, rebalanceTimeoutOf(group))
     return
   }
   startNextGeneration(group, context.environment.now)
@@ -80,7 +87,7 @@ function completeJoin(context: GroupContext, group: ClassicGroup): void {
     group.pendingSyncs.add(member.memberId)
   }
   const syncKey = timerKey('sync', group.groupId)
-  group.syncDeadline = arm(context, syncKey, rebalanceTimeoutOf(group))
+  group.syncDeadline = setTimer(context, syncKey, rebalanceTimeoutOf(group))
 }
 
 /**
@@ -185,7 +192,7 @@ export function joinTimerFired(context: GroupContext, group: ClassicGroup): void
   const verdict = classifyTimer(context, group.joinDeadline)
   if (verdict === 'early') return
   if (group.initialDelay !== null) return initialDelayPassed(context, group)
-  if (verdict === 'suspended') return armJoinTimer(context, group, rebalanceTimeoutOf(group))
+  if (verdict === 'suspended') return startJoinTimer(context, group, rebalanceTimeoutOf(group))
   completeJoin(context, group)
 }
 
@@ -195,7 +202,11 @@ export function syncTimerFired(context: GroupContext, group: ClassicGroup): void
   const verdict = classifyTimer(context, group.syncDeadline)
   if (verdict === 'early' || group.pendingSyncs.size === 0) return
   if (verdict === 'suspended') {
-    group.syncDeadline = arm(context, timerKey('sync', group.groupId), rebalanceTimeoutOf(group))
+    group.syncDeadline = setTimer(
+      context,
+      timerKey('sync', group.groupId),
+      rebalanceTimeoutOf(group),
+    )
     return
   }
   for (const memberId of group.pendingSyncs) {
@@ -211,7 +222,7 @@ function waitForFirstMembers(context: GroupContext, group: ClassicGroup): void {
   if (delayMs === 0) return completeJoin(context, group)
   const remainingMs = Math.max(rebalanceTimeoutOf(group) - delayMs, 0)
   group.initialDelay = { delayMs, remainingMs }
-  armJoinTimer(context, group, delayMs)
+  startJoinTimer(context, group, delayMs)
 }
 
 /**
@@ -227,11 +238,11 @@ function initialDelayPassed(context: GroupContext, group: ClassicGroup): void {
     remainingMs,
   )
   group.initialDelay = { delayMs: nextMs, remainingMs: Math.max(remainingMs - delayMs, 0) }
-  armJoinTimer(context, group, nextMs)
+  startJoinTimer(context, group, nextMs)
 }
 
-function armJoinTimer(context: GroupContext, group: ClassicGroup, delayMs: number): void {
-  group.joinDeadline = arm(context, timerKey('join', group.groupId), delayMs)
+function startJoinTimer(context: GroupContext, group: ClassicGroup, delayMs: number): void {
+  group.joinDeadline = setTimer(context, timerKey('join', group.groupId), delayMs)
 }
 
 /**

@@ -2,7 +2,7 @@
 // the member shows that it is alive. A timer that fires far too late means that this process was
 // suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
-import { type GroupContext, arm, cancel, timerKey } from '../shard-state.ts'
+import { type GroupContext, setTimer, cancelTimer, timerKey } from '../shard-state.ts'
 import type { ClassicGroup, Member } from './classic-group.ts'
 
 export function renewSession(
@@ -12,11 +12,11 @@ export function renewSession(
   timeoutMs = member.sessionTimeoutMs,
 ): void {
   const key = timerKey('session', group.groupId, member.memberId)
-  member.sessionDeadline = arm(context, key, timeoutMs)
+  member.sessionDeadline = setTimer(context, key, timeoutMs)
 }
 
 export function endSession(context: GroupContext, group: ClassicGroup, memberId: string): void {
-  cancel(context, timerKey('session', group.groupId, memberId))
+  cancelTimer(context, timerKey('session', group.groupId, memberId))
 }
 
 /**

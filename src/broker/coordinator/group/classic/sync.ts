@@ -9,9 +9,9 @@ import {
   type GroupContext,
   respond,
   append,
-  cancel,
+  cancelTimer,
   findGroup,
-  fits,
+  fitsInBatch,
   timerKey,
 } from '../shard-state.ts'
 import {
@@ -78,18 +78,18 @@ function validateSync(group: ClassicGroup, request: SyncGroupRequest): number {
   if (errorCode !== errors.NONE) return errorCode
   if (request.generationId !== group.generationId) return errors.ILLEGAL_GENERATION
   const isConsistent =
-    agrees(request.protocolType, group.protocolType) &&
-    agrees(request.protocolName, group.protocolName)
+    isCompatible(request.protocolType, group.protocolType) &&
+    isCompatible(request.protocolName, group.protocolName)
   return isConsistent ? errors.NONE : errors.INCONSISTENT_GROUP_PROTOCOL
 }
 
-function agrees(requested: string | null, present: string | null): boolean {
+function isCompatible(requested: string | null, present: string | null): boolean {
   return requested === null || present === null || requested === present
 }
 
 function syncReceived(context: GroupContext, group: ClassicGroup, memberId: string): void {
   group.pendingSyncs.delete(memberId)
-  if (group.pendingSyncs.size === 0) cancel(context, timerKey('sync', group.groupId))
+  if (group.pendingSyncs.size === 0) cancelTimer(context, timerKey('sync', group.groupId))
 }
 
 /**
@@ -111,7 +111,7 @@ function completeGeneration(
   // As in Apache Kafka, the record holds the time when the group entered CompletingRebalance, not
   // Stable.
   const record: GroupRecord = { kind: 'group', group: group.groupId, value: toMetadata(group) }
-  if (!fits(context, [record])) {
+  if (!fitsInBatch(context, [record])) {
     failSyncs(context, group, errors.UNKNOWN_SERVER_ERROR)
     return prepareRebalance(context, group)
   }

@@ -19,7 +19,7 @@ import type {
   SyncGroupRequest,
   SyncGroupResponse,
 } from '../messages.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isRunning, startTimer, stopTimer } from '../modern/member-timers.ts'
 import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
@@ -50,7 +50,7 @@ export function joinConsumerGroup(
   request: JoinGroupRequest,
 ): JoinGroupResponse {
   trackMemberConnection(context, caller, request, request.memberId)
-  const response = attempt(context, () => join(context, caller, request))
+  const response = runOrRollBack(context, () => join(context, caller, request))
   // A MEMBER_ID_REQUIRED response has an error code too, but it is already complete and carries the
   // member id.
   return 'generationId' in response ? response : joinFailure(response.errorCode, '')
@@ -260,7 +260,7 @@ export function heartbeatToConsumerGroup(
   const hasToJoin =
     member.epoch < group.assignmentEpoch ||
     member.state === UNREVOKED_PARTITIONS ||
-    (member.state === UNRELEASED_PARTITIONS && !isWaiting(group, member))
+    (member.state === UNRELEASED_PARTITIONS && !awaitsPartitions(group, member))
   if (!hasToJoin) return errors.NONE
   awaitJoin(context, groupId, member)
   return errors.REBALANCE_IN_PROGRESS
@@ -272,7 +272,7 @@ export function heartbeatToConsumerGroup(
  * Apache Kafka leaves new partitions, and the partitions of departed members, unassigned.
  */
 function withNewTarget(context: GroupContext, group: ConsumerGroup): ConsumerGroup {
-  const done = attempt(context, () => {
+  const done = runOrRollBack(context, () => {
     const draft = draftOf(context, group)
     maybeBumpEpoch(draft, false)
     maybeUpdateTarget(draft)
@@ -282,7 +282,7 @@ function withNewTarget(context: GroupContext, group: ConsumerGroup): ConsumerGro
 }
 
 /** Returns whether another member still owns a partition in this member's target assignment. */
-function isWaiting(group: ConsumerGroup, member: ConsumerMember): boolean {
+function awaitsPartitions(group: ConsumerGroup, member: ConsumerMember): boolean {
   for (const [topicId, partitions] of targetOf(group, member.memberId)) {
     const owners = group.owners.get(topicId)
     for (const partition of partitions.keys()) {
@@ -312,7 +312,7 @@ export function leaveConsumerGroup(
     const errorCode = isGroupError(member) ? member.errorCode : errors.NONE
     return { memberId, groupInstanceId, errorCode }
   })
-  const done = attempt(context, () => {
+  const done = runOrRollBack(context, () => {
     const draft = draftOf(context, group)
     if (leaving.size > 0) removeMembers(draft, [...leaving])
     return draft

@@ -75,7 +75,7 @@ function changeGroup(group: ConsumerGroup, record: ProtocolRecord): void {
     }
     case 'ConsumerGroupMemberMetadata':
       group.soft.subscriptionSummary = null
-      return changeMetadata(group, record.key.memberId, ownMetadata(record))
+      return changeMetadata(group, record.key.memberId, copyMetadataIfRead(record))
     case 'ConsumerGroupCurrentMemberAssignment':
       return changeAssignment(group, record.key.memberId, record.value)
     case 'ConsumerGroupRegularExpression': {
@@ -99,7 +99,7 @@ function changeMetadata(
     }
   }
   if (metadata === null) {
-    if (before !== undefined) release(group, before)
+    if (before !== undefined) releasePartitions(group, before)
     group.members.delete(memberId)
     return
   }
@@ -113,7 +113,7 @@ function changeAssignment(
   value: ValueOf<'ConsumerGroupCurrentMemberAssignment'> | null,
 ): void {
   const before = group.members.get(memberId)
-  if (before !== undefined) release(group, before)
+  if (before !== undefined) releasePartitions(group, before)
   if (value === null) {
     if (before === undefined) return
     const nothing = { epoch: -1, previousEpoch: -1, assigned: new Map(), revoking: new Map() }
@@ -139,7 +139,10 @@ function changeAssignment(
 }
 
 /** Removes the member as the owner of its partitions, so that other members can receive them. */
-function release(group: ConsumerGroup, { memberId, assigned, revoking }: ConsumerMember): void {
+function releasePartitions(
+  group: ConsumerGroup,
+  { memberId, assigned, revoking }: ConsumerMember,
+): void {
   for (const owned of [assigned, revoking]) {
     for (const [topicId, partitions] of owned) {
       const owners = group.owners.get(topicId)
@@ -152,14 +155,14 @@ function release(group: ConsumerGroup, { memberId, assigned, revoking }: Consume
   }
 }
 
-type Listed = ValueOf<'ConsumerGroupCurrentMemberAssignment'>['assignedPartitions']
+type AssignedPartitionList = ValueOf<'ConsumerGroupCurrentMemberAssignment'>['assignedPartitions']
 
 /**
  * Reads the partitions and their assignment epochs from a record. Records from before Apache Kafka
  * 4.3 have no epoch per partition. They use the member epoch instead, or 0 for a static member that
  * has left temporarily.
  */
-function ownedIn(topics: Listed, memberEpoch: number): OwnedPartitions {
+function ownedIn(topics: AssignedPartitionList, memberEpoch: number): OwnedPartitions {
   const owned = new Map<Uuid, Map<number, number>>()
   for (const { topicId, partitions, assignmentEpochs: epochs } of topics) {
     const isComplete = epochs !== null && epochs.length === partitions.length
@@ -169,7 +172,7 @@ function ownedIn(topics: Listed, memberEpoch: number): OwnedPartitions {
   return owned
 }
 
-function toTopicPartitionList(owned: OwnedPartitions): Listed {
+function toTopicPartitionList(owned: OwnedPartitions): AssignedPartitionList {
   return topicPartitionsOf(owned).map(({ topicId, partitions }) => {
     const epochs = owned.get(topicId)!
     return { topicId, partitions, assignmentEpochs: partitions.map((one) => epochs.get(one)!) }
@@ -180,7 +183,7 @@ function toTopicPartitionList(owned: OwnedPartitions): Listed {
  * Returns the record's value. If the record was read from the log, its byte fields are copied,
  * because they point into a buffer that holds many batches.
  */
-function ownMetadata(
+function copyMetadataIfRead(
   record: Extract<ProtocolRecord, { name: 'ConsumerGroupMemberMetadata' }>,
 ): MemberMetadata | null {
   const { value, bytes } = record

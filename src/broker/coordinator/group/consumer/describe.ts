@@ -21,11 +21,11 @@ export function describeConsumerGroups(
 ): DescribedConsumerGroup[] {
   return groupIds.map((groupId) => {
     const group = consumerGroupOf(context.state, groupId)
-    return group === undefined ? missing(context, groupId) : describe(context, group)
+    return group === undefined ? groupNotFound(context, groupId) : describe(context, group)
   })
 }
 
-function missing(context: GroupContext, groupId: string): DescribedConsumerGroup {
+function groupNotFound(context: GroupContext, groupId: string): DescribedConsumerGroup {
   return {
     ...blankDescription(groupId),
     errorCode: errors.GROUP_ID_NOT_FOUND,
@@ -52,7 +52,7 @@ function describe(context: GroupContext, group: ConsumerGroup): DescribedConsume
       clientHost: member.clientHost,
       subscribedTopicNames: member.subscribedTopicNames,
       subscribedTopicRegex: member.subscribedTopicRegex,
-      assignment: namedAssignment(cluster, heldBy(member)),
+      assignment: namedAssignment(cluster, partitionsHeldBy(member)),
       targetAssignment: namedAssignment(cluster, targetOf(group, member.memberId)),
       memberType: usesClassicProtocol(member) ? CLASSIC_MEMBER : CONSUMER_MEMBER,
     })),
@@ -63,7 +63,7 @@ const CLASSIC_MEMBER = 0
 const CONSUMER_MEMBER = 1
 
 /** Returns the member's assigned partitions, plus those that it has not yet revoked. */
-function heldBy({ assigned, revoking }: ConsumerMember): Assignment {
+function partitionsHeldBy({ assigned, revoking }: ConsumerMember): Assignment {
   if (revoking.size === 0) return assigned
   const held = new Map(assigned)
   for (const [topicId, partitions] of revoking) {

@@ -9,7 +9,7 @@ import { addMember, createGroup, restoreGroup, selectProtocol } from '../classic
 import { prepareRebalance } from '../classic/rebalance.ts'
 import { renewSession } from '../classic/session.ts'
 import type { Assignment } from '../modern/assignment.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isGroupError } from '../modern/group-error.ts'
 import type { GroupMetadata, PersistedMember } from '../records.ts'
@@ -39,9 +39,9 @@ export function downgradeGroup(draft: Draft, staying: readonly ConsumerMember[])
     protocol,
     leader: null,
     currentStateTimestamp: now,
-    members: staying.map((member) => persisted(draft, member, protocol)),
+    members: staying.map((member) => toPersistedMember(draft, member, protocol)),
   }
-  const written = attempt(context, () => {
+  const written = runOrRollBack(context, () => {
     writeDeletion(draftOf(context, group))
     append(context, { kind: 'group', group: groupId, value })
     return value
@@ -77,9 +77,9 @@ function isDowngradeDue({ context }: Draft, staying: readonly ConsumerMember[]):
   )
 }
 
-type Classic = Parameters<typeof addMember>[1]
+type ClassicMember = Parameters<typeof addMember>[1]
 
-function classicMember(member: ConsumerMember): Classic {
+function classicMember(member: ConsumerMember): ClassicMember {
   const { sessionTimeoutMs, supportedProtocols } = member.classicMemberMetadata!
   return {
     memberId: member.memberId,
@@ -101,7 +101,11 @@ function classicMember(member: ConsumerMember): Classic {
   }
 }
 
-function persisted({ context }: Draft, member: ConsumerMember, protocol: string): PersistedMember {
+function toPersistedMember(
+  { context }: Draft,
+  member: ConsumerMember,
+  protocol: string,
+): PersistedMember {
   const { protocols, sessionTimeoutMs } = classicMember(member)
   const subscription = protocols.find(({ name }) => name === protocol)!.metadata
   const { cluster } = context.environment.image
@@ -113,7 +117,7 @@ function persisted({ context }: Draft, member: ConsumerMember, protocol: string)
     rebalanceTimeoutMs: member.rebalanceTimeoutMs,
     sessionTimeoutMs,
     subscription,
-    assignment: encodeAssignment(cluster, heldBy(member), subscription),
+    assignment: encodeAssignment(cluster, partitionsHeldBy(member), subscription),
   }
 }
 
@@ -121,7 +125,7 @@ function persisted({ context }: Draft, member: ConsumerMember, protocol: string)
  * Returns the partitions that the member holds now, as opposed to its target assignment. If the
  * group is upgraded again before it rebalances, no other member may receive them.
  */
-function heldBy({ assigned, revoking }: ConsumerMember): Assignment {
+function partitionsHeldBy({ assigned, revoking }: ConsumerMember): Assignment {
   const held = new Map(assigned)
   for (const [topicId, partitions] of revoking) {
     held.set(topicId, new Map([...(assigned.get(topicId) ?? []), ...partitions]))

@@ -11,7 +11,7 @@ import {
   topicPartitionsOf,
 } from '../modern/assignment.ts'
 import { trackNewMemberConnection, trackMemberConnection } from '../classic/ghosts.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { validateMemberId, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
 import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
@@ -41,7 +41,7 @@ export function consumerHeartbeat(
 ): ConsumerHeartbeatResponse {
   trackMemberConnection(context, caller, request, request.memberId)
   const isLeaving = request.memberEpoch < 0
-  const response = attempt(context, () =>
+  const response = runOrRollBack(context, () =>
     isLeaving ? leaveGroup(context, request) : heartbeat(context, caller, request),
   )
   // A successful join may have upgraded a classic group, which is now discarded. After a leave, a

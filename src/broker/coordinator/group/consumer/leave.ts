@@ -1,6 +1,6 @@
 // Removes members from a consumer group when they leave or time out.
 import { errors } from '../../../../../protocol/errors.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import {
   isLeavingTemporarily,
   validateMemberId,
@@ -25,7 +25,7 @@ import {
 } from './consumer-records.ts'
 import { downgradeGroup } from './downgrade.ts'
 import { maybeBumpEpoch } from './epoch.ts'
-import { stopTimers, watchRevocation } from './sessions.ts'
+import { stopTimers, updateRebalanceTimer } from './sessions.ts'
 
 export function leaveGroup(
   context: GroupContext,
@@ -58,14 +58,14 @@ function leaveTemporarily(draft: Draft, member: ConsumerMember): void {
   )
   const away = { ...member, epoch: STATIC_LEAVE_EPOCH, assigned, revoking: new Map() }
   writeAssignment(draft, away)
-  watchRevocation(draft.context, draft.groupId, away)
+  updateRebalanceTimer(draft.context, draft.groupId, away)
 }
 
 /** Removes a member that timed out or whose process has exited. */
 export function fenceMember(context: GroupContext, group: ConsumerGroup, memberId: string): void {
   const member = group.members.get(memberId)
   if (member === undefined) return
-  attempt(context, () => {
+  runOrRollBack(context, () => {
     const draft = draftOf(context, group)
     removeMembers(draft, [member])
     return draft

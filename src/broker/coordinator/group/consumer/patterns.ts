@@ -2,10 +2,10 @@
 // refreshed together from time to time, so that a new topic causes only one epoch bump. With many
 // topics, the work is split into slices, each started by a timer.
 import { errors } from '../../../../../protocol/errors.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { type GroupError, groupError } from '../modern/group-error.ts'
-import { type GroupContext, arm, timerKey } from '../shard-state.ts'
+import { type GroupContext, setTimer, timerKey } from '../shard-state.ts'
 import { subscriptionSummaryOf, type MemberMetadata, patternOf } from './consumer-group.ts'
 import { consumerGroupOf, type Draft, write } from './consumer-records.ts'
 import { maybeBumpEpoch } from './epoch.ts'
@@ -84,7 +84,7 @@ export function refreshPatterns(draft: Draft, mayDescribe: (topic: string) => bo
     startedAt: now,
     mayDescribe,
   })
-  arm(context, timerKey('consumer-patterns', groupId), 0)
+  setTimer(context, timerKey('consumer-patterns', groupId), 0)
 }
 
 function isDue({ group, context }: Draft, patterns: ReadonlySet<string>): boolean {
@@ -129,10 +129,11 @@ export function searchTopics(context: GroupContext, groupId: string): void {
     }
   }
   if (search.next < topics.length)
-    return void arm(context, timerKey('consumer-patterns', groupId), 0)
+    return void setTimer(context, timerKey('consumer-patterns', groupId), 0)
   context.state.soft.patternSearches.delete(groupId)
   const group = consumerGroupOf(context.state, groupId)
-  if (group !== undefined) attempt(context, () => writeMatches(draftOf(context, group), search))
+  if (group !== undefined)
+    runOrRollBack(context, () => writeMatches(draftOf(context, group), search))
 }
 
 function writeMatches(draft: Draft, search: PatternSearch): Draft {

@@ -17,7 +17,7 @@ import {
 import { applyConsumerRecord, consumerGroupOf, writeDeletion } from './consumer-records.ts'
 import { fenceMember } from './leave.ts'
 import { searchTopics } from './patterns.ts'
-import { renewSession, watchRevocation } from './sessions.ts'
+import { renewSession, updateRebalanceTimer } from './sessions.ts'
 import { reportLostMember } from '../lost-member.ts'
 
 export const consumerProtocol: ModernProtocol = {
@@ -59,10 +59,10 @@ const SESSIONS: Sessions<ConsumerGroup, ConsumerMember> = {
   timerKind: 'consumer-session',
   restart(context, groupId, member) {
     renewSession(context, groupId, member)
-    watchRevocation(context, groupId, member)
+    updateRebalanceTimer(context, groupId, member)
   },
   isOutdated: ({ kind }, { state }) =>
     kind === 'consumer-rebalance' && state !== UNREVOKED_PARTITIONS,
-  expel: fenceMember,
+  evictMember: fenceMember,
   onExpired: reportLostMember,
 }

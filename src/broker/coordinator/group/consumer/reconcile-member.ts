@@ -6,7 +6,7 @@ import { targetOf, topicIdsOf } from '../modern/target.ts'
 import { type ConsumerMember, topicsOf } from './consumer-group.ts'
 import { type Draft, writeAssignment } from './consumer-records.ts'
 import { reconcile } from './reconcile.ts'
-import { watchRevocation } from './sessions.ts'
+import { updateRebalanceTimer } from './sessions.ts'
 
 export function reconcileMember(
   draft: Draft,
@@ -24,18 +24,18 @@ export function reconcileMember(
       (topicIds ??= topicIdsOf(context.environment.image.cluster, topicsOf(group, before))).has(
         topicId,
       ),
-    isTaken(topicId, partition) {
+    isOwnedByOther(topicId, partition) {
       const owner = group.owners.get(topicId)?.get(partition)
       return owner !== undefined && owner !== memberId
     },
   })
-  if (isGroupError(member) || isSameStep(before, member)) return member
+  if (isGroupError(member) || isSameAssignmentState(before, member)) return member
   writeAssignment(draft, member)
-  watchRevocation(context, groupId, member)
+  updateRebalanceTimer(context, groupId, member)
   return member
 }
 
-function isSameStep(left: ConsumerMember, right: ConsumerMember): boolean {
+function isSameAssignmentState(left: ConsumerMember, right: ConsumerMember): boolean {
   return (
     left === right ||
     (left.epoch === right.epoch &&

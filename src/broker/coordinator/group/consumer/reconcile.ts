@@ -27,7 +27,7 @@ export interface ReconciliationInput {
   /** The partitions that the member reports as owned, or null if the heartbeat omits them. */
   readonly reported: Assignment | null
   /** Returns whether another member owns the partition or has not yet revoked it. */
-  isTaken(topicId: Uuid, partition: number): boolean
+  isOwnedByOther(topicId: Uuid, partition: number): boolean
 }
 
 /**
@@ -44,12 +44,12 @@ export function reconcile(
     case STABLE:
       return member.epoch === targetEpoch
         ? revokeUnsubscribed(member, input)
-        : advance(member, input)
+        : computeNextAssignment(member, input)
     case UNREVOKED_PARTITIONS:
-      if (!mayOwn(input, member.revoking)) return advance(member, input)
+      if (!mayOwn(input, member.revoking)) return computeNextAssignment(member, input)
       return hasNewSubscription ? revokeUnsubscribed(member, input) : member
     case UNRELEASED_PARTITIONS:
-      return advance(member, input)
+      return computeNextAssignment(member, input)
     default:
       return resetUnknownState(member, input)
   }
@@ -62,7 +62,8 @@ function resetUnknownState(
   member: ConsumerMember,
   input: ReconciliationInput,
 ): ConsumerMember | GroupError {
-  if (input.reported?.size === 0) return advance({ ...member, epoch: input.targetEpoch }, input)
+  if (input.reported?.size === 0)
+    return computeNextAssignment({ ...member, epoch: input.targetEpoch }, input)
   return groupError(
     errors.FENCED_MEMBER_EPOCH,
     `Member ${member.memberId} is in a state that this broker version does not recognize. ` +
@@ -70,14 +71,18 @@ function resetUnknownState(
   )
 }
 
-function advance(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
+function computeNextAssignment(member: ConsumerMember, input: ReconciliationInput): ConsumerMember {
   const { target, targetEpoch } = input
   const kept = new Map<Uuid, Map<number, number>>()
   const dropped = new Map<Uuid, Map<number, number>>()
   for (const [topicId, partitions] of member.assigned) {
     const wanted = input.isSubscribedTo(topicId) ? target.get(topicId) : undefined
     for (const [partition, epoch] of partitions) {
-      put(wanted?.has(partition) === true ? kept : dropped, { topicId, partition, epoch })
+      addOwnedPartition(wanted?.has(partition) === true ? kept : dropped, {
+        topicId,
+        partition,
+        epoch,
+      })
     }
   }
   if (dropped.size > 0 && mayOwn(input, dropped)) return startRevocation(member, kept, dropped)
@@ -86,8 +91,8 @@ function advance(member: ConsumerMember, input: ReconciliationInput): ConsumerMe
     if (!input.isSubscribedTo(topicId)) continue
     for (const partition of partitions.keys()) {
       if (kept.get(topicId)?.has(partition) === true) continue
-      if (input.isTaken(topicId, partition)) isWaiting = true
-      else put(kept, { topicId, partition, epoch: targetEpoch })
+      if (input.isOwnedByOther(topicId, partition)) isWaiting = true
+      else addOwnedPartition(kept, { topicId, partition, epoch: targetEpoch })
     }
   }
   return {
@@ -134,7 +139,7 @@ function mayOwn({ reported }: ReconciliationInput, partitions: OwnedPartitions):
   return reported === null || overlaps(reported, partitions)
 }
 
-function put(
+function addOwnedPartition(
   owned: Map<Uuid, Map<number, number>>,
   {
     topicId,

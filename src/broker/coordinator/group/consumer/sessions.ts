@@ -16,7 +16,7 @@ export function renewSession(context: GroupContext, groupId: string, member: Con
  * members may be waiting for them. A classic member revokes by rejoining, which has a separate
  * timer.
  */
-export function watchRevocation(
+export function updateRebalanceTimer(
   context: GroupContext,
   groupId: string,
   member: ConsumerMember,

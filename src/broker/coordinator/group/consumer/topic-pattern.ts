@@ -45,7 +45,7 @@ export function topicPattern(text: string): TopicPattern {
     text.length * maxOf(repeats, 1) > MAX_EXPANDED_LENGTH ||
     classes > MAX_UNICODE_CLASSES
   if (isLarge) throw tooLarge()
-  const { RE2JS, RE2JSException } = library()
+  const { RE2JS, RE2JSException } = loadRe2()
   try {
     const compiled = RE2JS.compile(text)
     const size = compiled.programSize()
@@ -61,10 +61,10 @@ function tooLarge(): InvalidPattern {
   return new InvalidPattern('the pattern is too long or too complex')
 }
 
-type Library = typeof import('re2js')
-let loaded: Library | undefined
+type Re2Module = typeof import('re2js')
+let re2Module: Re2Module | undefined
 
-function library(): Library {
-  loaded ??= createRequire(import.meta.url)('re2js') as Library
-  return loaded
+function loadRe2(): Re2Module {
+  re2Module ??= createRequire(import.meta.url)('re2js') as Re2Module
+  return re2Module
 }

@@ -8,8 +8,8 @@ export function assignUniformly(input: AssignorInput): ReadonlyMap<string, Assig
   const loads = input.members.map(loadOf)
   const topics = topicsOf(input, loads)
   for (const topic of topics) keepAssigned(topic)
-  if (isHomogeneous(input.members)) trim(topics, loads)
-  for (const topic of topics) fill(topic)
+  if (isHomogeneous(input.members)) revokeExcess(topics, loads)
+  for (const topic of topics) assignRemaining(topic)
   const shared = topics.filter(({ subscribers }) => subscribers.length > 1)
   for (let round = 0; round < MAX_ROUNDS; round++) {
     // A move in one topic can make room for one in another.
@@ -82,7 +82,8 @@ function keepAssigned({ id, owners, subscribers }: Topic): void {
       // Before an upgrade, the leader of the classic group may have assigned partition numbers that
       // do not exist.
       const exists = partition >= 0 && partition < owners.length
-      if (exists && owners[partition] === undefined) give({ id, owners }, partition, load)
+      if (exists && owners[partition] === undefined)
+        assignPartition({ id, owners }, partition, load)
     }
   }
 }
@@ -92,7 +93,7 @@ function keepAssigned({ id, owners, subscribers }: Topic): void {
  * subscriptions are equal. If the partitions do not divide evenly, the members that own the most
  * keep one extra.
  */
-function trim(topics: readonly Topic[], loads: readonly Load[]): void {
+function revokeExcess(topics: readonly Topic[], loads: readonly Load[]): void {
   const count = topics.reduce((sum, { owners }) => sum + owners.length, 0)
   const quota = Math.floor(count / loads.length)
   const byId = new Map(topics.map((topic) => [topic.id, topic]))
@@ -102,7 +103,7 @@ function trim(topics: readonly Topic[], loads: readonly Load[]): void {
     for (const [id, partitions] of [...load.assignment].reverse()) {
       for (const partition of [...partitions].reverse()) {
         if (load.size <= most) break
-        take(byId.get(id)!, partition)
+        unassignPartition(byId.get(id)!, partition)
       }
     }
   }
@@ -112,7 +113,7 @@ function trim(topics: readonly Topic[], loads: readonly Load[]): void {
  * Gives the unassigned partitions to the subscribers with the fewest partitions. Consecutive
  * partitions go to the same member.
  */
-function fill(topic: Topic): void {
+function assignRemaining(topic: Topic): void {
   const free = [...topic.owners.keys()].filter((partition) => topic.owners[partition] === undefined)
   if (free.length === 0) return
   const waiting = topic.subscribers.toSorted((left, right) => left.size - right.size)
@@ -127,7 +128,8 @@ function fill(topic: Topic): void {
     takers.push(next++)
   }
   takers.sort((left, right) => left - right)
-  for (const [i, partition] of free.entries()) give(topic, partition, waiting[takers[i]!]!)
+  for (const [i, partition] of free.entries())
+    assignPartition(topic, partition, waiting[takers[i]!]!)
 }
 
 /**
@@ -153,13 +155,17 @@ function balanceTopic(topic: Topic): boolean {
     }
     if (most === undefined || most.size - fewest.size < 2) return hasMoved
     const partition = owned.get(most)!.pop()!
-    take(topic, partition)
-    give(topic, partition, fewest)
+    unassignPartition(topic, partition)
+    assignPartition(topic, partition, fewest)
     hasMoved = true
   }
 }
 
-function give({ id, owners }: Pick<Topic, 'id' | 'owners'>, partition: number, to: Load): void {
+function assignPartition(
+  { id, owners }: Pick<Topic, 'id' | 'owners'>,
+  partition: number,
+  to: Load,
+): void {
   owners[partition] = to
   to.size++
   const partitions = to.assignment.get(id)
@@ -167,7 +173,7 @@ function give({ id, owners }: Pick<Topic, 'id' | 'owners'>, partition: number, t
   else partitions.add(partition)
 }
 
-function take({ id, owners }: Topic, partition: number): void {
+function unassignPartition({ id, owners }: Topic, partition: number): void {
   const from = owners[partition]!
   owners[partition] = undefined
   from.size--

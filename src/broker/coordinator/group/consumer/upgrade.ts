@@ -11,7 +11,7 @@ import { type Assignment, topicPartitionsOf } from '../modern/assignment.ts'
 import { type GroupError, groupError } from '../modern/group-error.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 import { mayMigrate } from '../settings.ts'
-import { type GroupContext, append, cancel, timerKey } from '../shard-state.ts'
+import { type GroupContext, append, cancelTimer, timerKey } from '../shard-state.ts'
 import {
   blankMember,
   type ConsumerMember,
@@ -92,7 +92,7 @@ function convertMember(
     epoch,
     previousEpoch: epoch,
     state: STABLE,
-    assigned: ownedSince(epoch, target, () => true),
+    assigned: ownedAtEpoch(epoch, target, () => true),
     instanceId: member.groupInstanceId,
     rackId,
     clientId,
@@ -111,7 +111,7 @@ interface ConvertedMember {
   readonly owned: Assignment
 }
 
-function ownedSince(
+function ownedAtEpoch(
   epoch: number,
   assignment: Assignment,
   isSelected: (topicId: Uuid, partition: number) => boolean,
@@ -134,7 +134,7 @@ function writeUnrevoked(draft: Draft, { member, owned }: ConvertedMember): void 
   const { owners } = draft.group
   const isFree = (topicId: Uuid, partition: number): boolean =>
     owners.get(topicId)?.has(partition) !== true
-  const revoking = ownedSince(member.epoch, owned, isFree)
+  const revoking = ownedAtEpoch(member.epoch, owned, isFree)
   if (revoking.size === 0) return
   writeAssignment(draft, { ...member, state: UNREVOKED_PARTITIONS, revoking })
 }
@@ -174,8 +174,8 @@ export function retireClassicGroup(context: GroupContext, groupId: string): void
     respondToSync(context, classic, member, errors.REBALANCE_IN_PROGRESS)
   }
   for (const memberId of [...classic.members.keys(), ...classic.pendingMembers.keys()]) {
-    cancel(context, timerKey('session', groupId, memberId))
+    cancelTimer(context, timerKey('session', groupId, memberId))
   }
-  cancel(context, timerKey('join', groupId))
-  cancel(context, timerKey('sync', groupId))
+  cancelTimer(context, timerKey('join', groupId))
+  cancelTimer(context, timerKey('sync', groupId))
 }

@@ -1,17 +1,17 @@
 // Runs part of a coordinator operation so that it can be rolled back. If it returns an error, or
 // writes more than fits into one batch, its records and effects are discarded.
 import { errors } from '../../../../../protocol/errors.ts'
-import { type GroupContext, fits } from '../shard-state.ts'
+import { type GroupContext, fitsInBatch } from '../shard-state.ts'
 import { isGroupError, type GroupError, groupError } from './group-error.ts'
 
-export function attempt<Result extends object>(
+export function runOrRollBack<Result extends object>(
   context: GroupContext,
   act: () => Result | GroupError,
 ): Result | GroupError {
   const { records, effects, bytes } = context
   const before = { records: records.length, effects: effects.length }
   let result = act()
-  if (!isGroupError(result) && !fits(context, [])) {
+  if (!isGroupError(result) && !fitsInBatch(context, [])) {
     const message =
       'The group has too many members or partitions: its metadata exceeds ' +
       'max.message.bytes of __consumer_offsets.'

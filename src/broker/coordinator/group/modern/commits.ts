@@ -58,7 +58,7 @@ export function offsetValidators(
       if (memberId === null && memberEpoch < 0) return errors.NONE
       const member = committersOf(context, groupId).find(memberId ?? '')
       if (member === undefined) return errors.UNKNOWN_MEMBER_ID
-      return memberEpoch === member.epoch ? errors.NONE : staleFor(member)
+      return memberEpoch === member.epoch ? errors.NONE : staleEpochError(member)
     },
   }
 }
@@ -66,19 +66,19 @@ export function offsetValidators(
 function checkEpoch(context: GroupContext, member: Committer, request: Commit): number {
   const epoch = request.generationIdOrMemberEpoch
   if (epoch === member.epoch) return errors.NONE
-  if (epoch > member.epoch) return staleFor(member)
+  if (epoch > member.epoch) return staleEpochError(member)
   const maxLength = context.environment.image.settings.broker['offset.metadata.max.bytes']
   for (const { name, partitions } of request.topics) {
     for (const { partitionIndex, committedMetadata } of partitions) {
       // This partition is rejected separately, because its metadata is too large.
       if ((committedMetadata ?? '').length > maxLength) continue
       const since = member.assignmentEpochOf(name, partitionIndex)
-      if (since === undefined || epoch < since) return staleFor(member)
+      if (since === undefined || epoch < since) return staleEpochError(member)
     }
   }
   return errors.NONE
 }
 
-function staleFor({ isClassic }: Committer): number {
+function staleEpochError({ isClassic }: Committer): number {
   return isClassic ? errors.ILLEGAL_GENERATION : errors.STALE_MEMBER_EPOCH
 }

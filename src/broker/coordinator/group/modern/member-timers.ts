@@ -1,11 +1,17 @@
 // Timers for the members of consumer, share and streams groups, in monotonic time. A timer that
 // fires far too late means that this process was suspended, not that the member died.
 import { SUSPENSION_MS } from '../limits.ts'
-import { type TimerName, type GroupContext, arm, cancel, timerKey } from '../shard-state.ts'
+import {
+  type TimerName,
+  type GroupContext,
+  setTimer,
+  cancelTimer,
+  timerKey,
+} from '../shard-state.ts'
 
 export function startTimer(context: GroupContext, timer: TimerName, delayMs: number): void {
   const key = keyOf(timer)
-  context.state.soft.deadlines.set(key, arm(context, key, delayMs))
+  context.state.soft.deadlines.set(key, setTimer(context, key, delayMs))
 }
 
 export function isRunning(context: GroupContext, timer: TimerName): boolean {
@@ -14,7 +20,7 @@ export function isRunning(context: GroupContext, timer: TimerName): boolean {
 
 export function stopTimer(context: GroupContext, timer: TimerName): void {
   const key = keyOf(timer)
-  if (context.state.soft.deadlines.delete(key)) cancel(context, key)
+  if (context.state.soft.deadlines.delete(key)) cancelTimer(context, key)
 }
 
 /**
@@ -31,7 +37,7 @@ export function classifyMemberTimer(
   if (deadline === undefined) return 'early'
   const lateMs = context.environment.monotonic - deadline
   if (lateMs < 0) {
-    arm(context, key, -lateMs)
+    setTimer(context, key, -lateMs)
     return 'early'
   }
   context.state.soft.deadlines.delete(key)

@@ -10,7 +10,7 @@ import { type GroupError, groupError } from './group-error.ts'
  */
 export const STATIC_LEAVE_EPOCH = -2
 
-interface Names {
+interface MemberIdentifiers {
   readonly groupId: string
   readonly memberId: string
   readonly instanceId: string | null
@@ -22,7 +22,7 @@ interface Names {
  */
 export function validateMemberId<Member extends ModernMember>(
   found: Member | undefined,
-  { groupId, memberId, instanceId }: Names,
+  { groupId, memberId, instanceId }: MemberIdentifiers,
 ): Member | GroupError {
   if (found === undefined) {
     if (instanceId === null) return unknownMember(groupId, memberId)
@@ -42,6 +42,8 @@ export function unknownMember(groupId: string, memberId: string): GroupError {
 }
 
 /** Returns whether a static member is leaving temporarily, and so keeps its place in the group. */
-export function isLeavingTemporarily(request: Names & { readonly memberEpoch: number }): boolean {
+export function isLeavingTemporarily(
+  request: MemberIdentifiers & { readonly memberEpoch: number },
+): boolean {
   return request.instanceId !== null && request.memberEpoch === STATIC_LEAVE_EPOCH
 }

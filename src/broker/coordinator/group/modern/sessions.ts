@@ -20,7 +20,7 @@ export interface Sessions<Group, Member> {
    * completed.
    */
   isOutdated(timer: TimerName, member: Member): boolean
-  expel(context: GroupContext, group: Group, memberId: string): void
+  evictMember(context: GroupContext, group: Group, memberId: string): void
   /** Called before a member is expelled because its session has expired. */
   onExpired?(context: GroupContext, groupId: string, memberId: string): void
 }
@@ -55,6 +55,6 @@ export function memberTimerFired<Group extends GroupOf<Member>, Member>(
   } else if (!sessions.isOutdated(timer, member)) {
     if (timer.kind === sessions.timerKind)
       sessions.onExpired?.(context, group.groupId, timer.memberId)
-    sessions.expel(context, group, timer.memberId)
+    sessions.evictMember(context, group, timer.memberId)
   }
 }

@@ -3,7 +3,7 @@
 // Apache Kafka.
 import { errors } from '../../../../../protocol/errors.ts'
 import { isSameAssignment, topicPartitionsOf } from '../modern/assignment.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { unknownMember } from '../modern/named-member.ts'
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
@@ -46,7 +46,7 @@ export function shareHeartbeat(
   caller: Caller,
   request: ShareHeartbeatRequest,
 ): ShareGroupExchange['share-heartbeat']['response'] {
-  const result = attempt<HeartbeatResult>(context, () =>
+  const result = runOrRollBack<HeartbeatResult>(context, () =>
     request.memberEpoch === LEAVE_EPOCH
       ? leave(context, request)
       : heartbeat(context, caller, request),

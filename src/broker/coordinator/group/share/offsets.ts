@@ -3,7 +3,7 @@
 // themselves are part of the state that the share coordinator stores.
 import { ZERO_UUID } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
 import { hasGroup, type GroupContext } from '../shard-state.ts'
@@ -34,11 +34,11 @@ export function alterOffsets(
   request: AlterOffsetsRequest,
 ): Response<'share-offsets-alter'> {
   const { groupId } = request
-  const result = attempt(context, () => {
-    const draft = emptyGroup(context, groupId, 'create')
+  const result = runOrRollBack(context, () => {
+    const draft = requireEmptyGroup(context, groupId, 'create')
     return isGroupError(draft)
       ? draft
-      : (negativePartition(context, request) ?? alter(draft, request))
+      : (negativePartitionError(context, request) ?? alter(draft, request))
   })
   if (isGroupError(result)) {
     return { response: { throttleTimeMs: 0, ...result, responses: [] }, toInitialize: [] }
@@ -52,7 +52,7 @@ export function alterOffsets(
  * Fails the whole request if it names a negative partition, with the same error code as Apache
  * Kafka.
  */
-function negativePartition(
+function negativePartitionError(
   context: GroupContext,
   { topics }: AlterOffsetsRequest,
 ): GroupError | undefined {
@@ -116,8 +116,8 @@ export function deleteOffsets(
   { groupId, topics }: DeleteOffsetsRequest,
 ): Response<'share-offsets-delete'> {
   const { topicsByName } = context.environment.image.cluster
-  const result = attempt(context, () => {
-    const draft = emptyGroup(context, groupId, 'reject')
+  const result = runOrRollBack(context, () => {
+    const draft = requireEmptyGroup(context, groupId, 'reject')
     if (isGroupError(draft)) return draft
     const ids = topics.flatMap(({ topicName }) => topicsByName.get(topicName)?.id ?? [])
     return { toDelete: startDeletion(draft, new Set(ids)) }
@@ -158,7 +158,7 @@ export function partitionsWithState(
   return shareGroupOf(context.state, groupId)?.states.initializedTopics ?? []
 }
 
-function emptyGroup(
+function requireEmptyGroup(
   context: GroupContext,
   groupId: string,
   ifMissing: 'create' | 'reject',

@@ -2,7 +2,7 @@
 // share groups.
 import { errors } from '../../../../../protocol/errors.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { classifyMemberTimer } from '../modern/member-timers.ts'
 import type { GroupResponse, GroupRequest } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -88,7 +88,7 @@ function timerFired(context: GroupContext, timer: TimerName): void {
   if (verdict === 'early' || kind !== 'share-session') return
   if (group?.members.has(memberId) !== true) return
   if (verdict === 'suspended') return renewSession(context, groupId, memberId)
-  attempt(context, () => {
+  runOrRollBack(context, () => {
     const draft = draftOf(context, group)
     removeMember(draft, memberId)
     return draft

@@ -175,7 +175,10 @@ function changeGroup(group: ShareGroup, record: ProtocolRecord): void {
     case 'ShareGroupCurrentMemberAssignment': {
       const { memberId } = record.key
       if (record.value === null && !group.members.has(memberId)) return
-      group.members.set(memberId, { ...memberOf(group, memberId), ...assignedBy(record.value) })
+      group.members.set(memberId, {
+        ...memberOf(group, memberId),
+        ...assignmentFieldsOf(record.value),
+      })
     }
   }
 }
@@ -184,7 +187,7 @@ function memberOf({ members }: ShareGroup, memberId: string): ShareMember {
   return members.get(memberId) ?? blankMember(memberId)
 }
 
-function assignedBy(
+function assignmentFieldsOf(
   value: ValueOf<'ShareGroupCurrentMemberAssignment'> | null,
 ): Pick<ShareMember, 'epoch' | 'previousEpoch' | 'assigned'> {
   if (value === null) return { epoch: -1, previousEpoch: -1, assigned: NO_PARTITIONS }

@@ -27,12 +27,12 @@ export function assignSimple(
 ): ReadonlyMap<string, Assignment> {
   const assigned = new Map<string, Map<Uuid, Set<number>>>()
   for (const { memberId } of members) assigned.set(memberId, new Map())
-  for (const topicIds of assignedTogether(members)) {
+  for (const topicIds of groupTopics(members)) {
     const subscribers = members.filter(({ topicIds: theirs }) => theirs.has(topicIds[0]!))
     const topicPartitions = topicIds.flatMap((topicId) =>
       partitionsOf(topicId).map((partition) => ({ topicId, partition })),
     )
-    for (const { member, partitions } of spread(subscribers, topicPartitions)) {
+    for (const { member, partitions } of distributePartitions(subscribers, topicPartitions)) {
       const theirs = assigned.get(member.memberId)!
       for (const { topicId, partition } of partitions) {
         const ofTopic = theirs.get(topicId) ?? new Set()
@@ -47,14 +47,14 @@ export function assignSimple(
  * Groups the topics for assignment. They are assigned together if all members have the same
  * subscription, and one by one otherwise.
  */
-function assignedTogether(members: readonly MemberSpec[]): Uuid[][] {
+function groupTopics(members: readonly MemberSpec[]): Uuid[][] {
   const all = new Set(members.flatMap(({ topicIds }) => [...topicIds]))
   if (all.size === 0) return []
   const isSame = members.every(({ topicIds }) => topicIds.size === all.size)
   return isSame ? [[...all]] : Array.from(all, (topicId) => [topicId])
 }
 
-function spread(
+function distributePartitions(
   members: readonly MemberSpec[],
   topicPartitions: readonly TopicIdPartition[],
 ): readonly MemberAllocation[] {

@@ -88,7 +88,11 @@ function join(context: GroupContext, request: StreamsHeartbeatRequest): Admitted
       `the instance id is owned by member ${former.memberId}.`
     return groupError(errors.UNRELEASED_INSTANCE_ID, message)
   }
-  return { group, member: replace(context, group, former, memberId), formerId: former.memberId }
+  return {
+    group,
+    member: replaceStaticMember(context, group, former, memberId),
+    formerId: former.memberId,
+  }
 }
 
 /**
@@ -109,7 +113,7 @@ function groupToJoin(context: GroupContext, groupId: string): StreamsGroup | Gro
 }
 
 /** Moves the metadata and tasks of a returning static member to its new member id. */
-function replace(
+function replaceStaticMember(
   context: GroupContext,
   group: StreamsGroup,
   former: StreamsMember,

@@ -66,7 +66,7 @@ export function maybeUpdateTarget(
     return {
       epoch: assignmentEpoch,
       tasks: NO_TASKS,
-      delay: delayed(
+      delay: delayedStatus(
         'the group is waiting for more members to join (streams.initial.rebalance.delay.ms)',
       ),
     }
@@ -79,7 +79,9 @@ export function maybeUpdateTarget(
     return {
       epoch: assignmentEpoch,
       tasks: before,
-      delay: delayed('the previous assignment is too recent (streams.assignment.interval.ms)'),
+      delay: delayedStatus(
+        'the previous assignment is too recent (streams.assignment.interval.ms)',
+      ),
     }
   }
   const members = new Map(group.members)
@@ -94,7 +96,7 @@ export function maybeUpdateTarget(
   return { epoch, tasks: assignments.get(member.memberId) ?? NO_TASKS, delay: null }
 }
 
-function delayed(why: string): GroupStatus {
+function delayedStatus(why: string): GroupStatus {
   return status(STATUS.ASSIGNMENT_DELAYED, `The assignment is delayed because ${why}.`)
 }
 

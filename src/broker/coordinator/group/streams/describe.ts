@@ -9,7 +9,7 @@ import { existingGroup } from './admission.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
 import { type StreamsGroup, type StreamsMember, stateOf } from './streams-group.ts'
 import { NO_TASKS, parseTaskId, taskIdsOf, type Tasks } from './tasks.ts'
-import { type InternalTopic, inOrder, type Topology } from './topology.ts'
+import { type InternalTopic, sortSubtopologies, type Topology } from './topology.ts'
 
 export function describeStreamsGroups(
   context: GroupContext,
@@ -17,7 +17,9 @@ export function describeStreamsGroups(
 ): DescribedStreamsGroup[] {
   return groupIds.map((groupId) => {
     const group = existingGroup(context, groupId)
-    return 'errorCode' in group ? { ...blank(groupId), ...group } : describe(context, group)
+    return 'errorCode' in group
+      ? { ...emptyDescription(groupId), ...group }
+      : describe(context, group)
   })
 }
 
@@ -26,7 +28,7 @@ function describe(context: GroupContext, group: StreamsGroup): DescribedStreamsG
   const { seen, offsets } = softStateOf(context, groupId)
   const configured = seen?.configured.notReadyStatus === null ? seen.configured : undefined
   return {
-    ...blank(groupId),
+    ...emptyDescription(groupId),
     groupState: stateOf(group),
     groupEpoch: group.epoch,
     assignmentEpoch: group.assignmentEpoch,
@@ -61,7 +63,7 @@ function topologyOf(
       .sort((left, right) => (left.name < right.name ? -1 : 1))
   return {
     epoch,
-    subtopologies: inOrder(subtopologies).map((subtopology) => ({
+    subtopologies: sortSubtopologies(subtopologies).map((subtopology) => ({
       subtopologyId: subtopology.subtopologyId,
       sourceTopics: subtopology.sourceTopics.toSorted(),
       repartitionSinkTopics: subtopology.repartitionSinkTopics.toSorted(),
@@ -100,7 +102,7 @@ function offsetsOf(offsets: TaskOffsets['offsets']): DescribedMember['taskOffset
   return Array.from(offsets, ([task, offset]) => ({ ...parseTaskId(task), offset }))
 }
 
-export function blank(groupId: string): DescribedStreamsGroup {
+export function emptyDescription(groupId: string): DescribedStreamsGroup {
   return {
     ...blankDescription(groupId),
     topology: null,

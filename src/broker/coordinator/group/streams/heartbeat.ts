@@ -3,7 +3,7 @@
 // Kafka 4.4. See KIP-1071 and KIP-1331.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, StreamsHeartbeatResult, StreamsHeartbeatRequest } from '../messages.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
 import type { GroupContext } from '../shard-state.ts'
 import { type StreamsSoftState, softStateOf, checkTopics, NO_OFFSETS } from './soft-state.ts'
@@ -21,7 +21,7 @@ import type { ConfiguredTopology } from './internal-topics.ts'
 import { leaveGroup } from './leave.ts'
 import { isSameEndpoint, metadataOf, affectsAssignment } from './member-metadata.ts'
 import { reconcile } from './reconcile.ts'
-import { renewSession, watchRevocation } from './sessions.ts'
+import { renewSession, updateRebalanceTimer } from './sessions.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import type { StreamsGroup, StreamsMember } from './streams-group.ts'
 import { tasksOf, write, writeCurrent, writeEpoch, writeMetadata } from './streams-records.ts'
@@ -33,7 +33,7 @@ export function streamsHeartbeat(
   caller: Caller,
   request: StreamsHeartbeatRequest,
 ): StreamsHeartbeatResult {
-  const response = attempt(context, () =>
+  const response = runOrRollBack(context, () =>
     request.memberEpoch < 0
       ? leaveGroup(context, request)
       : handleHeartbeat(context, caller, request),
@@ -228,7 +228,7 @@ function writeIfChanged(
     isSame(next.revoking, member.revoking)
   if (isSettled) return member
   writeCurrent(context, groupId, next)
-  watchRevocation(context, groupId, next)
+  updateRebalanceTimer(context, groupId, next)
   return next
 }
 

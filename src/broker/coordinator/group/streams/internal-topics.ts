@@ -9,7 +9,7 @@ import { copartition } from './copartition.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import {
   type InternalTopic,
-  inOrder,
+  sortSubtopologies,
   internalTopicsOf,
   invalidTopology,
   sourceTopicsOf,
@@ -65,7 +65,7 @@ export function configureTopology(
   if (notReadyStatus !== null)
     return 'errorCode' in notReadyStatus ? notReadyStatus : notReady(notReadyStatus)
   const subtopologies = new Map<string, ConfiguredSubtopology>()
-  for (const subtopology of inOrder(topology.subtopologies)) {
+  for (const subtopology of sortSubtopologies(topology.subtopologies)) {
     const sourceTopics = sourceTopicsOf(subtopology)
     const tasks = maxOf(sourceTopics.map(countOf))
     for (const { name } of subtopology.stateChangelogTopics) partitions.set(name, tasks)
@@ -123,7 +123,7 @@ function repartitionCounts(
   topology: Topology,
   topicsByName: ClusterView['topicsByName'],
 ): ReadonlyMap<string, number> | GroupError {
-  const subtopologies = inOrder(topology.subtopologies)
+  const subtopologies = sortSubtopologies(topology.subtopologies)
   const counts = new Map<string, number>()
   for (const { name, partitions } of subtopologies.flatMap((one) => one.repartitionSourceTopics)) {
     if (partitions !== 0) counts.set(name, partitions)

@@ -72,20 +72,20 @@ export class TaskLoads {
     return best?.candidate
   }
 
-  give(role: 'active' | 'standby', task: TaskId, candidate: MemberRef): void {
+  assign(role: 'active' | 'standby', task: TaskId, candidate: MemberRef): void {
     const member = this.#member(candidate)
     member[role].add(task)
     this.#process(candidate.processId).tasks.add(task)
     const count = countOf(member)
-    if (role === 'active') this.#active.reached(count)
-    this.#all.reached(count)
+    if (role === 'active') this.#active.updateIfReached(count)
+    this.#all.updateIfReached(count)
   }
 
   /**
    * Gives the task to the least loaded member of the least loaded process that does not have it
    * yet. Returns false if every process has it.
    */
-  giveToLeastLoaded(role: 'active' | 'standby', task: TaskId): boolean {
+  assignToLeastLoaded(role: 'active' | 'standby', task: TaskId): boolean {
     let best: { processId: string; load: number } | undefined
     for (const [processId, process] of this.#processes) {
       if (process.tasks.has(task)) continue
@@ -100,7 +100,7 @@ export class TaskLoads {
       if (least === undefined || count < least.count) least = { memberId, count }
     }
     assert(least !== undefined, `process ${processId} has no members`)
-    this.give(role, task, { processId, memberId: least.memberId })
+    this.assign(role, task, { processId, memberId: least.memberId })
     return true
   }
 
@@ -132,7 +132,7 @@ class Quota {
     this.perMember = perMember(tasks, members)
   }
 
-  reached(count: number): void {
+  updateIfReached(count: number): void {
     if (count !== this.perMember) return
     this.#tasks -= count
     this.#members--

@@ -1,6 +1,6 @@
 // Connects the streams protocol (KIP-1071) to the group shard.
 import { errors } from '../../../../../protocol/errors.ts'
-import { attempt } from '../modern/attempt.ts'
+import { runOrRollBack } from '../modern/attempt.ts'
 import { classifyMemberTimer } from '../modern/member-timers.ts'
 import { memberTimerFired, restartSessions, type Sessions } from '../modern/sessions.ts'
 import type { ModernProtocol } from '../modern-protocol.ts'
@@ -10,7 +10,7 @@ import { assignAfterDelay } from './assign.ts'
 import { offsetValidators } from '../modern/commits.ts'
 import { committersOf } from './commits.ts'
 import { removeMember } from './leave.ts'
-import { renewSession, watchRevocation } from './sessions.ts'
+import { renewSession, updateRebalanceTimer } from './sessions.ts'
 import { stateOf, type StreamsGroup, type StreamsMember, UNREVOKED_TASKS } from './streams-group.ts'
 import { applyStreamsRecord, streamsGroupOf, writeDeletion } from './streams-records.ts'
 import { readerOf } from './topology.ts'
@@ -59,11 +59,11 @@ const SESSIONS: Sessions<StreamsGroup, StreamsMember> = {
   timerKind: 'streams-session',
   restart(context, groupId, member) {
     renewSession(context, groupId, member.memberId)
-    watchRevocation(context, groupId, member)
+    updateRebalanceTimer(context, groupId, member)
   },
   isOutdated: ({ kind }, { state }) => kind === 'streams-rebalance' && state !== UNREVOKED_TASKS,
-  expel(context, group, memberId) {
-    attempt(context, () => {
+  evictMember(context, group, memberId) {
+    runOrRollBack(context, () => {
       removeMember(context, group, memberId)
       return group
     })

@@ -30,12 +30,16 @@ export function reconcile(
   if (isReconciledTo(member, target.epoch)) return member
   const hasReleased = (tasks: Tasks): boolean =>
     isEmpty(tasks) || (owned !== null && !overlap(owned, tasks))
-  if (member.state !== UNREVOKED_TASKS) return step(group, member, target, { hasReleased })
+  if (member.state !== UNREVOKED_TASKS)
+    return computeNextAssignment(group, member, target, { hasReleased })
   if (!hasReleased(member.revoking)) return member
-  return step(group, member, target, { hasReleased, epochMeanwhile: member.epoch + 1 })
+  return computeNextAssignment(group, member, target, {
+    hasReleased,
+    epochMeanwhile: member.epoch + 1,
+  })
 }
 
-function step(
+function computeNextAssignment(
   group: StreamsGroup,
   member: StreamsMember,
   target: Target,

@@ -12,7 +12,7 @@ export function renewSession(context: GroupContext, groupId: string, memberId: s
  * Keeps the rebalance timer running while the member has tasks to revoke, because other members may
  * be waiting for them.
  */
-export function watchRevocation(
+export function updateRebalanceTimer(
   context: GroupContext,
   groupId: string,
   member: StreamsMember,

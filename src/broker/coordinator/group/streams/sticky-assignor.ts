@@ -117,14 +117,14 @@ function compareTexts(left: string, right: string): number {
 function assignActive(loads: TaskLoads, before: PreviousOwners, tasks: readonly TaskId[]): void {
   const offered = (task: TaskId, place: MemberRef | undefined): boolean => {
     if (place === undefined || !loads.mayTakeActive(place)) return false
-    loads.give('active', task, place)
+    loads.assign('active', task, place)
     return true
   }
   const moved = byPartition(tasks).filter((task) => !offered(task, before.active.get(task)))
   const left = moved.filter(
     (task) => !offered(task, loads.leastLoaded(before.withState.get(task) ?? [])),
   )
-  for (const task of bySubtopology(left)) loads.giveToLeastLoaded('active', task)
+  for (const task of bySubtopology(left)) loads.assignToLeastLoaded('active', task)
 }
 
 function assignStandby(
@@ -141,7 +141,7 @@ function assignStandby(
         loads.leastLoaded(before.withState.get(task) ?? [], task),
       ].find((one) => one !== undefined && !loads.has(one, task) && loads.mayTake(one))
       if (place !== undefined) {
-        loads.give('standby', task, place)
+        loads.assign('standby', task, place)
         continue
       }
       missing.set(task, i)
@@ -151,7 +151,7 @@ function assignStandby(
   for (const task of bySubtopology([...missing.keys()]).reverse()) {
     // If there are fewer processes than copies, the remaining standby tasks are not assigned.
     for (let i = missing.get(task)!; i > 0; i--) {
-      if (!loads.giveToLeastLoaded('standby', task)) break
+      if (!loads.assignToLeastLoaded('standby', task)) break
     }
   }
 }

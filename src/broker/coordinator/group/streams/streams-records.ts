@@ -185,12 +185,12 @@ function applyTo(group: StreamsGroup, record: ProtocolRecord): void {
       const { memberId } = record.key
       if (record.value !== null) setMember(group, memberId, currentOf(record.value))
       // The tombstone for the member's metadata follows and removes the member.
-      else if (group.members.has(memberId)) setMember(group, memberId, GONE)
+      else if (group.members.has(memberId)) setMember(group, memberId, REMOVED_ASSIGNMENT)
     }
   }
 }
 
-const GONE = { epoch: -1, previousEpoch: -1, assigned: NO_TASKS, revoking: NO_TASKS }
+const REMOVED_ASSIGNMENT = { epoch: -1, previousEpoch: -1, assigned: NO_TASKS, revoking: NO_TASKS }
 
 function setMember(group: StreamsGroup, memberId: string, changes: Partial<StreamsMember>): void {
   const member = group.members.get(memberId) ?? createMember(memberId)

@@ -38,10 +38,10 @@ export function isSameTopology(left: Topology, right: Topology): boolean {
  * equal topologies produce the same text.
  */
 function textOf({ epoch, subtopologies }: Topology): string {
-  return JSON.stringify([epoch, inOrder(subtopologies)])
+  return JSON.stringify([epoch, sortSubtopologies(subtopologies)])
 }
 
-export function inOrder(subtopologies: readonly Subtopology[]): Subtopology[] {
+export function sortSubtopologies(subtopologies: readonly Subtopology[]): Subtopology[] {
   return subtopologies.toSorted((left, right) =>
     left.subtopologyId < right.subtopologyId ? -1 : 1,
   )

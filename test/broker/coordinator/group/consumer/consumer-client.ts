@@ -12,7 +12,7 @@ export interface ConsumerOptions {
   readonly assignor?: string
   readonly groupId?: string
   readonly rebalanceTimeoutMs?: number
-  /** If false, the consumer keeps revoked partitions until `giveUp` is called. */
+  /** If false, the consumer keeps revoked partitions until `release` is called. */
   readonly isPrompt?: boolean
 }
 

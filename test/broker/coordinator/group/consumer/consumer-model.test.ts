@@ -4,7 +4,7 @@
 // every partition has an owner once the faults stop.
 import assert from 'node:assert/strict'
 import { expect, test } from 'vitest'
-import { type Random, below, seededRandom } from '../../../../../base/random.ts'
+import { type Random, randomBelow, seededRandom } from '../../../../../base/random.ts'
 import type { ShardState } from '../../../../../src/broker/coordinator/group/shard-state.ts'
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
@@ -52,7 +52,8 @@ class Seat {
   leave(random: Random): void {
     const isStatic = this.#name === 'static'
     if (this.client instanceof ClassicClient) this.client.leave()
-    else if (this.client.epoch > 0) this.client.leave(isStatic && below(random, 3) > 0 ? -2 : -1)
+    else if (this.client.epoch > 0)
+      this.client.leave(isStatic && randomBelow(random, 3) > 0 ? -2 : -1)
     this.restart()
   }
 
@@ -64,7 +65,7 @@ class Seat {
 }
 
 function seatsOf(bench: ShardHarness, random: Random, hasClassic: boolean): Seat[] {
-  const assignor = below(random, 2) === 0 ? 'uniform' : 'range'
+  const assignor = randomBelow(random, 2) === 0 ? 'uniform' : 'range'
   const plain: ConsumerOptions = { assignor }
   const options: [string, ConsumerOptions][] = [
     ['static', { ...plain, instanceId: 'one' }],
@@ -74,10 +75,10 @@ function seatsOf(bench: ShardHarness, random: Random, hasClassic: boolean): Seat
     ['both', { ...plain, topics: ['orders', 'payments'] }],
   ]
   const seats = options
-    .slice(0, 2 + below(random, 4))
+    .slice(0, 2 + randomBelow(random, 4))
     .map(([name, one]) => new Seat(bench, name, (id) => new ConsumerClient(bench, id, one)))
   if (!hasClassic) return seats
-  const isEager = below(random, 2) === 0
+  const isEager = randomBelow(random, 2) === 0
   const olds = ['old', 'older'].map(
     (name) => new Seat(bench, name, () => new ClassicClient(bench, { isEager })),
   )
@@ -121,7 +122,8 @@ function hardState({ hard }: ShardState) {
 function changeTopics(bench: ShardHarness, random: Random): void {
   const { offset, topicsByName } = bench.cluster
   const payments = topicsByName.get('payments')?.partitions.length ?? 0
-  const next = below(random, 3) === 0 ? {} : { payments: payments + 1 + below(random, 2) }
+  const next =
+    randomBelow(random, 3) === 0 ? {} : { payments: payments + 1 + randomBelow(random, 2) }
   bench.cluster = clusterOf({ orders: CLASSIC_PARTITIONS, ...next }, offset + 1)
 }
 
@@ -133,14 +135,14 @@ for (const seed of seedsOf(1, 60)) {
     const seats = seatsOf(bench, random, seed % 3 === 0)
     const epochs = new Epochs()
     for (let step = 0; step < 400; step++) {
-      const seat = seats[below(random, seats.length)]!
-      const dice = below(random, 100)
+      const seat = seats[randomBelow(random, seats.length)]!
+      const dice = randomBelow(random, 100)
       if (dice < 88) seat.beat(dice < 8)
       else if (dice < 92) seat.leave(random)
       else if (dice < 95) seat.restart()
       else if (dice < 97) changeTopics(bench, random)
       else if (dice < 98) bench.restart()
-      bench.clock.advance(below(random, dice === 99 ? 20_000 : 1_500))
+      bench.clock.advance(randomBelow(random, dice === 99 ? 20_000 : 1_500))
       for (const one of seats) one.tire()
       checkOwners(seats)
       epochs.check(bench.state())

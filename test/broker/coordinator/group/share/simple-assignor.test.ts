@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { below, type Random, seededRandom } from '../../../../../base/random.ts'
+import { randomBelow, type Random, seededRandom } from '../../../../../base/random.ts'
 import type { Assignment } from '../../../../../src/broker/coordinator/group/modern/assignment.ts'
 import { assignSimple } from '../../../../../src/broker/coordinator/group/share/simple-assignor.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
@@ -45,13 +45,13 @@ test('keeps existing assignments where possible when a member joins', () => {
 
 test.each(seedsOf(1, 60))('assigns every partition, and only to subscribers (seed %i)', (seed) => {
   const random = seededRandom(seed)
-  const isSame = below(random, 2) === 0
-  const count = 1 + below(random, 8)
+  const isSame = randomBelow(random, 2) === 0
+  const count = 1 + randomBelow(random, 8)
   const common = someTopics(random)
   let members = Array.from({ length: count }, (_, i) =>
     member(`m${i}`, isSame ? common : someTopics(random)),
   )
-  const partitions = new Map(TOPICS.map((topic) => [topic, below(random, 6)]))
+  const partitions = new Map(TOPICS.map((topic) => [topic, randomBelow(random, 6)]))
   const partitionsOf = (topic: string): number[] => [...Array(partitions.get(topic)!).keys()]
   for (let round = 0; round < 4; round++) {
     const assigned = assignSimple(members, partitionsOf)
@@ -70,14 +70,14 @@ test.each(seedsOf(1, 60))('assigns every partition, and only to subscribers (see
       expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1 + count)
     }
     members = members.map((one) => ({ ...one, assignment: assigned.get(one.memberId)! }))
-    if (members.length > 1 && below(random, 2) === 0) members.pop()
+    if (members.length > 1 && randomBelow(random, 2) === 0) members.pop()
     else members.push(member(`n${round}`, isSame ? common : someTopics(random)))
-    const grown = TOPICS[below(random, 3)]!
-    partitions.set(grown, partitions.get(grown)! + below(random, 3))
+    const grown = TOPICS[randomBelow(random, 3)]!
+    partitions.set(grown, partitions.get(grown)! + randomBelow(random, 3))
   }
 })
 
 function someTopics(random: Random): string[] {
-  const chosen = TOPICS.filter(() => below(random, 2) === 0)
+  const chosen = TOPICS.filter(() => randomBelow(random, 2) === 0)
   return chosen.length === 0 ? ['t'] : chosen
 }

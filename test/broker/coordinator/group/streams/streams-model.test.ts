@@ -3,7 +3,7 @@
 // that no active task has two owners, that no process has a task twice, that replaying the log
 // restores the state, and that every task has an owner once the faults stop.
 import { expect, test } from 'vitest'
-import { type Random, below, seededRandom } from '../../../../../base/random.ts'
+import { type Random, randomBelow, seededRandom } from '../../../../../base/random.ts'
 import { groupMachine } from '../../../../../src/broker/coordinator/group/shard.ts'
 import { seedsOf } from '../../../../support/seeds.ts'
 import { clusterOf } from '../consumer/topics.ts'
@@ -41,7 +41,7 @@ class Seat {
   }
 
   leave(random: Random): void {
-    const mayComeBack = this.#options.instanceId !== undefined && below(random, 3) > 0
+    const mayComeBack = this.#options.instanceId !== undefined && randomBelow(random, 3) > 0
     if (this.client.epoch > 0) this.client.leave(mayComeBack ? -2 : -1)
     this.restart()
   }
@@ -60,7 +60,9 @@ function seatsOf(bench: ShardHarness, random: Random): Seat[] {
     ['c', { processId: 'p2' }],
     ['d', { processId: 'p3' }],
   ]
-  return options.slice(0, 2 + below(random, 4)).map(([name, one]) => new Seat(bench, name, one))
+  return options
+    .slice(0, 2 + randomBelow(random, 4))
+    .map(([name, one]) => new Seat(bench, name, one))
 }
 
 function checkOwners(seats: readonly Seat[]): void {
@@ -76,21 +78,21 @@ for (const seed of seedsOf(1, 20)) {
   test(`active tasks never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
     const bench = new ShardHarness({}, seed)
-    const replicas = below(random, 3)
+    const replicas = randomBelow(random, 3)
     bench.configure({ 'streams.num.standby.replicas': replicas })
     bench.cluster = clusterOf({ lines: TASKS, words: TASKS, counts: TASKS })
     const seats = seatsOf(bench, random)
     for (let step = 0; step < 400; step++) {
-      const seat = seats[below(random, seats.length)]!
-      const dice = below(random, 100)
+      const seat = seats[randomBelow(random, seats.length)]!
+      const dice = randomBelow(random, 100)
       if (dice < 88) seat.beat(dice < 8)
       else if (dice < 92) seat.leave(random)
       else if (dice < 95) seat.restart()
       else if (dice < 97) {
-        const counts = below(random, 3) === 0 ? {} : { counts: TASKS }
+        const counts = randomBelow(random, 3) === 0 ? {} : { counts: TASKS }
         bench.cluster = clusterOf({ lines: TASKS, words: TASKS, ...counts })
       } else if (dice < 98) bench.restart()
-      bench.clock.advance(below(random, dice === 99 ? 20_000 : 1_500))
+      bench.clock.advance(randomBelow(random, dice === 99 ? 20_000 : 1_500))
       for (const one of seats) one.tire()
       checkOwners(seats)
     }
