@@ -1,4 +1,4 @@
-// Formats counts and sizes for messages, in the same way in every locale.
+// Formats counts, sizes and shortened lists for messages, in the same way in every locale.
 
 /** Formats a size: 1234567 becomes '1.2 MB'. */
 export function size(bytes: number): string {
@@ -19,4 +19,10 @@ export function formatCount(count: number): string {
 
 export function plural(count: number, noun: string): string {
   return `${formatCount(count)} ${noun}${count === 1 ? '' : 's'}`
+}
+
+/** Joins the first `max` items with commas, and counts the rest: 'a, b and 3 more'. */
+export function joinShortened(items: readonly string[], max: number): string {
+  const more = items.length > max ? ` and ${items.length - max} more` : ''
+  return items.slice(0, max).join(', ') + more
 }

@@ -1,4 +1,5 @@
 // A record that the check feeds to the learner's program, and what has become of it.
+import { joinShortened } from '../../base/number-text.ts'
 import { type Failure, placeName, type RecordPlace } from './failure.ts'
 import type { Instance } from './instance.ts'
 import type { Output } from './ledger.ts'
@@ -30,12 +31,10 @@ export interface Input extends NewInput, RecordPlace {
 const MAX_LISTED_IDS = 8
 
 export function idsOf(records: readonly NewInput[]): string {
-  const recordList = records
-    .slice(0, MAX_LISTED_IDS)
-    .map(({ id }) => id)
-    .join(', ')
-  const rest = records.length - MAX_LISTED_IDS
-  return rest > 0 ? `${recordList} and ${rest} more` : recordList
+  return joinShortened(
+    records.map(({ id }) => id),
+    MAX_LISTED_IDS,
+  )
 }
 
 export function described(input: Input): string {

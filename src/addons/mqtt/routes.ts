@@ -5,6 +5,7 @@
 //
 // TOPIC and KEY may contain {1}, {2}, ... for the text that the filter's wildcards match, and
 // {topic} for the whole MQTT topic. KEY may also be $.FIELD.
+import { joinShortened } from '../../../base/number-text.ts'
 import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
 import { RETAINED_TOPIC } from './own-topics.ts'
 import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './topic-filter.ts'
@@ -255,6 +256,5 @@ export function inputsOf(routes: readonly AnyRoute[]): string {
   const names = new Set(
     routes.map((one) => (one.direction === 'out' ? one.kafkaTopic : one.filter)),
   )
-  const more = names.size > MAX_NAMED_INPUTS ? ` and ${names.size - MAX_NAMED_INPUTS} more` : ''
-  return `the messages of ${[...names].slice(0, MAX_NAMED_INPUTS).join(', ')}${more}`
+  return `the messages of ${joinShortened([...names], MAX_NAMED_INPUTS)}`
 }

@@ -3,6 +3,7 @@
 // which marks the directory as formatted. A directory that contains unknown files is rejected and
 // left unchanged.
 import type { Clock } from '../../../base/clock.ts'
+import { joinShortened } from '../../../base/number-text.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
@@ -252,11 +253,9 @@ export function rejectUnknownFiles(fs: FileSystem, directory: string): void {
         `--data-dir ${directory}'.`,
     )
   }
-  const named = foreign.toSorted().slice(0, 3).join(', ')
-  const more = foreign.length > 3 ? ` and ${foreign.length - 3} more` : ''
   throw new StartFailure(
     `${directory} is not a data directory (it has no ${META_PROPERTIES}) and contains ` +
-      `${named}${more}. Choose an empty directory.`,
+      `${joinShortened(foreign.toSorted(), 3)}. Choose an empty directory.`,
   )
 }
 

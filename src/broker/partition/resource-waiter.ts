@@ -4,6 +4,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import { joinShortened } from '../../../base/number-text.ts'
 import type { FileHandle, FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
@@ -119,12 +120,10 @@ export class ResourceWaiter {
     if (names.length === 0) return
     this.#resumed = []
     this.#resumedAt = this.#options.clock.monotonic()
-    const more = names.length - NAMES_IN_LINE
-    const rest = more > 0 ? ` and ${more} more` : ''
-    const shown = names.slice(0, NAMES_IN_LINE).join(', ')
+    const shown = joinShortened(names, NAMES_IN_LINE)
     this.#options.note(
       'info',
-      `resumed writing to ${shown}${rest}: disk space and file descriptors are available again`,
+      `resumed writing to ${shown}: disk space and file descriptors are available again`,
     )
   }
 

@@ -4,6 +4,7 @@
 // offset. storage/log/retention.ts decides which segments have expired.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import { joinShortened } from '../../../base/number-text.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Partition } from './partition.ts'
@@ -196,9 +197,7 @@ export class Retention {
   #logRound({ segments, bytes }: RetentionRound, moved: ReadonlySet<Partition>): void {
     if (segments === 0) return
     const topics = [...new Set(Array.from(moved, ({ topic }) => topic))]
-    const more = topics.length - MAX_LOGGED_TOPICS
-    const names =
-      topics.slice(0, MAX_LOGGED_TOPICS).join(', ') + (more > 0 ? ` and ${more} more` : '')
+    const names = joinShortened(topics, MAX_LOGGED_TOPICS)
     const what = `${segments} ${segments === 1 ? 'segment' : 'segments'} (${bytes} bytes)`
     this.#options.note('info', `retention deleted ${what} from ${names}`)
   }

@@ -1,4 +1,5 @@
 // Waits for consumer groups, and builds the error messages for waits that time out.
+import { joinShortened } from '../../../base/number-text.ts'
 import type { ListedGroup } from '../../client/admin.ts'
 import {
   type GroupProgress,
@@ -138,8 +139,6 @@ async function explainUnknown({ name, allGroups }: AwaitedGroup): Promise<string
   if (state !== undefined) return `${subject} is still rebalancing.`
   if (groups.length === 0) return `${subject} does not exist. There are no groups.`
   const names = groups.map(({ groupId }) => groupId).sort()
-  const groupList = names.slice(0, MAX_GROUPS_LISTED).join(', ')
-  const more =
-    names.length > MAX_GROUPS_LISTED ? ` and ${names.length - MAX_GROUPS_LISTED} more` : ''
-  return `${subject} does not exist. Existing groups: ${groupList}${more}.`
+  const groupList = joinShortened(names, MAX_GROUPS_LISTED)
+  return `${subject} does not exist. Existing groups: ${groupList}.`
 }

@@ -1,4 +1,5 @@
 // What the tracers of the individual APIs share.
+import { joinShortened } from '../../../base/number-text.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 
@@ -27,8 +28,7 @@ export function errorOf(errorCode: number = errors.NONE): string | undefined {
 }
 
 export function listText(items: readonly string[]): string {
-  const more = items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : ''
-  return items.slice(0, MAX_LISTED).join(', ') + more
+  return joinShortened(items, MAX_LISTED)
 }
 
 export function distinctTopics(items: readonly { readonly topic: string }[]): string[] {

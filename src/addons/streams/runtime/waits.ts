@@ -1,4 +1,5 @@
 // Everything that an application can wait for, with the words that StallMonitor uses for it.
+import { joinShortened } from '../../../../base/number-text.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type Consumer, hasCode, type RecordBuffer } from '../../../client/index.ts'
 import type { Topology } from '../topology.ts'
@@ -29,9 +30,7 @@ const MAX_LISTED = 5
 export const OPENING = 'open'
 
 export function listOf(items: readonly string[]): string {
-  const distinct = [...new Set(items)]
-  const more = distinct.length > MAX_LISTED ? ` and ${distinct.length - MAX_LISTED} more` : ''
-  return distinct.slice(0, MAX_LISTED).join(', ') + more
+  return joinShortened([...new Set(items)], MAX_LISTED)
 }
 
 function brokerRemedy(error: unknown): string {

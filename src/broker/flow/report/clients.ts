@@ -1,4 +1,5 @@
 // Combines the tracked connections and the coordinator's groups into the clients of the reports.
+import { joinShortened } from '../../../../base/number-text.ts'
 import type { FlowService } from '../../../telemetry/flow.ts'
 import type { MetadataImage, TopicImage } from '../../controller/image.ts'
 import { isInternalTopic } from '../../handlers/internal-topics.ts'
@@ -228,8 +229,7 @@ export function clientName(clientId: string): string {
 }
 
 export function joinNames(names: readonly string[]): string {
-  const more = names.length - MAX_LISTED_NAMES
-  return names.slice(0, MAX_LISTED_NAMES).join(', ') + (more > 0 ? ` and ${more} more` : '')
+  return joinShortened(names, MAX_LISTED_NAMES)
 }
 
 export function namesOf(clients: readonly Client[]): string {

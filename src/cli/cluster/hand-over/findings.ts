@@ -1,6 +1,6 @@
 // The checks before a hand-over. These functions turn facts about the cluster and the machine into
 // messages, and do no I/O.
-import { size } from '../../../../base/number-text.ts'
+import { joinShortened, size } from '../../../../base/number-text.ts'
 import { METADATA_VERSION } from '../../../broker/controller/features.ts'
 import {
   FEATURE_LEVELS,
@@ -196,6 +196,5 @@ function topicsOf(partitions: readonly PartitionFacts[]): string {
 const MAX_NAMES = 5
 
 export function joinNames(names: readonly string[], max = MAX_NAMES): string {
-  const more = names.length > max ? ` and ${names.length - max} more` : ''
-  return names.slice(0, max).join(', ') + more
+  return joinShortened(names, max)
 }

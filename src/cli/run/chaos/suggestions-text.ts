@@ -1,5 +1,6 @@
 // Formats the options that Samsa suggests, and the notes at the end of a chaos run.
 import process from 'node:process'
+import { joinShortened } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { quoted } from '../../../platform/shell.ts'
 import { notice } from '../../shared/notice.ts'
@@ -25,7 +26,7 @@ export function suggestionLines(
     )
   for (const { group, topics, flag, sparesOthers } of groups.slice(0, items)) {
     const option = flag === null ? '--spare-group PATTERN' : flagText(...flag)
-    const reads = topics.length === 0 ? '' : ` reads ${joinShortened(topics)}`
+    const reads = topics.length === 0 ? '' : ` reads ${joinShortened(topics, MAX_SHOWN)}`
     const name = group === '*' ? 'a group with a random name' : group
     const note = `(${name}${reads}${sparesOthers ? '; also spares other groups' : ''})`
     const lines = paragraph(`${option}  ${note}`, DETAIL_INDENT)
@@ -77,21 +78,16 @@ export function notesText({
   if (nonIdempotentProducers.length === 0) return warnings.join('')
   const producers = nonIdempotentProducers.map(
     ({ clientId, topics }) =>
-      `${printable(clientId) || 'no client ID'} (to ${joinShortened(topics)})`,
+      `${printable(clientId) || 'no client ID'} (to ${joinShortened(topics, MAX_SHOWN)})`,
   )
   return (
     warnings.join('') +
     notice(
-      `These producers are not idempotent, so a retry can write a record twice: ${joinShortened(producers)}. To try that, use --chaos-only lost-ack.`,
+      `These producers are not idempotent, so a retry can write a record twice: ${joinShortened(producers, MAX_SHOWN)}. To try that, use --chaos-only lost-ack.`,
     )
   )
 }
 
 export function flagText(option: string, value: string): string {
   return printable(option + (value.startsWith('-') ? '=' : ' ') + quoted(process.platform, value))
-}
-
-function joinShortened(items: readonly string[]): string {
-  const rest = items.length > MAX_SHOWN ? ` and ${items.length - MAX_SHOWN} more` : ''
-  return items.slice(0, MAX_SHOWN).join(', ') + rest
 }

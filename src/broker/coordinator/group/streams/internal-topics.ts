@@ -2,6 +2,7 @@
 // existing topics against them. The rules run in the same order as in Apache Kafka, so that both
 // brokers create the same topics.
 import { maxOf } from '../../../../../base/arrays.ts'
+import { joinShortened } from '../../../../../base/number-text.ts'
 import type { CreateTopicsRequest } from '../../../controller/messages.ts'
 import { isGroupError, type GroupError } from '../modern/group-error.ts'
 import type { ClusterView } from '../shard-state.ts'
@@ -165,7 +166,5 @@ function repartitionCounts(
 const MAX_LISTED_NAMES = 3
 
 function summarizeNames(names: readonly string[]): string {
-  const distinct = [...new Set(names)].sort()
-  const rest = distinct.length - MAX_LISTED_NAMES
-  return distinct.slice(0, MAX_LISTED_NAMES).join(', ') + (rest > 0 ? ` and ${rest} more` : '')
+  return joinShortened([...new Set(names)].sort(), MAX_LISTED_NAMES)
 }
