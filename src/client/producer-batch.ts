@@ -59,11 +59,11 @@ interface Run extends Required<Omit<Routing, 'tag'>> {
 export class ProducerBatch {
   readonly builder: BatchBuilder
   readonly runs: Run[] = []
-  /** The topic's `placement` when the records were queued. */
-  placement: number
+  /** The topic's `partitioningEpoch` when the records were queued. */
+  partitioningEpoch: number
 
-  constructor(placement: number, capacity = INITIAL_BYTES) {
-    this.placement = placement
+  constructor(partitioningEpoch: number, capacity = INITIAL_BYTES) {
+    this.partitioningEpoch = partitioningEpoch
     this.builder = new BatchBuilder(capacity)
   }
 
@@ -135,7 +135,7 @@ export class ProducerBatch {
   /** Returns the records at these indexes, and a new batch with all others. */
   without(indexes: ReadonlySet<number>): { removed: QueuedRecord[]; rest: ProducerBatch } {
     const removed: QueuedRecord[] = []
-    const rest = new ProducerBatch(this.placement)
+    const rest = new ProducerBatch(this.partitioningEpoch)
     for (const queued of this.records()) {
       if (indexes.has(removed.length + rest.count)) removed.push(queued)
       else rest.append(queued.record, queued.delivered)
@@ -173,20 +173,26 @@ function grownTags({ firstTag = 0, tags, count }: Run): Int32Array {
 
 /**
  * Appends a record to the last batch of a queue, or to a new batch if the last one is full or has
- * another placement.
+ * another partitioning epoch.
  */
 export function appendTo(
   queue: ProducerBatch[],
   record: BinaryRecord & Routing,
   delivered: DeliveryCallback,
-  placement = 0,
+  partitioningEpoch = 0,
 ): void {
   const last = queue.at(-1)
-  if (last?.placement === placement && last.builder.size + maxSizeOf(record) <= BATCH_BYTES) {
+  if (
+    last?.partitioningEpoch === partitioningEpoch &&
+    last.builder.size + maxSizeOf(record) <= BATCH_BYTES
+  ) {
     return last.append(record, delivered)
   }
   // A batch that follows a full one is likely to be filled too.
-  const batch = new ProducerBatch(placement, last === undefined ? INITIAL_BYTES : BATCH_BYTES)
+  const batch = new ProducerBatch(
+    partitioningEpoch,
+    last === undefined ? INITIAL_BYTES : BATCH_BYTES,
+  )
   batch.append(record, delivered)
   queue.push(batch)
 }

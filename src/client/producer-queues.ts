@@ -93,7 +93,7 @@ export interface TopicState extends Partitioning {
    * Increases whenever the partition count changes. A key may then move to another queue, so only
    * this number shows which of its records were queued first.
    */
-  placement: number
+  partitioningEpoch: number
   /** The id that the topic had before it was last recreated. */
   formerId: string | null
   /** For how long the metadata has lacked a partition that has pending records. */
@@ -198,7 +198,10 @@ export function assertInSequence({ batch, identity, sequence }: PartitionQueue):
 function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
   const first = queue.shift()!
   if (first.count > most) {
-    const [head, rest] = [new ProducerBatch(first.placement), new ProducerBatch(first.placement)]
+    const [head, rest] = [
+      new ProducerBatch(first.partitioningEpoch),
+      new ProducerBatch(first.partitioningEpoch),
+    ]
     for (const { record, delivered } of first.records()) {
       const half = head.count < most ? head : rest
       half.append(record, delivered)
@@ -206,7 +209,7 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
     queue.unshift(rest)
     return head
   }
-  for (let next = queue[0]; next?.placement === first.placement; next = queue[0]) {
+  for (let next = queue[0]; next?.partitioningEpoch === first.partitioningEpoch; next = queue[0]) {
     const size = first.builder.size + next.builder.size + MAX_DELTA_GROWTH * next.count
     if (size > BATCH_BYTES || first.count + next.count > most) break
     first.appendAll(queue.shift()!)
@@ -218,7 +221,7 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
 export function requeueBatch(partitionQueue: PartitionQueue): void {
   // Copy the records, because a connection may still refer to the bytes of an earlier attempt.
   const { records } = partitionQueue.batch!
-  const copy = new ProducerBatch(records.placement)
+  const copy = new ProducerBatch(records.partitioningEpoch)
   copy.appendAll(records)
   partitionQueue.queue.unshift(copy)
   partitionQueue.batch = null

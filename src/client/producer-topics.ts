@@ -142,7 +142,7 @@ export class ProducerTopics {
       missingPartitions: new Staleness(this.#client.clock),
       hasLostPartitions: false,
       roundRobin: 0,
-      placement: 0,
+      partitioningEpoch: 0,
       unplaced: [],
       unplacedBytes: 0,
       partitionQueues: new Map(),

@@ -256,7 +256,7 @@ export class Producer {
       return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
     }
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
-    appendTo(partitionQueue.queue, record, delivered, topic.placement)
+    appendTo(partitionQueue.queue, record, delivered, topic.partitioningEpoch)
     if (partitionQueue.batch === null) this.#markReady(partitionQueue)
   }
 
@@ -269,7 +269,7 @@ export class Producer {
     }
     for (const [partition, batches] of buffer.queues) {
       const partitionQueue = queueOf(topic, partition, this.#client.clock)
-      for (const batch of batches) batch.placement = topic.placement
+      for (const batch of batches) batch.partitioningEpoch = topic.partitioningEpoch
       pushAll(partitionQueue.queue, batches)
       if (partitionQueue.batch === null) this.#markReady(partitionQueue)
     }
@@ -605,7 +605,7 @@ export class Producer {
     const displaced = needsRepartitioning(topic, found)
       ? this.#takeForRepartitioning(topic, found)
       : []
-    if (found.partitions.length !== topic.placedBy?.count) topic.placement++
+    if (found.partitions.length !== topic.placedBy?.count) topic.partitioningEpoch++
     topic.placedBy = { topicId: found.topicId, count: found.partitions.length }
     for (const item of [...displaced, ...takeUnpartitioned(topic)]) {
       if ('record' in item) this.#enqueue(topic, found, item.record, item.delivered)
@@ -640,7 +640,7 @@ export class Producer {
       this.#readyQueues.delete(partitionQueue)
       this.#failingQueues.delete(partitionQueue)
     }
-    return recordsOf(batches.sort((a, b) => a.placement - b.placement))
+    return recordsOf(batches.sort((a, b) => a.partitioningEpoch - b.partitioningEpoch))
   }
 
   async #initProducerId(): Promise<void> {

@@ -51,6 +51,7 @@ export interface Identity {
   readonly clientId: string
   readonly software: string | null
   readonly host: string
+  /** The local program that has opened the connection. */
   readonly service?: FlowService | undefined
 }
 

@@ -45,7 +45,7 @@ interface InputPosition {
   end: number
   /** The offset after the records that this instance has written to the partition, or 0. */
   writtenEnd: number
-  writtenAt: number
+  lastWriteTimeMs: number
   /** The offset at which the records of the latest poll start. */
   polledFrom: number
   /** The values of `next` and `writtenEnd` that the group's ReleaseCycle has marked. */
@@ -87,7 +87,7 @@ const MAX_WRITTEN_WAIT_MS = 30_000
 const UNREAD = {
   end: Infinity,
   writtenEnd: 0,
-  writtenAt: 0,
+  lastWriteTimeMs: 0,
   polledFrom: 0,
   markedNext: 0,
   markedWrittenEnd: 0,
@@ -323,7 +323,7 @@ export class ActiveTask {
     const now = client.clock.monotonic()
     for (const [topic, position] of this.positions) {
       position.end = consumer.readableEnd({ topic, partition })
-      if (now - position.writtenAt > MAX_WRITTEN_WAIT_MS)
+      if (now - position.lastWriteTimeMs > MAX_WRITTEN_WAIT_MS)
         position.writtenEnd = position.markedWrittenEnd = 0
     }
   }
@@ -333,7 +333,7 @@ export class ActiveTask {
     const position = this.positions.get(topic)
     if (position === undefined) return
     position.writtenEnd = end
-    position.writtenAt = this.#options.client.clock.monotonic()
+    position.lastWriteTimeMs = this.#options.client.clock.monotonic()
   }
 
   /** Returns the timestamp of the next record, NOT_FETCHED, or Infinity if there is none. */
