@@ -88,3 +88,16 @@ test(`a guide has at most ${MAX_GUIDE_WORDS} words of text, and another page ${M
     .map((name) => ({ name, words: withoutCode(read(name)).match(/\S+/g).length }))
   expect(counts.filter(({ name, words }) => words > limitOf(name))).toEqual([])
 })
+
+test('each stop of the source tour tells the reader to read names that its file has', () => {
+  const tour = read('docs/contributing/source-tour.md')
+  const stops = [...tour.matchAll(/^### \d+\. .*`(.+)`\n\nRead (.*?)\.\s/gm)]
+  expect(stops).not.toEqual([])
+  const missing = stops.flatMap(([, file, sentence]) => {
+    const code = read(file).replaceAll(/\/\*.*?\*\/|\/\/[^\n]*/gs, '')
+    const declared = new Set(code.match(/#?\w+/g))
+    const names = sentence.match(/(?<=[`.])#?\w+(?=`)/g)
+    return names.filter((name) => !declared.has(name)).map((name) => `${file}: ${name}`)
+  })
+  expect(missing).toEqual([])
+})
