@@ -10,3 +10,12 @@ test('each rule stands once in its source', () => {
     expect(found.filter((path) => !existsSync(path))).toEqual([])
   }
 })
+
+// A replacement that does not compile would fail every test, so its rule would seem to be covered.
+test('each replacement uses only private members that its source has', () => {
+  for (const { name, file, broken } of rules) {
+    const members = new Set(readFileSync(file, 'utf8').match(/#\w+/g))
+    const unknown = (broken.match(/#\w+/g) ?? []).filter((member) => !members.has(member))
+    expect(unknown, name).toEqual([])
+  }
+})
