@@ -10,7 +10,7 @@ import { thisMachine } from './process/machine.ts'
 import { programName } from '../platform/shell.ts'
 import { launcherSignal } from '../platform/signals.ts'
 import {
-  flushed,
+  waitForFlush,
   ignoreInterrupts,
   logLine,
   CLUSTER_NODE_VARIABLE,
@@ -47,7 +47,7 @@ function contextOfProcess(): CommandContext {
       process.stdout.write(text)
     },
     log: logLine,
-    flushed: () => flushed(process.stdout),
+    flushed: () => waitForFlush(process.stdout),
     outputClosed: async () => (await import('./process/closed-output.ts')).outputClosed(),
     error: (text) => {
       process.stderr.write(text)
@@ -68,7 +68,7 @@ function contextOfProcess(): CommandContext {
     },
     run: async (words, environment, stop, options) =>
       (await import('./process/child.ts')).runProgram(words, environment, stop, options),
-    programs: async () => (await import('../platform/programs.ts')).programsHere(),
+    programs: async () => (await import('../platform/programs.ts')).localPrograms(),
     services: async () => (await import('./process/services.ts')).localServices(),
     stopSignal: process.env[CLUSTER_NODE_VARIABLE] === undefined ? stopSignal : stopSignalOfNode,
     ignoreInterrupts,

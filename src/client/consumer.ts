@@ -26,7 +26,12 @@ import {
   type Topics,
 } from './membership.ts'
 import type { StartingPoint } from './topic-offsets.ts'
-import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
+import {
+  byTopic,
+  formatTopicPartition,
+  numbersByTopic,
+  type TopicPartition,
+} from './topic-partition.ts'
 
 export interface ConsumerOptions
   extends Omit<FetcherOptions, 'onRetriableError'>, MembershipOptions {
@@ -322,7 +327,7 @@ export class Consumer {
       await this.#listener.revoked?.(revoked)
     } finally {
       for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        this.#revokedPositions.set(nameOf(one), this.#fetcher.position(one))
+        this.#revokedPositions.set(formatTopicPartition(one), this.#fetcher.position(one))
         this.#fetcher.remove(one)
       }
       membership.join(numbersByTopic(this.assignment()))
@@ -331,12 +336,14 @@ export class Consumer {
 
   /** Replaces the assignment and returns the partitions that were added. */
   #replaceAssignment(partitions: readonly TopicPartition[]): TopicPartition[] {
-    const names = new Set(partitions.map(nameOf))
-    for (const one of this.assignment()) if (!names.has(nameOf(one))) this.#fetcher.remove(one)
+    const names = new Set(partitions.map(formatTopicPartition))
+    for (const one of this.assignment())
+      if (!names.has(formatTopicPartition(one))) this.#fetcher.remove(one)
     const added = partitions.filter((one) => !this.#fetcher.has(one))
     // Pass the position that the partition had before the rebalance. That position is ahead of the
     // committed offset if the member does not commit or its commit failed.
-    for (const one of added) this.#fetcher.add(one, this.#revokedPositions.get(nameOf(one)))
+    for (const one of added)
+      this.#fetcher.add(one, this.#revokedPositions.get(formatTopicPartition(one)))
     this.#hasNewPartitions ||= added.length > 0
     return added
   }
@@ -369,7 +376,7 @@ export class Consumer {
       if (clock.monotonic() >= deadline) {
         throw new KafkaError(
           errors.REQUEST_TIMED_OUT,
-          `Failed to look up the position of ${nameOf(partition)}`,
+          `Failed to look up the position of ${formatTopicPartition(partition)}`,
         )
       }
       this.#fetcher.startLookups()

@@ -7,7 +7,7 @@ import { type Leader, moveTo, PartitionErrors, type PartitionState } from './fet
 import { NO_EPOCH, type OffsetAndMetadata } from './group-offsets.ts'
 import { KnownTopics } from './known-topics.ts'
 import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint, topicOffsets } from './topic-offsets.ts'
-import { byTopic, nameOf, type TopicPartition } from './topic-partition.ts'
+import { byTopic, formatTopicPartition, type TopicPartition } from './topic-partition.ts'
 
 export interface LookupOptions {
   /**
@@ -85,7 +85,7 @@ export class FetchLookups {
         .get(state.topic)
         ?.partitions.some((one) => one.partitionIndex === state.partition)
       const missing = isListed ? errors.LEADER_NOT_AVAILABLE : errors.UNKNOWN_TOPIC_OR_PARTITION
-      const what = `Failed to find the leader of ${nameOf(state)}`
+      const what = `Failed to find the leader of ${formatTopicPartition(state)}`
       failures.add(state, codes.get(state.topic) || missing, what)
     }
     this.#fetcher.fail(failures.states, failures.worst)
@@ -148,7 +148,7 @@ export class FetchLookups {
       const place = committed?.get(state.topic)?.get(state.partition)
       if (offset > (place?.offset ?? -1)) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
       else if (place !== undefined) moveTo(state, place)
-      else if (!this.reset(state)) withoutOffset.push(nameOf(state))
+      else if (!this.reset(state)) withoutOffset.push(formatTopicPartition(state))
     }
     if (withoutOffset.length > 0) throw new NoOffset(withoutOffset)
   }
@@ -201,7 +201,11 @@ export class FetchLookups {
     }
     const failures = new PartitionErrors()
     for (const state of states.filter(({ place }) => place === undefined)) {
-      failures.add(state, errors.OFFSET_NOT_AVAILABLE, `Failed to list offsets of ${nameOf(state)}`)
+      failures.add(
+        state,
+        errors.OFFSET_NOT_AVAILABLE,
+        `Failed to list offsets of ${formatTopicPartition(state)}`,
+      )
     }
     this.#fetcher.fail(failures.states, failures.worst)
   }

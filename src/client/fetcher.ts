@@ -20,7 +20,7 @@ import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
 import type { StartingPoint } from './topic-offsets.ts'
-import { nameOf, runsByTopic, type TopicPartition } from './topic-partition.ts'
+import { formatTopicPartition, runsByTopic, type TopicPartition } from './topic-partition.ts'
 
 export interface FetcherOptions extends LookupOptions {
   readonly codecs: Codecs
@@ -143,7 +143,7 @@ export class Fetcher {
   }
 
   has(partition: TopicPartition): boolean {
-    return this.#states.has(nameOf(partition))
+    return this.#states.has(formatTopicPartition(partition))
   }
 
   /**
@@ -151,7 +151,7 @@ export class Fetcher {
    * further ahead.
    */
   add({ topic, partition }: TopicPartition, earlier?: Position, end = Infinity): void {
-    this.#states.set(nameOf({ topic, partition }), {
+    this.#states.set(formatTopicPartition({ topic, partition }), {
       topic,
       partition,
       place: undefined,
@@ -183,8 +183,8 @@ export class Fetcher {
   }
 
   remove(partition: TopicPartition): void {
-    this.#dropFailureOf(this.#states.get(nameOf(partition)))
-    this.#states.delete(nameOf(partition))
+    this.#dropFailureOf(this.#states.get(formatTopicPartition(partition)))
+    this.#states.delete(formatTopicPartition(partition))
     if (!this.#some(({ topic }) => topic === partition.topic)) this.#lookups.forget(partition.topic)
   }
 
@@ -216,7 +216,7 @@ export class Fetcher {
     const fresh = { ...state, isWaiting: false }
     if (typeof to !== 'number') fresh.start = to
     moveTo(fresh, typeof to === 'number' ? { offset: to, leaderEpoch: NO_EPOCH } : undefined)
-    this.#states.set(nameOf(partition), fresh)
+    this.#states.set(formatTopicPartition(partition), fresh)
   }
 
   pause(partition: TopicPartition, isPaused: boolean): void {
@@ -224,13 +224,13 @@ export class Fetcher {
   }
 
   #stateOf(partition: TopicPartition): PartitionState {
-    const state = this.#states.get(nameOf(partition))
+    const state = this.#states.get(formatTopicPartition(partition))
     if (state !== undefined) return state
-    throw new RangeError(`${nameOf(partition)} is not assigned to this consumer`)
+    throw new RangeError(`${formatTopicPartition(partition)} is not assigned to this consumer`)
   }
 
   #isCurrent(state: PartitionState): boolean {
-    return this.#states.get(nameOf(state)) === state
+    return this.#states.get(formatTopicPartition(state)) === state
   }
 
   #some(matches: (state: PartitionState) => boolean): boolean {
@@ -239,7 +239,7 @@ export class Fetcher {
   }
 
   #moveToBack(state: PartitionState): void {
-    const name = nameOf(state)
+    const name = formatTopicPartition(state)
     this.#states.delete(name)
     this.#states.set(name, state)
   }
@@ -268,7 +268,7 @@ export class Fetcher {
 
   /** Returns the `readableEnd` of the partition's latest Fetch response, or 0 if there is none. */
   readableEnd(partition: TopicPartition): number {
-    const state = this.#states.get(nameOf(partition))
+    const state = this.#states.get(formatTopicPartition(partition))
     return state?.isEndUnknown === true ? Infinity : (state?.readableEnd ?? 0)
   }
 
@@ -460,13 +460,15 @@ export class Fetcher {
   }
 
   async #fetchFrom(to: number, states: readonly PartitionState[]): Promise<void> {
-    const requested = new Map(states.map((one) => [nameOf(one), { state: one, from: one.next }]))
+    const requested = new Map(
+      states.map((one) => [formatTopicPartition(one), { state: one, from: one.next }]),
+    )
     const names = new Map(states.map(({ topic, leader }) => [leader!.topicId, topic]))
     // While the Fetch is in flight, a partition may move to another leader or position.
     const isUnchanged = (state: PartitionState): boolean =>
       this.#isCurrent(state) &&
       state.leader!.nodeId === to &&
-      state.next === requested.get(nameOf(state))!.from
+      state.next === requested.get(formatTopicPartition(state))!.from
     const response = await this.#send(to, states).catch((error: unknown) => {
       const failed = states.filter(isUnchanged)
       for (const state of failed) state.hasLeader = false
@@ -478,7 +480,9 @@ export class Fetcher {
       // The response identifies topics by name up to version 12, and by id from version 13.
       const topic = named || (names.get(topicId) ?? '')
       for (const result of partitions) {
-        const state = requested.get(nameOf({ topic, partition: result.partitionIndex }))?.state
+        const state = requested.get(
+          formatTopicPartition({ topic, partition: result.partitionIndex }),
+        )?.state
         if (state !== undefined && isUnchanged(state)) this.#handle(state, result, failures)
       }
     }
@@ -533,7 +537,7 @@ export class Fetcher {
 
   #handle(state: PartitionState, response: PartitionResponse, failures: PartitionErrors): void {
     const { errorCode } = response
-    const what = `Failed to fetch ${nameOf(state)}`
+    const what = `Failed to fetch ${formatTopicPartition(state)}`
     state.hasDeferredError = errorCode !== errors.NONE && hasBuffered(state)
     // The buffered records come first. The Fetch that follows them gets the error again.
     if (state.hasDeferredError) return
@@ -605,7 +609,7 @@ export class Fetcher {
     if (offset < state.place!.offset) {
       if (this.#lookups.resetOf(state) === undefined) {
         const what =
-          `Failed to fetch ${nameOf(state)}: its log was truncated to offset ${offset}, which ` +
+          `Failed to fetch ${formatTopicPartition(state)}: its log was truncated to offset ${offset}, which ` +
           "is before the consumer's position"
         return failures.add(state, errors.OFFSET_OUT_OF_RANGE, what)
       }

@@ -5,7 +5,7 @@ export interface TopicPartition {
 }
 
 /** Formats a partition in Kafka's notation, such as `orders-3`. */
-export function nameOf({ topic, partition }: TopicPartition): string {
+export function formatTopicPartition({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
 }
 

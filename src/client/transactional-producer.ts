@@ -22,7 +22,12 @@ import {
   type ProducerRecord,
 } from './producer.ts'
 import { RecordBuffer } from './record-buffer.ts'
-import { byTopic, nameOf, numbersByTopic, type TopicPartition } from './topic-partition.ts'
+import {
+  byTopic,
+  formatTopicPartition,
+  numbersByTopic,
+  type TopicPartition,
+} from './topic-partition.ts'
 
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks'> {
   readonly transactionalId: string
@@ -258,7 +263,9 @@ export class TransactionalProducer {
 
   async #addPartitions(partitions: readonly TopicPartition[]): Promise<void> {
     if (this.#protocol === 2 || this.#failure !== undefined) return
-    const fresh = partitions.filter((one) => !this.#addedToTransaction.has(nameOf(one)))
+    const fresh = partitions.filter(
+      (one) => !this.#addedToTransaction.has(formatTopicPartition(one)),
+    )
     if (fresh.length === 0) return
     const { transactionalId, producerId, producerEpoch } = this.#producerFields()
     await this.#send(this.#coordinator, {
@@ -278,7 +285,7 @@ export class TransactionalProducer {
           .map(({ partitionErrorCode }) => partitionErrorCode)
           .filter((code) => code !== errors.OPERATION_NOT_ATTEMPTED),
     })
-    for (const one of fresh) this.#addedToTransaction.add(nameOf(one))
+    for (const one of fresh) this.#addedToTransaction.add(formatTopicPartition(one))
   }
 
   async #addGroup(groupId: string): Promise<void> {

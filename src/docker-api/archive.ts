@@ -16,14 +16,14 @@ const MAX_PATH_LENGTH = 1024
 const BLOCK_BYTES = 512
 
 /** Returns the archive without its gzip compression. Throws RestError if it exceeds `maxBytes`. */
-export function decompressed(upload: Buffer, maxBytes: number): Buffer {
+export function decompress(upload: Buffer, maxBytes: number): Buffer {
   if (upload.length > maxBytes) throw uploadTooLarge()
   if (upload[0] !== 0x1f || upload[1] !== 0x8b) return upload
   try {
     return gunzipSync(upload, { maxOutputLength: maxBytes })
   } catch (error) {
     if (codeOf(error) === 'ERR_BUFFER_TOO_LARGE') throw uploadTooLarge()
-    throw malformed('its gzip compression is corrupt')
+    throw malformedArchive('its gzip compression is corrupt')
   }
 }
 
@@ -45,17 +45,18 @@ export function filesIn(tar: Buffer, directory: string): ArchivedFile[] {
   for (let at = 0; at < tar.length;) {
     const header = tar.subarray(at, at + BLOCK_BYTES)
     if (header.every((byte) => byte === 0)) break
-    if (header.length < BLOCK_BYTES) throw malformed('it is truncated')
-    if (octal(header, 148, 8) !== checksumOf(header)) throw malformed('a header checksum is wrong')
+    if (header.length < BLOCK_BYTES) throw malformedArchive('it is truncated')
+    if (octal(header, 148, 8) !== checksumOf(header))
+      throw malformedArchive('a header checksum is wrong')
     const size = octal(header, 124, 12)
     const bytes = tar.subarray(at + BLOCK_BYTES, at + BLOCK_BYTES + size)
-    if (bytes.length < size) throw malformed('it is truncated')
+    if (bytes.length < size) throw malformedArchive('it is truncated')
     at += BLOCK_BYTES * (1 + Math.ceil(size / BLOCK_BYTES))
     const type = textAt(header, 156, 1) || '0'
     if (type === 'x') longName = paxPath(bytes) ?? longName
     else if (type === 'L') longName = textAt(bytes, 0, size)
     else if (type !== 'g') {
-      const file = resolved(directory, longName ?? nameIn(header))
+      const file = resolveEntryPath(directory, longName ?? nameIn(header))
       longName = undefined
       if (type === '0') files.push({ path: file, bytes })
       else if (type !== '5') {
@@ -77,9 +78,9 @@ export function unpackedBytes(tar: Buffer, files: readonly ArchivedFile[]): numb
   return size
 }
 
-function resolved(directory: string, name: string): string {
+function resolveEntryPath(directory: string, name: string): string {
   if (directory.length + name.length > MAX_PATH_LENGTH) {
-    throw malformed(`a path is longer than ${MAX_PATH_LENGTH} characters`)
+    throw malformedArchive(`a path is longer than ${MAX_PATH_LENGTH} characters`)
   }
   return path.posix.join('/', directory, name)
 }
@@ -97,7 +98,7 @@ function paxPath(records: Buffer): string | undefined {
     const prefix = /^\d{1,9} /.exec(records.toString('latin1', at, at + 10))?.[0] ?? ''
     const length = Number(prefix)
     if (length <= prefix.length || at + length > records.length) {
-      throw malformed('a pax header is invalid')
+      throw malformedArchive('a pax header is invalid')
     }
     const record = records.toString('utf8', at + prefix.length, at + length - 1)
     if (record.startsWith('path=')) found = record.slice('path='.length)
@@ -113,7 +114,7 @@ function checksumOf(header: Buffer): number {
 
 function octal(header: Buffer, at: number, length: number): number {
   const digits = textAt(header, at, length).trim()
-  if (!/^[0-7]+$/.test(digits)) throw malformed('a header is invalid')
+  if (!/^[0-7]+$/.test(digits)) throw malformedArchive('a header is invalid')
   return Number.parseInt(digits, 8)
 }
 
@@ -123,7 +124,7 @@ function textAt(bytes: Buffer, at: number, length: number): string {
   return field.toString('utf8', 0, end === -1 ? length : end)
 }
 
-function malformed(reason: string): RestError {
+function malformedArchive(reason: string): RestError {
   return new RestError(
     400,
     `Samsa cannot read the uploaded archive: ${reason}. Upload a tar archive, plain or gzipped.`,

@@ -10,7 +10,7 @@ import type { Accept } from '../net/shared-port.ts'
 import type { TlsListening } from '../net/tls-server.ts'
 import { ContainerSocket } from './container-socket.ts'
 
-interface RelayEntrance {
+interface RelayEndpoint {
   /** The name under which other containers reach the server. */
   readonly hostname: string
   /** Passes the connections to a container port on to a loopback port of the host. */
@@ -21,13 +21,13 @@ export class ContainerNetwork implements Network {
   readonly #host: Network
   readonly #clock: Clock
   /** The host's listeners, by container port. */
-  readonly #published = new Map<number, Listening>()
+  readonly #publishedListeners = new Map<number, Listening>()
   /** The server's listeners, by container port. */
   readonly #listeners = new Map<number, { accept: Accept; tls: TlsListening | undefined }>()
   /** The host's listeners for the relay, by container port. */
-  readonly #relayed = new Map<number, Listening>()
+  readonly #relayListeners = new Map<number, Listening>()
   readonly #sockets = new Set<ContainerSocket>()
-  #relay: RelayEntrance | undefined
+  #relay: RelayEndpoint | undefined
   #isFrozen = false
 
   constructor(host: Network, clock: Clock) {
@@ -45,11 +45,11 @@ export class ContainerNetwork implements Network {
 
   /** Returns the host port of each published container port. */
   hostPorts(): [port: number, hostPort: number][] {
-    return Array.from(this.#published, ([port, { address }]) => [port, address.port])
+    return Array.from(this.#publishedListeners, ([port, { address }]) => [port, address.port])
   }
 
   /** Makes the current and future listeners available to other containers. */
-  async relayThrough(relay: RelayEntrance): Promise<void> {
+  async relayThrough(relay: RelayEndpoint): Promise<void> {
     this.#relay = relay
     for (const [port, { tls }] of this.#listeners) await this.#bindForRelay(port, tls)
   }
@@ -68,7 +68,7 @@ export class ContainerNetwork implements Network {
 
   async listen(address: Address, accept: Accept, tls?: TlsListening): Promise<Listening> {
     const { port } = address
-    const plain = this.#published.get(port)
+    const plain = this.#publishedListeners.get(port)
     // A listener gets its TLS settings when it is bound.
     if (plain !== undefined && tls !== undefined) {
       await plain.close()
@@ -81,7 +81,8 @@ export class ContainerNetwork implements Network {
       close: () => Promise.resolve(void this.#listeners.delete(port)),
       unref: () => undefined,
       renew: (changed) => {
-        for (const bound of [this.#published, this.#relayed]) bound.get(port)?.renew?.(changed)
+        for (const bound of [this.#publishedListeners, this.#relayListeners])
+          bound.get(port)?.renew?.(changed)
       },
     }
   }
@@ -96,10 +97,10 @@ export class ContainerNetwork implements Network {
   }
 
   async close(): Promise<void> {
-    const all = [...this.#published.values(), ...this.#relayed.values()]
+    const all = [...this.#publishedListeners.values(), ...this.#relayListeners.values()]
     if (this.#isFrozen) for (const socket of this.#sockets) socket.destroy()
-    this.#relayed.clear()
-    this.#published.clear()
+    this.#relayListeners.clear()
+    this.#publishedListeners.clear()
     await Promise.all(all.map((listening) => listening.close()))
   }
 
@@ -127,8 +128,8 @@ export class ContainerNetwork implements Network {
     const local = { host: this.#relay.hostname, port }
     const accept: Accept = (socket) => this.#accept(port, new ContainerSocket(socket, local))
     const listening = await this.#host.listen({ host: '127.0.0.1', port: 0 }, accept, tls)
-    await this.#relayed.get(port)?.close()
-    this.#relayed.set(port, listening)
+    await this.#relayListeners.get(port)?.close()
+    this.#relayListeners.set(port, listening)
     await this.#relay.expose(port, listening.address.port)
   }
 
@@ -136,7 +137,7 @@ export class ContainerNetwork implements Network {
     const accept: Accept = (socket) => this.#accept(port, new ContainerSocket(socket))
     try {
       const address = { host: 'localhost', port: hostPort }
-      this.#published.set(port, await this.#host.listen(address, accept, tls))
+      this.#publishedListeners.set(port, await this.#host.listen(address, accept, tls))
     } catch (error) {
       if (codeOf(error) === '') throw error
       throw new RestError(

@@ -12,7 +12,7 @@ export class ContainerSocket implements Socket {
   readonly #inner: Socket
   #isPausedByServer = false
   /** The output since `freeze`. It holds only responses to requests that were read before. */
-  #held: (() => void)[] | undefined
+  #heldOutput: (() => void)[] | undefined
 
   constructor(inner: Socket, local = inner.local) {
     this.#inner = inner
@@ -31,21 +31,21 @@ export class ContainerSocket implements Socket {
   }
 
   freeze(): void {
-    this.#held ??= []
+    this.#heldOutput ??= []
     this.#inner.pause()
   }
 
   thaw(): void {
-    if (this.#held === undefined) return
+    if (this.#heldOutput === undefined) return
     // A callback may send more. That output joins the list, and so keeps its order.
-    for (const run of this.#held) run()
-    this.#held = undefined
+    for (const run of this.#heldOutput) run()
+    this.#heldOutput = undefined
     if (!this.#isPausedByServer) this.#inner.resume()
   }
 
   send(parts: readonly Part[], sent?: () => void): void {
-    if (this.#held === undefined) this.#inner.send(parts, sent)
-    else this.#held.push(() => this.#inner.send(parts, sent))
+    if (this.#heldOutput === undefined) this.#inner.send(parts, sent)
+    else this.#heldOutput.push(() => this.#inner.send(parts, sent))
   }
 
   pause(): void {
@@ -55,12 +55,12 @@ export class ContainerSocket implements Socket {
 
   resume(): void {
     this.#isPausedByServer = false
-    if (this.#held === undefined) this.#inner.resume()
+    if (this.#heldOutput === undefined) this.#inner.resume()
   }
 
   end(): void {
-    if (this.#held === undefined) this.#inner.end()
-    else this.#held.push(() => this.#inner.end())
+    if (this.#heldOutput === undefined) this.#inner.end()
+    else this.#heldOutput.push(() => this.#inner.end())
   }
 
   destroy(): void {

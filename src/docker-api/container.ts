@@ -8,13 +8,7 @@ import { writeFile } from '../../storage/fs/whole-file.ts'
 import { StartFailure } from '../config/start-failure.ts'
 import type { Network } from '../net/network.ts'
 import { RestError } from '../net/rest/exchange.ts'
-import {
-  type ArchivedFile,
-  decompressed,
-  filesIn,
-  unpackedBytes,
-  uploadTooLarge,
-} from './archive.ts'
+import { type ArchivedFile, decompress, filesIn, unpackedBytes, uploadTooLarge } from './archive.ts'
 import { ContainerLog } from './container-log.ts'
 import { ContainerNetwork } from './container-network.ts'
 import type { ContainerSpec } from './container-spec.ts'
@@ -27,7 +21,7 @@ export interface Service {
 }
 
 /** Represents a container in the networks of a real engine. */
-export interface Presence {
+export interface NetworkPresence {
   /** Joins and leaves networks to match the container's `aliases`. Rejects with RestError. */
   update(): Promise<void>
   addressIn(network: string): string | undefined
@@ -37,7 +31,7 @@ export interface Presence {
 export interface ContainerHost {
   readonly clock: Clock
   readonly network: Network
-  readonly presenceOf: ((container: Container) => Presence) | undefined
+  readonly presenceOf: ((container: Container) => NetworkPresence) | undefined
   /** Starts the container's server, and resolves when clients can use it. */
   readonly launch: (container: Container, script: string) => Promise<Service>
 }
@@ -52,7 +46,7 @@ export class Container {
   readonly network: ContainerNetwork
   /** The container's aliases in each of its networks, by the network's name. */
   readonly aliases = new Map<string, readonly string[]>()
-  readonly presence: Presence | undefined
+  readonly presence: NetworkPresence | undefined
   readonly #host: ContainerHost
   readonly #waiters = { exit: new Set<() => void>(), removal: new Set<() => void>() }
   #status: 'created' | 'running' | 'paused' | 'exited' = 'created'
@@ -140,7 +134,7 @@ export class Container {
    * server is ready, because some Kafka modules do not wait for it themselves.
    */
   upload(archive: Buffer, directory: string, maxBytes: number): Promise<void> {
-    const tar = decompressed(archive, maxBytes)
+    const tar = decompress(archive, maxBytes)
     const files = filesIn(tar, directory)
     const size = unpackedBytes(tar, files)
     if (size > maxBytes) throw uploadTooLarge()

@@ -102,7 +102,7 @@ export class Engine {
       container.aliases.set(this.network(reference).name, aliases)
     }
     this.#containers.set(id, container)
-    if (spec.removesOnExit) container.waitFor('exit', () => this.#forget(container))
+    if (spec.removesOnExit) container.waitFor('exit', () => this.#unregister(container))
     this.#hasHadContainer ||= spec.image.kind !== 'reaper'
     return container
   }
@@ -134,10 +134,10 @@ export class Engine {
 
   async removeContainer(container: Container): Promise<void> {
     await container.stop()
-    this.#forget(container)
+    this.#unregister(container)
   }
 
-  #forget(container: Container): void {
+  #unregister(container: Container): void {
     this.#containers.delete(container.id)
     container.markRemoved()
     for (const exec of this.#execs.values()) {

@@ -35,7 +35,7 @@ export async function execute(
   }
   const words = script === undefined ? command : shellWords(script)
   if (words === undefined) {
-    return rejected(
+    return rejectedResult(
       EXIT_NOT_FOUND,
       'Samsa has no shell in a container, so it cannot run pipes, command lists, redirections ' +
         'or variables. Execute one Kafka tool at a time, or use a Kafka client.',
@@ -56,6 +56,6 @@ function checkedPorts(script: string): number[] {
   )
 }
 
-export function rejected(exitCode: number, reason: string): ExecResult {
+export function rejectedResult(exitCode: number, reason: string): ExecResult {
   return { exitCode, stdout: '', stderr: `${reason}\n`, isRejected: true }
 }

@@ -7,7 +7,7 @@ import { objectIn, parseFields, textsIn } from './json-fields.ts'
 
 type Labels = Readonly<Record<string, string>>
 type Filters = ReadonlyMap<string, readonly string[]>
-type Tests = Readonly<Record<string, (value: string) => boolean>>
+type Predicates = Readonly<Record<string, (value: string) => boolean>>
 
 export function parseFilters(query: URLSearchParams): Filters {
   const filters = parseFields(query.get('filters') ?? '', 'filters')
@@ -26,7 +26,7 @@ export function matchesContainer(filters: Filters, engine: Engine, container: Co
     const [, from, to = from] = /^(\d+)(?:-(\d+))?(?:\/tcp)?$/.exec(value) ?? []
     return ports.some((port) => port >= Number(from) && port <= Number(to))
   }
-  const tests: Tests = {
+  const tests: Predicates = {
     status: (value) => value === state.status,
     health: (value) => value === (spec.hasHealthCheck ? container.health : 'none'),
     exited: (value) => state.status === 'exited' && value === (state.error === '' ? '0' : '1'),
@@ -64,8 +64,8 @@ export function presentLabels(labels: Labels): string[] {
 }
 
 /** Throws RestError if the result depends on a filter that has no test. */
-function matches(filters: Filters, { id, name, labels }: DockerNetwork, more: Tests): boolean {
-  const tests: Tests = {
+function matches(filters: Filters, { id, name, labels }: DockerNetwork, more: Predicates): boolean {
+  const tests: Predicates = {
     id: (value) => id.startsWith(value),
     // Docker takes a regular expression. The libraries use only the anchors.
     name: (value) => `^${name}$`.includes(value.replace(/^\^\/?\??/, '^')),

@@ -23,7 +23,7 @@ type Repository = readonly [Image['kind'], releaseOf?: (tag: Release) => Release
 const APACHE: Repository = ['kafka', (tag) => tag]
 const CONFLUENT: Repository = ['kafka', releaseInConfluentPlatform]
 /** The tags of a company's own image can follow any scheme, so they select no release. */
-const DECLARED: Repository = ['kafka']
+const CUSTOM_REPOSITORY: Repository = ['kafka']
 const REDPANDA: Repository = ['redpanda']
 
 /** With a real engine, these images are replaced only if --kafka-image names them. */
@@ -74,7 +74,7 @@ export function findImage(name: string, kafkaImages: readonly string[]): Image |
   const forms = [name, untagged, `${untagged}:${tag}`].map((form) => `/docker.io/${form}`)
   const isDeclared = kafkaImages.some((own) => forms.some((form) => form.endsWith(`/${own}`)))
   const repository = untagged.split('/').slice(-2).join('/')
-  const declared = /redpanda[^/]*$/.test(untagged) ? REDPANDA : DECLARED
+  const declared = /redpanda[^/]*$/.test(untagged) ? REDPANDA : CUSTOM_REPOSITORY
   const known = ownValue(REPOSITORIES, repository) ?? (isDeclared ? declared : undefined)
   if (known === undefined) return undefined
   const [kind, releaseOf] = known

@@ -7,7 +7,7 @@ import { TestEnvironment } from '../testing/brokers/environment.ts'
 import { type StandingHazards, withStandingHazards } from '../testing/hazards/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from '../testing/kafka.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
-import type { Started } from '../testing/brokers/started.ts'
+import type { StartedCluster } from '../testing/brokers/started.ts'
 import { topicsInEnvironment } from '../addons/seed/topic-option.ts'
 import { brokerConfigOf } from './broker-config.ts'
 import { type Container, loggerOf, type Service } from './container.ts'
@@ -59,7 +59,7 @@ export async function startContainerBroker(
   const instruments = new TestEnvironment(container.network, { configFiles: container.files })
   const { port } = config.listeners.find(({ isController }) => !isController)!
   const kafka = createKafkaOn(
-    async (): Promise<Started> => {
+    async (): Promise<StartedCluster> => {
       const broker = await instruments.startBroker({ config, log, memory: true })
       return { broker, instruments, port }
     },

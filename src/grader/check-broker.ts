@@ -6,7 +6,7 @@ import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { TestKafka } from '../testing/kafka.ts'
 import { startBrokers } from '../testing/brokers/start-brokers.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
-import type { Started } from '../testing/brokers/started.ts'
+import type { StartedCluster } from '../testing/brokers/started.ts'
 
 /** More than any scenario starts. */
 const MAX_INSTANCES = 10
@@ -29,7 +29,7 @@ const CONFIG = {
 
 export interface CheckBroker {
   readonly kafka: TestKafka
-  readonly started: Started
+  readonly started: StartedCluster
   /** The topics of the task. */
   readonly topics: readonly string[]
 }
@@ -37,7 +37,7 @@ export interface CheckBroker {
 export async function startCheckBroker(
   topics: Readonly<Record<string, number>>,
 ): Promise<CheckBroker> {
-  let started: Started | undefined
+  let started: StartedCluster | undefined
   const kafka = createKafkaOn(async (options) => (started = await startBrokers(options)), {
     topics,
     config: CONFIG,

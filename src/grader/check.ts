@@ -35,7 +35,7 @@ export async function checkExercise(
   return interruptible(context, async (signal) => {
     signal.addEventListener('abort', () => (trial.isInterrupted = true))
     try {
-      const failure = await play(exercise, trial)
+      const failure = await runScenario(exercise, trial)
       const events = failure ? relevantEvents(trial.events, failure.id) : []
       await trial.end()
       return {
@@ -53,7 +53,7 @@ export async function checkExercise(
   })
 }
 
-async function play({ scenario }: Exercise, trial: Trial): Promise<Failure | undefined> {
+async function runScenario({ scenario }: Exercise, trial: Trial): Promise<Failure | undefined> {
   try {
     await scenario(trial)
     // Reports a failure that came to light together with the last awaited event.

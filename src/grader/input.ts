@@ -37,11 +37,11 @@ export function idsOf(records: readonly NewInput[]): string {
   )
 }
 
-export function described(input: Input): string {
+export function describeInput(input: Input): string {
   return `${input.id} (${placeName(input)})`
 }
 
-export function aboutInput({
+export function inputFailureFields({
   id,
   topic,
   partition,
@@ -50,6 +50,6 @@ export function aboutInput({
   return { id, record: { topic, partition, offset } }
 }
 
-export function aboutOutput({ topic, partition, offset }: Output): Pick<Failure, 'record'> {
+export function outputFailureFields({ topic, partition, offset }: Output): Pick<Failure, 'record'> {
   return { record: { topic, partition, offset } }
 }

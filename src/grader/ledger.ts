@@ -62,7 +62,7 @@ export class Ledger {
   readonly #codecs = new Codecs()
   readonly #transactions = new Map<string, Transaction>()
   /** The places that were written, because an idempotent retry is acknowledged a second time. */
-  readonly #written = new Set<string>()
+  readonly #writtenOffsets = new Set<string>()
   /** The offsets for writes with acks=0, which get no response that would name them. */
   readonly #endOffsets = new Map<string, number>()
 
@@ -75,12 +75,15 @@ export class Ledger {
       case 'Produce':
         return this.#produce(arrived, instance)
       case 'Fetch':
-        return { ...NO_RECORDS, observe: (response) => this.#fetched(arrived, instance, response) }
+        return {
+          ...NO_RECORDS,
+          observe: (response) => this.#onFetchResponse(arrived, instance, response),
+        }
       case 'OffsetCommit':
       case 'TxnOffsetCommit':
         return {
           ...NO_RECORDS,
-          observe: (response) => this.#committed(arrived, instance, response),
+          observe: (response) => this.#onCommitResponse(arrived, instance, response),
         }
       case 'EndTxn':
         return this.#endTransaction(arrived.request as RequestOf<typeof EndTxn>, instance)
@@ -101,13 +104,18 @@ export class Ledger {
       topic.partitionData.flatMap(({ index: partition, records }) => {
         const decoded = records && decodeRecords(records, this.#codecs, MAX_DECOMPRESSED_BYTES)
         const target = { topic: nameOf(arrived, topic), partition, instance, acks }
-        return Array.isArray(decoded) ? decoded.map((one) => ({ ...target, ...copied(one) })) : []
+        return Array.isArray(decoded)
+          ? decoded.map((one) => ({ ...target, ...copyRecord(one) }))
+          : []
       }),
     )
     if (acks === 0) {
       const accept = (): void => {
         for (const record of sent) {
-          this.#wrote({ ...record, offset: this.#endOffsets.get(partitionName(record)) ?? 0 }, null)
+          this.#onWrite(
+            { ...record, offset: this.#endOffsets.get(partitionName(record)) ?? 0 },
+            null,
+          )
         }
       }
       return { sent, publishes: sent, accept }
@@ -119,7 +127,7 @@ export class Ledger {
           if (errorCode !== errors.NONE) continue
           const batch = sent.filter((one) => one.topic === name && one.partition === index)
           for (const [i, record] of batch.entries()) {
-            this.#wrote({ ...record, offset: baseOffset + i }, transactionalId)
+            this.#onWrite({ ...record, offset: baseOffset + i }, transactionalId)
           }
         }
       }
@@ -127,10 +135,10 @@ export class Ledger {
     return { sent, publishes: transactionalId ? [] : sent, observe }
   }
 
-  #wrote(output: Output, transactionalId: string | null): void {
+  #onWrite(output: Output, transactionalId: string | null): void {
     const place = `${partitionName(output)}@${output.offset}`
-    if (this.#written.has(place)) return
-    this.#written.add(place)
+    if (this.#writtenOffsets.has(place)) return
+    this.#writtenOffsets.add(place)
     this.#endOffsets.set(partitionName(output), output.offset + 1)
     const text = `wrote ${summaryOf(output)} to ${partitionName(output)}`
     this.#listener.note(output.instance, transactionalId ? `${text}, in a transaction` : text)
@@ -138,7 +146,7 @@ export class Ledger {
     else this.#listener.published(output)
   }
 
-  #fetched(arrived: ArrivedRequest, instance: Instance, response: unknown): void {
+  #onFetchResponse(arrived: ArrivedRequest, instance: Instance, response: unknown): void {
     const { topics } = arrived.request as RequestOf<typeof Fetch>
     for (const { topic: name, topicId, partitions } of (response as ResponseOf<typeof Fetch>)
       .responses) {
@@ -160,7 +168,7 @@ export class Ledger {
     }
   }
 
-  #committed(arrived: ArrivedRequest, instance: Instance, response: unknown): void {
+  #onCommitResponse(arrived: ArrivedRequest, instance: Instance, response: unknown): void {
     const { groupId, topics, transactionalId } = arrived.request as CommitRequest
     for (const result of (response as ResponseOf<typeof OffsetCommit>).topics) {
       const topic = nameOf(arrived, result)
@@ -235,7 +243,7 @@ function nameOf(
 }
 
 /** Copies a record, because its bytes belong to the connection. */
-function copied(record: DecodedRecord): Pick<SentRecord, 'key' | 'value' | 'headers'> {
+function copyRecord(record: DecodedRecord): Pick<SentRecord, 'key' | 'value' | 'headers'> {
   const text = (bytes: Uint8Array | null): string => Buffer.from(bytes ?? []).toString()
   return {
     key: record.key && text(record.key),

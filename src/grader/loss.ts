@@ -1,6 +1,6 @@
 // Explains why an input record has no result.
 import type { Failure } from './failure.ts'
-import { aboutInput, described, type Input } from './input.ts'
+import { inputFailureFields, describeInput, type Input } from './input.ts'
 
 export const NO_ACKS_HINT =
   'With acks=0, a send succeeds without a response from the broker, so waiting for it proves ' +
@@ -13,9 +13,9 @@ const BATCH_HINT =
 /** `result` names what is missing, such as 'invoice'. `hasNoAcks` means acks=0. */
 export function lossOf(input: Input, result: string, hasNoAcks: boolean): Failure {
   const lost = (cause: string, hint: string): Failure => ({
-    ...aboutInput(input),
+    ...inputFailureFields(input),
     reason: 'lost',
-    message: `${described(input)} was lost: it has no ${result}. ${cause}`,
+    message: `${describeInput(input)} was lost: it has no ${result}. ${cause}`,
     hint,
   })
   if (input.deliveries.size === 0) {

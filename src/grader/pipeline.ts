@@ -3,11 +3,11 @@
 import { errors } from '../../protocol/errors.ts'
 import { produceAborted } from './check-broker.ts'
 import { type Failure, partitionName, type RecordPlace } from './failure.ts'
-import { aboutInput, described, idsOf, type Input, type NewInput } from './input.ts'
+import { inputFailureFields, describeInput, idsOf, type Input, type NewInput } from './input.ts'
 import type { Instance } from './instance.ts'
 import type { Output, SentRecord } from './ledger.ts'
 import { lossOf } from './loss.ts'
-import type { Treatment, Trial } from './trial.ts'
+import type { RequestOverride, Trial } from './trial.ts'
 
 /** How long a result is held back: longer than the 5 seconds of auto.commit.interval.ms. */
 const HOLD_MS = 6500
@@ -37,7 +37,7 @@ const DISTURBANCES = {
     treatment: { rejectAfterMs: 0, errorCode: errors.UNKNOWN_SERVER_ERROR },
     text: (write) => `Samsa rejected ${write} with UNKNOWN_SERVER_ERROR`,
   },
-} satisfies Record<string, { treatment: Treatment; text: (write: string) => string }>
+} satisfies Record<string, { treatment: RequestOverride; text: (write: string) => string }>
 
 /** An offset commit, or a record that becomes visible in a topic. */
 export type WriteKind = 'committed an offset' | `wrote to ${string}`
@@ -67,11 +67,11 @@ export class Pipeline {
   readonly #trial: Trial
   readonly #rules: PipelineRules
   readonly #endOffsets = new Map<number, number>()
-  readonly #committed = new Map<number, number>()
+  readonly #committedOffsets = new Map<number, number>()
   readonly #fetchedPartitions = new Set<number>()
   readonly #writtenTopics = new Set<string>()
   /** The kind of write after which the broker ignores its sender. */
-  #cutAfter: WriteKind | undefined
+  #ignoreSenderAfter: WriteKind | undefined
   /** Another group that has committed offsets for the input. */
   #otherGroup: string | undefined
   #isGuarding = false
@@ -82,9 +82,9 @@ export class Pipeline {
     this.#trial = trial
     this.#rules = rules
     trial.listener = {
-      published: (output) => this.#published(output),
-      committed: (instance, group, place) => this.#noteCommit(instance, group, place),
-      fetched: (instance, place, end) => this.#fetched(instance, place, end),
+      published: (output) => this.#onOutput(output),
+      committed: (instance, group, place) => this.#onCommit(instance, group, place),
+      fetched: (instance, place, end) => this.#onFetch(instance, place, end),
     }
     trial.explainExit = () => this.#explainPending()
   }
@@ -93,7 +93,7 @@ export class Pipeline {
   async feed(records: readonly NewInput[]): Promise<readonly Input[]> {
     const { topic } = this.#rules
     const fed = records.map((record, i): Input => {
-      const offset = this.#takeOffsets(record.partition, 1)
+      const offset = this.#reserveOffsets(record.partition, 1)
       const isLaterInBatch = records.findIndex((one) => one.partition === record.partition) < i
       return { ...record, topic, offset, isLaterInBatch, results: [], deliveries: new Map() }
     })
@@ -104,14 +104,14 @@ export class Pipeline {
 
   /** Writes records that need no result. */
   async feedOptional(records: readonly NewInput[]): Promise<void> {
-    for (const { partition } of records) this.#takeOffsets(partition, 1)
+    for (const { partition } of records) this.#reserveOffsets(partition, 1)
     await this.#produce(records)
   }
 
   /** Writes a record that the program must never process. */
   async feedAborted({ key, value, partition }: NewInput): Promise<RecordPlace> {
     const { topic } = this.#rules
-    const offset = this.#takeOffsets(partition, 2)
+    const offset = this.#reserveOffsets(partition, 2)
     await produceAborted(this.#trial.broker, topic, { key: Buffer.from(key), value, partition })
     return { topic, partition, offset }
   }
@@ -140,7 +140,7 @@ export class Pipeline {
   async settle(instance: Instance, probe: () => readonly NewInput[]): Promise<Instance> {
     for (let current = instance; ; current = await this.#trial.start()) {
       // Another kill proves nothing if a record is about to be reported as lost.
-      const isLosing = this.#pending().some(
+      const isLosing = this.#pendingInputs().some(
         ({ committedEarlyBy }) => committedEarlyBy?.state === 'cut',
       )
       this.#isGuarding = current.number <= GUARDED_INSTANCES && !isLosing
@@ -155,11 +155,14 @@ export class Pipeline {
   /** Resolves when every input has its result, or when `isOver` returns true. */
   async untilProcessed(isOver = (): boolean => false): Promise<void> {
     const isDone = (): boolean => {
-      const lost = this.#pending().find((input) => this.#isSkipped(input))
+      const lost = this.#pendingInputs().find((input) => this.#isSkipped(input))
       if (lost !== undefined) this.#trial.fail(this.loss(lost))
-      return isOver() || this.#pending().length === 0
+      return isOver() || this.#pendingInputs().length === 0
     }
-    await this.#trial.until(isDone, { what: 'the remaining results', hang: (m) => this.#hang(m) })
+    await this.#trial.until(isDone, {
+      what: 'the remaining results',
+      hang: (m) => this.#stallFailure(m),
+    })
   }
 
   /**
@@ -193,7 +196,7 @@ export class Pipeline {
   /** Returns the kinds of writes that the program has made so far. */
   writeKinds(): WriteKind[] {
     const kinds = [...this.#writtenTopics].map((topic): WriteKind => `wrote to ${topic}`)
-    return this.#committed.size > 0 ? [...kinds, 'committed an offset'] : kinds
+    return this.#committedOffsets.size > 0 ? [...kinds, 'committed an offset'] : kinds
   }
 
   /**
@@ -208,11 +211,11 @@ export class Pipeline {
     const isCut = (): boolean => instance.state === 'cut'
     // The kill should interrupt this batch, and not the last writes for an earlier record.
     await this.#trial.within(TRAILING_WRITE_MS, () => false)
-    this.#cutAfter = kind
+    this.#ignoreSenderAfter = kind
     await this.feed(batch)
     await this.untilProcessed(isCut)
     await this.#trial.within(TRAILING_WRITE_MS, isCut)
-    this.#cutAfter = undefined
+    this.#ignoreSenderAfter = undefined
     if (!isCut()) return instance
     await this.#trial.kill(instance, `right after it ${kind}`)
     return this.#trial.start()
@@ -226,12 +229,12 @@ export class Pipeline {
       what: `the group ${group} to commit the offsets of all records`,
       hang: (waited) => {
         const input = open()!
-        const offset = this.#committed.get(input.partition)
+        const offset = this.#committedOffsets.get(input.partition)
         const state = offset === undefined ? 'has no offset' : `is at offset ${offset}`
         return {
-          ...aboutInput(input),
+          ...inputFailureFields(input),
           reason: 'not-committed',
-          message: `${waited} It ${state} there, so a restart would repeat ${described(input)}.`,
+          message: `${waited} It ${state} there, so a restart would repeat ${describeInput(input)}.`,
           hint: this.#commitHint(offset === input.offset),
         }
       },
@@ -239,7 +242,7 @@ export class Pipeline {
   }
 
   isCommitted({ partition, offset }: Input): boolean {
-    return (this.#committed.get(partition) ?? 0) > offset
+    return (this.#committedOffsets.get(partition) ?? 0) > offset
   }
 
   /** Explains why a record has no result. */
@@ -253,7 +256,7 @@ export class Pipeline {
   groupHint(): string | undefined {
     const { instances, sessions } = this.#trial
     const { group } = this.#rules
-    if (this.#committed.size > 0) return undefined
+    if (this.#committedOffsets.size > 0) return undefined
     if (this.#otherGroup !== undefined) {
       return `The program commits in the group ${this.#otherGroup}. The task names another group.`
     }
@@ -280,7 +283,7 @@ export class Pipeline {
     const last = this.inputs.at(-1)!
     const { treatment, text } = DISTURBANCES[fate]
     const isResult = (record: SentRecord): boolean =>
-      this.#rules.finishesAll?.(record) ?? stemsFrom(record, last)
+      this.#rules.finishesAll?.(record) ?? isDerivedFrom(record, last)
     this.#isGuarding = true
     this.#trial.treat = ({ sent, publishes }, sender) => {
       // A transaction is held at its commit, but fails at its Produce request.
@@ -319,13 +322,13 @@ export class Pipeline {
     return this.#trial.broker.kafka.produce(this.#rules.topic, ...sent)
   }
 
-  #takeOffsets(partition: number, count: number): number {
+  #reserveOffsets(partition: number, count: number): number {
     const offset = this.#endOffsets.get(partition) ?? 0
     this.#endOffsets.set(partition, offset + count)
     return offset
   }
 
-  #pending(): Input[] {
+  #pendingInputs(): Input[] {
     return this.inputs.filter(({ results }) => results.length === 0)
   }
 
@@ -344,20 +347,20 @@ export class Pipeline {
   }
 
   #earlyCommit(instance: Instance): Input | undefined {
-    return this.#pending().find(({ committedEarlyBy }) => committedEarlyBy === instance)
+    return this.#pendingInputs().find(({ committedEarlyBy }) => committedEarlyBy === instance)
   }
 
   #afterEarlyCommit(instance: Instance): string {
     return `right after it committed ${this.#earlyCommit(instance)?.id ?? 'an unfinished record'}`
   }
 
-  #hang(waited: string): Failure {
-    const input = this.#pending()[0]!
+  #stallFailure(waited: string): Failure {
+    const input = this.#pendingInputs()[0]!
     if (input.committedEarlyBy !== undefined) return this.loss(input)
     const explained = this.#explainPending()
-    const missing = `${described(input)} has no ${this.#rules.resultName(input)}.`
+    const missing = `${describeInput(input)} has no ${this.#rules.resultName(input)}.`
     return {
-      ...aboutInput(input),
+      ...inputFailureFields(input),
       reason: 'hung',
       hint:
         'Check the names of the topics, and that the program sends each result without waiting ' +
@@ -369,39 +372,39 @@ export class Pipeline {
 
   /** Names a record that was fetched and has no result, preferably one that is hard to process. */
   #explainPending(): Partial<Failure> {
-    const fetched = this.#pending().filter(({ deliveries }) => deliveries.size > 0)
+    const fetched = this.#pendingInputs().filter(({ deliveries }) => deliveries.size > 0)
     const input = fetched.find((one) => this.#rules.stuckHint?.(one) !== undefined) ?? fetched[0]
     if (input === undefined) return {}
     const hint = this.#rules.stuckHint?.(input)
     const result = this.#rules.resultName(input)
-    const message = `The program fetched ${described(input)}, but wrote no ${result} for it.`
-    return { ...aboutInput(input), message, ...(hint !== undefined && { hint }) }
+    const message = `The program fetched ${describeInput(input)}, but wrote no ${result} for it.`
+    return { ...inputFailureFields(input), message, ...(hint !== undefined && { hint }) }
   }
 
-  #published(output: Output): void {
+  #onOutput(output: Output): void {
     this.#hasNoAcks ||= output.acks === 0 && this.#trial.broker.topics.includes(output.topic)
     if (this.#writtenTopics.size < MAX_WRITTEN_TOPICS) this.#writtenTopics.add(output.topic)
-    if (this.#cutAfter === `wrote to ${output.topic}`) output.instance.state = 'cut'
+    if (this.#ignoreSenderAfter === `wrote to ${output.topic}`) output.instance.state = 'cut'
     const judged = this.#rules.judge(output, this.inputs)
     if ('reason' in judged) return this.#trial.fail(judged)
-    if (judged.length === 0) this.#noteForwarding(output)
+    if (judged.length === 0) this.#recordForwarding(output)
     for (const input of judged) {
       input.results.push(output)
       this.onResult?.(input, output)
     }
   }
 
-  #noteForwarding(output: Output): void {
-    for (const input of this.#pending()) {
-      if (stemsFrom(output, input)) input.forwardedTo = output.topic
+  #recordForwarding(output: Output): void {
+    for (const input of this.#pendingInputs()) {
+      if (isDerivedFrom(output, input)) input.forwardedTo = output.topic
     }
   }
 
-  #noteCommit(instance: Instance, group: string, place: RecordPlace): void {
+  #onCommit(instance: Instance, group: string, place: RecordPlace): void {
     if (place.topic !== this.#rules.topic) return
     if (group !== this.#rules.group) this.#otherGroup = group
-    else if (this.#committed.get(place.partition) === place.offset) return
-    else this.#committed.set(place.partition, place.offset)
+    else if (this.#committedOffsets.get(place.partition) === place.offset) return
+    else this.#committedOffsets.set(place.partition, place.offset)
     const own = this.inputs.filter(({ partition }) => partition === place.partition)
     const skipped = own.filter(
       ({ offset, results }) => offset < place.offset && results.length === 0,
@@ -417,14 +420,14 @@ export class Pipeline {
     )
     const endOffset = this.#endOffsets.get(place.partition) ?? 0
     if (place.offset > endOffset) this.#trial.fail(commitPastEnd(instance, place, endOffset))
-    if (this.#cutAfter === 'committed an offset') instance.state = 'cut'
+    if (this.#ignoreSenderAfter === 'committed an offset') instance.state = 'cut'
     for (const input of skipped) {
       input.committedEarlyBy ??= instance
       if (this.#isGuarding && input.deliveries.has(instance)) instance.state = 'cut'
     }
   }
 
-  #fetched(instance: Instance, { topic, partition, offset }: RecordPlace, end: number): void {
+  #onFetch(instance: Instance, { topic, partition, offset }: RecordPlace, end: number): void {
     if (topic !== this.#rules.topic || instance.state === 'cut') return
     this.#fetchedPartitions.add(partition)
     if (this.#rules.needsMembership === true) this.#checkMembership(instance)
@@ -439,11 +442,11 @@ export class Pipeline {
       input.deliveries.set(instance, count)
       if (count < MAX_DELIVERIES || input.results.length > 0) continue
       // Rewinding is a correct response to a rejected write, and also repeats the records after it.
-      if (this.#pending().some(({ write }) => write === 'rejected')) continue
+      if (this.#pendingInputs().some(({ write }) => write === 'rejected')) continue
       this.#trial.fail({
-        ...aboutInput(input),
+        ...inputFailureFields(input),
         reason: 'stuck',
-        message: `${instance.name} fetched ${described(input)} ${count} times without finishing it.`,
+        message: `${instance.name} fetched ${describeInput(input)} ${count} times without finishing it.`,
         hint: this.#rules.stuckHint?.(input) ?? "Look for an error in the program's output.",
       })
     }
@@ -481,6 +484,6 @@ function commitPastEnd({ name }: Instance, place: RecordPlace, endOffset: number
   }
 }
 
-function stemsFrom({ key, value }: SentRecord, input: Input): boolean {
+function isDerivedFrom({ key, value }: SentRecord, input: Input): boolean {
   return key === input.id || (value !== null && input.value?.equals(value) === true)
 }

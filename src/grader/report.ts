@@ -64,10 +64,10 @@ export function reportText(report: CheckReport): string {
       : '',
     events.length === 0
       ? ''
-      : `What happened last:\n${events.map((event) => indented(event, '    ')).join('')}`,
+      : `What happened last:\n${events.map((event) => wrapIndented(event, '    ')).join('')}`,
     logs.some(({ records }) => records.length > 0) ? logsSideBySide(logs) : '',
-    `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${indented(report.message ?? '')}`,
-    report.hint ? `Hint:\n${indented(report.hint)}` : '',
+    `FAILED ${exercise}${scenario ? `: ${scenario}` : ''}\n${wrapIndented(report.message ?? '')}`,
+    report.hint ? `Hint:\n${wrapIndented(report.hint)}` : '',
     failed
       ? `To repeat it, add before "--": --scenario ${failed.number} --random-seed ${report.randomSeed}\n`
       : '',
@@ -80,7 +80,7 @@ export function reportText(report: CheckReport): string {
 export function scoreText({ scenarios = [], randomSeed }: CheckReport): string {
   const lines = scenarios.map(
     ({ passed, exercise, number, scenario, message }) =>
-      `${passed ? 'PASSED' : 'FAILED'} ${exercise}, scenario ${number}: ${scenario}\n${message === null ? '' : indented(message)}`,
+      `${passed ? 'PASSED' : 'FAILED'} ${exercise}, scenario ${number}: ${scenario}\n${message === null ? '' : wrapIndented(message)}`,
   )
   const score = scenarios.filter(({ passed }) => passed).length
   const first = scenarios.find(({ passed }) => !passed)
@@ -118,6 +118,6 @@ export function logsSideBySide(logs: readonly ReplicaLog[]): string {
 }
 
 /** Wraps a text that may quote the program's records. `margin` precedes all lines but the first. */
-export function indented(text: string, margin = '  '): string {
+export function wrapIndented(text: string, margin = '  '): string {
   return `  ${wrapText(printable(text), TERMINAL_COLUMNS - margin.length).join(`\n${margin}`)}\n`
 }

@@ -48,7 +48,7 @@ export class Sessions {
 
   /** Returns a description if the request joins or leaves a group. */
   observe({ api, request }: ArrivedRequest, instance: Instance): string | undefined {
-    const session = this.#of(instance)
+    const session = this.#sessionOf(instance)
     const { groupId = '', memberEpoch, ...fields } = request as MemberRequest
     if (api.name === 'InitProducerId' && fields.transactionalId) {
       const { transactionTimeoutMs = 0 } = fields
@@ -79,36 +79,36 @@ export class Sessions {
   }
 
   groupsOf(instance: Instance): readonly string[] {
-    return [...this.#of(instance).groups]
+    return [...this.#sessionOf(instance).groups]
   }
 
   isRebalancing(instance: Instance): boolean {
-    return this.#of(instance).isRebalancing
+    return this.#sessionOf(instance).isRebalancing
   }
 
   /** Returns undefined unless the instance uses the streams protocol. */
   taskPartitionsOf(instance: Instance): readonly number[] | undefined {
-    return this.#of(instance).taskPartitions
+    return this.#sessionOf(instance).taskPartitions
   }
 
   hasLeft(instance: Instance, group: string): boolean {
-    return this.#of(instance).left.has(group)
+    return this.#sessionOf(instance).left.has(group)
   }
 
   /** Returns the time after which the open transaction of a dead instance has expired. */
   transactionExpiryMs(instance: Instance): number {
-    return this.#of(instance).transactionTimeoutMs + EXPIRY_MARGIN_MS
+    return this.#sessionOf(instance).transactionTimeoutMs + EXPIRY_MARGIN_MS
   }
 
   /** Returns the monotonic time by which the sessions of an instance expire if it dies now. */
   expiryOf(instance: Instance): number {
-    return this.#now() + this.#of(instance).expiryMs + EXPIRY_MARGIN_MS
+    return this.#now() + this.#sessionOf(instance).expiryMs + EXPIRY_MARGIN_MS
   }
 
   /** Returns how far the clock may advance without putting the sessions of `living` at risk. */
   slackMs(living: readonly Instance[]): number {
     return living
-      .map((instance) => this.#of(instance))
+      .map((instance) => this.#sessionOf(instance))
       .map(({ lastHeartbeatAt, timeoutMs }) => {
         const usableMs = timeoutMs * (1 - HEARTBEAT_MARGIN_SHARE)
         return lastHeartbeatAt + Math.min(usableMs, timeoutMs - HEARTBEAT_MARGIN_MS) - this.#now()
@@ -116,7 +116,7 @@ export class Sessions {
       .reduce((least, one) => Math.min(least, one), Infinity)
   }
 
-  #of(instance: Instance): Session {
+  #sessionOf(instance: Instance): Session {
     const session = this.#sessions.get(instance) ?? {
       groups: new Set(),
       left: new Set(),

@@ -8,15 +8,15 @@ import type { Failure } from './failure.ts'
 const MAX_OTHER_TOPICS = 20
 
 export class TopicUse {
-  readonly #named: readonly string[]
+  readonly #taskTopics: readonly string[]
   /** The task's topics that the program has neither read nor written. */
-  readonly #unused: Set<string>
+  readonly #unusedTopics: Set<string>
   /** The topics that the program has asked for, and that are not in the task. */
-  readonly #others = new Set<string>()
+  readonly #otherTopics = new Set<string>()
 
   constructor(topics: readonly string[]) {
-    this.#named = topics
-    this.#unused = new Set(topics)
+    this.#taskTopics = topics
+    this.#unusedTopics = new Set(topics)
   }
 
   observe(arrived: ArrivedRequest): void {
@@ -25,9 +25,9 @@ export class TopicUse {
     // A client that does not let the broker create topics gets no further than Metadata.
     if (!isUse && name !== 'Metadata') return
     for (const topic of topicsIn(arrived)) {
-      if (isUse) this.#unused.delete(topic)
-      const isOther = !this.#named.includes(topic) && !topic.startsWith('__')
-      if (isOther && this.#others.size < MAX_OTHER_TOPICS) this.#others.add(topic)
+      if (isUse) this.#unusedTopics.delete(topic)
+      const isOther = !this.#taskTopics.includes(topic) && !topic.startsWith('__')
+      if (isOther && this.#otherTopics.size < MAX_OTHER_TOPICS) this.#otherTopics.add(topic)
     }
   }
 
@@ -35,9 +35,9 @@ export class TopicUse {
   explain(failure: Failure): Failure {
     const { reason, message } = failure
     if (reason !== 'lost' && reason !== 'hung') return failure
-    if (this.#others.size === 0 || this.#unused.size === 0) return failure
-    for (const other of this.#others) {
-      const meant = closestMatch(other, this.#unused)
+    if (this.#otherTopics.size === 0 || this.#unusedTopics.size === 0) return failure
+    for (const other of this.#otherTopics) {
+      const meant = closestMatch(other, this.#unusedTopics)
       if (meant === undefined) continue
       const [symptom] = message.split(/(?<=\.) /)
       return {
@@ -46,7 +46,10 @@ export class TopicUse {
         hint: 'A mistyped topic name need not cause an error, because Kafka can create the topic.',
       }
     }
-    const [others, unused] = [[...this.#others].join(', '), [...this.#unused].join(' or ')]
+    const [others, unused] = [
+      [...this.#otherTopics].join(', '),
+      [...this.#unusedTopics].join(' or '),
+    ]
     return { ...failure, message: `${message} The program used ${others}, but not ${unused}.` }
   }
 }

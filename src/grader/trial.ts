@@ -35,7 +35,7 @@ export interface TrialOptions {
 }
 
 /** What happens to a request in place of its normal handling. */
-export type Treatment =
+export type RequestOverride =
   | 'hold'
   | { readonly rejectAfterMs: number; readonly errorCode: number }
   | { readonly acknowledgeAfterMs: number }
@@ -57,7 +57,7 @@ export class Trial {
   readonly events: string[] = []
   listener: Partial<Omit<LedgerListener, 'note'>> = {}
   /** Decides the fate of each request, at its arrival. */
-  treat: ((step: Step, instance: Instance) => Treatment | undefined) | undefined
+  treat: ((step: Step, instance: Instance) => RequestOverride | undefined) | undefined
   /** Adds to the failure of a program that exits unasked. */
   explainExit: (() => Partial<Failure>) | undefined
   isInterrupted = false
@@ -83,7 +83,7 @@ export class Trial {
       fetched: (instance, place, end) => this.listener.fetched?.(instance, place, end),
       note: (instance, text) => this.note(`${instance.name} ${text}`),
     })
-    traffic.script = { arrived: (arrived) => this.#arrived(arrived) }
+    traffic.script = { arrived: (arrived) => this.#onRequest(arrived) }
   }
 
   /** The instances that can still act on Kafka. */
@@ -236,7 +236,7 @@ export class Trial {
     }
   }
 
-  #arrived(arrived: ArrivedRequest): Intervention | null {
+  #onRequest(arrived: ArrivedRequest): Intervention | null {
     const { connection } = arrived
     const instance = this.instances.find(
       (one) => listenerOf(one.number) === connection.listenerName,

@@ -3,15 +3,16 @@ import { type ChildProcess, spawn } from 'node:child_process'
 import { hasSignals } from './signals.ts'
 
 /** bash delays its traps while a command runs, so the descendants need the signal too. */
-const END_TREE = 'end() { set -- $1 $(pgrep -P $1); kill $1; shift; for p; do end $p; done; }'
+const KILL_TREE_SCRIPT =
+  'end() { set -- $1 $(pgrep -P $1); kill $1; shift; for p; do end $p; done; }'
 
 /**
  * Starts a guard that reads a pipe from this process, and sends SIGTERM to the child when that pipe
  * closes. On Windows, Node.js already ends the children of a process together with it.
  */
-export function endWithThisProcess(child: ChildProcess, platform: NodeJS.Platform): void {
+export function terminateOnParentExit(child: ChildProcess, platform: NodeJS.Platform): void {
   if (child.pid === undefined || !hasSignals(platform)) return
-  const guard = spawn('/bin/sh', ['-c', `${END_TREE}; read line; end ${child.pid}`], {
+  const guard = spawn('/bin/sh', ['-c', `${KILL_TREE_SCRIPT}; read line; end ${child.pid}`], {
     stdio: ['pipe', 'ignore', 'ignore'],
     // Ctrl-C must not reach the guard.
     detached: true,

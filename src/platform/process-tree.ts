@@ -10,18 +10,18 @@ import { allPrograms, isSessionLeader, type Program } from './programs.ts'
 const GRACE_MS = 5000
 const POLL_MS = 100
 
-/** Like `endProcessTree`, but gives the processes no chance to clean up. */
+/** Like `terminateProcessTree`, but gives the processes no chance to clean up. */
 export function killProcessTree(child: ChildProcess): Promise<void> {
-  return endProcessTree(child, 'SIGKILL')
+  return terminateProcessTree(child, 'SIGKILL')
 }
 
-export async function endProcessTree(
+export async function terminateProcessTree(
   child: ChildProcess,
   firstSignal: NodeJS.Signals = 'SIGTERM',
 ): Promise<void> {
   const { pid } = child
   if (pid === undefined || !isRunning(child)) return
-  if (hasSignals(process.platform)) await endWithSignals(child, firstSignal)
+  if (hasSignals(process.platform)) await terminateWithSignals(child, firstSignal)
   else await new Promise((done) => execFile('taskkill', ['/T', '/F', '/PID', String(pid)], done))
   signalChild(child, 'SIGKILL')
 }
@@ -44,7 +44,7 @@ export async function interruptProcessTree(
     await pause(POLL_MS)
     tree = await survivorsOf(tree)
   }
-  await endPrograms(await withoutDaemons(tree), 'SIGTERM', withoutDaemons)
+  await terminatePrograms(await withoutDaemons(tree), 'SIGTERM', withoutDaemons)
 }
 
 /** Leaves out daemons and their descendants. Other builds may share a daemon. */
@@ -73,13 +73,13 @@ async function treeOfChild(child: ChildProcess): Promise<Program[]> {
   return treeOf(await allPrograms(), ({ pid }) => pid === child.pid && isRunning(child))
 }
 
-async function endWithSignals(child: ChildProcess, first: NodeJS.Signals): Promise<void> {
+async function terminateWithSignals(child: ChildProcess, first: NodeJS.Signals): Promise<void> {
   const tree = await treeOfChild(child)
   if (tree.length === 0) signalChild(child, first)
-  await endPrograms(tree, first)
+  await terminatePrograms(tree, first)
 }
 
-async function endPrograms(
+async function terminatePrograms(
   programs: readonly Program[],
   first: NodeJS.Signals,
   select = (all: readonly Program[]) => Promise.resolve(all),

@@ -41,14 +41,14 @@ export interface Programs {
   listeningOn?(port: number): Promise<Program | undefined>
 }
 
-export function programsHere(): Programs {
+export function localPrograms(): Programs {
   return process.platform === 'linux' ? new LinuxPrograms() : new ListedPrograms()
 }
 
 /** Lists the visible processes of this machine. The list is empty on Windows. */
 export async function allPrograms(): Promise<readonly Program[]> {
   if (process.platform !== 'linux') {
-    return [...programsIn(await output('ps', ['-A', '-o', PS_COLUMNS])).values()]
+    return [...programsIn(await toolOutput('ps', ['-A', '-o', PS_COLUMNS])).values()]
   }
   return linuxPids().flatMap((pid) => linuxProgram(pid) ?? [])
 }
@@ -64,7 +64,7 @@ export function holdersOf(connections: readonly Connection[]): Promise<(Holder |
 /** Whether the process leads its own session, as a daemon does to outlive its terminal. */
 export async function isSessionLeader({ pid }: Program): Promise<boolean> {
   if (process.platform === 'linux') return Number(statFields(pid)?.[3]) === pid
-  return (await output('ps', ['-o', 'stat=', '-p', String(pid)])).includes('s')
+  return (await toolOutput('ps', ['-o', 'stat=', '-p', String(pid)])).includes('s')
 }
 
 class LinuxPrograms implements Programs {
@@ -72,13 +72,14 @@ class LinuxPrograms implements Programs {
    * Processes that have held a connection before. They are checked first, because most clients open
    * several.
    */
-  readonly #known = new Set<number>()
+  readonly #knownPids = new Set<number>()
 
   behind(connection: Connection): Promise<readonly Program[]> {
     const [socket] = socketsOf([connection])
     if (socket === undefined) return Promise.resolve([])
-    const holder = [...this.#known].find((pid) => holds(pid, socket)) ?? this.#find(socket)
-    return Promise.resolve(holder === undefined ? [] : lineage(holder, linuxProgram))
+    const holder =
+      [...this.#knownPids].find((pid) => holdsSocket(pid, socket)) ?? this.#find(socket)
+    return Promise.resolve(holder === undefined ? [] : withAncestors(holder, linuxProgram))
   }
 
   isRunning({ pid, startTime }: Program): Promise<boolean> {
@@ -89,7 +90,7 @@ class LinuxPrograms implements Programs {
     // The state 0A is LISTEN.
     const line = new RegExp(`:${hexPort(port)} 0+:0000 0A(?: +\\S+){4} +\\d+ +(\\d+) `, 'g')
     const sockets = TCP_TABLES.flatMap((table) => [...(textOf(table) ?? '').matchAll(line)])
-    const pid = onlyOne(sockets.map(([, inode]) => this.#find(`socket:[${inode}]`)))
+    const pid = solePid(sockets.map(([, inode]) => this.#find(`socket:[${inode}]`)))
     return Promise.resolve(pid === undefined ? undefined : linuxProgram(pid))
   }
 
@@ -106,9 +107,9 @@ class LinuxPrograms implements Programs {
     const pids = [...parents.keys()].filter((pid) => pid !== process.pid).reverse()
     const ours = pids.filter(isOurs)
     const found =
-      ours.find((pid) => holds(pid, socket)) ??
-      pids.find((pid) => !ours.includes(pid) && holds(pid, socket))
-    if (found !== undefined) this.#known.add(found)
+      ours.find((pid) => holdsSocket(pid, socket)) ??
+      pids.find((pid) => !ours.includes(pid) && holdsSocket(pid, socket))
+    if (found !== undefined) this.#knownPids.add(found)
     return found
   }
 }
@@ -120,7 +121,7 @@ function hexPort(port: number): string {
 }
 
 /** Several processes can listen on one port, at different addresses. None is blamed then. */
-function onlyOne(pids: readonly (number | undefined)[]): number | undefined {
+function solePid(pids: readonly (number | undefined)[]): number | undefined {
   return new Set(pids).size === 1 ? pids[0] : undefined
 }
 
@@ -167,7 +168,7 @@ function holderOf(
   programOf: (pid: number) => Program | undefined,
   directory: string | undefined,
 ): Holder | undefined {
-  const program = lineage(pid, programOf).find(
+  const program = withAncestors(pid, programOf).find(
     (one) => !one.command.includes(' -c from multiprocessing.'),
   )
   return program && directory ? { ...program, directory } : undefined
@@ -179,7 +180,7 @@ function linuxPids(): number[] {
     .map(Number)
 }
 
-function holds(pid: number, socket: string): boolean {
+function holdsSocket(pid: number, socket: string): boolean {
   return openFilesOf(pid).includes(socket)
 }
 
@@ -231,36 +232,36 @@ function textOf(file: string): string | undefined {
 /** The implementation for systems other than Linux, such as macOS. It finds nothing on Windows. */
 class ListedPrograms implements Programs {
   async behind({ from, to }: Connection): Promise<readonly Program[]> {
-    const files = await output('lsof', ['-nP', `-iTCP:${from}`, '-Fpn'])
+    const files = await toolOutput('lsof', ['-nP', `-iTCP:${from}`, '-Fpn'])
     const pid = holderIn(files, { from, to })
     if (pid === undefined) return []
-    const programs = programsIn(await output('ps', ['-A', '-o', PS_COLUMNS]))
-    return lineage(pid, (one) => programs.get(one))
+    const programs = programsIn(await toolOutput('ps', ['-A', '-o', PS_COLUMNS]))
+    return withAncestors(pid, (one) => programs.get(one))
   }
 
   async isRunning({ pid, startTime }: Program): Promise<boolean> {
-    const found = programsIn(await output('ps', ['-o', PS_COLUMNS, '-p', String(pid)]))
+    const found = programsIn(await toolOutput('ps', ['-o', PS_COLUMNS, '-p', String(pid)]))
     return found.get(pid)?.startTime === startTime
   }
 
   async listeningOn(port: number): Promise<Program | undefined> {
-    const pids = await output('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-t'])
-    const pid = onlyOne(pids.match(/\d+/g)?.map(Number) ?? [])
+    const pids = await toolOutput('lsof', ['-nP', `-iTCP:${port}`, '-sTCP:LISTEN', '-t'])
+    const pid = solePid(pids.match(/\d+/g)?.map(Number) ?? [])
     if (pid === undefined) return undefined
-    return programsIn(await output('ps', ['-o', PS_COLUMNS, '-p', String(pid)])).get(pid)
+    return programsIn(await toolOutput('ps', ['-o', PS_COLUMNS, '-p', String(pid)])).get(pid)
   }
 }
 
 /** Uses lsof and ps. It finds nothing on Windows. */
 async function listedHolders(connections: readonly Connection[]): Promise<(Holder | undefined)[]> {
   const ports = new Set(connections.map(({ to }) => `-iTCP:${to}`))
-  const files = await output('lsof', ['-nP', ...ports, '-Fpn'])
+  const files = await toolOutput('lsof', ['-nP', ...ports, '-Fpn'])
   const pids = connections.map((connection) => holderIn(files, connection))
   const found = [...new Set(pids.filter((pid) => pid !== undefined))]
   const holders = new Map<number | undefined, Holder | undefined>()
   if (found.length > 0) {
-    const programs = programsIn(await output('ps', ['-A', '-ww', '-o', PS_COLUMNS]))
-    const folders = await output('lsof', ['-a', '-d', 'cwd', '-p', found.join(), '-Fpn'])
+    const programs = programsIn(await toolOutput('ps', ['-A', '-ww', '-o', PS_COLUMNS]))
+    const folders = await toolOutput('lsof', ['-a', '-d', 'cwd', '-p', found.join(), '-Fpn'])
     for (const [, pid, directory] of folders.matchAll(/^p(\d+)\n(?:f.*\n)?n(.*)/gm)) {
       holders.set(
         Number(pid),
@@ -298,7 +299,7 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
 }
 
 /** Returns the tool's output, or '' on Windows or if the tool is not installed. */
-function output(program: string, words: readonly string[]): Promise<string> {
+function toolOutput(program: string, words: readonly string[]): Promise<string> {
   if (!hasPosixTools(process.platform)) return Promise.resolve('')
   return new Promise((resolve) => {
     const options = {
@@ -310,7 +311,7 @@ function output(program: string, words: readonly string[]): Promise<string> {
   })
 }
 
-function lineage(pid: number, programOf: (pid: number) => Program | undefined): Program[] {
+function withAncestors(pid: number, programOf: (pid: number) => Program | undefined): Program[] {
   const found: Program[] = []
   for (let one = programOf(pid); one !== undefined; one = programOf(one.parent)) {
     if (found.includes(one) || one.pid === process.pid) break

@@ -7,7 +7,7 @@ import type { Environment } from '../config/environment.ts'
  * Quotes a word if the platform's shells would split or change it. On Windows it uses double
  * quotes, the only kind that all shells there accept. Variables are still expanded inside them.
  */
-export function quoted(platform: NodeJS.Platform, text: string): string {
+export function quoteForShell(platform: NodeJS.Platform, text: string): string {
   if (platform !== 'win32') return posixWord(text)
   if (/^[\w./:+=-]+$/u.test(text)) return text
   // Backslashes are doubled only before a quote, including the closing one. PowerShell does not
@@ -57,7 +57,7 @@ export function programName(invocation: Invocation): string {
   // The runtime must be named on Windows, which ignores the script's #! line, and for Bun and Deno,
   // because that line names Node.
   if (platform === 'win32' || runtime !== 'node') {
-    return `${RUNTIME_COMMANDS[runtime]} ${quoted(platform, script)}`
+    return `${RUNTIME_COMMANDS[runtime]} ${quoteForShell(platform, script)}`
   }
   const relative = path.posix.relative(workingDirectory, script)
   if (relative.startsWith('..')) return posixWord(script)

@@ -71,7 +71,11 @@ export interface ClusterOptions {
 type Settings = Required<Omit<ClusterOptions, 'epoch' | 'security'>> &
   Pick<HostInterfaces, 'security'>
 
-const SMALL = ['log.dirs=/data', 'offsets.topic.num.partitions=3', 'log.index.size.max.bytes=4096']
+const SMALL_SETTINGS = [
+  'log.dirs=/data',
+  'offsets.topic.num.partitions=3',
+  'log.index.size.max.bytes=4096',
+]
 export const CLUSTER_ID = 'Xb3u5nTGQMK2y4bZfW9gKA'
 
 export class Cluster {
@@ -85,12 +89,12 @@ export class Cluster {
   readonly #disks = new Map<number, MemoryFileSystem>()
   readonly #nodes = new Map<number, SimulatedNode>()
   /** How many times each node has been started. */
-  readonly #starts = new Map<number, number>()
+  readonly #startCounts = new Map<number, number>()
   /** Nodes whose last process shut down cleanly. */
-  readonly #stopped = new Set<number>()
-  #newest: MetadataImage | undefined
+  readonly #cleanlyStopped = new Set<number>()
+  #newestImage: MetadataImage | undefined
   #events = 0
-  #eventsNow = 0
+  #eventsThisInstant = 0
 
   /** Creates a cluster with no running nodes. Start them with `boot`. */
   constructor(options: ClusterOptions) {
@@ -115,8 +119,8 @@ export class Cluster {
     const clock = new NodeClock(this.clock, this.clock.monotonic())
     const network = new NodeNetwork(this.wires, id, clock)
     const files = new FaultyFileSystem(disk)
-    const start = (this.#starts.get(id) ?? 0) + 1
-    this.#starts.set(id, start)
+    const start = (this.#startCounts.get(id) ?? 0) + 1
+    this.#startCounts.set(id, start)
     const random = randomOf(this.#options.seed, `node ${id}, start ${start}`)
     const log = createLogger({
       level: 'info',
@@ -137,7 +141,7 @@ export class Cluster {
       broker: undefined,
     }
     this.#nodes.set(id, node)
-    this.#stopped.delete(id)
+    this.#cleanlyStopped.delete(id)
     const failed = (error: unknown): void => {
       if (!clock.isAlive) return
       node.state = 'failed'
@@ -234,7 +238,7 @@ export class Cluster {
       () => {
         if (this.#nodes.get(id) !== node) return
         this.#nodes.delete(id)
-        this.#stopped.add(id)
+        this.#cleanlyStopped.add(id)
       },
       (error: unknown) => this.failures.push(error),
     )
@@ -245,7 +249,7 @@ export class Cluster {
    * messages while stopping.
    */
   hasStopped(id: number): boolean {
-    return this.#stopped.has(id)
+    return this.#cleanlyStopped.has(id)
   }
 
   /** Lists the entries in a node's data directory. */
@@ -263,22 +267,24 @@ export class Cluster {
 
   /** The latest committed metadata that any node has seen. */
   get metadata(): MetadataImage | undefined {
-    return this.#newest
+    return this.#newestImage
   }
 
   /** Returns the partitions of all topics in the latest metadata. */
   partitions(): PartitionImage[] {
-    return [...(this.#newest?.topicsById.values() ?? [])].flatMap(({ partitions }) => partitions)
+    return [...(this.#newestImage?.topicsById.values() ?? [])].flatMap(
+      ({ partitions }) => partitions,
+    )
   }
 
   /** Returns one partition from the latest metadata. */
   partition(topic: string, index = 0): PartitionImage | undefined {
-    return this.#newest?.topicsByName.get(topic)?.partitions[index]
+    return this.#newestImage?.topicsByName.get(topic)?.partitions[index]
   }
 
   /** Returns the epoch of the broker's latest registration, or -1 if it has never registered. */
   brokerEpoch(id: number): number {
-    return this.#newest?.brokers.get(id)?.epoch ?? -1
+    return this.#newestImage?.brokers.get(id)?.epoch ?? -1
   }
 
   /**
@@ -314,8 +320,8 @@ export class Cluster {
     this.#events++
     const before = this.clock.monotonic()
     this.clock.fireNext()
-    this.#eventsNow = this.clock.monotonic() > before ? 0 : this.#eventsNow + 1
-    if (this.#eventsNow > MAX_EVENTS_AT_ONCE)
+    this.#eventsThisInstant = this.clock.monotonic() > before ? 0 : this.#eventsThisInstant + 1
+    if (this.#eventsThisInstant > MAX_EVENTS_AT_ONCE)
       throw new Error('virtual time is not advancing: too many events at the same instant')
     await this.settle()
   }
@@ -339,7 +345,8 @@ export class Cluster {
     }
     for (const { parts } of this.#nodes.values()) {
       const image = parts?.metadata.image()
-      if (image !== undefined && image.offset > (this.#newest?.offset ?? -1)) this.#newest = image
+      if (image !== undefined && image.offset > (this.#newestImage?.offset ?? -1))
+        this.#newestImage = image
     }
   }
 
@@ -377,7 +384,7 @@ export class Cluster {
     const voterList = ids.map((one) => `${one}@127.0.0.1:${controllerPort(one)}`).join(',')
     return loadConfig({
       set: [
-        ...SMALL,
+        ...SMALL_SETTINGS,
         ...(findsClusterId ? [] : [`samsa.cluster.id=${CLUSTER_ID}`]),
         `node.id=${id}`,
         `process.roles=${votes ? 'broker,controller' : 'broker'}`,

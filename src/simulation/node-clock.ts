@@ -4,17 +4,17 @@
 import type { Alarm, Clock } from '../../base/clock.ts'
 
 export class NodeClock implements Clock {
-  readonly #shared: Clock
+  readonly #sharedClock: Clock
   readonly #origin: number
   /** The latest deadline that has fired. Rounding must not make the time appear earlier. */
-  #reached = 0
+  #lastFiredDeadline = 0
   #state: 'running' | 'paused' | 'killed' = 'running'
-  #held: (() => void)[] = []
+  #heldTasks: (() => void)[] = []
 
   /** `origin` is the shared time at which this clock's monotonic time is zero. */
   constructor(shared: Clock, origin = 0) {
     this.#origin = origin
-    this.#shared = shared
+    this.#sharedClock = shared
   }
 
   get isAlive(): boolean {
@@ -26,18 +26,18 @@ export class NodeClock implements Clock {
   }
 
   now(): number {
-    return this.#shared.now()
+    return this.#sharedClock.now()
   }
 
   monotonic(): number {
-    return Math.max(this.#shared.monotonic() - this.#origin, this.#reached)
+    return Math.max(this.#sharedClock.monotonic() - this.#origin, this.#lastFiredDeadline)
   }
 
   at(deadline: number, run: () => void): Alarm {
     let isCancelled = false
-    const alarm = this.#shared.at(deadline + this.#origin, () =>
+    const alarm = this.#sharedClock.at(deadline + this.#origin, () =>
       this.#run(() => {
-        this.#reached = Math.max(this.#reached, deadline)
+        this.#lastFiredDeadline = Math.max(this.#lastFiredDeadline, deadline)
         if (!isCancelled) run()
       }),
     )
@@ -50,7 +50,7 @@ export class NodeClock implements Clock {
   }
 
   endOfTurn(run: () => void): void {
-    this.#shared.endOfTurn(() => this.#run(run))
+    this.#sharedClock.endOfTurn(() => this.#run(run))
   }
 
   pause(): void {
@@ -59,16 +59,16 @@ export class NodeClock implements Clock {
 
   resume(): void {
     this.#state = 'running'
-    for (const run of this.#held.splice(0)) this.endOfTurn(run)
+    for (const run of this.#heldTasks.splice(0)) this.endOfTurn(run)
   }
 
   kill(): void {
     this.#state = 'killed'
-    this.#held = []
+    this.#heldTasks = []
   }
 
   #run(run: () => void): void {
     if (this.#state === 'running') run()
-    else if (this.#state === 'paused') this.#held.push(run)
+    else if (this.#state === 'paused') this.#heldTasks.push(run)
   }
 }

@@ -52,11 +52,15 @@ export class Preparation {
     // would reject a downgrade.
     const current = this.#options.cluster.metadata?.features.get(METADATA_VERSION) ?? 0
     const level = Math.max(current, LEVEL_WITH_ELR + higher)
-    return this.#raise({ [METADATA_VERSION]: level, [ELR_VERSION]: 1 })
+    return this.#raiseFeatureLevels({ [METADATA_VERSION]: level, [ELR_VERSION]: 1 })
   }
 
   serveAllGroups(): Promise<void> {
-    return this.#raise({ [GROUP_VERSION]: 1, [SHARE_VERSION]: 2, [STREAMS_VERSION]: 1 })
+    return this.#raiseFeatureLevels({
+      [GROUP_VERSION]: 1,
+      [SHARE_VERSION]: 2,
+      [STREAMS_VERSION]: 1,
+    })
   }
 
   async createTopic(
@@ -104,7 +108,7 @@ export class Preparation {
     )
   }
 
-  async #raise(levels: Levels): Promise<void> {
+  async #raiseFeatureLevels(levels: Levels): Promise<void> {
     const { cluster, until } = this.#options
     const isDone = (): boolean =>
       Object.entries(levels).every(([name, level]) => {

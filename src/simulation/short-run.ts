@@ -22,7 +22,7 @@ export interface ShortOutcome {
 }
 
 const ROUNDS = 5
-const MAX_ACTS = 6
+const MAX_ACTIONS = 6
 const MAX_PAUSE_MS = 4000
 /** The interval at which a wait condition is checked. */
 const POLL_MS = 200
@@ -49,22 +49,22 @@ class ShortRun {
   readonly #nodes: readonly number[]
   readonly #cluster: Cluster
   readonly #outages: Outages
-  #broken: Error | undefined
+  #failure: Error | undefined
 
   constructor(seed: number, scene: Scene) {
     const random = randomOf(seed, 'cluster')
     const size = scene.sizes[randomBelow(random, scene.sizes.length)]!
     const own = scene.settings(seed, size)
     const onLogLine = (line: string): void => {
-      this.#note(line)
-      if (reportsBug(line)) this.#broken ??= new Error(line)
+      this.#addToTimeline(line)
+      if (reportsBug(line)) this.#failure ??= new Error(line)
     }
     const set = [...shortSettingsOf(seed, size), ...own]
     const delayMs = randomBelow(random, 2) === 0 ? 0 : 1 + randomBelow(random, 10)
     let starts = 0
     const setOf = (id: number): readonly string[] => {
       const changed = scene.settingsOfStart?.(seed, ++starts) ?? []
-      if (changed.length > 0) this.#note(`node ${id} starts with ${changed.join(' ')}`)
+      if (changed.length > 0) this.#addToTimeline(`node ${id} starts with ${changed.join(' ')}`)
       return changed
     }
     const cluster = new Cluster({ nodes: size, seed, set, setOf, onLogLine })
@@ -73,17 +73,21 @@ class ShortRun {
     this.#scene = scene
     this.#nodes = Array.from({ length: size }, (_, i) => i + 1)
     this.#cluster = cluster
-    this.#outages = new Outages({ cluster, nodes: this.#nodes, note: (line) => this.#note(line) })
-    this.#note(`scene ${scene.name} on nodes ${this.#nodes.join()}: ${own.join(' ')}`)
+    this.#outages = new Outages({
+      cluster,
+      nodes: this.#nodes,
+      note: (line) => this.#addToTimeline(line),
+    })
+    this.#addToTimeline(`scene ${scene.name} on nodes ${this.#nodes.join()}: ${own.join(' ')}`)
   }
 
   async play(): Promise<void> {
     const cast = await this.#prepare()
     for (let round = 1; round <= ROUNDS; round++) {
-      this.#note(`round ${round}`)
+      this.#addToTimeline(`round ${round}`)
       await this.#runFaultRound(cast, randomOf(this.#seed, `round ${round}`))
       this.#outages.heal()
-      this.#note('no more faults')
+      this.#addToTimeline('no more faults')
       cast.calm()
       await this.#until(() => cast.missing(), cast.steadyMs)
     }
@@ -91,7 +95,7 @@ class ShortRun {
 
   /** Adds each node's view of the cluster to the timeline. */
   describe(): void {
-    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
+    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#addToTimeline(line)
   }
 
   async #prepare(): Promise<SceneWorkload> {
@@ -107,9 +111,9 @@ class ShortRun {
       seed,
       preparation: new Preparation({ cluster, nodes, seed, client, until }),
       outages: this.#outages,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
       broken: (what) => {
-        this.#broken ??= new Error(what)
+        this.#failure ??= new Error(what)
       },
     })
   }
@@ -119,16 +123,16 @@ class ShortRun {
    * clients have noticed the action.
    */
   async #runFaultRound(cast: SceneWorkload, random: Random): Promise<void> {
-    for (let left = 1 + randomBelow(random, MAX_ACTS); left > 0; left--) {
+    for (let left = 1 + randomBelow(random, MAX_ACTIONS); left > 0; left--) {
       cast.act()
-      await this.#pass(durationOf(random, MAX_PAUSE_MS))
+      await this.#advanceTime(durationOf(random, MAX_PAUSE_MS))
       if (randomBelow(random, left === 1 ? 2 : 6) > 0) continue
-      this.#fault(cast, random)
-      await this.#pass(durationOf(random, 3 * MAX_PAUSE_MS))
+      this.#injectFault(cast, random)
+      await this.#advanceTime(durationOf(random, 3 * MAX_PAUSE_MS))
     }
   }
 
-  #fault(cast: SceneWorkload, random: Random): void {
+  #injectFault(cast: SceneWorkload, random: Random): void {
     const nodes = this.#nodes
     const any = nodes[randomBelow(random, nodes.length)]!
     const node = randomBelow(random, 4) === 0 ? any : (cast.needed() ?? any)
@@ -146,7 +150,7 @@ class ShortRun {
     const end = clock.monotonic() + MAX_RECOVERY_MS
     let healthySince = Infinity
     while (clock.monotonic() - healthySince < steadyMs) {
-      await this.#pass(POLL_MS)
+      await this.#advanceTime(POLL_MS)
       const what = missing()
       healthySince = what === undefined ? Math.min(healthySince, clock.monotonic()) : Infinity
       if (what === undefined || clock.monotonic() < end) continue
@@ -154,9 +158,9 @@ class ShortRun {
     }
   }
 
-  async #pass(ms: number): Promise<void> {
+  async #advanceTime(ms: number): Promise<void> {
     await this.#cluster.pass(ms)
-    if (this.#broken !== undefined) throw this.#broken
+    if (this.#failure !== undefined) throw this.#failure
     // Restart failed processes, as systemd would.
     for (const id of this.#nodes) {
       const hasFailed = this.#cluster.node(id)?.state === 'failed'
@@ -164,7 +168,7 @@ class ShortRun {
     }
   }
 
-  #note(line: string): void {
+  #addToTimeline(line: string): void {
     this.timeline.push(this.#cluster.withTime(line))
   }
 }

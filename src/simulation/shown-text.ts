@@ -5,7 +5,7 @@ const MAX_TEXT_LENGTH = 200
 // and the replacement character for invalid UTF-8.
 const NO_TEXT = /[^\P{Cc}\t\n\r]|\uFFFD/u
 
-export function shownText(bytes: Uint8Array): string {
+export function displayText(bytes: Uint8Array): string {
   return textIn(bytes) ?? `${bytes.length} bytes`
 }
 

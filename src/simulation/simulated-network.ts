@@ -47,9 +47,9 @@ export class SimulatedNetwork {
   /** All ports that have been used for listening. */
   readonly listening = new Set<number>()
   /** The time at which each currently cut link was cut. */
-  readonly #cut = new Map<string, number>()
-  readonly #restored = new Map<string, { readonly at: number; readonly outageMs: number }>()
-  readonly #waiting = new Map<string, (() => void)[]>()
+  readonly #cutAt = new Map<string, number>()
+  readonly #restoredLinks = new Map<string, { readonly at: number; readonly outageMs: number }>()
+  readonly #restoreWaiters = new Map<string, (() => void)[]>()
   readonly #breaks = new Map<Packet, () => void>()
 
   constructor(clock: Clock) {
@@ -63,23 +63,23 @@ export class SimulatedNetwork {
    */
   cut(from: HostId, to: HostId): void {
     const link = `${from}>${to}`
-    if (!this.#cut.has(link)) this.#cut.set(link, this.clock.monotonic())
+    if (!this.#cutAt.has(link)) this.#cutAt.set(link, this.clock.monotonic())
   }
 
   restore(from: HostId, to: HostId): void {
     const link = `${from}>${to}`
-    const cutAt = this.#cut.get(link)
+    const cutAt = this.#cutAt.get(link)
     if (cutAt === undefined) return
-    this.#cut.delete(link)
+    this.#cutAt.delete(link)
     const at = this.clock.monotonic()
-    this.#restored.set(link, { at, outageMs: at - cutAt })
-    const waiting = this.#waiting.get(link) ?? []
-    this.#waiting.delete(link)
+    this.#restoredLinks.set(link, { at, outageMs: at - cutAt })
+    const waiting = this.#restoreWaiters.get(link) ?? []
+    this.#restoreWaiters.delete(link)
     for (const run of waiting) run()
   }
 
   isCut(from: HostId, to: HostId): boolean {
-    return this.#cut.size > 0 && this.#cut.has(`${from}>${to}`)
+    return this.#cutAt.size > 0 && this.#cutAt.has(`${from}>${to}`)
   }
 
   /**
@@ -103,7 +103,7 @@ export class SimulatedNetwork {
   /** Returns the time since which the link has been up, or Infinity while it is cut. */
   upSince(from: HostId, to: HostId): number {
     const link = `${from}>${to}`
-    return this.#cut.has(link) ? Infinity : (this.#restored.get(link)?.at ?? 0)
+    return this.#cutAt.has(link) ? Infinity : (this.#restoredLinks.get(link)?.at ?? 0)
   }
 
   /**
@@ -111,24 +111,24 @@ export class SimulatedNetwork {
    * or 0 if there was no outage.
    */
   resentAt(from: HostId, to: HostId): number {
-    const outage = this.#restored.get(`${from}>${to}`)
+    const outage = this.#restoredLinks.get(`${from}>${to}`)
     return outage === undefined ? 0 : outage.at + this.resentAfterMs(from, to, outage.outageMs)
   }
 
   /** Runs `run` as soon as the link is up. */
   whenWhole(from: HostId, to: HostId, run: () => void): void {
     const link = `${from}>${to}`
-    if (!this.#cut.has(link)) return run()
-    const waiting = this.#waiting.get(link) ?? []
-    this.#waiting.set(link, waiting)
+    if (!this.#cutAt.has(link)) return run()
+    const waiting = this.#restoreWaiters.get(link) ?? []
+    this.#restoreWaiters.set(link, waiting)
     waiting.push(run)
   }
 }
 
 /** The network as seen by one simulated process. */
 export class NodeNetwork implements Network {
-  readonly #wires: SimulatedNetwork
-  readonly #own: HostId
+  readonly #network: SimulatedNetwork
+  readonly #hostId: HostId
   readonly #clock: Clock
   readonly #sockets = new Set<NodeSocket>()
   readonly #listeners: Listening[] = []
@@ -136,19 +136,19 @@ export class NodeNetwork implements Network {
 
   /** `clock` must not fire timers while the process is paused. */
   constructor(wires: SimulatedNetwork, own: HostId, clock: Clock) {
-    this.#wires = wires
-    this.#own = own
+    this.#network = wires
+    this.#hostId = own
     this.#clock = clock
   }
 
   async listen(...[address, accept]: Parameters<Network['listen']>): Promise<Listening> {
-    const listening = await this.#wires.shared.listen(address, (socket) => {
+    const listening = await this.#network.shared.listen(address, (socket) => {
       const created = this.#socket(socket)
       const events = accept(created)
       return events === undefined ? undefined : created.withEvents(events)
     })
-    this.#wires.owners.set(listening.address.port, this.#own)
-    this.#wires.listening.add(listening.address.port)
+    this.#network.owners.set(listening.address.port, this.#hostId)
+    this.#network.listening.add(listening.address.port)
     // Free the port if the process was killed in the meantime.
     if (this.#isKilled) await listening.close()
     this.#listeners.push(listening)
@@ -156,8 +156,8 @@ export class NodeNetwork implements Network {
   }
 
   connect(...[address, events, connected]: Parameters<Network['connect']>): void {
-    const wires = this.#wires
-    const own = this.#own
+    const wires = this.#network
+    const own = this.#hostId
     const other = wires.owners.get(address.port) ?? -1
     const ways = [
       [own, other],
@@ -173,7 +173,7 @@ export class NodeNetwork implements Network {
         if (isError(result)) return connected(result)
         wires.owners.set(result.local.port, own)
         socket.over(result)
-        connected(this.#kept(socket))
+        connected(this.#trackSocket(socket))
       })
     }
     dial()
@@ -187,12 +187,12 @@ export class NodeNetwork implements Network {
   }
 
   #socket(socket: Socket): NodeSocket {
-    const created = new NodeSocket(this.#clock, this.#wires, this.#own)
+    const created = new NodeSocket(this.#clock, this.#network, this.#hostId)
     created.over(socket)
-    return this.#kept(created)
+    return this.#trackSocket(created)
   }
 
-  #kept(socket: NodeSocket): NodeSocket {
+  #trackSocket(socket: NodeSocket): NodeSocket {
     this.#sockets.add(socket)
     socket.gone = () => this.#sockets.delete(socket)
     if (this.#isKilled) socket.destroy()
@@ -204,12 +204,12 @@ export class NodeNetwork implements Network {
 class NodeSocket implements Socket, SocketEvents {
   gone: () => void = () => undefined
   readonly #clock: Clock
-  readonly #wires: SimulatedNetwork
-  readonly #own: HostId
+  readonly #network: SimulatedNetwork
+  readonly #hostId: HostId
   #socket: Socket | undefined
   #events: SocketEvents | undefined
   /** Events from the other side that have not been delivered yet. */
-  readonly #late: {
+  readonly #pendingEvents: {
     readonly at: number
     readonly notify: () => void
     readonly packet?: Packet | undefined
@@ -222,8 +222,8 @@ class NodeSocket implements Socket, SocketEvents {
 
   constructor(clock: Clock, wires: SimulatedNetwork, own: HostId) {
     this.#clock = clock
-    this.#wires = wires
-    this.#own = own
+    this.#network = wires
+    this.#hostId = own
   }
 
   over(socket: Socket): void {
@@ -277,20 +277,20 @@ class NodeSocket implements Socket, SocketEvents {
 
   bytes(chunk: Buffer): void {
     const delay = this.#delay()
-    if (delay === 0 && this.#late.length === 0) return this.#events!.bytes(chunk)
+    if (delay === 0 && this.#pendingEvents.length === 0) return this.#events!.bytes(chunk)
     const copy = Buffer.from(chunk)
     this.#deliver(delay, () => this.#events!.bytes(copy), this.#trackPacket(delay, copy))
   }
 
   /** Starts tracking bytes in transit. Returns undefined if no observer is set. */
   #trackPacket(delay: number, bytes: Buffer): Packet | undefined {
-    const wires = this.#wires
+    const wires = this.#network
     if (wires.watch === undefined) return undefined
     const { local, remote } = this.#socket!
     const isRequest = wires.listening.has(local.port)
     const packet = {
-      from: this.#other(),
-      to: this.#own,
+      from: this.#remoteHost(),
+      to: this.#hostId,
       connection: isRequest ? remote.port : local.port,
       port: isRequest ? local.port : remote.port,
       isRequest,
@@ -320,8 +320,8 @@ class NodeSocket implements Socket, SocketEvents {
     const close = (): void => {
       if (this.#isClosed) return
       this.#isClosed = true
-      for (const { packet } of this.#late.splice(0)) {
-        if (packet !== undefined) this.#wires.settled(packet, 'lost')
+      for (const { packet } of this.#pendingEvents.splice(0)) {
+        if (packet !== undefined) this.#network.settled(packet, 'lost')
       }
       this.gone()
       this.#events!.closed(error)
@@ -333,42 +333,46 @@ class NodeSocket implements Socket, SocketEvents {
     this.#deliver(this.#delay(), close)
   }
 
-  #other(): HostId {
-    return this.#wires.owners.get(this.#socket!.remote.port) ?? -1
+  #remoteHost(): HostId {
+    return this.#network.owners.get(this.#socket!.remote.port) ?? -1
   }
 
   /** Returns the current latency, or -1 if the link is cut or this process is paused. */
   #delay(): number {
-    const other = this.#other()
-    const own = this.#own
-    if (this.#wires.isCut(other, own) || this.#wires.isCut(own, own)) return -1
-    return this.#wires.delayMs(other, own)
+    const other = this.#remoteHost()
+    const own = this.#hostId
+    if (this.#network.isCut(other, own) || this.#network.isCut(own, own)) return -1
+    return this.#network.delayMs(other, own)
   }
 
   #deliver(delay: number, notify: () => void, packet?: Packet): void {
-    if (delay === 0 && this.#late.length === 0) return notify()
-    this.#late.push({ at: this.#wires.clock.monotonic() + Math.max(0, delay), notify, packet })
+    if (delay === 0 && this.#pendingEvents.length === 0) return notify()
+    this.#pendingEvents.push({
+      at: this.#network.clock.monotonic() + Math.max(0, delay),
+      notify,
+      packet,
+    })
     this.#deliverPending()
   }
 
   #deliverPending(): void {
     if (this.#isWaiting) return
-    const next = this.#late[0]
+    const next = this.#pendingEvents[0]
     if (next === undefined || this.#isPaused || this.#isClosed) return
     this.#isWaiting = true
-    const wires = this.#wires
-    const other = this.#other()
-    const isLost = wires.isCut(other, this.#own)
-    wires.whenWhole(other, this.#own, () => {
-      const at = isLost ? Math.max(next.at, wires.resentAt(other, this.#own)) : next.at
+    const wires = this.#network
+    const other = this.#remoteHost()
+    const isLost = wires.isCut(other, this.#hostId)
+    wires.whenWhole(other, this.#hostId, () => {
+      const at = isLost ? Math.max(next.at, wires.resentAt(other, this.#hostId)) : next.at
       const origin = wires.clock.monotonic() - this.#clock.monotonic()
       this.#clock.at(at - origin, () => {
         this.#isWaiting = false
         if (this.#isClosed || this.#isPaused) return
         // The link may have been cut again in the meantime.
-        if (!wires.isCut(other, this.#own)) {
-          this.#late.shift()
-          if (next.packet !== undefined) this.#wires.settled(next.packet, 'arrived')
+        if (!wires.isCut(other, this.#hostId)) {
+          this.#pendingEvents.shift()
+          if (next.packet !== undefined) this.#network.settled(next.packet, 'arrived')
           next.notify()
         }
         this.#deliverPending()

@@ -26,21 +26,21 @@ export interface SimulatedQuorumOptions {
 
 export class SimulatedQuorum {
   readonly #options: SimulatedQuorumOptions
-  readonly #watch: QuorumChecker
+  readonly #checker: QuorumChecker
   #administrator: VoterAdministrator | undefined
   /** A violation that was detected just before a node was killed. */
-  #broken: unknown
+  #failure: unknown
 
   constructor(options: SimulatedQuorumOptions) {
     const { cluster, nodes, voting } = options
     this.#options = options
-    this.#watch = new QuorumChecker(cluster, nodes, voting)
-    voting.mayMove = (id) => this.#mayMiss(id)
+    this.#checker = new QuorumChecker(cluster, nodes, voting)
+    voting.mayMove = (id) => this.#canLoseNode(id)
     cluster.beforeKill = () => {
       try {
-        this.#watch.check()
+        this.#checker.check()
       } catch (error) {
-        this.#broken ??= error
+        this.#failure ??= error
       }
     }
   }
@@ -52,7 +52,7 @@ export class SimulatedQuorum {
 
   /** Whether the metadata log contains a committed voter set. */
   get isReady(): boolean {
-    return this.#watch.voters.length > 0
+    return this.#checker.voters.length > 0
   }
 
   /** Whether the final voter set is in place. */
@@ -64,7 +64,7 @@ export class SimulatedQuorum {
   begin(client: SimulatedClient): void {
     const { cluster, ...options } = this.#options
     const now = (): number => cluster.clock.monotonic()
-    this.#administrator = new VoterAdministrator(client, { ...options, watch: this.#watch, now })
+    this.#administrator = new VoterAdministrator(client, { ...options, watch: this.#checker, now })
   }
 
   finish(): void {
@@ -73,8 +73,8 @@ export class SimulatedQuorum {
 
   /** Checks the invariants and throws on a violation. Call it after each event. */
   check(): void {
-    if (this.#broken !== undefined) throw this.#broken
-    this.#watch.check()
+    if (this.#failure !== undefined) throw this.#failure
+    this.#checker.check()
   }
 
   /**
@@ -82,7 +82,7 @@ export class SimulatedQuorum {
    * node's vote.
    */
   replaceDisk(id: number): boolean {
-    if (!this.#mayMiss(id)) return false
+    if (!this.#canLoseNode(id)) return false
     this.#options.voting.replaceDisk(this.#options.cluster, id)
     this.#options.note(`node ${id} has a new directory id`)
     return true
@@ -94,7 +94,7 @@ export class SimulatedQuorum {
    */
   async takeAway(until: (isTrue: () => boolean, maxMs: number) => Promise<void>): Promise<void> {
     const { cluster, seed, nodes, note } = this.#options
-    const voters = this.#watch.voters.map(({ voterId }) => voterId)
+    const voters = this.#checker.voters.map(({ voterId }) => voterId)
     const order = shuffled(randomOf(seed, 'taken away'), voters)
     const staying = order.splice(0, Math.floor(voters.length / 2) + 1)
     const gone = nodes.filter((id) => !staying.includes(id))
@@ -122,7 +122,7 @@ export class SimulatedQuorum {
     return Math.max(-1, ...ids.map((id) => cluster.node(id)!.parts!.quorum.raft.highWatermark()))
   }
 
-  #mayMiss(id: number): boolean {
-    return this.#administrator?.isIdle === true && this.#watch.mayMiss(id)
+  #canLoseNode(id: number): boolean {
+    return this.#administrator?.isIdle === true && this.#checker.hasMajorityWithout(id)
   }
 }

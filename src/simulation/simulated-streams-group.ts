@@ -25,7 +25,7 @@ export class SimulatedStreamsGroup {
   readonly #threads = new Map<string, StreamsMember>()
   readonly #ownership = new OwnershipTracker((name) => this.#threads.get(name)?.ownsUntil ?? 0)
   /** The active tasks of each thread. */
-  readonly #running = new Map<string, readonly string[]>()
+  readonly #activeTasks = new Map<string, readonly string[]>()
   /** The ids of the internal topics, by name. */
   readonly #topicIds = new Map<string, string>()
 
@@ -56,7 +56,7 @@ export class SimulatedStreamsGroup {
     }
     const present = new Set(this.#pool.members)
     const running = [...this.#threads].flatMap(([name, thread]) =>
-      present.has(thread) ? (this.#running.get(name) ?? []) : [],
+      present.has(thread) ? (this.#activeTasks.get(name) ?? []) : [],
     )
     const tasks = ['0', '1'].flatMap((subtopology) =>
       Array.from({ length: partitions }, (_, index) => `task ${subtopology}_${index}`),
@@ -71,14 +71,14 @@ export class SimulatedStreamsGroup {
       client,
       groupId: group,
       memberId: randomUuid(random),
-      topology: topologyOver(topic),
+      topology: wordCountTopology(topic),
       sessionTimeoutMs,
       coordinator: () => coordinatorIn(cluster, group),
       changed: (active) => {
-        this.#running.set(name, active)
+        this.#activeTasks.set(name, active)
         const violation = this.#ownership.change(name, active, cluster.clock.monotonic())
         if (violation !== undefined) broken(violation)
-        this.#lookAtTopics()
+        this.#checkInternalTopics()
       },
     })
     this.#threads.set(name, thread)
@@ -86,7 +86,7 @@ export class SimulatedStreamsGroup {
   }
 
   /** Checks that no internal topic has been recreated, which would lose its contents. */
-  #lookAtTopics(): void {
+  #checkInternalTopics(): void {
     const { cluster, broken } = this.#options
     for (const name of [REPARTITION, CHANGELOG]) {
       const id = cluster.metadata?.topicsByName.get(name)?.id
@@ -99,7 +99,7 @@ export class SimulatedStreamsGroup {
 }
 
 /** Returns a word count topology, which repartitions by word and stores the counts. */
-function topologyOver(topic: string): Topology {
+function wordCountTopology(topic: string): Topology {
   const nothing = {
     sourceTopics: [],
     sourceTopicRegex: [],

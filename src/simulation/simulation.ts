@@ -64,7 +64,7 @@ export interface SimulationResult {
 
 const TOPIC = 'orders'
 const PARTITIONS = 2
-const LOOK_MS = 50
+const CHECK_INTERVAL_MS = 50
 /** The interval at which a wait condition is checked. */
 const POLL_MS = 50
 /**
@@ -95,19 +95,19 @@ class Simulation {
   readonly #checker: SafetyChecker
   readonly #progress: LivenessChecker
   readonly #quorum: SimulatedQuorum | undefined
-  #broken: Error | undefined
-  #lookAt = 0
-  #waitsFor = (): string => ''
+  #failure: Error | undefined
+  #nextCheckAt = 0
+  #describeWait = (): string => ''
 
   constructor(options: SimulationOptions) {
     const { seed, nodes = 3, minutes = 2, moves = false, elr = false, voters = false } = options
-    const { dirs = false, lookMs = LOOK_MS } = options
+    const { dirs = false, lookMs = CHECK_INTERVAL_MS } = options
     this.#options = { seed, nodes, minutes, moves, elr, voters, dirs, lookMs }
     this.#played = options.played
     this.#nodes = Array.from({ length: nodes }, (_, i) => i + 1)
     const onLogLine = (line: string): void => {
-      this.#note(line)
-      if (reportsBug(line)) this.#broken ??= new Error(line)
+      this.#addToTimeline(line)
+      if (reportsBug(line)) this.#failure ??= new Error(line)
     }
     // Disks have different speeds, so that some nodes finish syncing before others.
     const disks = randomOf(seed, 'disks')
@@ -130,7 +130,9 @@ class Simulation {
       return randomBelow(random, 2) === 0 ? 0 : randomBelow(random, outageMs)
     }
     this.#progress = new LivenessChecker(this.#cluster, this.#nodes)
-    this.#checker = new SafetyChecker(this.#cluster, this.#nodes, (line) => this.#note(line))
+    this.#checker = new SafetyChecker(this.#cluster, this.#nodes, (line) =>
+      this.#addToTimeline(line),
+    )
   }
 
   async play(): Promise<void> {
@@ -168,10 +170,10 @@ class Simulation {
     }
     await this.#until(() => clock.monotonic() >= end, Infinity)
     faults.heal()
-    this.#note('no more faults')
+    this.#addToTimeline('no more faults')
     for (const each of [administrator, mover, this.#quorum, transactor, ...owners]) each?.finish()
     for (const group of groups) group.hurry?.()
-    this.#waitsFor = () => {
+    this.#describeWait = () => {
       const open = producers
         .map((producer) => `${producer.open} (${[...producer.rejections.values()].join(', ')})`)
         .join(' and ')
@@ -193,11 +195,11 @@ class Simulation {
     for (const committer of committers) committer.finish()
     const isRead = (): boolean => committers.every(({ found }) => found !== undefined)
     await this.#until(() => isRead() && isHealthy(), MAX_RECOVERY_MS)
-    this.#waitsFor = () => mover?.unsettled ?? ''
+    this.#describeWait = () => mover?.unsettled ?? ''
     if (mover) await this.#until(() => mover.unsettled === undefined, MAX_RECOVERY_MS)
     const stored = this.#checkEnd(producers, committers, transactor)
     await this.#readAll(groups, stored)
-    for (const owner of owners) this.#checkOwned(owner)
+    for (const owner of owners) this.#checkOwnedTopic(owner)
     await this.#quorum?.takeAway((isTrue, maxMs) => this.#until(isTrue, maxMs))
   }
 
@@ -207,7 +209,7 @@ class Simulation {
   ): Promise<void> {
     for (const group of groups) {
       group.finish()
-      this.#waitsFor = () => `group ${group.group}: ${group.missing(stored)}`
+      this.#describeWait = () => `group ${group.group}: ${group.missing(stored)}`
       await this.#until(() => group.missing(stored) === undefined, MAX_RECOVERY_MS)
     }
   }
@@ -234,7 +236,7 @@ class Simulation {
   }
 
   /** Checks every replica of the owner's topic, if the topic exists. */
-  #checkOwned(owner: TopicOwner): void {
+  #checkOwnedTopic(owner: TopicOwner): void {
     const topic = this.#cluster.metadata?.topicsByName.get(owner.topic)
     for (const { topicId, index, replicas } of topic?.partitions ?? []) {
       for (const id of replicas) {
@@ -250,9 +252,9 @@ class Simulation {
       seed: this.#options.seed,
       topic: TOPIC,
       partitions: PARTITIONS,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
       broken: (what) => {
-        this.#broken ??= new Error(what)
+        this.#failure ??= new Error(what)
       },
     })
   }
@@ -264,7 +266,7 @@ class Simulation {
       seed,
       kind,
       exists: () => this.#cluster.metadata?.topicsByName.has(topic) === true,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
     })
   }
 
@@ -277,7 +279,7 @@ class Simulation {
       cluster: this.#cluster,
       seed,
       nodes: this.#nodes,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
       secondDirectory: this.#options.dirs ? LOG_DIRECTORIES[1] : undefined,
       diskFailed: (node, path) => this.#checker.diskFailed(node, path),
       started: () => {
@@ -330,7 +332,7 @@ class Simulation {
           this.records += values.length
         },
         broken: (what) => {
-          this.#broken ??= new Error(what)
+          this.#failure ??= new Error(what)
         },
       },
     })
@@ -343,7 +345,7 @@ class Simulation {
       random,
       partitions: PARTITIONS,
       raisesEpochs: level >= 2 && randomBelow(random, 4) > 0,
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
     })
   }
 
@@ -355,14 +357,14 @@ class Simulation {
         this.#cluster.metadata?.topicsByName.get(topic)?.partitions[index],
       mayMove: () => faults.mayMove(),
       moves: () => faults.disturb(),
-      note: (line) => this.#note(line),
+      note: (line) => this.#addToTimeline(line),
     })
   }
 
   #mover(): DirectoryMover | undefined {
     const { seed, dirs } = this.#options
     if (!dirs) return undefined
-    const note = (line: string): void => this.#note(line)
+    const note = (line: string): void => this.#addToTimeline(line)
     return new DirectoryMover(this.#client(-5), { cluster: this.#cluster, seed, note })
   }
 
@@ -389,7 +391,7 @@ class Simulation {
   }
 
   #quorumOf(voting: VotingNodes): SimulatedQuorum {
-    const note = (line: string): void => this.#note(line)
+    const note = (line: string): void => this.#addToTimeline(line)
     const [cluster, nodes, { seed }] = [this.#cluster, this.#nodes, this.#options]
     return new SimulatedQuorum({ cluster, seed, nodes, voting, note })
   }
@@ -399,7 +401,7 @@ class Simulation {
     const { clock } = this.#cluster
     const end = clock.monotonic() + maxMs
     for (;;) {
-      await this.#playTo(clock.monotonic() + POLL_MS)
+      await this.#runUntilTime(clock.monotonic() + POLL_MS)
       if (isTrue()) return
       if (clock.monotonic() < end) continue
       throw new Error(`the cluster did not recover within ${maxMs / 1000} s`)
@@ -407,18 +409,18 @@ class Simulation {
   }
 
   /** Processes all events up to `time`, running the checkers along the way. */
-  async #playTo(time: number): Promise<void> {
+  async #runUntilTime(time: number): Promise<void> {
     const { clock } = this.#cluster
     await this.#cluster.settle()
     while ((clock.nextAlarm() ?? Infinity) <= time) {
       await this.#cluster.step()
       this.#quorum?.check()
-      if (clock.monotonic() >= this.#lookAt) {
-        this.#lookAt = clock.monotonic() + this.#options.lookMs
+      if (clock.monotonic() >= this.#nextCheckAt) {
+        this.#nextCheckAt = clock.monotonic() + this.#options.lookMs
         this.#checker.check()
         this.#progress.check()
       }
-      if (this.#broken !== undefined) throw this.#broken
+      if (this.#failure !== undefined) throw this.#failure
       if (this.#played !== undefined) {
         await this.#played(this.#cluster)
         await this.#cluster.settle()
@@ -429,11 +431,11 @@ class Simulation {
 
   /** Adds each node's view of the cluster to the timeline. */
   describe(): void {
-    this.#note(this.#waitsFor())
-    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#note(line)
+    this.#addToTimeline(this.#describeWait())
+    for (const line of describeNodes(this.#cluster, this.#nodes)) this.#addToTimeline(line)
   }
 
-  #note(line: string): void {
+  #addToTimeline(line: string): void {
     this.timeline.push(this.#cluster.withTime(line))
   }
 }

@@ -16,7 +16,7 @@ import {
 } from './cluster.ts'
 
 /** The distance between a controller's original port and the port that it moves to. */
-const PORTS_APART = 100
+const MOVED_PORT_OFFSET = 100
 
 export class VotingNodes {
   /** Whether the quorum is static until kraft.version is raised to 1. */
@@ -28,11 +28,11 @@ export class VotingNodes {
   readonly #seed: number
   readonly #nodes: readonly number[]
   /** The initial voters. */
-  readonly #first: readonly number[]
+  readonly #initialVoters: readonly number[]
   readonly #directories = new Map<number, Uuid>()
   readonly #ports: Map<number, number>
   #disks = 0
-  #starts = 0
+  #startCount = 0
 
   constructor(seed: number, nodes: readonly number[]) {
     const random = randomOf(seed, 'first voters')
@@ -40,7 +40,7 @@ export class VotingNodes {
     this.#nodes = nodes
     this.areFixed = randomBelow(random, 3) === 0
     const count = this.areFixed ? nodes.length : 1 + randomBelow(random, nodes.length)
-    this.#first = shuffled(random, nodes).slice(0, count)
+    this.#initialVoters = shuffled(random, nodes).slice(0, count)
     this.joinsItself = randomBelow(random, 3) === 0
     this.#ports = new Map(nodes.map((id) => [id, controllerPort(id)]))
     for (const id of nodes) this.#directories.set(id, this.#newDirectory())
@@ -56,9 +56,9 @@ export class VotingNodes {
    * port.
    */
   #settingsOf(id: number): readonly string[] {
-    const random = randomOf(this.#seed, `port at start ${++this.#starts}`)
+    const random = randomOf(this.#seed, `port at start ${++this.#startCount}`)
     if (randomBelow(random, 4) === 0 && !this.#hasMoved(id) && this.#mayMove(id)) {
-      this.#ports.set(id, controllerPort(id) + PORTS_APART)
+      this.#ports.set(id, controllerPort(id) + MOVED_PORT_OFFSET)
     }
     const addressOf = (node: number): string => `127.0.0.1:${this.#ports.get(node)}`
     const servers = this.#nodes.map(addressOf)
@@ -73,8 +73,12 @@ export class VotingNodes {
 
   /** Formats a node's first disk. */
   #prepare(disk: MemoryFileSystem, id: number): void {
-    const initialVoters = this.#first.map((voterId) => this.voter(voterId))
-    this.#format(disk, id, this.#first.includes(id) ? { initialVoters } : { isObserver: true })
+    const initialVoters = this.#initialVoters.map((voterId) => this.voter(voterId))
+    this.#format(
+      disk,
+      id,
+      this.#initialVoters.includes(id) ? { initialVoters } : { isObserver: true },
+    )
   }
 
   /** Gives a killed node an empty disk with a new directory id, which is not a voter. */

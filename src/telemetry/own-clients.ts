@@ -11,7 +11,7 @@ export const REGISTRY_CLIENT_ID = 'samsa-registry'
 export const FIXTURE_CLIENT_ID = 'samsa-testing'
 
 /** Whether the client ID belongs to a broker or controller. */
-export function isOfNode(clientId: string | null): boolean {
+export function isNodeClient(clientId: string | null): boolean {
   return clientId !== null && /^(node|broker)-\d+(-|$)/.test(clientId)
 }
 
@@ -19,6 +19,6 @@ export function isOfNode(clientId: string | null): boolean {
  * Whether the client is the console, the schema registry, a broker or a controller. Their errors
  * are of no interest to users.
  */
-export function isOwn(clientId: string | null): boolean {
-  return clientId === CONSOLE_CLIENT_ID || clientId === REGISTRY_CLIENT_ID || isOfNode(clientId)
+export function isInternalClient(clientId: string | null): boolean {
+  return clientId === CONSOLE_CLIENT_ID || clientId === REGISTRY_CLIENT_ID || isNodeClient(clientId)
 }

@@ -22,7 +22,7 @@ const RECOVERABLE: ReadonlySet<string> = new Set<ErrorName>([
 ])
 
 /** These errors only say that a step of an application's setup is not needed. */
-const NOT_NEEDED: ReadonlySet<string> = new Set<ErrorName>([
+const REDUNDANT_SETUP_ERRORS: ReadonlySet<string> = new Set<ErrorName>([
   'NO_REASSIGNMENT_IN_PROGRESS',
   'RESOURCE_NOT_FOUND',
   'SECURITY_DISABLED',
@@ -56,7 +56,8 @@ export function isOtherGroupType({
 /** Whether the error only says that a setup step, such as creating a topic, was not needed. */
 export function isRepeatedSetup({ error, api }: Pick<RejectedRequest, 'error' | 'api'>): boolean {
   return (
-    NOT_NEEDED.has(error ?? '') || (api === 'CreatePartitions' && error === 'INVALID_PARTITIONS')
+    REDUNDANT_SETUP_ERRORS.has(error ?? '') ||
+    (api === 'CreatePartitions' && error === 'INVALID_PARTITIONS')
   )
 }
 

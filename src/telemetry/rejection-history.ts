@@ -9,10 +9,10 @@ const MAX_CHARS = 500
 
 export class RejectionHistory {
   /** The entries, least recently updated first. */
-  readonly #kept = new Map<string, Rejection>()
+  readonly #entries = new Map<string, Rejection>()
 
   add(whole: RejectedRequest, now: number): void {
-    const rejected = shortened(whole)
+    const rejected = truncateFields(whole)
     const { error, api, subject, client } = rejected
     const { topic, group, transactionalId, name } = subject
     const what = [
@@ -30,33 +30,33 @@ export class RejectionHistory {
       rejected.isIntended,
       rejected.isUsual,
     ])
-    const before = this.#kept.get(key)
-    this.#kept.delete(key)
-    if (this.#kept.size >= MAX_REJECTIONS) this.#makeRoom()
+    const before = this.#entries.get(key)
+    this.#entries.delete(key)
+    if (this.#entries.size >= MAX_REJECTIONS) this.#evictOne()
     const firstAt = before?.firstAt ?? now
     const count = (before?.count ?? 0) + 1
-    this.#kept.set(key, { ...rejected, count, firstAt, lastAt: now })
+    this.#entries.set(key, { ...rejected, count, firstAt, lastAt: now })
   }
 
   /** Returns the entries, most recently updated first. */
   list(): Rejection[] {
-    return [...this.#kept.values()].toReversed()
+    return [...this.#entries.values()].toReversed()
   }
 
   /** Evicts the oldest routine error or, if there is none, the oldest entry. */
-  #makeRoom(): void {
+  #evictOne(): void {
     let oldest: string | undefined
-    for (const [key, { isUsual }] of this.#kept) {
+    for (const [key, { isUsual }] of this.#entries) {
       oldest ??= key
       if (!isUsual) continue
       oldest = key
       break
     }
-    this.#kept.delete(oldest!)
+    this.#entries.delete(oldest!)
   }
 }
 
-function shortened(rejected: RejectedRequest): RejectedRequest {
+function truncateFields(rejected: RejectedRequest): RejectedRequest {
   const { message, client } = rejected
   const { topic, group, transactionalId, name } = rejected.subject
   return {

@@ -21,10 +21,10 @@ export function combineServices(clients: readonly FlowClient[]): FlowNode[] {
     if (parts.has(id)) parts.get(id)!.push(client)
     else parts.set(id, [client])
   }
-  return Array.from(parts.values(), combined)
+  return Array.from(parts.values(), combineClients)
 }
 
-function combined(parts: readonly FlowClient[]): FlowNode {
+function combineClients(parts: readonly FlowClient[]): FlowNode {
   const groups = parts.flatMap(({ group }) => group ?? [])
   const problems = parts.flatMap((part) => part.problems)
   return {

@@ -9,7 +9,7 @@ import type { Connection } from '../net/connection.ts'
 import type { RejectedClient } from '../net/peer-log.ts'
 import { ClientMetrics } from './client-metrics.ts'
 import { Latencies } from './latencies.ts'
-import { isOfNode, isOwn } from './own-clients.ts'
+import { isNodeClient, isInternalClient } from './own-clients.ts'
 import { isSplitAndRetried } from './permanent-errors.ts'
 import { Rates } from './rates.ts'
 import { rejectedParts } from './rejected-parts.ts'
@@ -126,7 +126,7 @@ export class Telemetry {
         ROUTINE_ERRORS.has(error as ErrorName) ||
         isVersionNegotiation(api, error) ||
         isSplitAndRetried(client.software, oversizedRecords)
-      if (isOwn(clientId)) continue
+      if (isInternalClient(clientId)) continue
       const rejected = { error, message, api: api.name, version, subject, client, isUsual }
       this.rejections.add(isIntended ? { ...rejected, isIntended } : rejected, this.#clock.now())
     }
@@ -144,14 +144,14 @@ export class Telemetry {
   produced(topic: string, errorCode: number): void {
     const traffic = this.trafficOf(topic)
     traffic.produced++
-    if (!EXPECTED_OF_WRITES.has(errorCode)) traffic.failedProduced++
+    if (!EXPECTED_PRODUCE_ERRORS.has(errorCode)) traffic.failedProduced++
   }
 
   /** Counts a read from an existing partition. */
   fetched(topic: string, errorCode: number): void {
     const traffic = this.trafficOf(topic)
     traffic.fetched++
-    if (!EXPECTED_OF_READS.has(errorCode)) traffic.failedFetched++
+    if (!EXPECTED_FETCH_ERRORS.has(errorCode)) traffic.failedFetched++
   }
 
   trafficOf(topic: string): TopicTraffic {
@@ -174,7 +174,7 @@ export class Telemetry {
   }
 
   totalOf(api: Api, clientId: string | null): ApiTotal {
-    const isOfNodes = isOfNode(clientId)
+    const isOfNodes = isNodeClient(clientId)
     const key = isOfNodes ? `${api.name} of nodes` : api.name
     let total = this.totals.get(key)
     if (total === undefined) {
@@ -209,21 +209,21 @@ export function softwareOf({ softwareName, softwareVersion }: Connection): {
 }
 
 /** Apache Kafka's ReplicaManager does not count these error codes as failed requests. */
-const EXPECTED_OF_BOTH = [
+const EXPECTED_ERRORS = [
   errors.NONE,
   errors.UNKNOWN_TOPIC_OR_PARTITION,
   errors.UNKNOWN_TOPIC_ID,
   errors.NOT_LEADER_OR_FOLLOWER,
   errors.KAFKA_STORAGE_ERROR,
 ]
-const EXPECTED_OF_WRITES: ReadonlySet<number> = new Set([
-  ...EXPECTED_OF_BOTH,
+const EXPECTED_PRODUCE_ERRORS: ReadonlySet<number> = new Set([
+  ...EXPECTED_ERRORS,
   errors.MESSAGE_TOO_LARGE,
   errors.RECORD_LIST_TOO_LARGE,
   errors.CORRUPT_MESSAGE,
 ])
-const EXPECTED_OF_READS: ReadonlySet<number> = new Set([
-  ...EXPECTED_OF_BOTH,
+const EXPECTED_FETCH_ERRORS: ReadonlySet<number> = new Set([
+  ...EXPECTED_ERRORS,
   errors.UNKNOWN_LEADER_EPOCH,
   errors.FENCED_LEADER_EPOCH,
   errors.REPLICA_NOT_AVAILABLE,

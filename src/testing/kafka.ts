@@ -32,7 +32,7 @@ import { moveLeader } from './brokers/move-leader.ts'
 import type { Nodes } from './brokers/nodes.ts'
 import {
   type KafkaRecord,
-  outgoing,
+  toProducerRecord,
   type RecordToSend,
   type RecordWithHeaderList,
 } from './records/record.ts'
@@ -41,7 +41,12 @@ import { encodeRecords } from './records/schema-encoder.ts'
 import type { ApiName, SeenRequest, SeenRequestOf } from './requests/request-log.ts'
 import { createTopics, restoreCluster, unseededTopics } from './reset/restore-cluster.ts'
 import type { SingleBroker } from './brokers/single-broker.ts'
-import { runningBrokers, type Started, stopBrokers, withMqttReset } from './brokers/started.ts'
+import {
+  runningBrokers,
+  type StartedCluster,
+  stopBrokers,
+  withMqttReset,
+} from './brokers/started.ts'
 import { TestClock } from './brokers/test-clock.ts'
 import { activityReport, findingsReport, recordsReport } from './waits/timeout-report.ts'
 import { isDisconnect, type Matches, TopicReader } from './records/topic-reader.ts'
@@ -74,52 +79,52 @@ const ANY_RECORD: Matches = () => true
 export class TestKafka {
   /** Reads and advances the broker's clock. */
   readonly clock = new TestClock(
-    () => this.#running(),
+    () => this.#runningCluster(),
     () => this.#reconnect(),
   )
-  readonly #trace = new FixtureTrace(() => this.#running())
+  readonly #trace = new FixtureTrace(() => this.#runningCluster())
   /** Annotates and saves the timeline that the `trace` option records. */
   readonly trace: Trace = this.#trace
-  readonly #start: () => Promise<Started>
+  readonly #start: () => Promise<StartedCluster>
   readonly #topics: DeclaredTopics
-  readonly #kept = new KeptRecords()
+  readonly #keptRecords = new KeptRecords()
   readonly #codecs = new Codecs()
-  readonly #decoder = new SchemaDecoder(() => this.#running())
+  readonly #decoder = new SchemaDecoder(() => this.#runningCluster())
   readonly #reader = new TopicReader({
     withSchemas: (topic, batch) => this.#decoder.records(topic, batch),
     codecs: this.#codecs,
     client: () => this.#ownClient(),
     connect: () => this.#connect(),
-    isStopped: () => this.#running().single?.isStopped === true,
+    isStopped: () => this.#runningCluster().single?.isStopped === true,
     watchFailover: () => {
-      const hadOutage = this.#started?.single?.watchOutage()
-      return () => this.#started?.nodes !== undefined || this.#isOutage(hadOutage)
+      const hadOutage = this.#cluster?.single?.watchOutage()
+      return () => this.#cluster?.nodes !== undefined || this.#isOutage(hadOutage)
     },
   })
   readonly #waits = new UnfinishedWaits()
-  #started: Started | undefined
+  #cluster: StartedCluster | undefined
   #client: Client | undefined
-  /** Unlike `#started`, this stays set after `stop()`. */
+  /** Unlike `#cluster`, this stays set after `stop()`. */
   #detectors: FindingDetectors | undefined
   /** The round-robin counter for records without a key. It starts at partition 0. */
   #nextPartition = 0
   /** The groups that had members during the last reset. */
-  #survivors: ReadonlySet<string> = new Set()
+  #groupsActiveAtReset: ReadonlySet<string> = new Set()
 
   /**
-   * For internal use. The `start` argument launches the brokers and resolves with a `Started`. The
+   * For internal use. The `start` argument launches the brokers and resolves with a `StartedCluster`. The
    * topics are created afterwards.
    */
   constructor(topics: Readonly<Record<string, TopicDeclaration>>, start: () => Promise<object>) {
     this.#topics = new DeclaredTopics(topics)
-    this.#start = start as () => Promise<Started>
+    this.#start = start as () => Promise<StartedCluster>
   }
 
   /** Starts the broker and resolves when clients can connect. `startKafka` calls this for you. */
   async start(): Promise<void> {
-    if (this.#started !== undefined) return
+    if (this.#cluster !== undefined) return
     await keepProcessAlive(async () => {
-      const started = (this.#started = await this.#start())
+      const started = (this.#cluster = await this.#start())
       this.#decoder.clear()
       const client = (this.#client = this.#connect())
       await started.access?.addUsers(client)
@@ -128,9 +133,9 @@ export class TestKafka {
         await withMqttReset(started, async () => started.seed?.apply(client, started))
       }
       await started.nodes?.syncMetadata()
-      this.#detectors = this.#started.instruments.detectors
+      this.#detectors = this.#cluster.instruments.detectors
       this.#detectors.clear()
-      this.#started.instruments.traffic.hazards.restart()
+      this.#cluster.instruments.traffic.hazards.restart()
       this.#trace.fixtureStarted()
     })
   }
@@ -140,7 +145,7 @@ export class TestKafka {
    * list.
    */
   get bootstrapServers(): string {
-    const host = this.#running().access === undefined ? '127.0.0.1' : 'localhost'
+    const host = this.#runningCluster().access === undefined ? '127.0.0.1' : 'localhost'
     return this.#ports()
       .map((port) => `${host}:${port}`)
       .join(',')
@@ -148,7 +153,7 @@ export class TestKafka {
 
   /** Whether the fixture was started with `schemaRegistry: true`. */
   get hasSchemaRegistry(): boolean {
-    return this.#running().registry !== undefined
+    return this.#runningCluster().registry !== undefined
   }
 
   /**
@@ -156,7 +161,7 @@ export class TestKafka {
    * started with `schemaRegistry: true`.
    */
   get schemaRegistryUrl(): string {
-    const { registry } = this.#running()
+    const { registry } = this.#runningCluster()
     if (registry !== undefined) return registry.url
     throw usageFailure(
       'No schema registry is running. Start one with startKafka({ schemaRegistry: true }).',
@@ -165,7 +170,7 @@ export class TestKafka {
 
   /** Whether the fixture has an MQTT port. */
   get hasMqtt(): boolean {
-    return this.#running().mqtt !== undefined
+    return this.#runningCluster().mqtt !== undefined
   }
 
   /**
@@ -173,7 +178,7 @@ export class TestKafka {
    * with `mqtt`, `mqttRoutes` or `mqttPort`.
    */
   get mqttUrl(): string {
-    const { mqtt } = this.#running()
+    const { mqtt } = this.#runningCluster()
     if (mqtt !== undefined) return mqtt.url
     throw usageFailure('No MQTT port is open. Open one with startKafka({ mqtt: true }).')
   }
@@ -184,14 +189,14 @@ export class TestKafka {
    * `login.user`, by default the first user.
    */
   clientSettings(login: LoginChoice = {}): ClientSettings {
-    return settingsOf(this.#running().access, this.bootstrapServers, login)
+    return settingsOf(this.#runningCluster().access, this.bootstrapServers, login)
   }
 
   /** Stops a broker. In a cluster, other brokers take over its partitions. */
   async stopBroker(id: number): Promise<void> {
     checkInteger('broker ID', id)
     this.#trace.action(`stopBroker(${id})`)
-    await this.#call(`stopBroker(${id})`, () => this.#brokers().stop(id))
+    await this.#runTestCall(`stopBroker(${id})`, () => this.#brokers().stop(id))
   }
 
   /**
@@ -201,9 +206,9 @@ export class TestKafka {
   async restartBroker(id: number): Promise<void> {
     checkInteger('broker ID', id)
     this.#trace.action(`restartBroker(${id})`)
-    await this.#call(`restartBroker(${id})`, async () => {
+    await this.#runTestCall(`restartBroker(${id})`, async () => {
       await this.#brokers().restart(id)
-      if (this.#running().single !== undefined) await this.#reconnect()
+      if (this.#runningCluster().single !== undefined) await this.#reconnect()
     })
   }
 
@@ -223,14 +228,14 @@ export class TestKafka {
 
   /** The fault injection rules, which make selected requests fail. */
   get faults(): Faults {
-    return this.#running().instruments.traffic.faults
+    return this.#runningCluster().instruments.traffic.faults
   }
 
   /**
    * Adds and lists hazards: disruptions that clients must handle even on a healthy Kafka cluster.
    */
   get hazards(): Hazards {
-    return this.#running().instruments.traffic.hazards
+    return this.#runningCluster().instruments.traffic.hazards
   }
 
   /**
@@ -241,7 +246,7 @@ export class TestKafka {
   requests<Name extends ApiName>(api: Name): readonly SeenRequestOf<Name>[]
   requests(api?: ApiName): readonly SeenRequest[] {
     if (api !== undefined) checkApi(api)
-    return this.#running().instruments.traffic.requests.all(api)
+    return this.#runningCluster().instruments.traffic.requests.all(api)
   }
 
   /**
@@ -249,7 +254,7 @@ export class TestKafka {
    * reset, oldest first. A finding disappears if later requests disprove it.
    */
   findings(): readonly Finding[] {
-    return this.#running().instruments.detectors.findings()
+    return this.#runningCluster().instruments.detectors.findings()
   }
 
   /** For internal use. Returns the findings across all resets, even after `stop()`. */
@@ -259,7 +264,7 @@ export class TestKafka {
 
   /** For internal use. Whether a client has ever sent a request to a broker or the registry. */
   static hasHadClients(kafka: TestKafka): boolean {
-    return kafka.#running().instruments.traffic.hasHadClients
+    return kafka.#runningCluster().instruments.traffic.hasHadClients
   }
 
   /** Creates a topic, which the next `reset()` deletes. Rejects if the topic already exists. */
@@ -283,14 +288,14 @@ export class TestKafka {
   ): Promise<void> {
     checkDeclaration(options)
     checkTopics(topics)
-    await this.#call('declareTopics()', async () => {
+    await this.#runTestCall('declareTopics()', async () => {
       await this.#restartStopped()
-      const existing = await topicsOf(this.#running())
+      const existing = await topicsOf(this.#runningCluster())
       const missing = Object.entries(topics).filter(([name]) => !Object.hasOwn(existing, name))
       // Another process that shares this broker may be declaring the same topics.
       await createTopics(this.#ownClient(), Object.fromEntries(missing), { mayExist: true })
       this.#topics.replace(topics, existing)
-      this.#kept.retain(options.keepRecords === true ? Object.keys(this.#topics.all()) : [])
+      this.#keptRecords.retain(options.keepRecords === true ? Object.keys(this.#topics.all()) : [])
     })
   }
 
@@ -305,9 +310,10 @@ export class TestKafka {
   ): Promise<Readonly<Record<string, TopicDeclaration>>> {
     checkDeclaration(options)
     return this.#request('declareCurrentTopics()', async () => {
-      const existing = await topicsOf(this.#running())
+      const existing = await topicsOf(this.#runningCluster())
       this.#topics.addExisting(existing)
-      if (options.keepRecords) await this.#kept.keep(this.#ownClient(), Object.keys(existing))
+      if (options.keepRecords)
+        await this.#keptRecords.keep(this.#ownClient(), Object.keys(existing))
       return existing
     })
   }
@@ -320,11 +326,11 @@ export class TestKafka {
   async diagnostics(topic?: string): Promise<string> {
     if (topic === undefined) return this.#report()
     checkTopicName(topic)
-    if (this.#running().single?.isStopped === true) return this.#report()
-    const records = await this.#call(`diagnostics('${topic}')`, () =>
+    if (this.#runningCluster().single?.isStopped === true) return this.#report()
+    const records = await this.#runTestCall(`diagnostics('${topic}')`, () =>
       this.#reader.recordsIfExists(topic),
     )
-    const hint = this.#kept.hint(topic, this.#running().instruments.traffic.requests)
+    const hint = this.#keptRecords.hint(topic, this.#runningCluster().instruments.traffic.requests)
     return this.#report(recordsReport(topic, records) + hint)
   }
 
@@ -350,19 +356,19 @@ export class TestKafka {
     checkTopicName(topic)
     const checked = records.map(checkRecord)
     await this.#request(`produce('${topic}', ...)`, async () => {
-      const encoded = await encodeRecords(this.#running(), checked)
+      const encoded = await encodeRecords(this.#runningCluster(), checked)
       const client = this.#ownClient()
       // The cached leader may have been stopped.
-      if (this.#running().nodes !== undefined) client.invalidateTopic(topic)
-      const { nodeId } = runningBrokers(this.#running())[0] ?? this.#running().broker
+      if (this.#runningCluster().nodes !== undefined) client.invalidateTopic(topic)
+      const { nodeId } = runningBrokers(this.#runningCluster())[0] ?? this.#runningCluster().broker
       const partitions = await partitionCountToProduce(client, topic, nodeId)
-      this.#kept.fixtureProduced(topic)
-      const now = this.#running().instruments.clock.now()
+      this.#keptRecords.fixtureProduced(topic)
+      const now = this.#runningCluster().instruments.clock.now()
       const nextPartition = (): number => this.#nextPartition++ % partitions
       await produce(
         client,
         topic,
-        encoded.map((record) => outgoing(record, now, nextPartition)),
+        encoded.map((record) => toProducerRecord(record, now, nextPartition)),
       )
     })
   }
@@ -419,11 +425,11 @@ export class TestKafka {
     const run = async (): Promise<KafkaRecord> => {
       const found = await kafka.#reader.waitFor(topic, isWanted, kafka.#withHazards(options))
       if (typeof found !== 'string') return found
-      const { requests } = kafka.#running().instruments.traffic
-      throw kafka.#timeout(found + kafka.#kept.hint(topic, requests))
+      const { requests } = kafka.#runningCluster().instruments.traffic
+      throw kafka.#timeout(found + kafka.#keptRecords.hint(topic, requests))
     }
     const call = `waitFor('${topic}')`
-    if (filter === undefined) return kafka.#call(call, run)
+    if (filter === undefined) return kafka.#runTestCall(call, run)
     const report = () => kafka.diagnostics(topic)
     return kafka.#wait(call, { topic, filter, seen: () => seen, report }, run)
   }
@@ -461,7 +467,7 @@ export class TestKafka {
   ): Promise<Response> {
     checkGroupName(name)
     checkWait(options)
-    const { instruments, single } = this.#running()
+    const { instruments, single } = this.#runningCluster()
     const seen = instruments.traffic
     const source = () => ({ client: this.#ownClient(), codecs: this.#codecs, seen })
     const group: AwaitedGroup = {
@@ -480,7 +486,7 @@ export class TestKafka {
           throw error
         }),
       hasLibrdkafka: () => seen.members.hasLibrdkafka(name),
-      isSurvivor: this.#survivors.has(name),
+      isSurvivor: this.#groupsActiveAtReset.has(name),
     }
     const report = async (): Promise<string> => {
       const response = await send(group, { timeoutMs: 0 })
@@ -493,14 +499,14 @@ export class TestKafka {
     })
   }
 
-  /** Like `#call`, for a wait, which a trace shows. */
+  /** Like `#runTestCall`, for a wait, which a trace shows. */
   #wait<Result>(
     call: string,
     { report, ...about }: TracedWait & { report: () => Promise<string> },
     run: () => Promise<Result>,
   ): Promise<Result> {
     const traced = () => this.#trace.wait(call, about, run)
-    return this.#waits.track({ call, report }, () => this.#call(call, traced))
+    return this.#waits.track({ call, report }, () => this.#runTestCall(call, traced))
   }
 
   /** For internal use, by the hooks of test runners. */
@@ -510,7 +516,7 @@ export class TestKafka {
 
   /** Extends a wait by the time for which hazards delay clients. */
   #withHazards(options: WaitOptions): WaitLimits {
-    const { hazards } = this.#running().instruments.traffic
+    const { hazards } = this.#runningCluster().instruments.traffic
     return { ...options, delayedMs: () => hazards.runningMs() }
   }
 
@@ -529,22 +535,22 @@ export class TestKafka {
 
   /** For internal use. Like `reset()`, for a caller that knows what ran before it. */
   static async resetAfter(kafka: TestKafka, after: Phase | undefined): Promise<void> {
-    const { hazards } = kafka.#running().instruments.traffic
+    const { hazards } = kafka.#runningCluster().instruments.traffic
     const reset = (): Promise<void> => kafka.#trace.duringReset(() => kafka.#reset(after))
-    await kafka.#call('reset()', () => reset().finally(() => hazards.restart()))
+    await kafka.#runTestCall('reset()', () => reset().finally(() => hazards.restart()))
   }
 
   async #reset(after: Phase | undefined): Promise<void> {
-    const { instruments } = this.#running()
+    const { instruments } = this.#runningCluster()
     const { traffic } = instruments
     instruments.detectors.keepFindings()
     traffic.faults.clear()
     await this.#restartStopped()
     await traffic.hazards.settle()
-    this.#survivors = await withMqttReset(this.#running(), () =>
-      restoreCluster(this.#running(), this.#ownClient(), this.#topics, this.#kept),
+    this.#groupsActiveAtReset = await withMqttReset(this.#runningCluster(), () =>
+      restoreCluster(this.#runningCluster(), this.#ownClient(), this.#topics, this.#keptRecords),
     )
-    this.#kept.noteReset(traffic.requests, after)
+    this.#keptRecords.noteReset(traffic.requests, after)
     traffic.requests.clear()
     instruments.lines.clear()
     instruments.detectors.clear()
@@ -553,7 +559,7 @@ export class TestKafka {
   }
 
   async #restartStopped(): Promise<void> {
-    const { nodes, single } = this.#running()
+    const { nodes, single } = this.#runningCluster()
     const hadOutage = single?.watchOutage()
     await (nodes ?? single)?.restartStopped()
     if (this.#isOutage(hadOutage)) await this.#reconnect()
@@ -561,9 +567,9 @@ export class TestKafka {
 
   /** Stops the broker. Does nothing if it is not running. */
   async stop(): Promise<void> {
-    const started = this.#started
+    const started = this.#cluster
     if (started === undefined) return
-    this.#started = undefined
+    this.#cluster = undefined
     await keepProcessAlive(async () => {
       await this.#client?.close()
       this.#client = undefined
@@ -584,8 +590,8 @@ export class TestKafka {
    * Runs a call from the test and keeps the process alive meanwhile. If the call fails because the
    * fixture was stopped, the test did not await it, so the error names the call and its location.
    */
-  async #call<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
-    const started = this.#running()
+  async #runTestCall<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
+    const started = this.#runningCluster()
     const callSite = new Error(call)
     try {
       return await keepProcessAlive(async () => {
@@ -597,17 +603,17 @@ export class TestKafka {
         return result
       })
     } catch (error) {
-      if (this.#started === started) throw error
+      if (this.#cluster === started) throw error
       throw notAwaitedError(call, callSite, error)
     }
   }
 
-  /** Like `#call`, for a call that needs a running broker now. */
+  /** Like `#runTestCall`, for a call that needs a running broker now. */
   #request<Result>(call: string, run: () => Promise<Result>): Promise<Result> {
-    const { single, nodes } = this.#running()
+    const { single, nodes } = this.#runningCluster()
     const outage = nodes?.whyUnavailable()
     if (outage !== undefined) throw usageFailure(`${call} failed: ${outage}.`)
-    if (single?.isStopped !== true) return this.#call(call, run)
+    if (single?.isStopped !== true) return this.#runTestCall(call, run)
     throw usageFailure(
       `${call} failed: the only broker is stopped. Call restartBroker(${single.id}) first.`,
     )
@@ -615,11 +621,11 @@ export class TestKafka {
 
   /** Whether the test has stopped its only broker, as opposed to the whole fixture. */
   #isOutage(hadOutage: (() => boolean) | undefined): boolean {
-    return this.#started !== undefined && hadOutage?.() === true
+    return this.#cluster !== undefined && hadOutage?.() === true
   }
 
-  #running(): Started {
-    if (this.#started !== undefined) return this.#started
+  #runningCluster(): StartedCluster {
+    if (this.#cluster !== undefined) return this.#cluster
     throw new Error(
       'The Kafka fixture is not running. Use it inside a test or a hook, after start() and ' +
         'before stop().',
@@ -627,7 +633,7 @@ export class TestKafka {
   }
 
   #brokers(): Nodes | SingleBroker {
-    const { nodes, single } = this.#running()
+    const { nodes, single } = this.#runningCluster()
     const brokers = nodes ?? single
     if (brokers !== undefined) return brokers
     throw usageFailure(
@@ -637,12 +643,12 @@ export class TestKafka {
   }
 
   #ports(): readonly number[] {
-    const { nodes, port } = this.#running()
+    const { nodes, port } = this.#runningCluster()
     return nodes?.ports() ?? [port]
   }
 
   #ownClient(): Client {
-    this.#running()
+    this.#runningCluster()
     return this.#client!
   }
 
@@ -654,7 +660,7 @@ export class TestKafka {
   }
 
   #connect(): Client {
-    const { instruments } = this.#running()
+    const { instruments } = this.#runningCluster()
     const options: ClientOptions = {
       network: instruments.network.inner,
       clock: instruments.machineClock,
@@ -671,7 +677,7 @@ export class TestKafka {
 
   /** Returns the recent activity of the clients and the broker, below an optional message. */
   #report(message = ''): string {
-    const { instruments, single } = this.#running()
+    const { instruments, single } = this.#runningCluster()
     const outage = single?.isStopped === true ? `Broker ${single.id} is stopped. ` : ''
     const activity = activityReport(instruments.traffic.requests, instruments.lines)
     const findings = findingsReport(this.findings())

@@ -8,7 +8,7 @@ import { VirtualClock } from '../../base/virtual-clock.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { Peer } from '../../src/net/peer.ts'
-import { encoded } from '../../src/addons/streams/binary-serde.ts'
+import { serializeChecked } from '../../src/addons/streams/binary-serde.ts'
 import { shortageOf } from '../../storage/fs/shortage.ts'
 
 test.each([
@@ -59,5 +59,5 @@ test('a full disk is recognised in an error from another realm', () => {
 
 test('a serde may return bytes from another realm', () => {
   const bytes = runInNewContext('new Uint8Array([7])')
-  expect(encoded({ serialize: () => bytes, deserialize: () => 7 }, 7)).toBe(bytes)
+  expect(serializeChecked({ serialize: () => bytes, deserialize: () => 7 }, 7)).toBe(bytes)
 })

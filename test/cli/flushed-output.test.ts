@@ -1,15 +1,15 @@
-// `consume --group` commits records as soon as `flushed` resolves, so it must not resolve early.
+// `consume --group` commits records as soon as `waitForFlush` resolves, so it must not resolve early.
 import { Writable } from 'node:stream'
 import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { flushed } from '../../src/cli/process/process-life.ts'
+import { waitForFlush } from '../../src/cli/process/process-life.ts'
 
 test('waits for a short write that a full pipe has not accepted yet', async () => {
   const pending: (() => void)[] = []
   const output = new Writable({ write: (_chunk, _encoding, done) => void pending.push(done) })
   output.write('record\n')
   let isFlushed = false
-  const flushing = flushed(output).then(() => (isFlushed = true))
+  const flushing = waitForFlush(output).then(() => (isFlushed = true))
   await setImmediate()
   expect(isFlushed).toBe(false)
   while (pending.length > 0) pending.shift()!()
@@ -22,7 +22,7 @@ test('does not resolve before the error of a failed write is reported', async ()
   output.on('error', () => events.push('error'))
   await Promise.resolve()
   output.write('record\n')
-  await flushed(output)
+  await waitForFlush(output)
   events.push('flushed')
   expect(events).toEqual(['error', 'flushed'])
 })

@@ -1,7 +1,7 @@
 // Tests how uploaded archives are unpacked, and that bad ones are rejected.
 import { gzipSync } from 'node:zlib'
 import { expect, test } from 'vitest'
-import { decompressed, filesIn } from '../../src/docker-api/archive.ts'
+import { decompress, filesIn } from '../../src/docker-api/archive.ts'
 import { tar } from './tar.ts'
 
 const unpacked = (archive: Buffer, directory = '/') =>
@@ -51,12 +51,12 @@ test.for([
 test('limits the unpacked size, also of a small gzipped archive', () => {
   const archive = tar({ name: 'zeros', text: Buffer.alloc(1_000_000) })
   const gzipped = gzipSync(archive)
-  expect(decompressed(gzipped, archive.length).equals(archive)).toBe(true)
+  expect(decompress(gzipped, archive.length).equals(archive)).toBe(true)
   for (const upload of [archive, gzipped]) {
-    expect(() => decompressed(upload, archive.length - 1)).toThrow('up to 64 MiB unpacked')
+    expect(() => decompress(upload, archive.length - 1)).toThrow('up to 64 MiB unpacked')
   }
 })
 
 test('rejects corrupt gzip data', () => {
-  expect(() => decompressed(gzipSync(valid).subarray(0, 30), 10_000)).toThrow('corrupt')
+  expect(() => decompress(gzipSync(valid).subarray(0, 30), 10_000)).toThrow('corrupt')
 })

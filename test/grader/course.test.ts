@@ -11,7 +11,7 @@ import { checkStages } from '../../src/grader/course/check.ts'
 import { Cluster } from '../../src/grader/course/cluster.ts'
 import { malformation } from '../../src/grader/course/malformed.ts'
 import { HOST, reservePorts } from '../../src/grader/course/ports.ts'
-import { plain, Rule } from '../../src/grader/course/rule.ts'
+import { noHint, Rule } from '../../src/grader/course/rule.ts'
 import { Run } from '../../src/grader/course/run.ts'
 import { STAGES } from '../../src/grader/course/stages.ts'
 import { logsSideBySide } from '../../src/grader/report.ts'
@@ -146,8 +146,8 @@ test.each([
 })
 
 test.each([
-  [plain.failure('hung', ''), 'Wake up.'],
-  [plain.failure('malformed', ''), ''],
+  [noHint.failure('hung', ''), 'Wake up.'],
+  [noHint.failure('malformed', ''), ''],
   [new Rule('Listen.').failure('hung', ''), 'Listen.'],
 ])('a rule explains only a failure of its own kind that has no hint (%#)', async (error, hint) => {
   await expect(new Rule('Wake up.').explains(Promise.reject(error), 'hung')).rejects.toMatchObject({

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { echoInto, type Invocation, programName, quoted } from '../../src/platform/shell.ts'
+import { echoInto, type Invocation, programName, quoteForShell } from '../../src/platform/shell.ts'
 
 const LINUX = {
   platform: 'linux',
@@ -64,7 +64,7 @@ test.each([
   ['say "hi"', String.raw`"say \"hi\""`],
   [String.raw`a\"b`, String.raw`"a\\\"b"`],
 ])('on Windows, quotes %s as %s', (text, typed) => {
-  expect(quoted('win32', text)).toBe(typed)
+  expect(quoteForShell('win32', text)).toBe(typed)
 })
 
 test('omits the space before the pipe for cmd.exe, which would append it to the record', () => {

@@ -18,7 +18,7 @@ import { describeNodes } from './nodes.ts'
 import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { generateSample } from './sample.ts'
-import { live, outcomes, recordsPage, readFullRecord } from './records.ts'
+import { streamLiveRecords, transactionOutcomes, recordsPage, readFullRecord } from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
@@ -67,8 +67,8 @@ export const calls: CallTable = {
   copyRecords,
   records: recordsPage,
   record: readFullRecord,
-  outcomes,
-  live,
+  outcomes: transactionOutcomes,
+  live: streamLiveRecords,
   search,
   searchAll,
   flow: describeFlow,
@@ -128,12 +128,12 @@ async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
     isReadOnly,
     brokers: brokers.map(({ nodeId: id, host, port }) => ({ id, address: `${host}:${port}` })),
     controllerId,
-    registry: registry === undefined ? null : withoutLogins(registry.url),
+    registry: registry === undefined ? null : withoutCredentials(registry.url),
     refused: reports?.reduce((sum, { count }) => sum + count, 0) ?? null,
   }
 }
 
-function withoutLogins(urls: string): string {
+function withoutCredentials(urls: string): string {
   const each = urls.split(/,\s*(?=https?:)/)
   return each.map((url) => url.replace(/^(\s*https?:\/\/)?.*@/is, '$1')).join(', ')
 }

@@ -18,7 +18,7 @@ export async function describeClients(session: ClusterSession): Promise<ClientsI
     .map((rejection) => ({ ...rejection, advice: adviceFor(rejection) }))
   const pushed = reports.flatMap((each) => each.pushed)
   return {
-    clients: grouped(
+    clients: groupByClient(
       reports.flatMap((each) => each.connections),
       (client) => metricsOf(session, pushed, client),
     ),
@@ -30,7 +30,7 @@ export async function describeClients(session: ClusterSession): Promise<ClientsI
 }
 
 /** Groups connections by client. A client usually has at least one connection to each broker. */
-function grouped(
+function groupByClient(
   connections: readonly ConnectionReport[],
   metrics: (client: ConnectionReport) => ClientMetric[],
 ): ClientInfo[] {
@@ -44,14 +44,14 @@ function grouped(
   }
   const clients = Array.from(groups, ([key, all]): ClientInfo => {
     const { clientId, software, host, user } = all[0]!
-    const requested = summed(all.flatMap((each) => each.asked))
+    const requested = sumByApi(all.flatMap((each) => each.asked))
     const facts = { key, clientId, software, host, user, asked: requested }
     return { ...facts, connections: all.length, metrics: metrics(all[0]!) }
   })
   return clients.toSorted((one, other) => ((one.clientId ?? '') < (other.clientId ?? '') ? -1 : 1))
 }
 
-function summed(all: readonly ApiUsage[]): ApiUsage[] {
+function sumByApi(all: readonly ApiUsage[]): ApiUsage[] {
   const byApi = new Map<string, ApiUsage>()
   for (const one of all) {
     const before = byApi.get(one.api)

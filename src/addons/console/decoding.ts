@@ -48,14 +48,14 @@ export class RecordDecoder {
   /** The subjects that select the context of a schema ID. */
   readonly #subjects: Readonly<Record<Part, string>>
   /** Every schema that has been requested, with the error message if the request failed. */
-  readonly #requested = byPart(() => new Map<SchemaKey, string | undefined>())
+  readonly #requestedSchemas = byPart(() => new Map<SchemaKey, string | undefined>())
   readonly #missing = byPart(() => new Set<SchemaKey>())
   readonly #unknown = { key: 0, value: 0 }
   /**
    * The registry error after which the registry is not contacted again. This is any error except
    * 404, for example because the registry is unreachable or rejects this user.
    */
-  #outage: string | undefined
+  #registryError: string | undefined
 
   /** If `decoders` is undefined, nothing is decoded. Throws ConsoleError or InvalidSchema. */
   constructor(schemas: Schemas, topic: string, decoders: Decoders | undefined) {
@@ -79,7 +79,10 @@ export class RecordDecoder {
   }
 
   record({ key, value, headers }: Parts): DecodedParts {
-    return { key: this.#part('key', key, headers), value: this.#part('value', value, headers) }
+    return {
+      key: this.#decodePart('key', key, headers),
+      value: this.#decodePart('value', value, headers),
+    }
   }
 
   /**
@@ -88,7 +91,7 @@ export class RecordDecoder {
   at(cursor: RecordCursor): DecodedAt {
     const headers = cursor.headerCount === 0 ? [] : decodeHeaders(cursor)
     const found: { [Name in Part]?: Decoded | undefined } = {}
-    return (part) => (found[part] ??= this.#part(part, bytesAt(cursor, part), headers))
+    return (part) => (found[part] ??= this.#decodePart(part, bytesAt(cursor, part), headers))
   }
 
   /**
@@ -106,7 +109,8 @@ export class RecordDecoder {
         for (const part of PARTS) {
           const bytes = this.#codecs[part] === undefined ? bytesAt(cursor, part) : null
           const key = bytes === null ? undefined : schemaKeyOf(bytes, schemaHeader(headers, part))
-          if (key !== undefined && !this.#requested[part].has(key)) this.#missing[part].add(key)
+          if (key !== undefined && !this.#requestedSchemas[part].has(key))
+            this.#missing[part].add(key)
           isDecoded ||= key !== undefined
         }
       }
@@ -116,24 +120,24 @@ export class RecordDecoder {
     return this.#fetch().then(() => copy)
   }
 
-  #part(part: Part, bytes: Uint8Array | null, headers: Headers): Decoded | undefined {
+  #decodePart(part: Part, bytes: Uint8Array | null, headers: Headers): Decoded | undefined {
     if (bytes === null || !this.#isEnabled) return undefined
     const codec = this.#codecs[part]
     if (codec !== undefined) {
       const { format, isJson } = codec
-      return attempt(() => ({ format, isJson, text: codec.decode(bytes) }))
+      return tryDecode(() => ({ format, isJson, text: codec.decode(bytes) }))
     }
     const header = schemaHeader(headers, part)
     const key = schemaKeyOf(bytes, header)
     if (key === undefined) return undefined
-    const decoded = attempt(() => this.#bySchema(part, key, bytes, header))
+    const decoded = tryDecode(() => this.#decodeWithSchema(part, key, bytes, header))
     // A 64-bit integer usually starts with a zero byte too, so a failure on 8 bytes is not
     // reported.
     const isLong = header === undefined && bytes.length === LONG_BYTES
     return decoded !== undefined && 'problem' in decoded && isLong ? undefined : decoded
   }
 
-  #bySchema(
+  #decodeWithSchema(
     part: Part,
     key: SchemaKey,
     bytes: Uint8Array,
@@ -145,12 +149,13 @@ export class RecordDecoder {
       const how = 'To decode it, start samsa console with --schema-registry URL.'
       return { problem: `This data seems to use schema ${key} from a schema registry. ${how}` }
     }
-    const failure = this.#requested[part].get(key)
+    const failure = this.#requestedSchemas[part].get(key)
     if (failure !== undefined) return { problem: failure }
     const found = records.decodeKnown(bytes, header, this.#subjects[part])
     if (found === undefined) {
       const problem = this.#fetchBlockedReason(part)
-      if (problem === undefined && !this.#requested[part].has(key)) this.#missing[part].add(key)
+      if (problem === undefined && !this.#requestedSchemas[part].has(key))
+        this.#missing[part].add(key)
       return {
         problem:
           problem ??
@@ -169,7 +174,7 @@ export class RecordDecoder {
    * continues.
    */
   #fetchBlockedReason(part: Part): string | undefined {
-    if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#outage
+    if (this.#unknown[part] < MAX_UNKNOWN_SCHEMAS) return this.#registryError
     return (
       `This ${part} was not decoded. The console stopped looking up schemas, because too many ` +
       `other ${part}s refer to schema IDs that are not in the schema registry.`
@@ -180,7 +185,7 @@ export class RecordDecoder {
     for (const part of PARTS) {
       for (const key of this.#missing[part]) {
         if (this.#fetchBlockedReason(part) === undefined)
-          this.#requested[part].set(key, await this.#failureOf(key, part))
+          this.#requestedSchemas[part].set(key, await this.#failureOf(key, part))
       }
       this.#missing[part].clear()
     }
@@ -196,7 +201,7 @@ export class RecordDecoder {
         this.#unknown[part]++
         return `The data refers to schema ${key}, which is not in the registry.`
       }
-      if (error instanceof RegistryError) this.#outage = error.message
+      if (error instanceof RegistryError) this.#registryError = error.message
       return error.message
     }
   }
@@ -206,7 +211,7 @@ function byPart<Value>(create: (part: Part) => Value): Readonly<Record<Part, Val
   return { key: create('key'), value: create('value') }
 }
 
-function attempt(decode: () => Decoded | undefined): Decoded | undefined {
+function tryDecode(decode: () => Decoded | undefined): Decoded | undefined {
   try {
     return decode()
   } catch (error) {

@@ -12,7 +12,7 @@ import { ConsoleError } from './errors.ts'
  * Serializes the keys and values of all records. If one of them is invalid, rejects with a
  * ConsoleError, so nothing is written.
  */
-export async function encoded(
+export async function encodeRecords(
   session: ClusterSession,
   topic: string,
   records: readonly OutgoingRecord[],

@@ -11,7 +11,7 @@ import type { Content, Decoded, Decoders, SearchRequest, FullRecord } from './co
 import { RecordDecoder } from './decoding.ts'
 import { partitionsOf } from './leaders.ts'
 import { type Matcher, matcherFor, timestampOf } from './matcher.ts'
-import { IN_ONE_STEP, type BatchChunk, readNewestFirst } from './newest-first.ts'
+import { SINGLE_PASS, type BatchChunk, readNewestFirst } from './newest-first.ts'
 import { recordsOf } from './search.ts'
 import { contentOf } from './previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf, type TransferFormat } from './transfer.ts'
@@ -61,7 +61,7 @@ export async function* exportRecords(
   const lineOf = format === 'csv' ? csvLineOf : jsonLineOf
   if (format === 'csv') yield `${CSV_HEAD}\n`
   yield* session.stream(async function* (own): AsyncGenerator<string> {
-    for await (const piece of readNewestFirst(own, topic, ranges, IN_ONE_STEP)) {
+    for await (const piece of readNewestFirst(own, topic, ranges, SINGLE_PASS)) {
       const lines: string[] = []
       for (const record of await recordsIn(session, piece, { matcher, decoding, isDecoded })) {
         const { timestamp } = record

@@ -10,7 +10,7 @@ import {
 } from '../../client/index.ts'
 import type { GroupMemberInfo } from './contract.ts'
 
-interface Coordinated {
+interface CoordinatedGroup {
   readonly group: string
   readonly type: GroupType
   readonly node: number
@@ -18,9 +18,9 @@ interface Coordinated {
 
 export async function describeGroups(
   client: Client,
-  groups: readonly Coordinated[],
+  groups: readonly CoordinatedGroup[],
 ): Promise<Map<string, DescribedGroup>> {
-  const batches = new Map<string, Coordinated[]>()
+  const batches = new Map<string, CoordinatedGroup[]>()
   for (const each of groups) {
     const batch = `${each.type} ${each.node}`
     const known = batches.get(batch)
@@ -47,13 +47,13 @@ export function toMemberInfo(member: DescribedMember, group: DescribedGroup): Gr
     host: member.clientHost.replace(/^\//, ''),
     reads: assigned,
     epoch,
-    waitsFor: target === null ? [] : without(target, assigned),
-    givesUp: target === null ? [] : without(assigned, target),
+    waitsFor: target === null ? [] : subtractPartitions(target, assigned),
+    givesUp: target === null ? [] : subtractPartitions(assigned, target),
     isClassic: group.type === 'classic' || member.isUpgraded === false,
   }
 }
 
-function without(
+function subtractPartitions(
   all: readonly TopicPartitions[],
   others: readonly TopicPartitions[],
 ): TopicPartitions[] {

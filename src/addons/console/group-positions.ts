@@ -16,7 +16,7 @@ export interface GroupPosition {
 /** A group's positions by topic and partition. */
 export type GroupPositions = ReadonlyMap<string, ReadonlyMap<number, GroupPosition>>
 
-interface Coordinated {
+interface CoordinatedGroup {
   readonly group: string
   readonly type: GroupType
   readonly node: number
@@ -25,7 +25,7 @@ interface Coordinated {
 /** Returns the positions by group. Partitions in which a group has no position are omitted. */
 export async function fetchPositions(
   client: Client,
-  groups: readonly Coordinated[],
+  groups: readonly CoordinatedGroup[],
   topic?: { readonly name: string; readonly partitions: readonly number[] },
 ): Promise<Map<string, GroupPositions>> {
   const found = new Map<string, GroupPositions>()
@@ -35,7 +35,7 @@ export async function fetchPositions(
     const names = own.map(({ group }) => group)
     const places = isShare
       ? await starts(client, names, to)
-      : await committed(client, names, to, topic)
+      : await fetchCommitted(client, names, to, topic)
     for (const [group, each] of places) found.set(group, each)
   }
   const nodes = new Set(groups.map(({ node }) => node))
@@ -66,9 +66,9 @@ async function starts(
 }
 
 /** An OffsetFetch version that identifies topics by name. The newest versions use topic IDs. */
-const BY_NAME = 8
+const TOPIC_NAMES_VERSION = 8
 
-async function committed(
+async function fetchCommitted(
   client: Client,
   groups: readonly string[],
   to: number,
@@ -77,7 +77,7 @@ async function committed(
   const topics =
     topic === undefined ? null : [{ name: topic.name, partitionIndexes: topic.partitions }]
   const draft = { groups: groups.map((groupId) => ({ groupId, topics })) }
-  const response = await client.send(OffsetFetch, draft, { to, version: BY_NAME })
+  const response = await client.send(OffsetFetch, draft, { to, version: TOPIC_NAMES_VERSION })
   return response.groups
     .filter(({ errorCode }) => errorCode === errors.NONE)
     .map((group) => [

@@ -48,7 +48,7 @@ async function statusesOf(session: ClusterSession): Promise<Map<string, GroupSta
 }
 
 /** Finds a group by name. Rejects with ConsoleError if no broker lists it. */
-export async function groupNamed(client: Client, group: string): Promise<ListedGroup> {
+export async function requireGroup(client: Client, group: string): Promise<ListedGroup> {
   const found = (await listedGroups(client)).find((each) => each.group === group)
   if (found !== undefined) return found
   if ((await coordinatorsDown(client, 'groups')) > 0) {
@@ -112,7 +112,7 @@ export async function describeGroup(
   { group: name }: { readonly group: string },
 ): Promise<GroupInfo> {
   const client = await session.client()
-  const listing = await groupNamed(client, name)
+  const listing = await requireGroup(client, name)
   const [found, described] = await Promise.all([
     fetchPositions(client, [listing]),
     describeGroups(client, [listing]),

@@ -15,7 +15,7 @@ export const MAX_IDLE_MS = 5 * 60_000
 export class ImportUploads {
   readonly #clock: Clock
   readonly #random: Random
-  readonly #waiting = new Map<string, { readonly parse: ChunkParser; readonly expiry: Alarm }>()
+  readonly #uploads = new Map<string, { readonly parse: ChunkParser; readonly expiry: Alarm }>()
 
   constructor(clock: Clock, random: Random) {
     this.#clock = clock
@@ -24,22 +24,22 @@ export class ImportUploads {
 
   /** Returns a token that is valid once, so that a repeated request cannot add a chunk twice. */
   keep(parse: ChunkParser): string {
-    if (this.#waiting.size === MAX_UPLOADS) this.take(this.#waiting.keys().next().value!)
+    if (this.#uploads.size === MAX_UPLOADS) this.take(this.#uploads.keys().next().value!)
     const token = Buffer.from(this.#random.bytes(12)).toString('hex')
     const expiry = this.#clock.at(this.#clock.monotonic() + MAX_IDLE_MS, () =>
-      this.#waiting.delete(token),
+      this.#uploads.delete(token),
     )
-    this.#waiting.set(token, { parse, expiry })
+    this.#uploads.set(token, { parse, expiry })
     return token
   }
 
   take(token: string): ChunkParser {
-    const upload = this.#waiting.get(token)
+    const upload = this.#uploads.get(token)
     if (upload === undefined) {
       throw new ConsoleError('The upload has expired. Import the same file again to resume.', 409)
     }
     upload.expiry.cancel()
-    this.#waiting.delete(token)
+    this.#uploads.delete(token)
     return upload.parse
   }
 }

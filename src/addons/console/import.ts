@@ -2,7 +2,7 @@
 // returned records in separate requests.
 import { describeTopicConfigs } from '../../client/topic-configs.ts'
 import { type Warn, warningOnce } from '../record-files/entry.ts'
-import { before1970, ImportFormatError, withoutLine } from '../record-files/fields.ts'
+import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { parseForm } from '../record-files/form.ts'
 import { fileReader, type ReadOptions } from '../record-files/record-file.ts'
@@ -98,7 +98,8 @@ function chunkParser(options: Omit<ReadOptions, 'warn'>, nowMs: number): ChunkPa
 function importedRecord(entry: FileRecord, nowMs: number, warn: Warn): ImportedRecord {
   const { line, key, value, headers, partition, isRelative } = entry
   const timestamp = entry.timestamp + (isRelative ? nowMs : 0)
-  if (timestamp < 0) throw new ImportFormatError(`${before1970('The relative time')}.`, line)
+  if (timestamp < 0)
+    throw new ImportFormatError(`${negativeTimeMessage('The relative time')}.`, line)
   if (key.isDecoded || value.isDecoded) {
     warn(
       'The record names a schema, but the import stores it as JSON. To encode it, use ' +

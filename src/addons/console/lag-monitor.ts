@@ -38,7 +38,7 @@ interface TopicLag {
 }
 
 /** A position with lag, and the monotonic time and end offset at which it was first seen. */
-interface Standstill {
+interface StuckPosition {
   readonly committed: number | null
   readonly since: number
   readonly end: number | null
@@ -58,7 +58,7 @@ export class LagMonitor {
    */
   #counts = new Map<string, readonly PartitionLag[] | undefined>()
   /** Keyed by `topic partition group`. */
-  #standstills = new Map<string, Standstill>()
+  #stuckPositions = new Map<string, StuckPosition>()
 
   constructor(session: ClusterSession) {
     this.#session = session
@@ -89,7 +89,7 @@ export class LagMonitor {
       lag: groups.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
       unknownLags: groups.reduce((sum, { unknownLags }) => sum + unknownLags, 0),
     }
-    return { groups, total, stalled: await this.#stalled(this.#stuckPartitions(lags)) }
+    return { groups, total, stalled: await this.#findStalledGroups(this.#stuckPartitions(lags)) }
   }
 
   /**
@@ -129,7 +129,7 @@ export class LagMonitor {
     lags: ReadonlyMap<ListedGroup, readonly TopicLag[]>,
   ): Map<ListedGroup, StuckPartition[]> {
     const now = this.#session.options.clock.monotonic()
-    const standstills = new Map<string, Standstill>()
+    const standstills = new Map<string, StuckPosition>()
     const stuck = new Map<ListedGroup, StuckPartition[]>()
     for (const [group, topics] of lags) {
       const own = topics.flatMap(({ rows, isCounted }) =>
@@ -137,7 +137,7 @@ export class LagMonitor {
           const { topic, partition, committed, end, lag } = row
           if (lag === null || lag === 0) return []
           const key = `${topic} ${partition} ${group.group}`
-          const known = this.#standstills.get(key)
+          const known = this.#stuckPositions.get(key)
           const first = known?.committed === committed ? known : { committed, end, since: now }
           standstills.set(key, first)
           const forMs = now - first.since
@@ -147,12 +147,14 @@ export class LagMonitor {
       )
       if (own.length > 0) stuck.set(group, own)
     }
-    this.#standstills = standstills
+    this.#stuckPositions = standstills
     return stuck
   }
 
   /** Decides which groups with stuck partitions are stalled. The highest lag comes first. */
-  async #stalled(stuck: ReadonlyMap<ListedGroup, readonly StuckPartition[]>): Promise<Problem[]> {
+  async #findStalledGroups(
+    stuck: ReadonlyMap<ListedGroup, readonly StuckPartition[]>,
+  ): Promise<Problem[]> {
     const stable = [...stuck.keys()].filter(({ state }) => state === 'Stable')
     const described = await describeGroups(await this.#session.client(), stable)
     const problems = [...stuck].flatMap(([{ group, state }, partitions]) => {

@@ -4,7 +4,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { type Client, KafkaError, type TopicMetadata } from '../../client/index.ts'
 import { ConsoleError } from './errors.ts'
 
-interface Readable {
+interface ReadablePartitions {
   readonly partitions: number[]
   /** The partitions that have no leader. */
   readonly leaderless: number[]
@@ -18,7 +18,7 @@ export async function readablePartitions(
   client: Client,
   topic: string,
   wanted: readonly number[] | null,
-): Promise<Readable> {
+): Promise<ReadablePartitions> {
   const { count, led } = await partitionsByLeader(client, topic, wanted)
   const all = wanted ?? Array.from({ length: count }, (_, each) => each)
   const isLed = new Set(led)
@@ -81,7 +81,10 @@ function validatePartitions(
   return [...(wanted ?? all)]
 }
 
-const COORDINATED = { groups: '__consumer_offsets', transactions: '__transaction_state' } as const
+const COORDINATOR_TOPICS = {
+  groups: '__consumer_offsets',
+  transactions: '__transaction_state',
+} as const
 
 /**
  * Counts the leaderless partitions of the coordinators' internal topic. No broker lists the groups
@@ -89,8 +92,8 @@ const COORDINATED = { groups: '__consumer_offsets', transactions: '__transaction
  */
 export async function coordinatorsDown(
   client: Client,
-  of: keyof typeof COORDINATED,
+  of: keyof typeof COORDINATOR_TOPICS,
 ): Promise<number> {
-  const { topics } = await client.metadata([COORDINATED[of]])
+  const { topics } = await client.metadata([COORDINATOR_TOPICS[of]])
   return topics[0]?.partitions.filter(({ leaderId }) => leaderId < 0).length ?? 0
 }

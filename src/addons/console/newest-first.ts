@@ -60,14 +60,14 @@ interface PartitionScan {
 }
 
 const STEP_BYTES = 32 * 1024 * 1024
-const PIECE_BYTES = 4 * 1024 * 1024
-const MIN_PIECE_BYTES = 64 * 1024
+const CHUNK_BYTES = 4 * 1024 * 1024
+const MIN_CHUNK_BYTES = 64 * 1024
 /** The initial estimate of bytes per offset. */
-const FIRST_GUESS = 1024
+const INITIAL_BYTES_PER_OFFSET = 1024
 const MAX_GROWTH = 8
 
 /** A step size that reads each partition in a single pass, oldest record first. */
-export const IN_ONE_STEP = Infinity
+export const SINGLE_PASS = Infinity
 
 /**
  * Yields the batches in the ranges, moving backward in steps of about `stepBytes` per partition.
@@ -82,7 +82,7 @@ export async function* readNewestFirst(
   const scans = ranges
     .filter(({ start, end }) => start < end)
     .map(({ partition, start, end }): PartitionScan => {
-      return { partition, start, top: end, step: null, bytesPerOffset: FIRST_GUESS }
+      return { partition, start, top: end, step: null, bytesPerOffset: INITIAL_BYTES_PER_OFFSET }
     })
   let reading = startNextFetch(client, { topic, lanes: scans, stepBytes })
   while (reading !== undefined) {
@@ -130,7 +130,7 @@ async function fetchNext(
   const found = await client.topic(topic)
   const leader = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
   const expected = Math.ceil((to - at) * bytesPerOffset)
-  const maxBytes = Math.max(MIN_PIECE_BYTES, Math.min(PIECE_BYTES, expected))
+  const maxBytes = Math.max(MIN_CHUNK_BYTES, Math.min(CHUNK_BYTES, expected))
   const limits = { maxWaitMs: 0, maxBytes, partitionMaxBytes: maxBytes, committed: !isUndecided }
   const wanted = new Map([[partition, at]])
   const responses = await fetchBatches(client, { leader, topic: found, wanted }, limits)

@@ -1,13 +1,13 @@
 // The sort order of records, shared by the server and the page.
 import type { RecordRow } from './contract.ts'
 
-type Placed = Pick<RecordRow, 'timestamp' | 'partition' | 'offset'>
+type RecordPosition = Pick<RecordRow, 'timestamp' | 'partition' | 'offset'>
 
 /** The maximum number of matches that a search keeps. It keeps the newest ones. */
 export const MAX_SEARCH_RESULTS = 1000
 
 /** Sorts by descending timestamp, then by ascending partition, then by descending offset. */
-export function newestFirst(one: Placed, other: Placed): number {
+export function newestFirst(one: RecordPosition, other: RecordPosition): number {
   return (
     other.timestamp - one.timestamp || one.partition - other.partition || other.offset - one.offset
   )
@@ -17,7 +17,7 @@ export function newestFirst(one: Placed, other: Placed): number {
  * Inserts rows into the sorted array `into`, dropping the oldest rows when it is full. Returns the
  * rows that were inserted.
  */
-export function insertNewest<Row extends Placed>(
+export function insertNewest<Row extends RecordPosition>(
   into: Row[],
   rows: readonly Row[],
   max: number,

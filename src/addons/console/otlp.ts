@@ -10,9 +10,9 @@ type Field = readonly [number: number, value: number | Buffer]
 export function metricsIn(bytes: Uint8Array): ClientMetric[] {
   const all = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
   const found: ClientMetric[] = []
-  for (const resource of parts(all, RESOURCE_METRICS)) {
-    for (const scope of parts(resource, SCOPE_METRICS)) {
-      for (const metric of parts(scope, METRICS)) pushAll(found, pointsOf(metric))
+  for (const resource of bytesFields(all, RESOURCE_METRICS)) {
+    for (const scope of bytesFields(resource, SCOPE_METRICS)) {
+      for (const metric of bytesFields(scope, METRICS)) pushAll(found, pointsOf(metric))
     }
   }
   return found
@@ -23,11 +23,11 @@ const SCOPE_METRICS = 2
 const METRICS = 2
 
 function pointsOf(metric: Buffer): ClientMetric[] {
-  const name = parts(metric, 1)[0]?.toString() ?? ''
+  const name = bytesFields(metric, 1)[0]?.toString() ?? ''
   const [gauge, sum] = [5, 7]
-  const holders = [...parts(metric, gauge), ...parts(metric, sum)]
+  const holders = [...bytesFields(metric, gauge), ...bytesFields(metric, sum)]
   return holders.flatMap((holder) =>
-    parts(holder, 1).flatMap((point) => {
+    bytesFields(holder, 1).flatMap((point) => {
       const fields = fieldsOf(point)
       const labels = fields.flatMap(([number, value]) => {
         return number === 7 && typeof value !== 'number' ? [labelOf(value)] : []
@@ -50,12 +50,12 @@ function numberOf(field: Field | undefined): number {
 }
 
 function labelOf(bytes: Buffer): readonly [name: string, value: string] {
-  const [key, value] = [parts(bytes, 1)[0], parts(bytes, 2)[0]]
+  const [key, value] = [bytesFields(bytes, 1)[0], bytesFields(bytes, 2)[0]]
   const [first] = value === undefined ? [] : fieldsOf(value)
   return [key?.toString() ?? '', first === undefined ? '' : String(first[1])]
 }
 
-function parts(bytes: Buffer, wanted: number): Buffer[] {
+function bytesFields(bytes: Buffer, wanted: number): Buffer[] {
   return fieldsOf(bytes).flatMap(([number, value]) => {
     return number === wanted && typeof value !== 'number' ? [value] : []
   })

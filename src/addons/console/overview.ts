@@ -9,7 +9,7 @@ import { LagMonitor } from './lag-monitor.ts'
 import {
   brokerWarnings,
   clientProblems,
-  limited,
+  limitProblems,
   partitionProblems,
   transactionProblems,
 } from './problems.ts'
@@ -36,7 +36,7 @@ export function describeOverview(session: ClusterSession): Promise<Overview> {
 }
 
 /** The end offsets of all topics at a monotonic time. */
-interface Ends {
+interface EndOffsetsSample {
   readonly at: number
   readonly offsets: GroupOffsets
 }
@@ -47,7 +47,7 @@ class ClusterMonitor {
   #latest: Promise<Overview> | undefined
   /** The monotonic time until which `#latest` is reused. */
   #freshUntil = 0
-  #ends: Ends | undefined
+  #endOffsets: EndOffsetsSample | undefined
   #history: readonly OverviewSample[] = []
 
   constructor(session: ClusterSession) {
@@ -111,9 +111,9 @@ class ClusterMonitor {
       rate,
       lag: lags?.total ?? { lag: null, unknownLags: 0 },
       history: this.#history,
-      busiestTopics: highest(rates ?? [], (topic) => topic.rate),
-      laggingGroups: highest(lags?.groups ?? [], (group) => group.lag ?? 0),
-      ...limited([...partitionProblems(metadata), ...ofApplications]),
+      busiestTopics: topItems(rates ?? [], (topic) => topic.rate),
+      laggingGroups: topItems(lags?.groups ?? [], (group) => group.lag ?? 0),
+      ...limitProblems([...partitionProblems(metadata), ...ofApplications]),
       checksClients: session.options.queryNodes !== undefined,
       failures,
     }
@@ -121,8 +121,8 @@ class ClusterMonitor {
 
   /** Returns the rates since the previous sample, or undefined if there is no recent sample. */
   #rates(offsets: GroupOffsets): TopicRate[] | undefined {
-    const [before, at] = [this.#ends, this.#session.options.clock.monotonic()]
-    this.#ends = { at, offsets }
+    const [before, at] = [this.#endOffsets, this.#session.options.clock.monotonic()]
+    this.#endOffsets = { at, offsets }
     if (before === undefined || at - before.at > MAX_GAP_MS) return undefined
     return Array.from(offsets, ([topic, ends]) => {
       let records = 0
@@ -136,7 +136,7 @@ class ClusterMonitor {
 }
 
 /** Returns the items with the highest positive values, highest first. */
-function highest<Item>(items: readonly Item[], valueOf: (item: Item) => number): Item[] {
+function topItems<Item>(items: readonly Item[], valueOf: (item: Item) => number): Item[] {
   return items
     .filter((item) => valueOf(item) > 0)
     .toSorted((one, other) => valueOf(other) - valueOf(one))

@@ -25,13 +25,13 @@ export const PLAIN_CODECS = {
   long: {
     format: '64-bit integer',
     isJson: true,
-    decode: (bytes: Uint8Array) => `${sized(bytes, 8).readBigInt64BE()}`,
+    decode: (bytes: Uint8Array) => `${requireLength(bytes, 8).readBigInt64BE()}`,
     encode: (text: string) => bytesOfInteger(text, 64),
   },
   int: {
     format: '32-bit integer',
     isJson: true,
-    decode: (bytes: Uint8Array) => `${sized(bytes, 4).readInt32BE()}`,
+    decode: (bytes: Uint8Array) => `${requireLength(bytes, 4).readInt32BE()}`,
     encode: (text: string) => bytesOfInteger(text, 32),
   },
   double: { format: 'double', isJson: true, decode: textOfDouble, encode: bytesOfDouble },
@@ -51,7 +51,7 @@ function checkedJson(text: string): string {
   }
 }
 
-function sized(bytes: Uint8Array, length: number): Buffer {
+function requireLength(bytes: Uint8Array, length: number): Buffer {
   if (bytes.length === length) return bufferOf(bytes)
   throw new InvalidRecord(`Expected ${length} bytes for this number type, but got ${bytes.length}.`)
 }
@@ -75,7 +75,7 @@ function bytesOfInteger(text: string, bits: 32 | 64): Buffer {
 
 /** NaN and Infinity are quoted, because JSON cannot represent them as numbers. */
 function textOfDouble(bytes: Uint8Array): string {
-  const number = sized(bytes, 8).readDoubleBE()
+  const number = requireLength(bytes, 8).readDoubleBE()
   return Number.isFinite(number) ? `${number}` : `"${number}"`
 }
 

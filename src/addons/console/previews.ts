@@ -46,20 +46,20 @@ function decodedPreviewOf(
   if ('problem' in decoded) return { ...previewOf(bytes)!, problem: decoded.problem }
   // Take one character more than the limit, so that truncation is detected.
   const head = Buffer.from(decoded.text.slice(0, MAX_TEXT_BYTES + 1))
-  return { ...(inText(head) ?? inHex(head)), bytes: bytes.length, format: decoded.format }
+  return { ...(textPreview(head) ?? hexPreview(head)), bytes: bytes.length, format: decoded.format }
 }
 
 export function previewOf(bytes: Uint8Array | null): ContentPreview | null {
   if (bytes === null) return null
-  const text = inText(bytes)
-  return text === undefined || looksBinary(text.text) ? inHex(bytes) : text
+  const text = textPreview(bytes)
+  return text === undefined || looksBinary(text.text) ? hexPreview(bytes) : text
 }
 
 /**
  * Returns a text preview of up to MAX_TEXT_BYTES bytes, or undefined if that part is not valid
  * UTF-8.
  */
-function inText(bytes: Uint8Array): ContentPreview | undefined {
+function textPreview(bytes: Uint8Array): ContentPreview | undefined {
   const { length } = bytes
   if (length <= MAX_TEXT_BYTES) {
     if (isUtf8(bytes)) return { text: textOf(bytes), bytes: length }
@@ -72,7 +72,7 @@ function inText(bytes: Uint8Array): ContentPreview | undefined {
   return undefined
 }
 
-function inHex(bytes: Uint8Array): ContentPreview {
+function hexPreview(bytes: Uint8Array): ContentPreview {
   const { length } = bytes
   const text = bufferOf(bytes.subarray(0, MAX_HEX_BYTES)).toString('hex')
   const binary = { text, bytes: length, isBinary: true } as const

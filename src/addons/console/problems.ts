@@ -99,7 +99,9 @@ export function brokerWarnings(
 }
 
 /** Keeps the first few problems of each kind, and counts all of them. */
-export function limited(all: readonly Problem[]): Pick<Overview, 'problems' | 'problemCounts'> {
+export function limitProblems(
+  all: readonly Problem[],
+): Pick<Overview, 'problems' | 'problemCounts'> {
   const problemCounts: Partial<Record<Problem['kind'], number>> = {}
   const problems = all.filter(({ kind }) => {
     problemCounts[kind] = (problemCounts[kind] ?? 0) + 1

@@ -2,7 +2,7 @@
 import { consume, type Client, type OutgoingRecord } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { CopyLine, ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'
-import { encoded } from './encoding.ts'
+import { encodeRecords } from './encoding.ts'
 import { partitionsOf } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
 import { bytesOf } from './previews.ts'
@@ -12,7 +12,7 @@ export async function writeRecords(
   session: ClusterSession,
   { topic, records, encoders = {} }: ProduceRequest,
 ): Promise<WriteResult> {
-  const all = await encoded(session, topic, records.map(outgoing), encoders)
+  const all = await encodeRecords(session, topic, records.map(toOutgoingRecord), encoders)
   return writeInOrder(await session.client(), topic, all)
 }
 
@@ -33,7 +33,7 @@ export async function produceRecords(
   throw new ConsoleError(`${done}${failure.error}${unsure}`, failure.unsure === 0 ? 409 : 502)
 }
 
-export function outgoing({
+export function toOutgoingRecord({
   key,
   value,
   headers,

@@ -49,7 +49,7 @@ export async function recordsPage(
     listOffsets(client, topic, partitions, LATEST),
   ])
   const isNewest = place.at === 'newest'
-  const begin = isNewest ? ends : await beginning(client, topic, place, { starts, ends })
+  const begin = isNewest ? ends : await readStartOffsets(client, topic, place, { starts, ends })
   const decoding = new RecordDecoder(session.schemas, topic, request.decoders)
   const found = await decoding.complete(() =>
     readMerged(client, topic, {
@@ -71,7 +71,7 @@ export async function recordsPage(
 }
 
 /** Returns the offset in each partition at which a forward read starts. */
-async function beginning(
+async function readStartOffsets(
   client: Client,
   topic: string,
   place: Exclude<StartPosition, { readonly at: 'newest' }> | { readonly at: 'newest' | 'oldest' },
@@ -162,7 +162,7 @@ export function toFullRecord(record: PlacedRecord): FullRecord {
   }
 }
 
-export async function outcomes(
+export async function transactionOutcomes(
   session: ClusterSession,
   { topic, partition, offsets }: OutcomesRequest,
 ): Promise<TransactionOutcome[]> {
@@ -191,7 +191,7 @@ const MAX_LIVE_ROWS = 2000
 const LIVE_WAIT_MS = 1000
 const LEADERLESS_MS = 5000
 
-export async function* live(
+export async function* streamLiveRecords(
   session: ClusterSession,
   { topic, from, decoders }: LiveRequest,
   signal: AbortSignal,

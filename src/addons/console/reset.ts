@@ -12,7 +12,7 @@ import {
 import type { ClusterSession } from './cluster-session.ts'
 import type { OffsetChange, CommitResetRequest, ResetPlan, ResetRequest } from './contract.ts'
 import { fetchPositions } from './group-positions.ts'
-import { groupNamed, type ListedGroup } from './groups.ts'
+import { requireGroup, type ListedGroup } from './groups.ts'
 import { partitionsOf, readablePartitions, noLeaderError } from './leaders.ts'
 import { mapOf } from './records.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
@@ -23,7 +23,7 @@ export async function planReset(
 ): Promise<ResetPlan> {
   const client = await session.client()
   const { topic, target } = request
-  const group = await idleGroup(client, request.group)
+  const group = await requireIdleGroup(client, request.group)
   const { partitions, leaderless } = await readablePartitions(client, topic, request.partitions)
   const places = (await fetchPositions(client, [group])).get(group.group)?.get(topic) ?? new Map()
   const committed = new Map(Array.from(places, ([partition, { offset }]) => [partition, offset]))
@@ -65,13 +65,13 @@ export async function reset(
   { group, topic, offsets }: CommitResetRequest,
 ): Promise<void> {
   const client = await session.client()
-  const { type } = await idleGroup(client, group)
+  const { type } = await requireIdleGroup(client, group)
   const places = new Map([[topic, mapOf(offsets)]])
   await (type === 'share' ? alterShareGroupOffsets : commitOffsets)(client, group, places)
 }
 
-async function idleGroup(client: Client, name: string): Promise<ListedGroup> {
-  const group = await groupNamed(client, name)
+async function requireIdleGroup(client: Client, name: string): Promise<ListedGroup> {
+  const group = await requireGroup(client, name)
   if (group.state === 'Empty' || group.state === 'Dead') return group
   throw new ConsoleError(
     `Cannot reset offsets while group ${name} has active members (state: ${group.state}). ` +
@@ -85,7 +85,7 @@ export async function deleteIdleGroup(
   { group }: { readonly group: string },
 ): Promise<void> {
   const client = await session.client()
-  await groupNamed(client, group)
+  await requireGroup(client, group)
   const { errorCode, errorMessage } = await deleteGroup(client, group)
   if (errorCode !== errors.NONE)
     throw kafkaFailure('The group was not deleted', errorCode, errorMessage)

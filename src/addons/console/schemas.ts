@@ -28,7 +28,7 @@ export class Schemas {
   readonly records: SchemaRecords | undefined
   /** The codecs of recently added schema files, oldest first. */
   readonly #files = new Map<string, Codec>()
-  readonly #kept = new Map<string, Decoders>()
+  readonly #savedDecoders = new Map<string, Decoders>()
 
   /** Throws RegistryError if the registry's URL is invalid. */
   constructor(registry: RegistryOptions | undefined) {
@@ -46,24 +46,24 @@ export class Schemas {
 
   /** Returns the codec for a decoder. Throws ConsoleError or InvalidSchema. */
   codec(decoder: Decoder): Codec {
-    if (decoder.as === 'avro' || decoder.as === 'protobuf') return this.#ofFile(decoder)
+    if (decoder.as === 'avro' || decoder.as === 'protobuf') return this.#codecOfFile(decoder)
     const codec = ownValue<Codec>(PLAIN_CODECS, decoder.as)
     if (codec === undefined) throw new ConsoleError(`Unknown decoder '${decoder.as}'.`, 400)
     return codec
   }
 
   keep(id: string, decoders: Decoders): void {
-    remember(this.#kept, id, decoders)
+    addToCache(this.#savedDecoders, id, decoders)
   }
 
   /** Returns the decoders stored under `id`. Throws ConsoleError if they have been evicted. */
   kept(id: string): Decoders {
-    const found = this.#kept.get(id)
+    const found = this.#savedDecoders.get(id)
     if (found !== undefined) return found
     throw new ConsoleError('This download link has expired. Open the export dialog again.', 404)
   }
 
-  #ofFile({ as, base64, message }: SchemaFile): Codec {
+  #codecOfFile({ as, base64, message }: SchemaFile): Codec {
     const key = `${as} ${message} ${base64}`
     const known = this.#files.get(key)
     if (known !== undefined) return known
@@ -71,7 +71,7 @@ export class Schemas {
     const found = codecOfFile({ type: as === 'avro' ? 'AVRO' : 'PROTOBUF', bytes, message })
     const format = as === 'avro' ? 'Avro' : `Protobuf ${message ?? ''}`.trim()
     const codec = { ...found, format, isJson: true }
-    remember(this.#files, key, codec)
+    addToCache(this.#files, key, codec)
     return codec
   }
 }
@@ -86,7 +86,7 @@ export function problemWith(registry: RegistryOptions): string | undefined {
   }
 }
 
-function remember<Value>(map: Map<string, Value>, key: string, value: Value): void {
+function addToCache<Value>(map: Map<string, Value>, key: string, value: Value): void {
   if (map.size === MAX_CACHE_ENTRIES) map.delete(map.keys().next().value!)
   map.set(key, value)
 }

@@ -124,10 +124,10 @@ class SearchScanner {
   readonly #until: number
   readonly #total: number
   readonly #leaderless: readonly number[]
-  readonly #kept: RecordRow[] = []
+  readonly #matches: RecordRow[] = []
   /** The matches that were kept since the last progress line. */
-  #fresh: RecordRow[] = []
-  #found = 0
+  #newMatches: RecordRow[] = []
+  #matchCount = 0
   #done = 0
 
   constructor(job: SearchJob, decoding: RecordDecoder) {
@@ -158,11 +158,11 @@ class SearchScanner {
   }
 
   line(isDone: boolean): SearchLine {
-    const rows = this.#fresh
-    this.#fresh = []
+    const rows = this.#newMatches
+    this.#newMatches = []
     return {
       rows,
-      found: this.#found,
+      found: this.#matchCount,
       done: isDone ? this.#total : Math.min(this.#done, this.#total),
       total: this.#total,
       isDone,
@@ -184,12 +184,12 @@ class SearchScanner {
       if (!this.#matcher.matches(cursor, batch, piece.partition, decoding?.at(cursor))) continue
       const timestamp = timestampOf(batch, cursor)
       if (timestamp < this.#since || timestamp >= this.#until) continue
-      this.#found++
-      this.#keep(batch, piece, timestamp)
+      this.#matchCount++
+      this.#addMatch(batch, piece, timestamp)
     }
   }
 
-  #keep(
+  #addMatch(
     batch: BatchView,
     { partition, isAborted, isUndecided }: BatchChunk,
     timestamp: number,
@@ -197,7 +197,7 @@ class SearchScanner {
     const offset = batch.baseOffset + this.#cursor.offsetDelta
     const place = { partition, offset, timestamp }
     // For a common search term, most matches are older than all kept rows. They are only counted.
-    const oldest = this.#kept.length < MAX_SEARCH_RESULTS ? undefined : this.#kept.at(-1)
+    const oldest = this.#matches.length < MAX_SEARCH_RESULTS ? undefined : this.#matches.at(-1)
     if (oldest !== undefined && newestFirst(oldest, place) <= 0) return
     const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'
     const transaction = batch.isTransactional ? outcome : null
@@ -206,6 +206,6 @@ class SearchScanner {
       { ...decodeRecord(batch, this.#cursor), partition, producerId, transaction },
       this.#decoding,
     )
-    this.#fresh.push(...insertNewest(this.#kept, [row], MAX_SEARCH_RESULTS))
+    this.#newMatches.push(...insertNewest(this.#matches, [row], MAX_SEARCH_RESULTS))
   }
 }

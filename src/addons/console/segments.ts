@@ -11,7 +11,7 @@ export async function segmentsOf(
   { topic }: { readonly topic: string },
 ): Promise<SegmentsInfo> {
   const reports = await session.reports({ about: 'segments', topic })
-  if (reports !== undefined) return { partitions: ofLeaders(reports) }
+  if (reports !== undefined) return { partitions: preferLeaders(reports) }
   const { fs, dataDirectories } = session.options
   if (dataDirectories.length === 0) return { partitions: null }
   const partitions = await partitionsOf(await session.client(), topic, null)
@@ -25,7 +25,7 @@ export async function segmentsOf(
 }
 
 /** Prefers the leader's segments, and uses any replica's if the partition has no leader. */
-function ofLeaders(
+function preferLeaders(
   reports: readonly { readonly partitions: Readonly<Record<number, PartitionSegments>> }[],
 ): Record<number, readonly Segment[]> {
   const found: Record<number, readonly Segment[]> = {}

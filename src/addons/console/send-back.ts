@@ -3,7 +3,7 @@ import { type Client, type OutgoingRecord, readMerged } from '../../client/index
 import type { ClusterSession } from './cluster-session.ts'
 import { deadLetterOf, MAX_SENT_BACK, originalHeaders } from './dead-letter.ts'
 import { ConsoleError } from './errors.ts'
-import { outgoing } from './produce.ts'
+import { toOutgoingRecord } from './produce.ts'
 import type { RecordLocation, SendBackRequest, WriteResult } from './record-contract.ts'
 import { toFullRecord } from './records.ts'
 import { writeInOrder } from './write-in-order.ts'
@@ -44,5 +44,5 @@ async function originalOf(
   const origin = deadLetterOf(record.headers)?.origin
   if (origin?.topic !== to) throw new ConsoleError(`${name} is not a dead letter from ${to}.`)
   const headers = originalHeaders(record.headers)
-  return outgoing({ ...record, headers, partition: origin.partition })
+  return toOutgoingRecord({ ...record, headers, partition: origin.partition })
 }

@@ -20,7 +20,7 @@ const FILES: Readonly<Record<string, string>> = {
 }
 const MAX_BODY_BYTES = 256 * 1024 * 1024
 /** Splits any path into an optional cluster name and the rest. */
-const OF_CLUSTER = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
+const CLUSTER_PATH = /^(?:\/clusters\/([^/]+))?(\/.*)?$/s
 
 /**
  * Security headers. The page may load only its own files, so record content can never run scripts
@@ -41,7 +41,7 @@ export class ConsoleServer {
    * refer to the first one.
    */
   readonly #clusters: ReadonlyMap<string, ClusterSession>
-  readonly #first: ClusterSession
+  readonly #defaultCluster: ClusterSession
   /** The directory with the page's files. */
   readonly #page: string
 
@@ -54,7 +54,7 @@ export class ConsoleServer {
         new ClusterSession({ ...own, clusters: entries }),
       ]),
     )
-    this.#first = [...this.#clusters.values()][0]!
+    this.#defaultCluster = [...this.#clusters.values()][0]!
     this.#page = page
   }
 
@@ -62,13 +62,14 @@ export class ConsoleServer {
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     try {
       const url = new URL(request.url ?? '/', 'http://localhost')
-      const [, name, pathname = '/'] = OF_CLUSTER.exec(url.pathname)!
+      const [, name, pathname = '/'] = CLUSTER_PATH.exec(url.pathname)!
       const isPage = isPageNavigation(request, pathname)
       const rejection = crossOriginError(isPage ? hostOf(request) : request)
       if (rejection !== undefined) throw new ConsoleError(rejection, 403)
       // Serve the page even for an unknown cluster. It shows the error and lets the user choose
       // another cluster.
-      if (isPage && name !== undefined && pathname !== '/metrics') return this.#file('', response)
+      if (isPage && name !== undefined && pathname !== '/metrics')
+        return this.#serveFile('', response)
       const [first] = this.#clusters.keys()
       if (isPage && first !== '' && pathname !== '/metrics') {
         response.writeHead(302, {
@@ -77,7 +78,7 @@ export class ConsoleServer {
         })
         return void response.end()
       }
-      const session = this.#named(name)
+      const session = this.#requireCluster(name)
       const exchange = { request, response }
       if (pathname.startsWith('/api/'))
         await handleApiCall(session, pathname.slice('/api/'.length), exchange)
@@ -85,7 +86,7 @@ export class ConsoleServer {
         throw new ConsoleError(`${pathname} supports only GET and HEAD requests.`, 405)
       } else if (pathname === '/export') await download(session, url.searchParams, exchange)
       else if (pathname === '/metrics') await metrics(session, response)
-      else this.#file(pathname.slice(1), response)
+      else this.#serveFile(pathname.slice(1), response)
     } catch (error) {
       if (response.headersSent) response.destroy()
       else if (!response.destroyed) sendError(response, error)
@@ -96,8 +97,8 @@ export class ConsoleServer {
     await Promise.all(Array.from(this.#clusters.values(), (session) => session.close()))
   }
 
-  #named(name: string | undefined): ClusterSession {
-    const found = name === undefined ? this.#first : this.#clusters.get(name)
+  #requireCluster(name: string | undefined): ClusterSession {
+    const found = name === undefined ? this.#defaultCluster : this.#clusters.get(name)
     if (found !== undefined) return found
     throw new ConsoleError(
       `Unknown cluster '${name}': the console was not started with a cluster of this name.`,
@@ -108,9 +109,9 @@ export class ConsoleServer {
   /**
    * Serves a static file. Any other path gets index.html, because the page does its own routing.
    */
-  #file(name: string, response: ServerResponse): void {
+  #serveFile(name: string, response: ServerResponse): void {
     const file = Object.hasOwn(FILES, name) ? name : 'index.html'
-    const bytes = readFile(this.#first.options.fs, `${this.#page}/${file}`)
+    const bytes = readFile(this.#defaultCluster.options.fs, `${this.#page}/${file}`)
     if (bytes === undefined) {
       throw new ConsoleError(
         `${this.#page}/${file} is missing. Run npm run build to create it.`,
@@ -177,11 +178,11 @@ async function download(
     topic,
     format,
     partitions: query.get('partitions')?.split(',').map(Number) ?? null,
-    ...optional('text', query.get('text')),
-    ...optional('expression', query.get('expression')),
-    ...optional('zone', query.get('zone')),
-    ...optional('since', numberIn(query.get('since'))),
-    ...optional('until', numberIn(query.get('until'))),
+    ...optionalField('text', query.get('text')),
+    ...optionalField('expression', query.get('expression')),
+    ...optionalField('zone', query.get('zone')),
+    ...optionalField('since', numberIn(query.get('since'))),
+    ...optionalField('until', numberIn(query.get('until'))),
   })
   const first = await pieces.next()
   // The topic exists at this point, so its name contains only letters, digits, '.', '_' and '-',
@@ -213,7 +214,7 @@ function hostOf({ headers: { host } }: IncomingMessage): Pick<IncomingMessage, '
   return { headers: host === undefined ? {} : { host } }
 }
 
-function optional<Name extends string, Value>(
+function optionalField<Name extends string, Value>(
   name: Name,
   value: Value | null,
 ): { readonly [Key in Name]?: Value } {

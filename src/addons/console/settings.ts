@@ -46,7 +46,7 @@ export async function settingsOf(session: ClusterSession, of: SettingsOf): Promi
       isReadOnly: readOnly,
       source: SOURCES[configSource] ?? 'default',
       inherited: synonyms.find(({ source }) => source !== configSource)?.value ?? null,
-      documentation: plain(documentation ?? ''),
+      documentation: htmlToText(documentation ?? ''),
     }))
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
 }
@@ -61,7 +61,7 @@ export function keysOfTopics(): Promise<TopicKey[]> {
 }
 
 /** Converts Apache Kafka's HTML documentation to plain text. */
-function plain(html: string): string {
+function htmlToText(html: string): string {
   const text = html.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ')
   const signs = { lt: '<', gt: '>', quot: '"', amp: '&' } as const
   return text.replace(/&(lt|gt|quot|amp);/g, (_, name: keyof typeof signs) => signs[name]).trim()

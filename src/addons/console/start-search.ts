@@ -14,7 +14,10 @@ import { ConsoleError } from './errors.ts'
 /**
  * Runs searches in the current thread. Such a search can be aborted only when it reports progress.
  */
-export function searchHere(options: ClientOptions, registry?: RegistryOptions): StartSearch {
+export function searchInCurrentThread(
+  options: ClientOptions,
+  registry?: RegistryOptions,
+): StartSearch {
   const schemas = new Schemas(registry)
   return async function* (job, signal): AsyncGenerator<SearchLine> {
     const client = await connectClient({ ...options, clientId: CONSOLE_CLIENT_ID })
@@ -29,13 +32,13 @@ export function searchHere(options: ClientOptions, registry?: RegistryOptions): 
   }
 }
 
-const IN_THREAD = `require(require('node:worker_threads').workerData.program).runSearchThread()`
+const WORKER_SCRIPT = `require(require('node:worker_threads').workerData.program).runSearchThread()`
 
 /**
  * The delay before the first spare worker starts, so that a new process can serve its first page
  * quickly.
  */
-const SPARE_AFTER_MS = 3000
+const SPARE_WORKER_DELAY_MS = 3000
 
 /**
  * Runs each search in a worker thread. If `clock` is given, a worker is also started ahead of the
@@ -43,13 +46,13 @@ const SPARE_AFTER_MS = 3000
  */
 export function searchInThread(workerData: ThreadData, clock: Clock | undefined): StartSearch {
   const prepare = (): Worker => {
-    const worker = new Worker(IN_THREAD, { eval: true, workerData, execArgv: [] })
+    const worker = new Worker(WORKER_SCRIPT, { eval: true, workerData, execArgv: [] })
     worker.unref()
     return worker
   }
   // Starting a worker takes longer than most searches, so a spare one is kept ready.
   let spare: Worker | undefined
-  clock?.at(clock.monotonic() + SPARE_AFTER_MS, () => {
+  clock?.at(clock.monotonic() + SPARE_WORKER_DELAY_MS, () => {
     spare ??= prepare()
   })
   return async function* (job, signal): AsyncGenerator<SearchLine> {

@@ -38,12 +38,12 @@ async function controlTimeline(
     const expected = TIMELINE_ACTIONS.join(', ')
     throw new ConsoleError(`Invalid action ${JSON.stringify(action)}: expected ${expected}.`, 400)
   }
-  available(await queryBroker(session, { action }))
+  requireAvailable(await queryBroker(session, { action }))
 }
 
 async function saveTimeline(session: ClusterSession) {
   const { fs, clock } = session.options
-  const report = available(await queryBroker(session, { action: 'read' }))
+  const report = requireAvailable(await queryBroker(session, { action: 'read' }))
   // The Swedish format is that of ISO 8601.
   const style = { dateStyle: 'short', timeStyle: 'medium', timeZone: 'UTC' } as const
   const time = new Intl.DateTimeFormat('sv-SE', style).format(clock.now())
@@ -63,7 +63,7 @@ async function queryBroker(
   throw new ConsoleError('The broker did not respond to the request for its timeline.', 504)
 }
 
-function available(report: Reports['timeline']): TimelineReport {
+function requireAvailable(report: Reports['timeline']): TimelineReport {
   if ('unavailable' in report) throw new ConsoleError(report.unavailable, 409)
   return report
 }

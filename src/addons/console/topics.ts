@@ -22,7 +22,7 @@ import { readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
 
 const TOPIC_RESOURCE = 2
-const SET_FOR_TOPIC = 1
+const DYNAMIC_TOPIC_CONFIG = 1
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
@@ -144,7 +144,7 @@ export async function describeTopic(
     client.send(DescribeConfigs, { resources: [resource] }),
   ])
   const configs = described.results[0]?.configs ?? []
-  const set = configs.filter(({ configSource }) => configSource === SET_FOR_TOPIC)
+  const set = configs.filter(({ configSource }) => configSource === DYNAMIC_TOPIC_CONFIG)
   return {
     name,
     id: topic.topicId,

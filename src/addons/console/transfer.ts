@@ -35,7 +35,7 @@ export function csvLineOf(record: FullRecord): string {
   const cells = [
     cellOf(key),
     cellOf(value),
-    shown.length === 0 ? '' : quoted(JSON.stringify(shown)),
+    shown.length === 0 ? '' : quoteCsv(JSON.stringify(shown)),
   ]
   return [partition, offset, timestamp, ...cells].join(',')
 }
@@ -44,13 +44,13 @@ const NUMBER = /^[+-]?\d+(\.\d+)?$/
 
 function cellOf(content: Content): string {
   if (content === null) return ''
-  if ('base64' in content) return quoted(BASE64 + content.base64)
+  if ('base64' in content) return quoteCsv(BASE64 + content.base64)
   const { text } = content
-  if (text.startsWith(BASE64)) return quoted(BASE64 + base64Of(new TextEncoder().encode(text)))
-  return quoted(FORMULA.test(text) && !NUMBER.test(text) ? `'${text}` : text)
+  if (text.startsWith(BASE64)) return quoteCsv(BASE64 + base64Of(new TextEncoder().encode(text)))
+  return quoteCsv(FORMULA.test(text) && !NUMBER.test(text) ? `'${text}` : text)
 }
 
-function quoted(text: string): string {
+function quoteCsv(text: string): string {
   return `"${text.replaceAll('"', '""')}"`
 }
 

@@ -22,7 +22,7 @@ import { errorMessageOf } from './errors.ts'
  */
 const BATCH_BYTES = 500_000
 
-interface Numbered {
+interface IndexedRecord {
   readonly index: number
   readonly record: OutgoingRecord
 }
@@ -38,7 +38,7 @@ export async function writeInOrder(
 ): Promise<WriteResult> {
   const wanted = [...new Set(records.flatMap(({ partition }) => partition ?? []))]
   const { count, led } = await partitionsByLeader(client, topic, wanted)
-  const queues = new Map<number, Numbered[]>()
+  const queues = new Map<number, IndexedRecord[]>()
   let turn = client.clock.now()
   for (const [index, record] of records.entries()) {
     const { key } = record
@@ -53,7 +53,7 @@ export async function writeInOrder(
     Array.from(queues, async ([partition, queue]): Promise<WriteResult> => {
       if (led.includes(partition)) return writeQueue(client, topic, queue)
       const error = noLeaderError(topic, [partition]).message
-      return stopped([], queue, { error, isOfRecord: false, unsure: 0 })
+      return failedResult([], queue, { error, isOfRecord: false, unsure: 0 })
     }),
   )
   const failures = outcomes.flatMap(({ failure }) => failure ?? [])
@@ -70,7 +70,11 @@ export async function writeInOrder(
  * Writes one partition's records. A rejected batch is halved repeatedly to find the record that
  * caused the error, if there is one.
  */
-async function writeQueue(client: Client, topic: string, queue: Numbered[]): Promise<WriteResult> {
+async function writeQueue(
+  client: Client,
+  topic: string,
+  queue: IndexedRecord[],
+): Promise<WriteResult> {
   const written: ProducedTo[] = []
   let max = queue.length
   for (let at = 0; at < queue.length;) {
@@ -82,10 +86,10 @@ async function writeQueue(client: Client, topic: string, queue: Numbered[]): Pro
       written.push({ partition, offset, count })
       at += batch.length
     } catch (error) {
-      const isOfRecord = isAboutRecord(error)
+      const isOfRecord = isRecordRejection(error)
       if (!isOfRecord || batch.length === 1) {
         const unsure = mayBeWritten(error) ? batch.length : 0
-        return stopped(written, queue.slice(at), {
+        return failedResult(written, queue.slice(at), {
           error: errorMessageOf(error),
           isOfRecord,
           unsure,
@@ -97,7 +101,7 @@ async function writeQueue(client: Client, topic: string, queue: Numbered[]): Pro
   return { written, left: [], failure: null }
 }
 
-function batchAt(queue: readonly Numbered[], at: number, max: number): OutgoingRecord[] {
+function batchAt(queue: readonly IndexedRecord[], at: number, max: number): OutgoingRecord[] {
   const batch: OutgoingRecord[] = []
   let bytes = 0
   for (let i = at; i < queue.length && batch.length < max; i++) {
@@ -109,21 +113,21 @@ function batchAt(queue: readonly Numbered[], at: number, max: number): OutgoingR
   return batch
 }
 
-function stopped(
+function failedResult(
   written: readonly ProducedTo[],
-  rest: readonly Numbered[],
+  rest: readonly IndexedRecord[],
   why: Omit<WriteFailure, 'index'>,
 ): WriteResult {
   const left = rest.map(({ index }) => index)
   return { written, left, failure: { ...why, index: left[0]! } }
 }
 
-function isAboutRecord(error: unknown): boolean {
+function isRecordRejection(error: unknown): boolean {
   return error instanceof KafkaError && isRecordError(error)
 }
 
 /** Errors that a leader can also return after it has appended the batch. */
-const AFTER_APPEND: ReadonlySet<number> = new Set([
+const AFTER_APPEND_ERRORS: ReadonlySet<number> = new Set([
   errors.REQUEST_TIMED_OUT,
   errors.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
   errors.NOT_LEADER_OR_FOLLOWER,
@@ -133,5 +137,5 @@ const AFTER_APPEND: ReadonlySet<number> = new Set([
 ])
 
 function mayBeWritten(error: unknown): boolean {
-  return !(error instanceof KafkaError) || AFTER_APPEND.has(error.errorCode)
+  return !(error instanceof KafkaError) || AFTER_APPEND_ERRORS.has(error.errorCode)
 }

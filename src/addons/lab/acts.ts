@@ -220,7 +220,7 @@ type Check = (value: unknown) => boolean
 const isText: Check = (value) => typeof value === 'string' && value.length <= 10_000
 const isName: Check = (value) => typeof value === 'string' && /^[\w.-]{1,100}$/.test(value)
 const isCount: Check = (value) => Number.isSafeInteger(value) && (value as number) >= 0
-const isSmall: Check = (value) => isCount(value) && (value as number) <= 100
+const isSmallCount: Check = (value) => isCount(value) && (value as number) <= 100
 const isMs: Check = (value) => isCount(value) && (value as number) <= 3_600_000
 const isPositive: Check = (value) => isMs(value) && value !== 0
 const optional =
@@ -237,10 +237,10 @@ const oneOf =
   (value) =>
     words.includes(value as string)
 
-const ofNode = { node: isSmall }
-const ofTransaction = { transaction: isName }
-const ofLink = { from: isSmall, to: isSmall }
-const ofPace = {
+const nodeFields = { node: isSmallCount }
+const transactionFields = { transaction: isName }
+const linkFields = { from: isSmallCount, to: isSmallCount }
+const pollFields = {
   workMs: optional(isMs),
   pollRecords: optional(isPositive),
   pollIntervalMs: optional(isPositive),
@@ -253,12 +253,14 @@ const FIELDS: Record<Action['do'], Readonly<Record<string, Check>>> = {
     acks: oneOf('all', '1', '0'),
     idempotent: isFlag,
     transaction: optional(isName),
-    more: optional((value) => Array.isArray(value) && isSmall(value.length) && value.every(isText)),
+    more: optional(
+      (value) => Array.isArray(value) && isSmallCount(value.length) && value.every(isText),
+    ),
   },
   flow: { topic: isName, everyMs: isMs, hasHotKey: isFlag },
-  begin: ofTransaction,
-  commit: ofTransaction,
-  abort: ofTransaction,
+  begin: transactionFields,
+  commit: transactionFields,
+  abort: transactionFields,
   consume: {
     name: isName,
     group: isName,
@@ -268,26 +270,26 @@ const FIELDS: Record<Action['do'], Readonly<Record<string, Check>>> = {
     protocol: optional(oneOf('classic', 'consumer')),
     startsAt: optional(oneOf('earliest', 'latest')),
     worksAside: optional(isFlag),
-    ...ofPace,
+    ...pollFields,
   },
-  tune: { group: isName, ...ofPace },
+  tune: { group: isName, ...pollFields },
   rewind: { group: isName },
   dismiss: { group: isName },
-  grow: { topic: isName, partitions: isSmall },
+  grow: { topic: isName, partitions: isSmallCount },
   leave: { name: isName },
   crash: { name: isName },
-  find: { ...ofNode, partition: isText, offset: isCount },
-  cut: ofLink,
-  mend: ofLink,
+  find: { ...nodeFields, partition: isText, offset: isCount },
+  cut: linkFields,
+  mend: linkFields,
   lose: { message: isCount },
-  create: { topic: isName, partitions: isSmall, replicas: isSmall },
+  create: { topic: isName, partitions: isSmallCount, replicas: isSmallCount },
   set: { topic: orNull(isName), name: isName, value: isText },
   stream: { name: isName, from: isName, to: isName, makes: oneOf('count', 'sum') },
   clean: {},
   nothing: {},
-  ...(Object.fromEntries(NODE_ACTIONS.map((name) => [name, ofNode])) as Record<
+  ...(Object.fromEntries(NODE_ACTIONS.map((name) => [name, nodeFields])) as Record<
     NodeAction,
-    typeof ofNode
+    typeof nodeFields
   >),
 }
 

@@ -7,7 +7,7 @@ import type { ConsumedRecord } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { type Action, type PollSettings, DEFAULT_POLL_SETTINGS } from './acts.ts'
 import { type ConsumerState, LabConsumer } from '../../simulation/clients/consumer-client.ts'
-import { shownText } from '../../simulation/shown-text.ts'
+import { displayText } from '../../simulation/shown-text.ts'
 import type { ClientRow } from './tables.ts'
 import type { ProcessingTracker } from './processing-tracker.ts'
 
@@ -39,7 +39,7 @@ export class Application {
    * still processing records.
    */
   #state: 'idle' | 'polling' | 'thrown out' | 'left' = 'idle'
-  #inWork = 0
+  #activeRecords = 0
   #seen: readonly string[] = []
   /** For each partition, the offset after the last record processed in the current poll. */
   readonly #progress = new Map<number, number>()
@@ -67,7 +67,7 @@ export class Application {
       workMs: 0,
       polls: {
         maxRecords: () => this.#settings.pollRecords,
-        take: (records) => this.#take(records),
+        take: (records) => this.#handlePoll(records),
         beforeJoin: () => this.#commitPolled(),
       },
       changed: (member) => {
@@ -106,7 +106,7 @@ export class Application {
     return this.#state === 'left'
   }
 
-  async #take(records: readonly ConsumedRecord[]): Promise<void> {
+  async #handlePoll(records: readonly ConsumedRecord[]): Promise<void> {
     if (this.#hasLeft) return
     const { commits, worksAside, name } = this.#settings
     const offsets = new Map(records.map(({ partition, offset }) => [partition, offset + 1]))
@@ -115,7 +115,7 @@ export class Application {
       for (const record of records) this.#options.tally.hold(record, name)
       if (commits === 'before') await this.#commit(offsets)
       await this.#withPollTimeout(() =>
-        worksAside ? this.#processAsync(records) : this.#workOn(records),
+        worksAside ? this.#processAsync(records) : this.#processRecords(records),
       )
       if (this.#hasLeft) return
       if (commits === 'after') await this.#commit(offsets)
@@ -141,9 +141,9 @@ export class Application {
     alarm.cancel()
   }
 
-  async #workOn(records: readonly ConsumedRecord[]): Promise<void> {
+  async #processRecords(records: readonly ConsumedRecord[]): Promise<void> {
     for (const record of records) {
-      await this.#work(record)
+      await this.#processRecord(record)
       if (this.#hasLeft) return
       this.#progress.set(record.partition, record.offset + 1)
       this.#publishState()
@@ -156,7 +156,7 @@ export class Application {
       const before = this.#asyncWork.at(-1) ?? Promise.resolve()
       this.#asyncWork.push(
         before.then(async () => {
-          await this.#work(record)
+          await this.#processRecord(record)
           void this.#asyncWork.shift()
           this.#publishState()
         }),
@@ -164,14 +164,14 @@ export class Application {
     }
   }
 
-  async #work(record: ConsumedRecord): Promise<void> {
+  async #processRecord(record: ConsumedRecord): Promise<void> {
     if (this.#hasLeft) return
-    this.#inWork++
+    this.#activeRecords++
     this.#publishState()
     await this.#options.client.sleep(this.#settings.workMs)
-    this.#inWork--
+    this.#activeRecords--
     if (this.#hasLeft) return
-    const text = record.value === null ? 'tombstone' : shownText(record.value)
+    const text = record.value === null ? 'tombstone' : displayText(record.value)
     this.#seen = [...this.#seen, text].slice(-MAX_SEEN)
     this.#options.tally.finish(record, this.#settings.name)
   }
@@ -214,7 +214,7 @@ export class Application {
       const name = `${this.#settings.topic}-${partition}`
       if (name in reads) reads[name] = next
     }
-    const isWorking = this.#inWork > 0 && this.#member.state === 'reading'
+    const isWorking = this.#activeRecords > 0 && this.#member.state === 'reading'
     this.#options.changed({
       state: isOut ? this.#state : isWorking ? 'working' : this.#member.state,
       reads,

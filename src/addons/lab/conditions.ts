@@ -13,7 +13,7 @@ import {
   outcomeOf,
   settingsOf,
 } from './group-facts.ts'
-import { isLost, isOf } from './loss.ts'
+import { isLost, matchesWrite } from './loss.ts'
 import { isNumber } from '../../simulation/shown-text.ts'
 import {
   METADATA,
@@ -32,7 +32,7 @@ export type Verdict = boolean | { readonly problem: string }
 
 export function holds(condition: string, view: View): Verdict {
   const standard = standardCheck(condition)
-  for (const [form, test] of FORMS) {
+  for (const [form, test] of CONDITIONS) {
     const found = form.exec(standard)
     if (found !== null) return test(view, ...found.slice(1).map((text) => text ?? ''))
   }
@@ -59,211 +59,227 @@ const STATES: Readonly<Record<string, string>> = {
   'has left': 'left',
 }
 
-const FORMS: readonly (readonly [RegExp, Test])[] = [
-  form('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
+const CONDITIONS: readonly (readonly [RegExp, Test])[] = [
+  defineCondition('"(.+)" is (not )?(?:replicated|committed)', (view, value, not) => {
     return isReplicated(view, value) === (not === '')
   }),
-  form('"(.+)" waits for a follower', (view, value) =>
+  defineCondition('"(.+)" waits for a follower', (view, value) =>
     copiesOf(view, value).some(({ node, name, offset }) => {
       const log = view.logs.get(`${node}/${name}`)
       return log?.state === 'leader' && offset >= log.highWatermark
     }),
   ),
-  form('the last record with the key (\\S+) is "(.+)"', (view, key, value) => {
+  defineCondition('the last record with the key (\\S+) is "(.+)"', (view, key, value) => {
     const writes = [...view.writes.values()].filter(({ state }) => state === 'acknowledged')
     return writes.findLast((write) => write.key === key)?.value === value
   }),
-  form('"(.+)" has the key (\\S+)', (view, value, key) =>
+  defineCondition('"(.+)" has the key (\\S+)', (view, value, key) =>
     copiesOf(view, value).some((copy) => copy.record.key === key),
   ),
-  form('"(.+)" has no key', (view, value) =>
+  defineCondition('"(.+)" has no key', (view, value) =>
     copiesOf(view, value).some(({ record }) => record.key === null),
   ),
-  form('"(.+)" is in an open transaction', (view, value) =>
+  defineCondition('"(.+)" is in an open transaction', (view, value) =>
     copiesOf(view, value).some(({ record, name, offset }) => {
       return record.isTransactional && offset >= (leadersLog(view, name)?.lastStable ?? Infinity)
     }),
   ),
-  form('"(.+)" is in no transaction', (view, value) =>
+  defineCondition('"(.+)" is in no transaction', (view, value) =>
     copiesOf(view, value).some(({ record }) => !record.isTransactional),
   ),
-  form('"(.+)" is aborted', (view, value) =>
+  defineCondition('"(.+)" is aborted', (view, value) =>
     copiesOf(view, value).some(({ node, name, offset }) => {
       return isAborted(view, `${node}/${name}`, offset)
     }),
   ),
-  form('"(.+)" is acknowledged with acks=(all|1)', (view, value, acks) =>
-    acknowledged(view, value).some((write) => write.acks === acks),
+  defineCondition('"(.+)" is acknowledged with acks=(all|1)', (view, value, acks) =>
+    acknowledgedWrites(view, value).some((write) => write.acks === acks),
   ),
-  form('"(.+)" was sent with acks=0', (view, value) =>
-    acknowledged(view, value).some(({ acks }) => acks === '0'),
+  defineCondition('"(.+)" was sent with acks=0', (view, value) =>
+    acknowledgedWrites(view, value).some(({ acks }) => acks === '0'),
   ),
-  form('"(.+)" never reached the disk of node (\\d+)', (view, value, node) =>
+  defineCondition('"(.+)" never reached the disk of node (\\d+)', (view, value, node) =>
     [...view.logs].some(([key, { unsynced = {} }]) => {
       return (
         key.startsWith(`${node}/`) && Object.values(unsynced).some((one) => one.value === value)
       )
     }),
   ),
-  form('key (\\S+) is deleted', (view, key) =>
-    acknowledged(view, null).some((write) => write.key === key),
+  defineCondition('key (\\S+) is deleted', (view, key) =>
+    acknowledgedWrites(view, null).some((write) => write.key === key),
   ),
-  form('no write is in flight', (view) =>
+  defineCondition('no write is in flight', (view) =>
     [...view.writes.values()].every(({ state }) => state !== 'sending'),
   ),
-  form('"(.+)" has no duplicates', (view, value) => {
+  defineCondition('"(.+)" has no duplicates', (view, value) => {
     const places = new Set(copiesOf(view, value).map(({ name, offset }) => `${name}/${offset}`))
-    return places.size > 0 && places.size === acknowledged(view, value).length
+    return places.size > 0 && places.size === acknowledgedWrites(view, value).length
   }),
-  form('"(.+)" is on node (\\d+)', (view, value, node) => nodesWith(view, value).has(node)),
-  form('"(.+)" is not on node (\\d+)', (view, value, node) => !nodesWith(view, value).has(node)),
-  form('"(.+)" is on (\\d+) nodes?', (view, value, count) => {
+  defineCondition('"(.+)" is on node (\\d+)', (view, value, node) =>
+    nodesWith(view, value).has(node),
+  ),
+  defineCondition(
+    '"(.+)" is not on node (\\d+)',
+    (view, value, node) => !nodesWith(view, value).has(node),
+  ),
+  defineCondition('"(.+)" is on (\\d+) nodes?', (view, value, count) => {
     return nodesWith(view, value).size === Number(count)
   }),
-  form('"(.+)" (is in flight|is acknowledged|has failed)', (view, value, text) =>
+  defineCondition('"(.+)" (is in flight|is acknowledged|has failed)', (view, value, text) =>
     [...view.writes.values()].some(
       (write) => write.value === value && write.state === STATES[text],
     ),
   ),
-  form('"(.+)" is rejected', (view, value) =>
+  defineCondition('"(.+)" is rejected', (view, value) =>
     [...view.writes.values()].some((write) => write.value === value && isRejected(write)),
   ),
-  form('"(.+)" is lost', (view, value) => {
+  defineCondition('"(.+)" is lost', (view, value) => {
     const copies = copiesOf(view, value)
     const isGone = (write: WriteRow): boolean =>
-      isLost(write, view) && !copies.some(({ record }) => isOf(write, record))
-    return acknowledged(view, value).some((write) => copies.length === 0 || isGone(write))
+      isLost(write, view) && !copies.some(({ record }) => matchesWrite(write, record))
+    return acknowledgedWrites(view, value).some((write) => copies.length === 0 || isGone(write))
   }),
-  form('"(.+)" and "(.+)" are in the same partition', (view, one, other) => {
+  defineCondition('"(.+)" and "(.+)" are in the same partition', (view, one, other) => {
     const partitions = new Set(copiesOf(view, one).map(({ name }) => name))
     return copiesOf(view, other).some(({ name }) => partitions.has(name))
   }),
-  form(`a batch of ${PARTITION} has (\\d+) records or more`, (view, name, count) => {
+  defineCondition(`a batch of ${PARTITION} has (\\d+) records or more`, (view, name, count) => {
     const batches = recordsOf(view, name).map(({ batch }) => batch)
     return batches.some((batch, i) => batches[i + Number(count) - 1] === batch)
   }),
-  form(`${NAME} has (\\d+) partitions?( or more)?`, (view, topic, count, more) => {
+  defineCondition(`${NAME} has (\\d+) partitions?( or more)?`, (view, topic, count, more) => {
     return matchesCount(partitionsOf(view, topic).length, count, more)
   }),
-  form(`a key of ${NAME} is in two partitions`, (view, topic) => {
+  defineCondition(`a key of ${NAME} is in two partitions`, (view, topic) => {
     const keys = partitionsOf(view, topic).flatMap((name) => [
       ...new Set(recordsOf(view, name).flatMap(({ key }) => key ?? [])),
     ])
     return new Set(keys).size < keys.length
   }),
-  form(`the key (\\S+) of ${NAME} is in two partitions`, (view, key, topic) => {
+  defineCondition(`the key (\\S+) of ${NAME} is in two partitions`, (view, key, topic) => {
     const hasKey = (name: string): boolean => recordsOf(view, name).some((one) => one.key === key)
     return partitionsOf(view, topic).filter(hasKey).length > 1
   }),
-  form('a partition decrease was rejected', (view) =>
+  defineCondition('a partition decrease was rejected', (view) =>
     [...view.requests.values()].some(
       ({ shrinks, state }) => shrinks === true && state === 'refused',
     ),
   ),
-  form('a partition change was rejected', (view) =>
+  defineCondition('a partition change was rejected', (view) =>
     [...view.requests.values()].some(({ kind, state }) => kind === 'grow' && state === 'refused'),
   ),
-  form(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
+  defineCondition(`${PARTITION} has (\\d+) records?( or more)?`, (view, name, count, more) => {
     const records = recordsOf(view, name).filter(({ marker }) => marker === null).length
     return matchesCount(records, count, more)
   }),
-  form(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
+  defineCondition(`${PARTITION} has (\\d+) segments? or more`, (view, name, count) => {
     return (leadersLog(view, name)?.segments.length ?? 0) >= Number(count)
   }),
-  form(
+  defineCondition(
     `the log start offset of ${PARTITION} is above 0`,
     (view, name) => (leadersLog(view, name)?.start ?? 0) > 0,
   ),
-  form(`${PARTITION} has an? (commit|abort) marker`, (view, name, marker) =>
+  defineCondition(`${PARTITION} has an? (commit|abort) marker`, (view, name, marker) =>
     recordsOf(view, name).some((record) => record.marker === marker),
   ),
-  form(`node (\\d+) (leads|does not lead) ${PARTITION}`, (view, node, how, name) => {
+  defineCondition(`node (\\d+) (leads|does not lead) ${PARTITION}`, (view, node, how, name) => {
     const leader = partition(view, name)?.leader ?? -1
     return leader >= 0 && (leader === Number(node)) === (how === 'leads')
   }),
-  form(`${PARTITION} has no leader`, (view, name) => partition(view, name)?.leader === -1),
-  form(`(\\d+) replicas? of ${PARTITION} (?:is|are) in sync`, (view, count, name) => {
+  defineCondition(
+    `${PARTITION} has no leader`,
+    (view, name) => partition(view, name)?.leader === -1,
+  ),
+  defineCondition(`(\\d+) replicas? of ${PARTITION} (?:is|are) in sync`, (view, count, name) => {
     return partition(view, name)?.inSync.length === Number(count)
   }),
-  form(`${PARTITION} is in epoch (\\d+) or later`, (view, name, epoch) => {
+  defineCondition(`${PARTITION} is in epoch (\\d+) or later`, (view, name, epoch) => {
     return (partition(view, name)?.epoch ?? -1) >= Number(epoch)
   }),
-  form('node (\\d+) is (running|down|paused|starting)', (view, node, state) => {
+  defineCondition('node (\\d+) is (running|down|paused|starting)', (view, node, state) => {
     return view.nodes.get(node)?.state === state
   }),
-  form('(\\d+) nodes? (?:is|are) running', (view, count) => {
+  defineCondition('(\\d+) nodes? (?:is|are) running', (view, count) => {
     const running = [...view.nodes.values()].filter(({ state }) => state === 'running')
     return running.length === Number(count)
   }),
-  form('the link from (\\d) to (\\d) is (cut|up)', (view, from, to, how) => {
+  defineCondition('the link from (\\d) to (\\d) is (cut|up)', (view, from, to, how) => {
     return view.cuts.has(`${from}>${to}`) === (how === 'cut')
   }),
-  form('there is (a|no) controller', (view, how) => {
+  defineCondition('there is (a|no) controller', (view, how) => {
     return (controllerOf(view) !== undefined) === (how === 'a')
   }),
-  form('the controller is in term (\\d+) or later', (view, term) => {
+  defineCondition('the controller is in term (\\d+) or later', (view, term) => {
     const controller = controllerOf(view)
     return controller !== undefined && view.nodes.get(controller)!.epoch >= Number(term)
   }),
-  form('(\\d+) (?:elections|pre-votes) have failed', (view, count) =>
+  defineCondition('(\\d+) (?:elections|pre-votes) have failed', (view, count) =>
     [...view.nodes.values()].some(({ failedVotes = 0 }) => failedVotes >= Number(count)),
   ),
-  form('the steady producer is (writing|stopped)', (view, state) =>
+  defineCondition('the steady producer is (writing|stopped)', (view, state) =>
     [...view.clients.values()].some((one) => one.kind === 'steady' && one.state === state),
   ),
-  form('the steady producer has a hot key', (view) =>
+  defineCondition('the steady producer has a hot key', (view) =>
     [...view.clients.values()].some(({ flow }) => flow?.hasHotKey === true),
   ),
-  form(`transaction ${NAME} is open`, (view, name) =>
+  defineCondition(`transaction ${NAME} is open`, (view, name) =>
     [...view.clients.values()].some((one) => one.name === name && one.state === 'open'),
   ),
-  form(`a table has the sums of ${NAME}`, hasSums),
-  ...ofDisks(),
-  ...ofMetadataLogs(),
-  ...ofGroups(),
-  ...ofConsumers(),
-  form(
+  defineCondition(`a table has the sums of ${NAME}`, hasSums),
+  ...diskConditions(),
+  ...metadataLogConditions(),
+  ...groupConditions(),
+  ...consumerConditions(),
+  defineCondition(
     `group ([\\w.-]+) has committed offset (\\d+) or later in ${PARTITION}`,
     (view, group, offset, name) => {
       return (view.offsets.get(`${group}/${name}`) ?? 0) >= Number(offset)
     },
   ),
-  form('([\\w.-]+) has read "(.+?)"( twice)?', (view, consumer, value, twice) => {
+  defineCondition('([\\w.-]+) has read "(.+?)"( twice)?', (view, consumer, value, twice) => {
     const client = [...view.clients.values()].find(({ name }) => name === consumer)
     const times = client?.seen.filter((seen) => seen === value).length ?? 0
     return times >= (twice === '' ? 1 : 2)
   }),
-  form('somebody has read "(.+?)"', (view, value) =>
+  defineCondition('somebody has read "(.+?)"', (view, value) =>
     [...view.clients.values()].some(({ seen }) => seen.includes(value)),
   ),
-  form('a produce response was lost', (view) => [...view.lost.values()].some(isProduceResponse)),
-  form('the table of ([\\w.-]+) has ([^=]+)=(.+)', (view, name, key, value) =>
+  defineCondition('a produce response was lost', (view) =>
+    [...view.lost.values()].some(isProduceResponse),
+  ),
+  defineCondition('the table of ([\\w.-]+) has ([^=]+)=(.+)', (view, name, key, value) =>
     [...view.clients.values()].some((one) => one.name === name && one.table?.[key] === value),
   ),
-  form('topic ([\\w.-]+) exists', (view, topic) => partition(view, `${topic}-0`) !== undefined),
-  form('([\\w.]+) of (all brokers|[\\w.-]+) is (\\S+)', (view, name, owner, value) => {
+  defineCondition(
+    'topic ([\\w.-]+) exists',
+    (view, topic) => partition(view, `${topic}-0`) !== undefined,
+  ),
+  defineCondition('([\\w.]+) of (all brokers|[\\w.-]+) is (\\S+)', (view, name, owner, value) => {
     return view.settings.get(`${owner === 'all brokers' ? '*' : owner} ${name}`) === value
   }),
-  form(
+  defineCondition(
     '([\\w.-]+) (is (?:joining|reading|processing)|has (?:crashed|left))',
     (view, consumer, text) =>
       [...view.clients.values()].some((one) => one.name === consumer && one.state === STATES[text]),
   ),
 ]
 
-function ofDisks(): (readonly [RegExp, Test])[] {
+function diskConditions(): (readonly [RegExp, Test])[] {
   return [
-    form(`the active segment of ${PARTITION} has (\\d+) batches or more`, (view, name, count) => {
-      const file = filesOf(view, `${partition(view, name)?.leader}/${name}`).findLast(isSegment)
-      return file !== undefined && batchesOf(view, file.key).length >= Number(count)
-    }),
-    form(`offset (\\d+) of ${PARTITION} was found on disk`, (view, offset, name) =>
+    defineCondition(
+      `the active segment of ${PARTITION} has (\\d+) batches or more`,
+      (view, name, count) => {
+        const file = filesOf(view, `${partition(view, name)?.leader}/${name}`).findLast(isSegment)
+        return file !== undefined && batchesOf(view, file.key).length >= Number(count)
+      },
+    ),
+    defineCondition(`offset (\\d+) of ${PARTITION} was found on disk`, (view, offset, name) =>
       [...view.nodes.keys()].some((node) => view.found.has(`${node}/${name}/${offset}`)),
     ),
-    form('node (\\d+) has a torn batch', (view, node) =>
+    defineCondition('node (\\d+) has a torn batch', (view, node) =>
       [...view.batches].some(([key, { isTorn }]) => isTorn && key.startsWith(`${node}/`)),
     ),
-    form('node (\\d+) has truncated a torn batch', (view, node) =>
+    defineCondition('node (\\d+) has truncated a torn batch', (view, node) =>
       [...view.files].some(
         ([key, { recovery }]) => recovery !== undefined && key.startsWith(`${node}/`),
       ),
@@ -271,22 +287,22 @@ function ofDisks(): (readonly [RegExp, Test])[] {
   ]
 }
 
-function ofMetadataLogs(): (readonly [RegExp, Test])[] {
+function metadataLogConditions(): (readonly [RegExp, Test])[] {
   return [
-    form('node (\\d+) has an uncommitted metadata record', (view, node) => {
+    defineCondition('node (\\d+) has an uncommitted metadata record', (view, node) => {
       const log = view.logs.get(`${node}/${METADATA}`)
       return log !== undefined && log.highWatermark < log.end
     }),
-    form('the metadata logs have diverged', (view) => divergenceOf(view) < Infinity),
-    form('the metadata logs are identical', (view) => {
+    defineCondition('the metadata logs have diverged', (view) => divergenceOf(view) < Infinity),
+    defineCondition('the metadata logs are identical', (view) => {
       const ends = [...view.nodes.keys()].map((id) => view.logs.get(`${id}/${METADATA}`)?.end)
       return new Set(ends).size === 1 && divergenceOf(view) === Infinity
     }),
   ]
 }
 
-function ofGroups(): (readonly [RegExp, Test])[] {
-  const group = (text: string, test: Test) => form(`group ${NAME} ${text}`, test)
+function groupConditions(): (readonly [RegExp, Test])[] {
+  const group = (text: string, test: Test) => defineCondition(`group ${NAME} ${text}`, test)
   return [
     group('has (\\d+) members?( or more)?', (view, name, count, more) => {
       return matchesCount(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more)
@@ -351,22 +367,22 @@ function ofGroups(): (readonly [RegExp, Test])[] {
 
 type ConsumerTest = (consumer: ClientRow, view: View, ...parts: string[]) => boolean
 
-function ofConsumers(): (readonly [RegExp, Test])[] {
+function consumerConditions(): (readonly [RegExp, Test])[] {
   const any = (text: string, test: ConsumerTest) =>
-    form(`a consumer in group ${NAME} ${text}`, (view, group, ...parts) =>
+    defineCondition(`a consumer in group ${NAME} ${text}`, (view, group, ...parts) =>
       consumersOf(view, group).some((consumer) => test(consumer, view, ...parts)),
     )
   const living = (text: string, test: ConsumerTest) =>
     any(text, (consumer, ...rest) => isAlive(consumer) && test(consumer, ...rest))
   const every = (text: string, test: ConsumerTest) =>
-    form(`every consumer in group ${NAME} ${text}`, (view, group, ...parts) => {
+    defineCondition(`every consumer in group ${NAME} ${text}`, (view, group, ...parts) => {
       const all = consumersOf(view, group).filter(isAlive)
       return all.length > 0 && all.every((consumer) => test(consumer, view, ...parts))
     })
   return [
     any('(has crashed|has left)', ({ state }, _view, text) => state === STATES[text]),
     any('has crashed with an assigned partition', ({ diedReading }) => diedReading === true),
-    form(`the newest consumer in group ${NAME} has left`, (view, group) => {
+    defineCondition(`the newest consumer in group ${NAME} has left`, (view, group) => {
       return consumersOf(view, group).at(-1)?.state === 'left'
     }),
     any('(is reading|is processing)', ({ state }, _view, text) => state === STATES[text]),
@@ -380,10 +396,10 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
     living('uses auto commit', ({ settings }) => settings?.commits === 'by time'),
     living('never commits', ({ settings }) => settings?.commits === 'never'),
     living('uses the consumer protocol', ({ protocol }) => protocol === 'consumer'),
-    every('takes (\\d+) ms per record', needs),
+    every('takes (\\d+) ms per record', hasProcessingTime),
     every('has ([a-z.]+)=(\\S+)', hasSetting),
     living('processes asynchronously', ({ settings }) => settings?.worksAside === true),
-    living('takes (\\d+) ms per record', needs),
+    living('takes (\\d+) ms per record', hasProcessingTime),
     living('has ([a-z.]+)=(\\S+)', hasSetting),
     living('is at the log end', ({ reads }, view) => {
       const places = Object.entries(reads)
@@ -403,7 +419,7 @@ function ofConsumers(): (readonly [RegExp, Test])[] {
   ]
 }
 
-function needs({ settings }: ClientRow, _view: View, ms: string): boolean {
+function hasProcessingTime({ settings }: ClientRow, _view: View, ms: string): boolean {
   return settings?.workMs === Number(ms)
 }
 
@@ -431,13 +447,13 @@ function matchesCount(found: number, wanted: string, more: string): boolean {
   return more === '' ? found === Number(wanted) : found >= Number(wanted)
 }
 
-function acknowledged(view: View, value: string | null): WriteRow[] {
+function acknowledgedWrites(view: View, value: string | null): WriteRow[] {
   return [...view.writes.values()].filter(
     (write) => write.value === value && write.state === 'acknowledged',
   )
 }
 
-function form(text: string, test: Test): readonly [RegExp, Test] {
+function defineCondition(text: string, test: Test): readonly [RegExp, Test] {
   return [new RegExp(`^${text}$`), test]
 }
 
@@ -474,7 +490,7 @@ function recordsOf(view: View, name: string): RecordRow[] {
   return [...view.records].flatMap(([key, record]) => (key.startsWith(prefix) ? [record] : []))
 }
 
-interface Copy {
+interface RecordCopy {
   readonly node: string
   /** The name of the partition. */
   readonly name: string
@@ -483,8 +499,8 @@ interface Copy {
 }
 
 /** Returns the copies of records with this value on all nodes, excluding internal topics. */
-function copiesOf(view: View, value: string): Copy[] {
-  const copies: Copy[] = []
+function copiesOf(view: View, value: string): RecordCopy[] {
+  const copies: RecordCopy[] = []
   for (const [key, record] of view.records) {
     if (record.value !== value || key.includes('/__')) continue
     const [node = '', name = '', offset] = key.split('/')

@@ -6,11 +6,11 @@ import { standardAction } from './old-spellings.ts'
 import type { View } from './tables.ts'
 
 /** Builds an action from the matched parts, or returns undefined if it cannot be performed yet. */
-type Make = (view: View, ...parts: string[]) => Action | undefined
+type BuildAction = (view: View, ...parts: string[]) => Action | undefined
 
 type Options = Partial<Extract<Action, { readonly do: 'consume' }>>
 
-const NOTHING: Action = { do: 'nothing' }
+const NO_ACTION: Action = { do: 'nothing' }
 
 const WRITE = new RegExp(
   [
@@ -19,7 +19,7 @@ const WRITE = new RegExp(
   ].join(''),
 )
 
-const ON_NODE = new RegExp(
+const NODE_ACTION = new RegExp(
   '^(kill|power off|stop|start|pause|resume|' +
     'tear the last write of|(?:fill|free) the disk of) (.+)$',
 )
@@ -27,7 +27,7 @@ const ADD = /^add (a consumer|[\w.-]+) to ([\w.-]+)( with the consumer protocol)
 /** Matches the last `when` or `unless` clause outside quotation marks. */
 const CONDITION = /^((?:[^"]|"[^"]*")+) (when|unless) (.+)$/
 
-const ACTS: readonly (readonly [RegExp, Make])[] = [
+const ACTION_PARSERS: readonly (readonly [RegExp, BuildAction])[] = [
   [
     WRITE,
     // oxlint-disable-next-line max-params -- one parameter per capture group
@@ -74,7 +74,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
     }),
   ],
   [
-    ON_NODE,
+    NODE_ACTION,
     (view, name, text) => {
       const node = nodeOf(text, view)
       return node === undefined ? undefined : { do: name.split(' ')[0] as NodeAction, node }
@@ -120,7 +120,7 @@ const ACTS: readonly (readonly [RegExp, Make])[] = [
       const living = consumersOf(view, group).filter(isAlive)
       const chosen = living.find(({ reads }) => Object.keys(reads).length > 0) ?? living[0]
       return chosen === undefined
-        ? NOTHING
+        ? NO_ACTION
         : { do: how === 'close' ? 'leave' : 'crash', name: chosen.name }
     },
   ],
@@ -195,11 +195,11 @@ export function actOf(line: string, view: View): Action | undefined {
   const verdict = holds(check, view)
   if (rest !== undefined && typeof verdict === 'boolean') {
     const act = actOf(rest, view)
-    if (how === 'unless') return verdict ? NOTHING : act
+    if (how === 'unless') return verdict ? NO_ACTION : act
     return verdict ? act : undefined
   }
   const standard = standardAction(line)
-  for (const [form, make] of ACTS) {
+  for (const [form, make] of ACTION_PARSERS) {
     const found = form.exec(standard)
     if (found !== null) return make(view, ...found.slice(1).map((text) => text ?? ''))
   }

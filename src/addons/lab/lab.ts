@@ -73,9 +73,9 @@ export class Lab {
   readonly #traffic: Traffic
   readonly #processes = new Map<number, ClientProcess>()
   #producer: ManualProducer | undefined
-  #steady: SteadyProducer | undefined
+  #steadyProducer: SteadyProducer | undefined
   /** The processing trackers, keyed by `group/topic`. */
-  readonly #tallies = new Map<string, ProcessingTracker>()
+  readonly #trackers = new Map<string, ProcessingTracker>()
   readonly #transactions = new Map<string, TransactionClient>()
   readonly #consumers = new Map<string, Reader>()
   #admin: TopicAdmin | undefined
@@ -141,7 +141,7 @@ export class Lab {
   /** Executes the next event. */
   async step(): Promise<LabEvent> {
     await this.#cluster.step()
-    return this.#played()
+    return this.#captureEvent()
   }
 
   /** Advances the clock to `at`, unless an event is due by then. */
@@ -151,9 +151,9 @@ export class Lab {
   }
 
   async act(act: Action): Promise<LabEvent> {
-    this.#do(act)
+    this.#perform(act)
     await this.#cluster.settle()
-    return this.#played(act)
+    return this.#captureEvent(act)
   }
 
   /** Replays a recorded action: executes the events before it, and then performs it. */
@@ -183,7 +183,7 @@ export class Lab {
     for (const disk of this.#disks) disk.observe()
   }
 
-  #played(act?: Action): LabEvent {
+  #captureEvent(act?: Action): LabEvent {
     this.#events++
     this.#observe()
     const changes = this.#tableStore.takeChanges()
@@ -193,24 +193,24 @@ export class Lab {
   async #prepare(): Promise<void> {
     const isServing = (): boolean =>
       NODES.every((id) => this.#cluster.node(id)?.state === 'running')
-    await this.#until(isServing)
+    await this.#runUntil(isServing)
     let left = this.#setup.topics.length
     for (const topic of this.#setup.topics) {
-      void this.#administrator()
+      void this.#topicAdmin()
         .create(topic)
         .then((rejection) => {
           if (rejection !== null) throw new Error(`Cannot create topic ${topic.name}: ${rejection}`)
           left--
         })
     }
-    await this.#until(() => left === 0)
+    await this.#runUntil(() => left === 0)
     const isHealthy = (): boolean =>
       this.#cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
-    await this.#until(isHealthy)
+    await this.#runUntil(isHealthy)
     this.#startedAt = this.#cluster.clock.monotonic()
   }
 
-  async #until(isTrue: () => boolean): Promise<void> {
+  async #runUntil(isTrue: () => boolean): Promise<void> {
     for (let events = 0; !isTrue(); events++) {
       if (events > MAX_SETUP_EVENTS)
         throw new Error('The cluster did not become ready while the lesson was being set up')
@@ -218,28 +218,28 @@ export class Lab {
     }
   }
 
-  #do(act: Action): void {
+  #perform(act: Action): void {
     switch (act.do) {
       case 'write':
         return this.#write(act)
       case 'flow':
-        return this.#flow(act)
+        return this.#setSteadyLoad(act)
       case 'begin':
       case 'commit':
       case 'abort':
-        return this.#transact(act.transaction, act.do)
+        return this.#stepTransaction(act.transaction, act.do)
       case 'consume':
       case 'stream':
         return this.#consume(act)
       case 'tune':
-        return this.#tune(act)
+        return this.#configureConsumers(act)
       case 'rewind':
-        return this.#request(act, this.#rewind(act.group))
+        return this.#request(act, this.#resetOffsets(act.group))
       case 'dismiss':
         for (const { name } of consumersOf(this.view, act.group)) this.#endConsumer(name, 'leave')
         return
       case 'grow':
-        return this.#request(act, this.#grow(act))
+        return this.#request(act, this.#addPartitions(act))
       case 'leave':
       case 'crash':
         return this.#endConsumer(act.name, act.do)
@@ -255,9 +255,9 @@ export class Lab {
         return
       }
       case 'create':
-        return this.#request(act, this.#administrator().create({ ...act, name: act.topic }))
+        return this.#request(act, this.#topicAdmin().create({ ...act, name: act.topic }))
       case 'set':
-        return this.#request(act, this.#administrator().set(act))
+        return this.#request(act, this.#topicAdmin().set(act))
       case 'clean':
         for (const id of NODES) void this.#clean(id)
         return
@@ -266,7 +266,7 @@ export class Lab {
       case 'nothing':
         return
       default:
-        this.#doTo(act.node, act.do)
+        this.#performOnNode(act.node, act.do)
     }
   }
 
@@ -275,7 +275,7 @@ export class Lab {
     if (lookup !== undefined) this.#tableStore.set('found', `${replica}/${offset}`, true)
   }
 
-  #doTo(id: number, what: NodeAction): void {
+  #performOnNode(id: number, what: NodeAction): void {
     const cluster = this.#cluster
     const node = cluster.node(id)
     if (what === 'start') {
@@ -308,7 +308,7 @@ export class Lab {
   /** Starts a node. A restart also clears the full-disk fault. */
   #boot(id: number): void {
     this.#cluster.boot(id)
-    this.#doTo(id, 'free')
+    this.#performOnNode(id, 'free')
   }
 
   #write(act: Extract<Action, { readonly do: 'write' }>): void {
@@ -319,21 +319,23 @@ export class Lab {
     this.#producer.write(act, name === undefined ? undefined : this.#transaction(name))
   }
 
-  #flow(act: Extract<Action, { readonly do: 'flow' }>): void {
+  #setSteadyLoad(act: Extract<Action, { readonly do: 'flow' }>): void {
     const { client } = this.#process(STEADY_PRODUCER, 'steady')
-    this.#steady ??= new SteadyProducer(client, (now) => this.#changeClient(STEADY_PRODUCER, now))
-    this.#steady.set(act)
+    this.#steadyProducer ??= new SteadyProducer(client, (now) =>
+      this.#changeClient(STEADY_PRODUCER, now),
+    )
+    this.#steadyProducer.set(act)
   }
 
-  async #grow({
+  async #addPartitions({
     topic,
     partitions,
   }: Extract<Action, { readonly do: 'grow' }>): Promise<string | null> {
-    const rejection = await this.#administrator().grow(topic, partitions)
+    const rejection = await this.#topicAdmin().grow(topic, partitions)
     if (rejection === null) {
       this.#cluster.clock.at(this.#cluster.clock.monotonic() + METADATA_AGE_MS, () => {
         this.#producer?.refresh(topic)
-        this.#steady?.refresh(topic)
+        this.#steadyProducer?.refresh(topic)
         for (const { consumer, topic: own } of this.#consumers.values()) {
           if (own === topic) consumer.refresh()
         }
@@ -342,7 +344,7 @@ export class Lab {
     return rejection
   }
 
-  #rewind(group: string): Promise<string | null> {
+  #resetOffsets(group: string): Promise<string | null> {
     const committed = [...this.view.offsets.keys()].flatMap((key) => {
       const [owner, name = ''] = key.split('/')
       return owner === group ? (this.view.partitions.get(name)?.topic ?? []) : []
@@ -350,10 +352,10 @@ export class Lab {
     const read = [...this.view.clients.values()].flatMap(({ settings }) =>
       settings?.group === group ? [settings.topic] : [],
     )
-    return this.#administrator().rewind(group, [...new Set([...committed, ...read])])
+    return this.#topicAdmin().rewind(group, [...new Set([...committed, ...read])])
   }
 
-  #transact(name: string, step: 'begin' | 'commit' | 'abort'): void {
+  #stepTransaction(name: string, step: 'begin' | 'commit' | 'abort'): void {
     const transaction = this.#transaction(name)
     const [key, row] = [...this.view.clients].find(([, client]) => client.name === name)!
     const change = (state: string): void => this.#tableStore.set('clients', key, { ...row, state })
@@ -405,17 +407,17 @@ export class Lab {
     const isOfConsumerProtocol = act.protocol === 'consumer'
     changed({ group, ...(isOfConsumerProtocol && { protocol: 'consumer' }) })
     // The admin client retries until the cluster has enabled the consumer protocol.
-    if (isOfConsumerProtocol) void this.#administrator().serveConsumerProtocol()
+    if (isOfConsumerProtocol) void this.#topicAdmin().serveConsumerProtocol()
     const memberId = isOfConsumerProtocol ? randomUuid(randomOf(this.#setup.seed, name)) : undefined
     const tally =
-      this.#tallies.get(`${group}/${topic}`) ??
+      this.#trackers.get(`${group}/${topic}`) ??
       new ProcessingTracker(this.#tableStore, group, topic)
-    this.#tallies.set(`${group}/${topic}`, tally)
+    this.#trackers.set(`${group}/${topic}`, tally)
     const consumer = new Application({ client, act, memberId, tally, changed })
     this.#consumers.set(name, { id, consumer, topic })
   }
 
-  #tune(act: Extract<Action, { readonly do: 'tune' }>): void {
+  #configureConsumers(act: Extract<Action, { readonly do: 'tune' }>): void {
     for (const { id, consumer } of this.#consumers.values()) {
       const isMember = this.#tableStore.get('clients', String(id))?.group === act.group
       if (isMember && consumer instanceof Application) consumer.tune(act)
@@ -443,7 +445,7 @@ export class Lab {
     return [...this.view.clients.values()].filter((row) => row.kind === kind).length
   }
 
-  #administrator(): TopicAdmin {
+  #topicAdmin(): TopicAdmin {
     this.#admin ??= new TopicAdmin(this.#process(TOPIC_ADMIN, null).client, NODES)
     return this.#admin
   }

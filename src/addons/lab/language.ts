@@ -24,12 +24,12 @@ interface Pattern {
 const PLACEHOLDER = /\{(\d)\}/g
 const WITH_CODE = /^(.+)( \([A-Z_]+\))$/s
 
-let book: PhraseBook = new Map()
+let phraseBook: PhraseBook = new Map()
 let patterns: readonly Pattern[] = []
 
 /** Sets the phrase book for the whole page. Call it before rendering. */
 export function setPhraseBook(phrases: PhraseBook): void {
-  book = phrases
+  phraseBook = phrases
   // Try the most specific pattern first: “{1} is not committed” before “{1} is {2}”.
   patterns = [...phrases]
     .filter(([english]) => english.includes('{1}'))
@@ -41,8 +41,8 @@ export function setPhraseBook(phrases: PhraseBook): void {
 }
 
 export function t(parts: TemplateStringsArray, ...values: readonly Value[]): string {
-  const text = book.get(keyOf(parts))
-  if (text !== undefined) return filled(text, values)
+  const text = phraseBook.get(keyOf(parts))
+  if (text !== undefined) return fillPlaceholders(text, values)
   return parts.reduce((whole, part, i) => `${whole}${values[i - 1]}${part}`)
 }
 
@@ -55,13 +55,13 @@ export function phrase<const Text extends string>(english: Text): Text {
  * for text that a user has typed.
  */
 export function translated(english: string): string {
-  const known = book.get(english)
+  const known = phraseBook.get(english)
   if (known !== undefined) return known
   const [, reason, code] = WITH_CODE.exec(english) ?? []
-  if (reason !== undefined && book.has(reason)) return `${book.get(reason)}${code}`
+  if (reason !== undefined && phraseBook.has(reason)) return `${phraseBook.get(reason)}${code}`
   for (const { form, text } of patterns) {
     const found = form.exec(english)
-    if (found !== null) return filled(text, found.slice(1))
+    if (found !== null) return fillPlaceholders(text, found.slice(1))
   }
   return english
 }
@@ -79,7 +79,7 @@ export function keyOf(parts: readonly string[]): string {
   return parts.reduce((key, part, i) => `${key}{${i}}${part}`)
 }
 
-function filled(text: string, values: readonly Value[]): string {
+function fillPlaceholders(text: string, values: readonly Value[]): string {
   return text.replace(PLACEHOLDER, (_, place: string) => String(values[Number(place) - 1]))
 }
 

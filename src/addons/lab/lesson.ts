@@ -63,7 +63,7 @@ export function hasInstructions(file: string): boolean {
 }
 
 const SETTINGS = new Set(['topic', 'broker', 'producer', 'seed', 'begin', 'show'])
-const OF_STEPS = new Set(['do', 'check', 'ask', 'answer', 'shows'])
+const STEP_DIRECTIVES = new Set(['do', 'check', 'ask', 'answer', 'shows'])
 
 type Draft = { -readonly [Field in keyof Step]: Step[Field] extends string ? string : string[] }
 
@@ -208,7 +208,7 @@ function adviceFor(
   }
   const { word = '', rest = line.text.replace(/^\W*(?:(?:do|check) )?(?<!")/, '') } =
     directive ?? {}
-  const isKeyword = OF_STEPS.has(word)
+  const isKeyword = STEP_DIRECTIVES.has(word)
   if (isCode(line) && !isKeyword) return undefined
   // A valid action or check reveals a keyword that is misspelled, indented too far or missing.
   const meant = ['check', 'do'].find((one) => problemOf(one, rest) === undefined)
@@ -248,7 +248,7 @@ const EMPTY = emptyView()
  * Returns the first step that lists one of a term's names in `shows:`. If there is none, returns
  * the first step whose text marks one of the names in square brackets.
  */
-export function whereShown(
+export function firstStepShowing(
   lessons: readonly Pick<Lesson, 'steps'>[],
   ...names: readonly string[]
 ): { readonly lesson: number; readonly step: number } | undefined {

@@ -14,7 +14,7 @@ export function isLost(write: WriteRow, view: View): boolean {
     const log = view.logs.get(`${node}/${name}`)
     if (log === undefined || offset < log.start) return false
     const record = view.records.get(`${node}/${name}/${offset}`)
-    return offset >= log.end || (record !== undefined && !isOf(write, record))
+    return offset >= log.end || (record !== undefined && !matchesWrite(write, record))
   }
   const { leader = -1, replicas = [] } = view.partitions.get(name) ?? {}
   const led = view.logs.get(`${leader}/${name}`)
@@ -22,7 +22,7 @@ export function isLost(write: WriteRow, view: View): boolean {
   return leads ? lacks(leader) : replicas.length > 0 && replicas.every(lacks)
 }
 
-export function isOf(write: WriteRow, record: RecordRow): boolean {
+export function matchesWrite(write: WriteRow, record: RecordRow): boolean {
   const { key, value, timestamp = record.timestamp } = write
   return record.value === value && record.key === key && record.timestamp === timestamp
 }
@@ -33,7 +33,7 @@ export function lostFrom(name: string, view: View, node?: number): Map<number, W
   const dropped = view.logs.get(`${node}/${name}`)?.dropped ?? []
   const wasHere = (write: WriteRow): boolean =>
     node === undefined ||
-    dropped.some(({ offset, record }) => offset === write.offset && isOf(write, record))
+    dropped.some(({ offset, record }) => offset === write.offset && matchesWrite(write, record))
   const lost = new Map<number, WriteRow>()
   for (const write of view.writes.values()) {
     if (`${write.topic}-${write.partition}` === name && wasHere(write) && isLost(write, view)) {

@@ -26,10 +26,10 @@ export class ManualProducer {
   #producer: Producer
   #writes = 0
   /** The IDs of the writes that the idempotent producer has not delivered yet. */
-  readonly #sending = new Set<string>()
+  readonly #undelivered = new Set<string>()
   /** The total bytes of records without a key, by topic. */
-  readonly #keyless = new Map<string, number>()
-  readonly #lingering: (() => void)[] = []
+  readonly #keylessBytes = new Map<string, number>()
+  readonly #lingeringSends: (() => void)[] = []
 
   constructor(options: ManualProducerOptions) {
     this.#options = options
@@ -64,20 +64,20 @@ export class ManualProducer {
     const made = transaction === undefined && { timestamp }
     tableStore.set('writes', id, { ...about, ...made, error: null, state: 'sending' })
     const written = (where: Partial<WriteRow> = {}): void =>
-      this.#change(id, { ...where, state: 'acknowledged', error: null })
+      this.#updateWrite(id, { ...where, state: 'acknowledged', error: null })
     const failed = (error: unknown): void =>
-      this.#change(id, { state: 'failed', error: reasonOf(error) })
+      this.#updateWrite(id, { state: 'failed', error: reasonOf(error) })
     const record = this.#recordOf(act, timestamp)
     if (transaction !== undefined) {
       transaction
         .write(topic, record)
         .then(({ partition, baseOffset: offset }) => written({ partition, offset }), failed)
     } else if (idempotent && acks === 'all') {
-      this.#sending.add(id)
+      this.#undelivered.add(id)
       this.#linger(() =>
         this.#producer.send(topic, record, (error) => {
-          this.#sending.delete(id)
-          if (error === null) written(this.#placeOf(tableStore.get('writes', id)!))
+          this.#undelivered.delete(id)
+          if (error === null) written(this.#locateWrite(tableStore.get('writes', id)!))
           else failed(error)
         }),
       )
@@ -98,21 +98,21 @@ export class ManualProducer {
       (one) => one.topic === topic,
     ).length
     if (key !== null || batchBytes === undefined || count === 0) return record
-    const before = this.#keyless.get(topic) ?? 0
-    this.#keyless.set(topic, before + (bytes?.length ?? 0))
+    const before = this.#keylessBytes.get(topic) ?? 0
+    this.#keylessBytes.set(topic, before + (bytes?.length ?? 0))
     return { ...record, partition: Math.floor(before / batchBytes) % count }
   }
 
   #linger(send: () => void): void {
-    if (this.#lingering.push(send) > 1) return
+    if (this.#lingeringSends.push(send) > 1) return
     const { clock } = this.#options.client
     clock.at(clock.monotonic() + LINGER_MS, () => {
-      for (const each of this.#lingering.splice(0)) each()
+      for (const each of this.#lingeringSends.splice(0)) each()
     })
   }
 
   /** Finds a write's partition and offset by searching the logs. */
-  #placeOf({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
+  #locateWrite({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
     const { records, partitions } = this.#options.tableStore.view
     for (const [place, record] of records) {
       if (record.timestamp !== timestamp || record.value !== value || record.key !== key) continue
@@ -128,10 +128,11 @@ export class ManualProducer {
    * `why` is null.
    */
   #onRetriableError(why: Error | null): void {
-    for (const id of this.#sending) this.#change(id, { error: why === null ? null : reasonOf(why) })
+    for (const id of this.#undelivered)
+      this.#updateWrite(id, { error: why === null ? null : reasonOf(why) })
   }
 
-  #change(id: string, now: Partial<WriteRow>): void {
+  #updateWrite(id: string, now: Partial<WriteRow>): void {
     const { tableStore } = this.#options
     tableStore.set('writes', id, { ...tableStore.get('writes', id)!, ...now })
   }

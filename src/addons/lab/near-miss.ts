@@ -18,7 +18,7 @@ export function nearMiss(lesson: Lesson, step: Step, view: View): NearMiss | und
   const known = new Set(quotedIn(lesson.steps.flatMap(({ does }) => does)))
   for (const written of values.toReversed()) {
     if (known.has(written)) continue
-    const expected = missing.find((value) => resembles(plain(written), plain(value)))
+    const expected = missing.find((value) => resembles(normalize(written), normalize(value)))
     if (expected !== undefined) return { written, expected }
   }
   return undefined
@@ -28,7 +28,7 @@ function quotedIn(lines: readonly string[]): string[] {
   return lines.flatMap((line) => Array.from(line.matchAll(/"([^"]+)"/g), (found) => found[1]!))
 }
 
-function plain(text: string): string {
+function normalize(text: string): string {
   return text.toLowerCase().replaceAll(/[^\p{L}\p{N}]/gu, '')
 }
 

@@ -36,7 +36,7 @@ interface LogSnapshot {
 }
 
 /** The common interface of a partition's log and the metadata log. */
-interface Readable {
+interface ReadableLog {
   readonly start: number
   readonly end: number
   readonly bytes: number
@@ -49,9 +49,9 @@ export class Observer {
   readonly #cluster: Cluster
   readonly #tableStore: TableStore
   readonly #nodes: readonly number[]
-  readonly #known = new Map<string, LogSnapshot>()
+  readonly #logSnapshots = new Map<string, LogSnapshot>()
   /** The latest records that were truncated or overwritten in each log, by log key. */
-  readonly #dropped = new Map<string, Pick<LogRow, 'dropped'>>()
+  readonly #droppedRecords = new Map<string, Pick<LogRow, 'dropped'>>()
   /** The client IDs of consumer protocol members, by member ID. */
   readonly #clientIds = new Map<string, string>()
   /** The deadline of each node's current election round. */
@@ -74,7 +74,7 @@ export class Observer {
     const disk = this.#cluster.disk(id)!
     for (const name of this.#tableStore.view.partitions.keys()) {
       const key = `${id}/${name}`
-      const [log, known] = [this.#tableStore.get('logs', key), this.#known.get(key)]
+      const [log, known] = [this.#tableStore.get('logs', key), this.#logSnapshots.get(key)]
       if (log === undefined || known === undefined) continue
       const end = Math.max(log.start, endOnDisk(disk, name))
       if (end >= log.end) continue
@@ -82,14 +82,14 @@ export class Observer {
       for (let offset = end; offset < log.end; offset++) {
         const record = this.#tableStore.get('records', `${key}/${offset}`)
         if (record !== undefined) unsynced[offset] = record
-        this.#noteDropped(key, offset)
+        this.#rememberDropped(key, offset)
         this.#tableStore.set('records', `${key}/${offset}`, undefined)
       }
       const highWatermark = Math.min(end, log.highWatermark)
       const segments = log.segments.filter((base) => base <= end)
       this.#tableStore.set('logs', key, {
         ...log,
-        ...this.#dropped.get(key),
+        ...this.#droppedRecords.get(key),
         end,
         highWatermark,
         segments,
@@ -209,22 +209,25 @@ export class Observer {
     if (!this.#hasChanged(`${id}/${name}`, signature, { start, end, bytes, isLed, read })) return
     const segments = Array.from(log.segments(), ({ baseOffset }) => baseOffset)
     const row = { state, epoch, start, end, highWatermark, lastStable: lastStableOffset, segments }
-    this.#tableStore.set('logs', `${id}/${name}`, { ...row, ...this.#dropped.get(`${id}/${name}`) })
+    this.#tableStore.set('logs', `${id}/${name}`, {
+      ...row,
+      ...this.#droppedRecords.get(`${id}/${name}`),
+    })
   }
 
   /** Reads any new records into the tables, and returns whether the log has changed. */
-  #hasChanged(key: string, signature: string, log: Readable): boolean {
-    const known = this.#known.get(key) ?? { start: 0, end: 0, bytes: 0, signature: '' }
+  #hasChanged(key: string, signature: string, log: ReadableLog): boolean {
+    const known = this.#logSnapshots.get(key) ?? { start: 0, end: 0, bytes: 0, signature: '' }
     if (known.signature === signature) return false
-    this.#known.set(key, known)
+    this.#logSnapshots.set(key, known)
     const isLonger = log.end > known.end
     // If the log was compacted, or truncated and rewritten in one event, any record may differ.
     const isRewritten = log.bytes !== known.bytes && !isLonger && log.end === known.end
-    const isSame = !isRewritten && this.#endsAsBefore(key, known, log)
+    const isSame = !isRewritten && this.#hasSameLastRecord(key, known, log)
     const from = Math.max(log.start, isSame ? known.end : 0)
     for (let offset = known.start; offset < known.end; offset++) {
       const isGone = offset < log.start || offset >= log.end
-      if (offset >= log.end) this.#noteDropped(key, offset)
+      if (offset >= log.end) this.#rememberDropped(key, offset)
       if (isGone) this.#tableStore.set('records', `${key}/${offset}`, undefined)
     }
     if (from < log.end) this.#readFrom(key, from, log)
@@ -236,15 +239,15 @@ export class Observer {
    * Remembers the record at the offset, if there is one, before it is removed or replaced. The
    * metadata log and __consumer_offsets are ignored.
    */
-  #noteDropped(key: string, offset: number): void {
+  #rememberDropped(key: string, offset: number): void {
     const record = this.#tableStore.get('records', `${key}/${offset}`)
     if (record === undefined || kindOf(key) !== 'clients') return
-    const { dropped = [] } = this.#dropped.get(key) ?? {}
-    this.#dropped.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
+    const { dropped = [] } = this.#droppedRecords.get(key) ?? {}
+    this.#droppedRecords.set(key, { dropped: [...dropped, { offset, record }].slice(-MAX_DROPPED) })
   }
 
   /** Returns false if the last record that was read has since been replaced. */
-  #endsAsBefore(key: string, known: LogSnapshot, log: Readable): boolean {
+  #hasSameLastRecord(key: string, known: LogSnapshot, log: ReadableLog): boolean {
     if (known.end === 0 || known.end > log.end || known.end <= log.start) return true
     const last = this.#tableStore.get('records', `${key}/${known.end - 1}`)
     const rows = rowsIn(log.read(known.end - 1), kindOf(key))
@@ -252,7 +255,7 @@ export class Observer {
     return now === undefined || last?.epoch === now.row.epoch
   }
 
-  #readFrom(key: string, from: number, log: Readable): void {
+  #readFrom(key: string, from: number, log: ReadableLog): void {
     let next = from
     while (next < log.end) {
       const bytes = log.read(next)
@@ -264,7 +267,7 @@ export class Observer {
       for (const { offset, row, change } of rows) {
         for (; next < offset; next++) this.#tableStore.set('records', `${key}/${next}`, undefined)
         const before = this.#tableStore.get('records', `${key}/${offset}`)
-        if (before?.epoch !== row.epoch) this.#noteDropped(key, offset)
+        if (before?.epoch !== row.epoch) this.#rememberDropped(key, offset)
         this.#tableStore.set('records', `${key}/${offset}`, row)
         next = offset + 1
         // Ignore followers, because one that is catching up would replay outdated group state.

@@ -9,7 +9,7 @@ export class ProcessingTracker {
   readonly #tableStore: TableStore
   readonly #prefix: string
   /** The timestamp of the newest processed record of each key. */
-  readonly #newest = new Map<string, number>()
+  readonly #newestByKey = new Map<string, number>()
 
   constructor(tableStore: TableStore, group: string, topic: string) {
     this.#tableStore = tableStore
@@ -17,30 +17,30 @@ export class ProcessingTracker {
   }
 
   hold(record: ConsumedRecord, consumer: string): void {
-    const place = this.#placeOf(record)
+    const place = this.#recordIdOf(record)
     const row = this.#tableStore.get('work', place) ?? UNTOUCHED
     this.#tableStore.set('work', place, { ...row, heldBy: consumer })
   }
 
   finish(record: ConsumedRecord, consumer: string): void {
-    const place = this.#placeOf(record)
+    const place = this.#recordIdOf(record)
     const { times, heldBy, isOvertaken } = this.#tableStore.get('work', place) ?? UNTOUCHED
     this.#tableStore.set('work', place, {
       times: times + 1,
       heldBy: heldBy === consumer ? null : heldBy,
-      isOvertaken: times === 0 ? this.#isOvertaken(record) : isOvertaken,
+      isOvertaken: times === 0 ? this.#isOutOfOrder(record) : isOvertaken,
     })
   }
 
-  #isOvertaken(record: ConsumedRecord): boolean {
+  #isOutOfOrder(record: ConsumedRecord): boolean {
     if (record.key === null) return false
     const key = Buffer.from(record.key).toString()
-    if (record.timestamp < (this.#newest.get(key) ?? 0)) return true
-    this.#newest.set(key, record.timestamp)
+    if (record.timestamp < (this.#newestByKey.get(key) ?? 0)) return true
+    this.#newestByKey.set(key, record.timestamp)
     return false
   }
 
-  #placeOf({ partition, offset }: ConsumedRecord): string {
+  #recordIdOf({ partition, offset }: ConsumedRecord): string {
     return `${this.#prefix}-${partition}/${offset}`
   }
 }

@@ -8,7 +8,7 @@ import { metadataRecords, groupRecords } from '../../../protocol/state/index.ts'
 import { decodeMetadata } from '../../../protocol/state/metadata-record.ts'
 import { decodeForward } from '../../../protocol/state/prefixed.ts'
 import { batchesIn, codecs } from '../../simulation/clients/batches.ts'
-import { shownText } from '../../simulation/shown-text.ts'
+import { displayText } from '../../simulation/shown-text.ts'
 import type { GroupRow, RecordRow } from './tables.ts'
 
 export type LogKind = 'clients' | 'metadata' | 'groups'
@@ -88,7 +88,7 @@ const TEXTS: Record<LogKind, (record: DecodedRecord) => RecordText> = {
 }
 
 function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : shownText(bytes)
+  return bytes === null ? null : displayText(bytes)
 }
 
 function controlText(type: number): Pick<RecordRow, 'marker' | 'value'> {

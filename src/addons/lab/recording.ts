@@ -7,9 +7,9 @@ import { TableStore, type View } from './tables.ts'
 export class Recording {
   readonly #tableStore = new TableStore()
   readonly #events: LabEvent[] = []
-  readonly #acts: RecordedAction[] = []
+  readonly #actions: RecordedAction[] = []
   /** The number of events that are applied to the displayed state. */
-  #shown = 0
+  #appliedEvents = 0
   /** The virtual time up to which the run has been recorded. */
   end = 0
 
@@ -23,19 +23,19 @@ export class Recording {
 
   /** The index of the first event that is not applied yet. */
   get shown(): number {
-    return this.#shown
+    return this.#appliedEvents
   }
 
   /** The user's actions, in order. */
   get acts(): readonly RecordedAction[] {
-    return this.#acts
+    return this.#actions
   }
 
   add(events: readonly LabEvent[], end: number): void {
     for (const event of events) {
       this.#events.push(event)
       const { act, number, at } = event
-      if (act !== undefined) this.#acts.push({ event: number, at, act })
+      if (act !== undefined) this.#actions.push({ event: number, at, act })
     }
     this.end = Math.max(this.end, end)
   }
@@ -53,7 +53,9 @@ export class Recording {
   }
 
   showEvents(count: number): void {
-    while (this.#shown < count) this.#tableStore.play(this.#events[this.#shown++]!.changes)
-    while (this.#shown > count) this.#tableStore.revert(this.#events[--this.#shown]!.changes)
+    while (this.#appliedEvents < count)
+      this.#tableStore.play(this.#events[this.#appliedEvents++]!.changes)
+    while (this.#appliedEvents > count)
+      this.#tableStore.revert(this.#events[--this.#appliedEvents]!.changes)
   }
 }

@@ -8,7 +8,7 @@ import { actOf } from './instructions.ts'
 import type { Step } from './lesson.ts'
 
 /** The virtual time between two actions. */
-const BETWEEN_MS = 400
+const ACTION_INTERVAL_MS = 400
 /** The timeout, in virtual time, for a condition or for the checks of a step to become true. */
 const STEP_TIMEOUT_MS = 90_000
 
@@ -34,7 +34,8 @@ export async function playSteps(
     for (const line of does) {
       // Pause before an action that is already possible. An action that has to wait for a condition
       // is performed as soon as the condition is met.
-      if (actOf(line, lab.view) !== undefined) await playTo(lab, lab.now + BETWEEN_MS, played)
+      if (actOf(line, lab.view) !== undefined)
+        await playTo(lab, lab.now + ACTION_INTERVAL_MS, played)
       await waitFor(
         () => actOf(line, lab.view) !== undefined,
         () => line,

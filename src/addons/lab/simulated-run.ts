@@ -16,16 +16,16 @@ export class SimulatedRun {
   #isOver = false
   /** Resumes the simulation for one event. */
   #resume: () => void = () => undefined
-  #played: () => void = () => undefined
+  #onEventPlayed: () => void = () => undefined
 
   static async start(setup: SimulationSetup): Promise<SimulatedRun> {
     const run = new SimulatedRun()
-    await run.#next(() => {
+    await run.#awaitNextEvent(() => {
       const played = (cluster: Cluster): Promise<void> => run.#observe(cluster, setup.nodes ?? 3)
       void simulate({ ...setup, played }).then(({ failure }) => {
         run.#failure = failure
         run.#isOver = true
-        run.#played()
+        run.#onEventPlayed()
       })
     })
     return run
@@ -46,7 +46,7 @@ export class SimulatedRun {
 
   /** Executes the next event. Throws if the simulation has detected a failure. */
   async step(): Promise<LabEvent> {
-    await this.#next(this.#resume)
+    await this.#awaitNextEvent(this.#resume)
     if (this.#failure !== undefined) throw this.#failure
     return { number: ++this.#events, at: this.now, changes: this.#tableStore.takeChanges() }
   }
@@ -55,9 +55,9 @@ export class SimulatedRun {
     this.#passed = Math.min(at, this.nextAt)
   }
 
-  #next(start: () => void): Promise<void> {
+  #awaitNextEvent(start: () => void): Promise<void> {
     return new Promise((resolve) => {
-      this.#played = resolve
+      this.#onEventPlayed = resolve
       start()
     })
   }
@@ -69,7 +69,7 @@ export class SimulatedRun {
     this.#observer.observe()
     return new Promise((resolve) => {
       this.#resume = resolve
-      this.#played()
+      this.#onEventPlayed()
     })
   }
 }

@@ -6,7 +6,7 @@ import { Producer } from '../../client/producer.ts'
 import type { Action } from './acts.ts'
 import type { ClientRow } from './tables.ts'
 
-type Flow = Extract<Action, { readonly do: 'flow' }>
+type SteadyLoad = Extract<Action, { readonly do: 'flow' }>
 
 /** These keys spread evenly over both two and three partitions. */
 const KEYS = ['anna', 'bob', 'zoe', 'mia', 'dan', 'leo']
@@ -20,25 +20,25 @@ const MIN_INTERVAL_MS = 100
 
 export class SteadyProducer {
   readonly #client: Client
-  readonly #changed: (what: Partial<ClientRow>) => void
+  readonly #onChange: (what: Partial<ClientRow>) => void
   #producer: Producer
-  #flow!: Flow
+  #load!: SteadyLoad
   #alarm: Alarm | undefined
   readonly #numbers = new Map<string, number>()
   #turns = 0
-  #left = 0
-  #sending = 0
+  #remaining = 0
+  #inFlight = 0
   #written = 0
 
   constructor(client: Client, changed: (what: Partial<ClientRow>) => void) {
     this.#client = client
-    this.#changed = changed
+    this.#onChange = changed
     this.#producer = new Producer({ client })
   }
 
-  set(flow: Flow): void {
-    this.#flow = flow
-    this.#left = MAX_RECORDS
+  set(flow: SteadyLoad): void {
+    this.#load = flow
+    this.#remaining = MAX_RECORDS
     this.#alarm?.cancel()
     if (flow.everyMs > 0) this.#write()
     this.#publishState()
@@ -52,22 +52,22 @@ export class SteadyProducer {
 
   #write(): void {
     const { clock } = this.#client
-    const { topic, everyMs } = this.#flow
-    if (this.#left === 0) return this.set({ ...this.#flow, everyMs: 0 })
+    const { topic, everyMs } = this.#load
+    if (this.#remaining === 0) return this.set({ ...this.#load, everyMs: 0 })
     const next = clock.monotonic() + Math.max(MIN_INTERVAL_MS, everyMs)
     this.#alarm = clock.at(next, () => this.#write())
-    if (this.#sending >= MAX_IN_FLIGHT) return
+    if (this.#inFlight >= MAX_IN_FLIGHT) return
     const key = this.#nextKey()
     const number = (this.#numbers.get(key) ?? 0) + 1
     this.#numbers.set(key, number)
-    this.#left--
-    this.#sending++
+    this.#remaining--
+    this.#inFlight++
     const value = Buffer.from(`${key} ${number}`)
     this.#producer.send(
       topic,
       { key: Buffer.from(key), value, timestamp: clock.now() },
       (error) => {
-        this.#sending--
+        this.#inFlight--
         if (error === null) this.#written++
         this.#publishState()
       },
@@ -76,12 +76,12 @@ export class SteadyProducer {
 
   #nextKey(): string {
     const turn = this.#turns++
-    if (!this.#flow.hasHotKey) return KEYS[turn % KEYS.length]!
+    if (!this.#load.hasHotKey) return KEYS[turn % KEYS.length]!
     return KEYS[turn % HOT_KEY_CYCLE === 0 ? (turn / HOT_KEY_CYCLE) % KEYS.length : 0]!
   }
 
   #publishState(): void {
-    const state = this.#flow.everyMs > 0 ? 'writing' : 'stopped'
-    this.#changed({ state, flow: { ...this.#flow, written: this.#written } })
+    const state = this.#load.everyMs > 0 ? 'writing' : 'stopped'
+    this.#onChange({ state, flow: { ...this.#load, written: this.#written } })
   }
 }

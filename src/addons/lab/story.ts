@@ -11,7 +11,7 @@ import {
   leadersLog,
 } from './group-facts.ts'
 import { t, translated } from './language.ts'
-import { isLost, isOf, lostFrom } from './loss.ts'
+import { isLost, matchesWrite, lostFrom } from './loss.ts'
 import {
   type Change,
   type ClientRow,
@@ -386,7 +386,7 @@ function narrateLog(
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)
   if (last?.marker !== null) return
   // Skip the steady producer's records, which would flood the narration.
-  if (![...view.writes.values()].some((write) => isOf(write, last))) return
+  if (![...view.writes.values()].some((write) => matchesWrite(write, last))) return
   const count = view.partitions.get(name)?.inSync.length ?? 0
   const what = valueOf(last)
   if (count === 1)
@@ -410,7 +410,7 @@ function narratePowerLoss(
       : t`Node ${node} lost ${records.length} records that had not been flushed to disk`
   report(text, 'bad', true)
   for (const write of view.writes.values()) {
-    const isGone = records.some((record) => isOf(write, record)) && !hasCopy(write, view)
+    const isGone = records.some((record) => matchesWrite(write, record)) && !hasCopy(write, view)
     if (!isGone || !isLost(write, view)) continue
     report(
       t`${valueOf(write)} was acknowledged but is lost, because no replica has it on disk`,
@@ -423,7 +423,7 @@ function narratePowerLoss(
 function hasCopy(write: WriteRow, view: View): boolean {
   return [...view.nodes.keys()].some((id) => {
     const record = view.records.get(`${id}/${write.topic}-${write.partition}/${write.offset}`)
-    return record !== undefined && isOf(write, record)
+    return record !== undefined && matchesWrite(write, record)
   })
 }
 
@@ -436,7 +436,7 @@ function narrateLostWrites(node: string, name: string, view: View, report: Repor
   })
   for (const [offset, write] of lostFrom(name, view)) {
     const record = view.records.get(`${last}/${name}/${offset}`)
-    if (record === undefined || !isOf(write, record)) continue
+    if (record === undefined || !matchesWrite(write, record)) continue
     const what = valueOf(write)
     const text = t`${what} is lost: it was acknowledged, but the new leader, node ${node}, never received it`
     report(text, 'bad', true)
@@ -463,7 +463,7 @@ function narrateRemovedRecord(
     )
   }
   const acknowledgedWrite = [...view.writes.values()].find(
-    (write) => write.state === 'acknowledged' && write.acks !== '0' && isOf(write, before),
+    (write) => write.state === 'acknowledged' && write.acks !== '0' && matchesWrite(write, before),
   )
   const cut = t`Node ${node} truncated ${what} from its log because the leader does not have that record`
   const isLast = acknowledgedWrite !== undefined && !hasCopy(acknowledgedWrite, view)

@@ -16,8 +16,8 @@ import { phrase } from './language.ts'
 
 const TIMEOUT_MS = 4000
 /** Kafka's resource types for configuration requests. */
-const OF_TOPIC = 2
-const OF_BROKERS = 4
+const TOPIC_RESOURCE = 2
+const BROKER_RESOURCE = 4
 
 export interface Setting {
   /** The topic to configure, or null for all brokers. */
@@ -62,7 +62,7 @@ export class TopicAdmin {
   /** Sets a configuration value. Resolves with null on success, or with an error message. */
   set({ topic, name, value }: Setting): Promise<string | null> {
     const configs = [{ name, configOperation: 0, value }]
-    const resourceType = topic === null ? OF_BROKERS : OF_TOPIC
+    const resourceType = topic === null ? BROKER_RESOURCE : TOPIC_RESOURCE
     const resources = [{ resourceType, resourceName: topic ?? '', configs }]
     return this.#retry(errors.NONE, async () => {
       const response = await this.#client.send(IncrementalAlterConfigs, {

@@ -12,7 +12,7 @@ import {
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { recordsIn } from '../../simulation/clients/batches.ts'
 import { summaryOf } from './message-summary.ts'
-import { shownText, textIn } from '../../simulation/shown-text.ts'
+import { displayText, textIn } from '../../simulation/shown-text.ts'
 import type { Message } from './tables.ts'
 import type {
   Packet,
@@ -27,7 +27,7 @@ export interface TrafficWatch {
   ended(id: number, outcome: 'arrived' | 'lost'): void
 }
 
-interface Kept {
+interface StoredMessage {
   readonly packet: Packet
   readonly bytes: Buffer
   readonly apiKey: number
@@ -35,10 +35,10 @@ interface Kept {
 }
 
 /** The number of recent messages whose bytes are kept for decoding. */
-const MAX_KEPT = 20_000
+const MAX_STORED_MESSAGES = 20_000
 
 export class Traffic implements NetworkObserver {
-  readonly #wires: SimulatedNetwork
+  readonly #network: SimulatedNetwork
   readonly #watch: TrafficWatch
   #nextId = 1
   /** The requests that await a response, by connection and correlation ID. */
@@ -51,12 +51,12 @@ export class Traffic implements NetworkObserver {
    * The messages in flight before begin() is called. They are decoded only when they are reported.
    */
   #unreported: Map<number, () => Message> | undefined = new Map()
-  readonly #kept = new Map<number, Kept>()
+  readonly #messages = new Map<number, StoredMessage>()
   /** Incomplete frames, by connection and direction. */
-  readonly #rest = new Map<string, Buffer>()
+  readonly #partialFrames = new Map<string, Buffer>()
 
   constructor(wires: SimulatedNetwork, watch: TrafficWatch) {
-    this.#wires = wires
+    this.#network = wires
     this.#watch = watch
     wires.watch = this
   }
@@ -68,8 +68,8 @@ export class Traffic implements NetworkObserver {
       if (head === undefined) continue
       const id = this.#nextId++
       ids.push(id)
-      this.#keep(id, { packet, bytes: frame, ...head })
-      const sentAt = this.#wires.clock.monotonic()
+      this.#storeMessage(id, { packet, bytes: frame, ...head })
+      const sentAt = this.#network.clock.monotonic()
       const describe = (): Message => this.#describe({ id, sentAt }, packet, frame, head)
       if (this.#unreported === undefined) this.#watch.sent(describe())
       else this.#unreported.set(id, describe)
@@ -85,37 +85,37 @@ export class Traffic implements NetworkObserver {
   }
 
   arrived(packet: Packet): void {
-    this.#ended(packet, 'arrived')
+    this.#onPacketEnded(packet, 'arrived')
   }
 
   lost(packet: Packet): void {
-    this.#ended(packet, 'lost')
+    this.#onPacketEnded(packet, 'lost')
   }
 
   /**
    * Breaks the connection that carries a message. Returns false if the message is not in flight.
    */
   lose(id: number): boolean {
-    const packet = this.#kept.get(id)?.packet
+    const packet = this.#messages.get(id)?.packet
     if (packet === undefined || !this.#byPacket.has(packet)) return false
-    this.#wires.lose(packet)
+    this.#network.lose(packet)
     return true
   }
 
   /** Returns all fields of a message for display, or undefined if its bytes are no longer kept. */
   decode(id: number): { readonly version: number; readonly body: unknown } | undefined {
-    const kept = this.#kept.get(id)
+    const kept = this.#messages.get(id)
     if (kept === undefined) return undefined
     const { bytes, apiKey, version, packet } = kept
-    return { version, body: readable(bodyOf(bytes, apiKey, version, packet.isRequest)) }
+    return { version, body: toJsonValue(bodyOf(bytes, apiKey, version, packet.isRequest)) }
   }
 
-  #keep(id: number, kept: Kept): void {
-    this.#kept.set(id, kept)
-    if (this.#kept.size > MAX_KEPT) this.#kept.delete(id - MAX_KEPT)
+  #storeMessage(id: number, kept: StoredMessage): void {
+    this.#messages.set(id, kept)
+    if (this.#messages.size > MAX_STORED_MESSAGES) this.#messages.delete(id - MAX_STORED_MESSAGES)
   }
 
-  #ended(packet: Packet, outcome: 'arrived' | 'lost'): void {
+  #onPacketEnded(packet: Packet, outcome: 'arrived' | 'lost'): void {
     for (const id of this.#byPacket.get(packet) ?? []) {
       if (this.#unreported === undefined) this.#watch.ended(id, outcome)
       else this.#unreported.delete(id)
@@ -125,7 +125,7 @@ export class Traffic implements NetworkObserver {
 
   #frames(packet: Packet): Buffer[] {
     const way = `${packet.connection} ${packet.isRequest}`
-    const before = this.#rest.get(way)
+    const before = this.#partialFrames.get(way)
     let bytes = before === undefined ? packet.bytes : Buffer.concat([before, packet.bytes])
     const frames: Buffer[] = []
     while (bytes.length >= 4 && bytes.length >= 4 + bytes.readInt32BE(0)) {
@@ -133,8 +133,8 @@ export class Traffic implements NetworkObserver {
       frames.push(bytes.subarray(4, end))
       bytes = bytes.subarray(end)
     }
-    if (bytes.length > 0) this.#rest.set(way, bytes)
-    else this.#rest.delete(way)
+    if (bytes.length > 0) this.#partialFrames.set(way, bytes)
+    else this.#partialFrames.delete(way)
     return frames
   }
 
@@ -230,14 +230,14 @@ function valuesOf(body: unknown): string[] {
 }
 
 function textOf(bytes: Uint8Array | null): string | null {
-  return bytes === null ? null : shownText(bytes)
+  return bytes === null ? null : displayText(bytes)
 }
 
 /** Converts a message to JSON-compatible values, with bytes as text and records decoded. */
-function readable(value: unknown, name = ''): unknown {
+function toJsonValue(value: unknown, name = ''): unknown {
   if (ArrayBuffer.isView(value)) {
     const bytes = value as Uint8Array
-    if (name !== 'records') return shownText(bytes)
+    if (name !== 'records') return displayText(bytes)
     return recordsIn(bytes).map((record) => ({
       offset: record.offset,
       key: textOf(record.key),
@@ -245,7 +245,7 @@ function readable(value: unknown, name = ''): unknown {
     }))
   }
   if (typeof value === 'bigint') return String(value)
-  if (Array.isArray(value)) return value.map((one) => readable(one))
+  if (Array.isArray(value)) return value.map((one) => toJsonValue(one))
   if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, readable(one, key)]))
+  return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, toJsonValue(one, key)]))
 }

@@ -27,11 +27,11 @@ export class TransactionClient {
   readonly #id: string
   #producer = { producerId: -1, producerEpoch: -1 }
   readonly #sequences = new Map<string, number>()
-  readonly #added = new Set<string>()
+  readonly #addedPartitions = new Set<string>()
   /** If set, the next transaction starts with a new producer epoch, which aborts any open one. */
   #hasFailed = false
   /** The last queued operation. Operations run one at a time, in order. */
-  #last: Promise<unknown> = Promise.resolve()
+  #lastOperation: Promise<unknown> = Promise.resolve()
 
   constructor(client: Client, id: string) {
     this.#client = client
@@ -39,13 +39,13 @@ export class TransactionClient {
   }
 
   begin(): Promise<void> {
-    return this.#next(async () => {
-      this.#added.clear()
+    return this.#enqueue(async () => {
+      this.#addedPartitions.clear()
       if (this.#producer.producerId >= 0 && !this.#hasFailed) return
       this.#hasFailed = false
       this.#sequences.clear()
       const draft = { transactionalId: this.#id, transactionTimeoutMs: TIMEOUT_MS }
-      await this.#repeat(async () => {
+      await this.#retry(async () => {
         const response = await this.#client.send(InitProducerId, draft, {
           to: await this.#coordinator(),
         })
@@ -56,21 +56,21 @@ export class TransactionClient {
   }
 
   write(topic: string, record: Pick<NewRecord, 'key' | 'value'>): Promise<Written> {
-    return this.#next(async () => {
+    return this.#enqueue(async () => {
       this.#client.invalidateTopic(topic)
-      const { partitions } = await this.#repeat(() => this.#client.topic(topic))
+      const { partitions } = await this.#retry(() => this.#client.topic(topic))
       const { key } = record
       const partition = key === null ? 0 : partitionOfKey(key, partitions.length)
-      await this.#add(topic, partition)
-      return this.#repeat(() => this.#produce(topic, partition, record))
+      await this.#addPartition(topic, partition)
+      return this.#retry(() => this.#produce(topic, partition, record))
     })
   }
 
   end(committed: boolean): Promise<void> {
-    return this.#next(async () => {
-      if (this.#added.size === 0) return
+    return this.#enqueue(async () => {
+      if (this.#addedPartitions.size === 0) return
       const draft = { transactionalId: this.#id, ...this.#producer, committed }
-      await this.#repeat(async () => {
+      await this.#retry(async () => {
         const to = await this.#coordinator()
         const response = await this.#client.send(EndTxn, draft, { to, version: 4 })
         if (response.errorCode !== errors.NONE) throw new KafkaError(response.errorCode, this.#id)
@@ -101,8 +101,8 @@ export class TransactionClient {
     return { partition: index, baseOffset: result.baseOffset }
   }
 
-  async #add(topic: string, partition: number): Promise<void> {
-    if (this.#added.has(`${topic}-${partition}`)) return
+  async #addPartition(topic: string, partition: number): Promise<void> {
+    if (this.#addedPartitions.has(`${topic}-${partition}`)) return
     const { producerId, producerEpoch } = this.#producer
     const draft = {
       v3AndBelowTransactionalId: this.#id,
@@ -110,14 +110,14 @@ export class TransactionClient {
       v3AndBelowProducerEpoch: producerEpoch,
       v3AndBelowTopics: [{ name: topic, partitions: [partition] }],
     }
-    await this.#repeat(async () => {
+    await this.#retry(async () => {
       const to = await this.#coordinator()
       const response = await this.#client.send(AddPartitionsToTxn, draft, { to, version: 3 })
       const [result] = response.resultsByTopicV3AndBelow.flatMap((each) => each.resultsByPartition)
       const errorCode = result?.partitionErrorCode ?? errors.NONE
       if (errorCode !== errors.NONE) throw new KafkaError(errorCode, this.#id)
     })
-    this.#added.add(`${topic}-${partition}`)
+    this.#addedPartitions.add(`${topic}-${partition}`)
   }
 
   async #coordinator(): Promise<number> {
@@ -128,14 +128,14 @@ export class TransactionClient {
     return nodeId
   }
 
-  #next<Result>(run: () => Promise<Result>): Promise<Result> {
-    const result = this.#last.then(run)
-    this.#last = result.catch(() => undefined)
+  #enqueue<Result>(run: () => Promise<Result>): Promise<Result> {
+    const result = this.#lastOperation.then(run)
+    this.#lastOperation = result.catch(() => undefined)
     return result
   }
 
   /** Retries an operation. Throws if the error is not retriable or the client is closed. */
-  async #repeat<Result>(run: () => Promise<Result>): Promise<Result> {
+  async #retry<Result>(run: () => Promise<Result>): Promise<Result> {
     try {
       return await retry(this.#client.clock, run, { isRetriable, maxMs: 200 })
     } catch (error) {

@@ -33,7 +33,7 @@ export function translate(
   const steps = lesson.steps.map((step, i) => {
     const mark = markOf([step.title, ...step.text.filter(isProse), step.question, step.answer])
     const found = own.steps[fitsOrder ? i : marks.indexOf(mark)]
-    if (found !== undefined) return withWords(step, found)
+    if (found !== undefined) return withTranslatedText(step, found)
     missing.push(`## ${step.title} (english: ${mark})`)
     return step
   })
@@ -55,7 +55,7 @@ function marksIn(text: string): (string | undefined)[] {
  * Replaces the text of a step with its translation. If the translation has no code blocks, those of
  * the original are kept in their positions.
  */
-function withWords(step: Step, { title, text, question, answer }: Step): Step {
+function withTranslatedText(step: Step, { title, text, question, answer }: Step): Step {
   const worded = { ...step, title, question, answer }
   if (!text.every(isProse)) return { ...worded, text }
   const left = [...text]

@@ -14,10 +14,10 @@ const REDIRECT_ERRORS: ReadonlySet<string> = new Set([
   'NOT_COORDINATOR',
 ])
 
-const TOO_FEW = phrase('the ISR is smaller than min.insync.replicas')
+const ISR_TOO_SMALL = phrase('the ISR is smaller than min.insync.replicas')
 const REASONS: Readonly<Record<string, string>> = {
-  NOT_ENOUGH_REPLICAS: TOO_FEW,
-  NOT_ENOUGH_REPLICAS_AFTER_APPEND: TOO_FEW,
+  NOT_ENOUGH_REPLICAS: ISR_TOO_SMALL,
+  NOT_ENOUGH_REPLICAS_AFTER_APPEND: ISR_TOO_SMALL,
   MESSAGE_TOO_LARGE: phrase('the record is larger than max.message.bytes'),
   KAFKA_STORAGE_ERROR: phrase('the leader cannot write to its disk'),
   INVALID_RECORD: phrase('a compacted topic requires every record to have a key'),

@@ -6,10 +6,10 @@ import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
-import { byTopic, nameOf } from '../../client/topic-partition.ts'
+import { byTopic, formatTopicPartition } from '../../client/topic-partition.ts'
 import type { MirrorState } from './state.ts'
 import type { Selection } from './selection.ts'
-import type { Committed, Source } from './source.ts'
+import type { CommittedOffset, Source } from './source.ts'
 import type { MirroredTopics } from './topics.ts'
 
 export interface GroupsOptions {
@@ -30,10 +30,10 @@ export interface GroupsOptions {
  * The committed offsets of each selected source group, by group ID. The value is undefined if the
  * source returned an error for the group.
  */
-export type GroupOffsetsSnapshot = ReadonlyMap<string, readonly Committed[] | undefined>
+export type GroupOffsetsSnapshot = ReadonlyMap<string, readonly CommittedOffset[] | undefined>
 
-const WITHOUT_MEMBER = { memberId: '', generationId: -1 }
-const HAS_MEMBERS: readonly number[] = [errors.UNKNOWN_MEMBER_ID, errors.ILLEGAL_GENERATION]
+const NO_MEMBER = { memberId: '', generationId: -1 }
+const ACTIVE_GROUP_ERRORS: readonly number[] = [errors.UNKNOWN_MEMBER_ID, errors.ILLEGAL_GENERATION]
 
 export class MirroredGroups {
   /** The number of groups whose offsets matched the source after the last round. */
@@ -64,7 +64,7 @@ export class MirroredGroups {
       else if (byNode.has(node)) byNode.get(node)!.push(groupId)
       else byNode.set(node, [groupId])
     }
-    const reading = new Map<string, readonly Committed[] | undefined>()
+    const reading = new Map<string, readonly CommittedOffset[] | undefined>()
     for (const [node, groupIds] of byNode) {
       for (const [groupId, { errorCode, offsets }] of await source.committed(node, groupIds)) {
         reading.set(groupId, errorCode === errors.NONE ? offsets : undefined)
@@ -82,7 +82,7 @@ export class MirroredGroups {
 
   async write(reading: GroupOffsetsSnapshot): Promise<void> {
     const { memory, selection } = this.#options
-    const due = new Map<string, Committed[]>()
+    const due = new Map<string, CommittedOffset[]>()
     for (const [groupId, offsets] of reading) {
       const changes = offsets && (await this.#changesOf(groupId, offsets))
       if (changes !== undefined) due.set(groupId, changes)
@@ -95,12 +95,15 @@ export class MirroredGroups {
     this.count = count
     this.#overwrites = false
     for (const groupId of memory.groups.keys()) {
-      if (selection.has(groupId) && !reading.has(groupId)) await this.#forget(groupId)
+      if (selection.has(groupId) && !reading.has(groupId)) await this.#removeDeletedGroup(groupId)
     }
   }
 
   /** Returns the offsets that need to be committed, or undefined if the group is not mirrored. */
-  async #changesOf(groupId: string, all: readonly Committed[]): Promise<Committed[] | undefined> {
+  async #changesOf(
+    groupId: string,
+    all: readonly CommittedOffset[],
+  ): Promise<CommittedOffset[] | undefined> {
     const { memory, topics, warnOnce } = this.#options
     // Cap each offset at the local log end offset. A consumer with a higher offset would be reset
     // to the start or end of the log.
@@ -117,10 +120,13 @@ export class MirroredGroups {
       )
       return undefined
     }
-    const changes = offsets.filter((one) => present.get(nameOf(one)) !== one.offset)
+    const changes = offsets.filter((one) => present.get(formatTopicPartition(one)) !== one.offset)
     const remembered = new Map(Array.from(present, ([name, offset]) => [name, [offset]]))
     for (const one of changes) {
-      remembered.set(nameOf(one), [...(remembered.get(nameOf(one)) ?? []), one.offset])
+      remembered.set(formatTopicPartition(one), [
+        ...(remembered.get(formatTopicPartition(one)) ?? []),
+        one.offset,
+      ])
     }
     memory.groups.set(groupId, remembered)
     return changes
@@ -130,7 +136,8 @@ export class MirroredGroups {
   async #localOffsets(groupId: string): Promise<Map<string, number>> {
     const present = new Map<string, number>()
     for (const [topic, offsets] of await committedOffsets(this.#options.local, groupId)) {
-      for (const [partition, offset] of offsets) present.set(nameOf({ topic, partition }), offset)
+      for (const [partition, offset] of offsets)
+        present.set(formatTopicPartition({ topic, partition }), offset)
     }
     return present
   }
@@ -140,7 +147,7 @@ export class MirroredGroups {
     return [...present].every(([name, offset]) => remembered?.get(name)?.includes(offset) === true)
   }
 
-  async #commit(groupId: string, changes: readonly Committed[]): Promise<boolean> {
+  async #commit(groupId: string, changes: readonly CommittedOffset[]): Promise<boolean> {
     if (changes.length === 0) return true
     const { local, warnOnce } = this.#options
     // The source's leader epochs are meaningless on the local broker.
@@ -152,11 +159,11 @@ export class MirroredGroups {
     )
     const coordinator = new Coordinator(local, 'group', groupId)
     try {
-      await commitOffsetsAndMetadata(local, { groupId, coordinator }, places, WITHOUT_MEMBER)
+      await commitOffsetsAndMetadata(local, { groupId, coordinator }, places, NO_MEMBER)
       return true
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      const why = HAS_MEMBERS.includes(error.errorCode)
+      const why = ACTIVE_GROUP_ERRORS.includes(error.errorCode)
         ? 'it has active members on the local broker'
         : error.message
       warnOnce(`Skipping group ${groupId}: ${why}`)
@@ -169,7 +176,7 @@ export class MirroredGroups {
    * consumers have committed offsets in it. The broker rejects the deletion if the group has
    * members.
    */
-  async #forget(groupId: string): Promise<void> {
+  async #removeDeletedGroup(groupId: string): Promise<void> {
     const { local, memory } = this.#options
     if (this.#wasWrittenByMirror(groupId, await this.#localOffsets(groupId)))
       await deleteGroup(local, groupId)

@@ -47,7 +47,7 @@ export class LeaderLoop {
    * For each partition, the value of `#count` when it last received a batch. Recently served
    * partitions go last in the next request, so that no partition starves.
    */
-  readonly #served = new WeakMap<PartitionCopy, number>()
+  readonly #lastServed = new WeakMap<PartitionCopy, number>()
   #count = 0
 
   constructor(options: LeaderLoopOptions) {
@@ -66,11 +66,11 @@ export class LeaderLoop {
       }
       const due = all.filter(({ isBusy, notBefore }) => !isBusy && notBefore <= now)
       if (due.length === 0) await sleep(RETRY_MS)
-      else await this.#round(due)
+      else await this.#runRound(due)
     }
   }
 
-  async #round(due: readonly PartitionCopy[]): Promise<void> {
+  async #runRound(due: readonly PartitionCopy[]): Promise<void> {
     const { clock, onRoundComplete } = this.#options
     for (const copy of due) copy.isBusy = true
     try {
@@ -129,7 +129,7 @@ export class LeaderLoop {
 
   async #fetch(copies: readonly PartitionCopy[]): Promise<void> {
     const { clock, source, leaderId, sleep } = this.#options
-    const rank = (copy: PartitionCopy): number => this.#served.get(copy) ?? 0
+    const rank = (copy: PartitionCopy): number => this.#lastServed.get(copy) ?? 0
     const wanted = copies
       .toSorted((one, other) => rank(one) - rank(other))
       .flatMap((copy) => {
@@ -150,7 +150,7 @@ export class LeaderLoop {
       } else if (
         await copy.handleFetchResponse(log, response, isEmpty && throttleTimeMs === 0, sentAt)
       ) {
-        this.#served.set(copy, ++this.#count)
+        this.#lastServed.set(copy, ++this.#count)
       }
     })
     if (throttleTimeMs > 0) await sleep(throttleTimeMs)

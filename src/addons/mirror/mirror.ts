@@ -132,7 +132,7 @@ export class Mirror {
     const jobs = isOnce
       ? [this.#copyOnce(), this.#watchForStall()]
       : [this.#followTopics(), this.#followGroups()]
-    await Promise.race([...jobs, this.#reportProgress()].map((job) => this.#guarded(job)))
+    await Promise.race([...jobs, this.#reportProgress()].map((job) => this.#stopOnFailure(job)))
     this.stop()
     const progress = this.#progress()
     await source.close()
@@ -161,7 +161,7 @@ export class Mirror {
    * Stops the mirror on the first failure of a job. Errors that occur after the mirror has stopped
    * are ignored.
    */
-  async #guarded(job: Promise<void>): Promise<void> {
+  async #stopOnFailure(job: Promise<void>): Promise<void> {
     try {
       await job
     } catch (error) {
@@ -297,7 +297,7 @@ export class Mirror {
 
   #startLoops(): void {
     const { clock, maxAgeMs } = this.#options
-    for (const { leaderId } of this.#unfinished()) {
+    for (const { leaderId } of this.#unfinishedCopies()) {
       if (leaderId < 0 || this.#loops.has(leaderId)) continue
       const source = this.#options.source.fork()
       const loop = new LeaderLoop({
@@ -306,14 +306,14 @@ export class Mirror {
         leaderId,
         maxAgeMs,
         confirm: (clusterId) => this.#verifyClusterId(clusterId),
-        copies: () => this.#unfinished().filter((copy) => copy.leaderId === leaderId),
+        copies: () => this.#unfinishedCopies().filter((copy) => copy.leaderId === leaderId),
         sleep: (ms) => this.#sleep(ms),
         onRoundComplete: (needsMetadata) => {
           this.#needsLeaders ||= needsMetadata
           this.#responseNotifier.notify()
         },
       })
-      const ended = this.#guarded(loop.run()).then(() => {
+      const ended = this.#stopOnFailure(loop.run()).then(() => {
         this.#loops.delete(leaderId)
         return source.close()
       })
@@ -321,7 +321,7 @@ export class Mirror {
     }
   }
 
-  #unfinished(): PartitionCopy[] {
+  #unfinishedCopies(): PartitionCopy[] {
     if (this.#isStopped) return []
     const copies = this.#topics.copies()
     return this.#options.isOnce ? copies.filter((copy) => !isFinished(copy)) : copies

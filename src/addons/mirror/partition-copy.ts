@@ -12,7 +12,7 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { errorFacts, errorName, errors } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
-import { nameOf } from '../../client/topic-partition.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { batchesOf, isSameBatch } from './batches.ts'
 import type { FetchedPartition, SourcePartition } from './source.ts'
@@ -99,21 +99,21 @@ export class PartitionCopy {
   /**
    * The source's end offset when this process first saw it, or a lower one that it reported later.
    */
-  #goal = Infinity
+  #targetOffset = Infinity
   /**
    * The lowest offset to keep. Earlier records are deleted at the source or are outside the size or
    * age limit.
    */
-  #floor = 0
+  #minOffset = 0
   /**
    * The offset up to which the partition is copied. It is past the local log end offset if
    * compaction removed the records in between.
    */
-  #reached = 0
+  #copiedUpTo = 0
   /** The number of offsets to truncate at the next mismatch, or 0 if no batch has differed. */
-  #stepBack = 0
+  #truncationStep = 0
   /** The last local batch, which the checking phase compares with the source. */
-  #last: BatchView | undefined
+  #lastBatch: BatchView | undefined
   /**
    * The state of a pass that started from an empty log and has not caught up yet. Such a pass is
    * never restarted because of tombstones. Otherwise a partition that takes longer than
@@ -127,7 +127,7 @@ export class PartitionCopy {
   constructor(topic: CopiedTopic, partition: number, context: CopyContext) {
     this.topic = topic
     this.partition = partition
-    this.name = nameOf({ topic: topic.name, partition })
+    this.name = formatTopicPartition({ topic: topic.name, partition })
     this.#context = context
   }
 
@@ -139,11 +139,11 @@ export class PartitionCopy {
   }
   /** Whether the copy has all records that the source had when this process started. */
   get hasInitialData(): boolean {
-    return this.#phase === 'copying' && this.#reached >= this.#goal
+    return this.#phase === 'copying' && this.#copiedUpTo >= this.#targetOffset
   }
   /** The number of offsets that remain to be copied, based on the last known end offset. */
   get lag(): number {
-    return Math.max(0, this.#sourceEnd - this.#reached)
+    return Math.max(0, this.#sourceEnd - this.#copiedUpTo)
   }
 
   toSourcePartition(): SourcePartition {
@@ -180,18 +180,18 @@ export class PartitionCopy {
   async place(log: MirroredLog, { start, end, firstWithinMaxAge }: SourceRange): Promise<void> {
     this.#sourceStart = start
     this.#sourceEnd = end
-    this.#goal = Math.min(this.#goal, end)
-    this.#floor = Math.max(start, firstWithinMaxAge)
+    this.#targetOffset = Math.min(this.#targetOffset, end)
+    this.#minOffset = Math.max(start, firstWithinMaxAge)
     if (log.end > end) await this.#truncate(log, end)
     const isSized = this.topic.isLimited && this.#context.maxBytes < Infinity
-    const isFar = end - Math.max(log.end, this.#floor) > SAMPLED_OFFSETS
+    const isFar = end - Math.max(log.end, this.#minOffset) > SAMPLED_OFFSETS
     if (isSized && isFar) this.#phase = 'sizing'
     else await this.#start(log)
   }
 
   fetchOffset(log: MirroredLog): number {
     if (this.#phase === 'sizing') return this.#sourceEnd - SAMPLED_OFFSETS
-    return this.#phase === 'checking' ? this.#last!.lastOffset : log.end
+    return this.#phase === 'checking' ? this.#lastBatch!.lastOffset : log.end
   }
 
   /**
@@ -210,7 +210,7 @@ export class PartitionCopy {
       this.handleErrorCode(response.errorCode)
       return false
     }
-    const batches = batchesOf(response.records ?? NOTHING)
+    const batches = batchesOf(response.records ?? NO_BYTES)
     if (!Array.isArray(batches)) {
       const text = `a batch at or after offset ${this.fetchOffset(log)} is corrupt. ${batches.reason}`
       this.failed({ text: text.slice(0, -1), isPermanent: false })
@@ -223,7 +223,7 @@ export class PartitionCopy {
       return batches.length > 0
     }
     this.#sourceEnd = response.highWatermark
-    this.#floor = Math.max(this.#floor, response.logStartOffset)
+    this.#minOffset = Math.max(this.#minOffset, response.logStartOffset)
     if (log.isEmpty) {
       this.#firstPass = 'running'
       // If there are records, store the time of the fetch even for a topic that is not compacted
@@ -232,9 +232,10 @@ export class PartitionCopy {
         this.topic.setCurrentAt(this.partition, sentAt)
     }
     if (this.#phase === 'copying') await this.#copy(log, batches, isExhausted)
-    else if (batches.length > 0 || isExhausted) await this.#check(log, batches, isExhausted)
+    else if (batches.length > 0 || isExhausted)
+      await this.#compareWithSource(log, batches, isExhausted)
     else if (response.highWatermark < log.end) this.invalidatePosition()
-    if (this.#phase === 'copying' && this.#reached >= this.#sourceEnd) {
+    if (this.#phase === 'copying' && this.#copiedUpTo >= this.#sourceEnd) {
       this.#firstPass = 'none'
       this.#caughtUpTo = this.#sourceEnd
       // Record when the copy was last up to date, but only for a compacted topic. For other topics,
@@ -249,35 +250,35 @@ export class PartitionCopy {
       const offsets = sample.at(-1)!.nextOffset - sample[0]!.baseOffset
       const bytes = sample.reduce((sum, batch) => sum + batch.sizeInBytes, 0)
       const fitting = Math.ceil((this.#context.maxBytes * offsets) / bytes)
-      this.#floor = Math.max(this.#floor, this.#sourceEnd - fitting)
+      this.#minOffset = Math.max(this.#minOffset, this.#sourceEnd - fitting)
     }
     await this.#start(log)
   }
 
   /** Decides whether to start from scratch, check the last batch, or continue copying. */
   async #start(log: MirroredLog): Promise<void> {
-    const isSuspect = this.#stepBack > 0
+    const isSuspect = this.#truncationStep > 0
     const isGone = log.end <= this.#sourceStart
-    const isUseless = log.end < this.#floor || (isSuspect && (log.isEmpty || isGone))
-    if (isUseless) await log.truncate(this.#floor, 'all')
-    this.#reached = log.end
-    this.#last = log.isEmpty || isGone ? undefined : log.batchFrom(log.end - 1)
-    if (this.#last !== undefined) this.#phase = 'checking'
+    const isUseless = log.end < this.#minOffset || (isSuspect && (log.isEmpty || isGone))
+    if (isUseless) await log.truncate(this.#minOffset, 'all')
+    this.#copiedUpTo = log.end
+    this.#lastBatch = log.isEmpty || isGone ? undefined : log.batchFrom(log.end - 1)
+    if (this.#lastBatch !== undefined) this.#phase = 'checking'
     else if (isSuspect && !isUseless) await this.#handleDivergence(log)
     else this.#startCopying()
   }
 
-  async #check(
+  async #compareWithSource(
     log: MirroredLog,
     batches: readonly BatchView[],
     isExhausted: boolean,
   ): Promise<void> {
-    const last = this.#last!
+    const last = this.#lastBatch!
     const [first] = batches
     const isMissing = first === undefined || first.baseOffset > last.lastOffset
     // A batch that compaction has removed neither confirms nor contradicts the copy.
     const isAgreed = isMissing
-      ? this.topic.mayHaveGaps && this.#stepBack === 0 && this.#sourceEnd >= log.end
+      ? this.topic.mayHaveGaps && this.#truncationStep === 0 && this.#sourceEnd >= log.end
       : isSameBatch(first, last)
     if (!isAgreed) return this.#handleDivergence(log)
     this.#startCopying()
@@ -286,24 +287,24 @@ export class PartitionCopy {
 
   #startCopying(): void {
     this.#phase = 'copying'
-    this.#stepBack = 0
-    this.#last = undefined
+    this.#truncationStep = 0
+    this.#lastBatch = undefined
   }
 
   async #handleDivergence(log: MirroredLog): Promise<void> {
-    await this.#truncate(log, log.end - Math.max(1, this.#stepBack))
+    await this.#truncate(log, log.end - Math.max(1, this.#truncationStep))
     await this.#start(log)
   }
 
   /** Truncates the local log to the start of the batch that contains `offset`. */
   async #truncate(log: MirroredLog, offset: number): Promise<void> {
-    if (this.#stepBack === 0) {
+    if (this.#truncationStep === 0) {
       this.#context.log.warn(
         `Truncating the mirror of ${this.name} because the source cluster has lost records`,
       )
     }
     const from = Math.max(0, Math.min(offset, log.batchFrom(offset)?.baseOffset ?? offset))
-    this.#stepBack = 2 * Math.max(this.#stepBack, 1)
+    this.#truncationStep = 2 * Math.max(this.#truncationStep, 1)
     this.#caughtUpTo = 0
     await log.truncate(from, 'end')
   }
@@ -318,12 +319,12 @@ export class PartitionCopy {
       if (!log.isEmpty) return this.#handleDivergence(log)
       // A batch cannot be split, so the log restarts at its base offset. The log start offset is
       // advanced at the end of this method.
-      this.#floor = Math.max(this.#floor, log.start)
+      this.#minOffset = Math.max(this.#minOffset, log.start)
       await log.truncate(first.baseOffset, 'all')
     }
     const to = isExhausted ? this.#sourceEnd : (batches.at(-1)?.nextOffset ?? log.end)
     if (this.#mayKeepDeletedKeys(log, batches, to)) {
-      if (this.#firstPass === 'none') return this.#startAgain(log)
+      if (this.#firstPass === 'none') return this.#restartCopy(log)
       this.#warnOfSlowPass()
     }
     if (first !== undefined) {
@@ -335,9 +336,9 @@ export class PartitionCopy {
       copied.bytes += batch.sizeInBytes
       if (!batch.isControl) copied.records += batch.recordCount
     }
-    this.#reached = isExhausted ? this.#sourceEnd : log.end
+    this.#copiedUpTo = isExhausted ? this.#sourceEnd : log.end
     const isSized = this.topic.isLimited && first !== undefined
-    log.moveStartTo(Math.max(this.#floor, isSized ? log.startOffsetToFit(maxBytes) : 0))
+    log.moveStartTo(Math.max(this.#minOffset, isSized ? log.startOffsetToFit(maxBytes) : 0))
   }
 
   /**
@@ -351,7 +352,7 @@ export class PartitionCopy {
     return mayHaveLostTombstones(topic.currentAt(partition), now, topic.deleteRetentionMs)
   }
 
-  async #startAgain(log: MirroredLog): Promise<void> {
+  async #restartCopy(log: MirroredLog): Promise<void> {
     this.#context.log.warn(
       `Partition ${this.name} will be copied again, because the mirror may have missed ` +
         'deletions. The source cluster may have removed tombstones older than ' +
@@ -359,8 +360,8 @@ export class PartitionCopy {
     )
     this.invalidatePosition()
     this.#caughtUpTo = 0
-    this.#reached = this.#floor
-    await log.truncate(this.#floor, 'all')
+    this.#copiedUpTo = this.#minOffset
+    await log.truncate(this.#minOffset, 'all')
   }
 
   #warnOfSlowPass(): void {
@@ -374,4 +375,4 @@ export class PartitionCopy {
   }
 }
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)

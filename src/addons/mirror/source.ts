@@ -12,7 +12,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { describeTopicConfigs, type TopicConfigs } from '../../client/topic-configs.ts'
-import { byTopic, nameOf, type TopicPartition } from '../../client/topic-partition.ts'
+import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 
 export interface SourcePartition extends TopicPartition {
   /** ZERO_UUID before Apache Kafka 2.8. */
@@ -23,14 +23,14 @@ export interface SourcePartition extends TopicPartition {
 export type FetchedPartition = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 export type Described = TopicConfigs
 
-export interface Committed extends TopicPartition {
+export interface CommittedOffset extends TopicPartition {
   readonly offset: number
   readonly metadata: string
 }
 
 export interface GroupOffsetsResult {
   readonly errorCode: number
-  readonly offsets: readonly Committed[]
+  readonly offsets: readonly CommittedOffset[]
 }
 
 export const TOPIC_RESOURCE = 2
@@ -42,7 +42,7 @@ const FETCH_WAIT_MS = 500
 const FETCH_BY_NAME = 12
 const OFFSETS_BY_NAME = 9
 /** The first version of OffsetFetch that takes several groups. */
-const MANY_GROUPS = 8
+const MULTI_GROUP_VERSION = 8
 /**
  * The maximum number of topics per DescribeConfigs request and of groups per OffsetFetch request.
  */
@@ -90,7 +90,7 @@ export class Source {
 
   async settings(topics: readonly string[]): Promise<Map<string, Described>> {
     const found = new Map<string, Described>()
-    for (const names of chunked(topics, MAX_NAMES_PER_REQUEST)) {
+    for (const names of chunksOf(topics, MAX_NAMES_PER_REQUEST)) {
       const results = await describeTopicConfigs(this.#client, names)
       for (const result of results) found.set(result.resourceName, result)
     }
@@ -115,7 +115,9 @@ export class Source {
     const response = await this.#client.send(ListOffsets, draft, { to: leader })
     return new Map(
       response.topics.flatMap(({ name: topic, partitions: responses }) =>
-        responses.map((one) => [nameOf({ topic, partition: one.partitionIndex }), one] as const),
+        responses.map(
+          (one) => [formatTopicPartition({ topic, partition: one.partitionIndex }), one] as const,
+        ),
       ),
     )
   }
@@ -157,7 +159,7 @@ export class Source {
     for (const response of result.responses) {
       const topic = response.topic || (names.get(response.topicId) ?? '')
       for (const one of response.partitions) {
-        responses.set(nameOf({ topic, partition: one.partitionIndex }), one)
+        responses.set(formatTopicPartition({ topic, partition: one.partitionIndex }), one)
       }
     }
     return { responses, throttleTimeMs: result.throttleTimeMs }
@@ -175,9 +177,9 @@ export class Source {
   ): Promise<Map<string, GroupOffsetsResult>> {
     const link = await this.#client.link(node)
     const version = Math.min(link.version(OffsetFetch) ?? 0, OFFSETS_BY_NAME)
-    const takesMany = version >= MANY_GROUPS
+    const takesMany = version >= MULTI_GROUP_VERSION
     const found = new Map<string, GroupOffsetsResult>()
-    for (const ids of chunked(groupIds, takesMany ? MAX_NAMES_PER_REQUEST : 1)) {
+    for (const ids of chunksOf(groupIds, takesMany ? MAX_NAMES_PER_REQUEST : 1)) {
       const groups = ids.map((groupId) => ({ groupId, topics: null }))
       const draft = takesMany ? { groups } : groups[0]!
       const response = await link.call({ api: OffsetFetch, draft, version })
@@ -203,6 +205,6 @@ interface FetchPartition {
   readonly partitionMaxBytes: number
 }
 
-function* chunked<Item>(items: readonly Item[], size: number): Generator<readonly Item[], void> {
+function* chunksOf<Item>(items: readonly Item[], size: number): Generator<readonly Item[], void> {
   for (let at = 0; at < items.length; at += size) yield items.slice(at, at + size)
 }

@@ -36,7 +36,7 @@ interface MirroredTopic extends CopiedTopic {
   settings: CopiedSettings
 }
 
-type Listed = TopicMetadata & { readonly name: string }
+type NamedTopic = TopicMetadata & { readonly name: string }
 
 /** Operations of IncrementalAlterConfigs. */
 const SET = 0
@@ -51,29 +51,29 @@ export class MirroredTopics {
   /** Selected topics whose metadata or configuration the source has not returned yet. */
   readonly awaited = new Set<string>()
   readonly #options: TopicsOptions
-  readonly #followed = new Map<string, MirroredTopic>()
+  readonly #mirroredTopics = new Map<string, MirroredTopic>()
 
   constructor(options: TopicsOptions) {
     this.#options = options
   }
 
   get count(): number {
-    return this.#followed.size
+    return this.#mirroredTopics.size
   }
 
   copies(): PartitionCopy[] {
-    return [...this.#followed.values()].flatMap(({ copies }) => copies)
+    return [...this.#mirroredTopics.values()].flatMap(({ copies }) => copies)
   }
 
   /** Returns the local log of a partition, or undefined if the partition is not mirrored. */
   logOf(topic: string, partition: number): MirroredLog | undefined {
-    return this.#followed.get(topic)?.log(partition)
+    return this.#mirroredTopics.get(topic)?.log(partition)
   }
 
   /** Updates the leaders of the mirrored partitions without changing any topic. */
   findLeaders({ topics }: ClusterMetadata): void {
     for (const { name, partitions } of topics) {
-      const copies = this.#followed.get(name ?? '')?.copies ?? []
+      const copies = this.#mirroredTopics.get(name ?? '')?.copies ?? []
       for (const { partitionIndex, leaderId, leaderEpoch } of partitions) {
         copies[partitionIndex]?.setLeader(leaderId, leaderEpoch)
       }
@@ -87,7 +87,7 @@ export class MirroredTopics {
   async follow(metadata: ClusterMetadata): Promise<void> {
     const { source, selection, memory, target, warnOnce } = this.#options
     const listedTopics = metadata.topics.filter(
-      (one): one is Listed => one.name !== null && !one.isInternal,
+      (one): one is NamedTopic => one.name !== null && !one.isInternal,
     )
     for (const pattern of selection.unmatched(listedTopics.map(({ name }) => name))) {
       warnOnce(`No topic in the source cluster matches '${pattern}'`)
@@ -106,46 +106,47 @@ export class MirroredTopics {
           `Cannot copy the configuration of topic ${name}: the DescribeConfigs permission is ` +
             'missing on the source cluster',
         )
-      const known = this.#followed.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
+      const known =
+        this.#mirroredTopics.get(name)?.settings ?? (isDenied ? UNKNOWN_SETTINGS : undefined)
       await this.#followOne(topic, copiedSettings(settings) ?? known)
     }
     // Save before the first append. New partitions have no leader, and so are not fetched, until
     // `findLeaders` runs below.
     memory.save()
     for (const name of target.guarded) {
-      if (!this.#followed.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
+      if (!this.#mirroredTopics.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
     }
     this.findLeaders(metadata)
   }
 
-  async #followOne(topic: Listed, settings: CopiedSettings | undefined): Promise<void> {
+  async #followOne(topic: NamedTopic, settings: CopiedSettings | undefined): Promise<void> {
     const { name, errorCode, partitions } = topic
     if (settings === undefined || errorCode !== errors.NONE || partitions.length === 0) {
-      if (!this.#followed.has(name)) this.awaited.add(name)
+      if (!this.#mirroredTopics.has(name)) this.awaited.add(name)
       return
     }
     try {
       const followed = this.#stillFollowed(topic) ?? (await this.#startMirroring(topic, settings))
       await this.#configure(followed, settings)
-      await this.#grow(followed, partitions.length)
+      await this.#addPartitions(followed, partitions.length)
     } catch (error) {
       if (!(error instanceof LocalTopicError)) throw error
-      if (!this.#followed.has(name)) this.leftOut.set(name, error.message)
+      if (!this.#mirroredTopics.has(name)) this.leftOut.set(name, error.message)
       this.#options.warnOnce(`Skipping topic ${name}: ${error.message}`)
     }
   }
 
-  #stillFollowed(topic: Listed): MirroredTopic | undefined {
-    const followed = this.#followed.get(topic.name)
+  #stillFollowed(topic: NamedTopic): MirroredTopic | undefined {
+    const followed = this.#mirroredTopics.get(topic.name)
     if (followed === undefined) return undefined
     const { remembered } = followed
     const isHere = this.#options.target.topic(topic.name)?.id === remembered.localId
     if (isHere && isSameTopic(remembered, topic)) return followed
-    this.#followed.delete(topic.name)
+    this.#mirroredTopics.delete(topic.name)
     return undefined
   }
 
-  async #startMirroring(topic: Listed, settings: CopiedSettings): Promise<MirroredTopic> {
+  async #startMirroring(topic: NamedTopic, settings: CopiedSettings): Promise<MirroredTopic> {
     const { target, memory, local, log, overwrites } = this.#options
     const { name, topicId: sourceId } = topic
     const here = target.topic(name)
@@ -226,7 +227,7 @@ export class MirroredTopics {
         remembered.currentAt[partition] = time
       },
       log: (partition) => {
-        const isFollowed = this.#followed.get(name) === followed
+        const isFollowed = this.#mirroredTopics.get(name) === followed
         return isFollowed ? target.log(name, partition, remembered.localId) : undefined
       },
       willAppend(partition, { leaderEpoch }) {
@@ -235,7 +236,7 @@ export class MirroredTopics {
         memory.save()
       },
     }
-    this.#followed.set(name, followed)
+    this.#mirroredTopics.set(name, followed)
     return followed
   }
 
@@ -263,7 +264,7 @@ export class MirroredTopics {
       warnOnce(`Cannot update the configuration of topic ${resourceName}: ${failure}`)
   }
 
-  async #grow(followed: MirroredTopic, count: number): Promise<void> {
+  async #addPartitions(followed: MirroredTopic, count: number): Promise<void> {
     const { name, copies, remembered } = followed
     const { target, local } = this.#options
     const present = target.topic(name)?.partitions ?? count
@@ -295,7 +296,7 @@ export class MirroredTopics {
         )
       }
       if (errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) continue
-      this.#followed.delete(name)
+      this.#mirroredTopics.delete(name)
       const here = target.topic(name)
       try {
         const isCopy = here !== undefined && here.id === memory.topics.get(name)!.localId
@@ -320,7 +321,7 @@ export class MirroredTopics {
    * rejects with LogFailure.
    */
   async abortOpenTransactions(): Promise<number> {
-    const open = [...this.#followed.values()].flatMap((topic) =>
+    const open = [...this.#mirroredTopics.values()].flatMap((topic) =>
       topic.copies.flatMap(({ partition }) => {
         const log = topic.log(partition)
         const offset = log?.firstOpenOffset()
@@ -340,7 +341,7 @@ export class MirroredTopics {
  * Whether the source topic is still the one that was copied. Without topic IDs, a recreated topic
  * is detected only by a lower partition count, or later by its records.
  */
-function isSameTopic({ sourceId, epochs }: TopicState, topic: Listed): boolean {
+function isSameTopic({ sourceId, epochs }: TopicState, topic: NamedTopic): boolean {
   if (sourceId !== ZERO_UUID && topic.topicId !== ZERO_UUID) return sourceId === topic.topicId
   return epochs.length <= topic.partitions.length
 }

@@ -9,7 +9,7 @@ import { OutboundPublisher } from './outbound-publisher.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { Version } from './publish.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
-import { inward, outward, type Route } from './routes.ts'
+import { inboundRoutes, outboundRoutes, type Route } from './routes.ts'
 import { covers, overlap } from './topic-filter.ts'
 
 export interface BridgeOptions extends KafkaSideOptions {
@@ -56,13 +56,13 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     facts: () => (outbound === undefined ? {} : { sent: outbound.sentCount }),
   })
   const { client, forwarder, stalls } = kafka
-  const routesOut = outward(routes)
-  const echoFilter = new EchoFilter(mqtt.clientId, inward(routes), routesOut)
+  const routesOut = outboundRoutes(routes)
+  const echoFilter = new EchoFilter(mqtt.clientId, inboundRoutes(routes), routesOut)
   const remoteOptions: RemoteBrokerOptions = {
     ...mqtt,
     clock,
     format,
-    filters: filtersOf(inward(routes), log),
+    filters: filtersOf(inboundRoutes(routes), log),
     echoFilter,
     retains: routesOut.some(({ retain }) => retain),
     forwarder,

@@ -10,7 +10,7 @@ import { NO_EPOCH } from '../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
 import { EARLIEST, fetchBatches, KafkaError, listOffsets } from '../../client/index.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
-import { type FanoutContext, offering } from './offers.ts'
+import { type FanoutContext, createRecordFanout } from './offers.ts'
 
 export interface CatchUpOptions extends FanoutContext {
   readonly client: Client
@@ -135,7 +135,7 @@ export class CatchUp {
     const to = source.isGone ? Infinity : Math.min(range.to, source.next)
     // If an inbox fills up again, it records the offset at which it stopped.
     for (const { inbox } of rereaders.keys()) inbox.unread.delete(source)
-    const offer = offering(this.#options, source, rereaders)
+    const offer = createRecordFanout(this.#options, source, rereaders)
     for (const record of range.records) if (record.offset < to) offer(record)
     for (const subscriber of rereaders.keys()) {
       const { unread } = subscriber.inbox

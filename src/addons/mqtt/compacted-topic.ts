@@ -33,7 +33,7 @@ export async function createCompacted(
  * broker learns of a topic shortly after the controller creates it. Rejects with KafkaError,
  * PeerError or ClientError.
  */
-export async function untilKnown(client: Client, name: string): Promise<void> {
+export async function waitForTopic(client: Client, name: string): Promise<void> {
   const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
   do {
     const { topics } = await client.metadata([name])

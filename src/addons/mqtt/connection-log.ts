@@ -1,7 +1,7 @@
 // Reports the state of the bridge's connection to its MQTT broker, with the routes that it affects.
 import type { Address } from '../../net/network.ts'
 import type { LogCallback } from './kafka-side.ts'
-import { type AnyRoute, inputsOf, inward } from './routes.ts'
+import { type AnyRoute, inputsOf, inboundRoutes } from './routes.ts'
 import type { Stalls } from './stalls.ts'
 
 export interface ConnectionLogOptions {
@@ -62,11 +62,11 @@ export class ConnectionLog {
 
   sessionLost(): void {
     const { routes, clientId, log } = this.#options
-    if (inward(routes).length === 0) return
+    if (inboundRoutes(routes).length === 0) return
     log(
       'warn',
       `The ${this.#broker} has lost the session of ${clientId}, and with it ` +
-        `${inputsOf(inward(routes))} since the last connection. Enable persistence on that ` +
+        `${inputsOf(inboundRoutes(routes))} since the last connection. Enable persistence on that ` +
         'broker, and let no other client use this client id',
     )
   }

@@ -30,7 +30,7 @@ export interface Destination {
 export class Destinations {
   readonly #routes: readonly Route[]
   readonly #deadLetterTopic: string
-  readonly #known = new Map<string, readonly Destination[]>()
+  readonly #cache = new Map<string, readonly Destination[]>()
 
   constructor(routes: readonly Route[], deadLetterTopic: string) {
     this.#routes = routes
@@ -39,15 +39,15 @@ export class Destinations {
 
   /** Returns the destinations of an MQTT topic. There is always at least one. */
   of(mqttTopic: string): readonly Destination[] {
-    const known = this.#known.get(mqttTopic)
+    const known = this.#cache.get(mqttTopic)
     if (known !== undefined) return known
     const [first, ...others] = findRoutes(this.#routes, mqttTopic)
     const found = [
       this.#find(mqttTopic, first, []),
       ...others.map((match) => this.#find(mqttTopic, match, [COPY])),
     ]
-    if (this.#known.size >= MAX_REMEMBERED_TOPICS) this.#known.clear()
-    this.#known.set(mqttTopic, found)
+    if (this.#cache.size >= MAX_REMEMBERED_TOPICS) this.#cache.clear()
+    this.#cache.set(mqttTopic, found)
     return found
   }
 

@@ -25,7 +25,7 @@ import type { Publish } from './publish.ts'
 import { isFailure, type MalformedPacket, REASONS } from './reasons.ts'
 import type { RetainedMessages } from './retained.ts'
 import type { Session } from './session.ts'
-import type { Opened, Sessions, SessionRequest, Will } from './sessions.ts'
+import type { OpenedSession, Sessions, SessionRequest, Will } from './sessions.ts'
 import { violationOf } from './violations.ts'
 
 /** The services that all connections of an MQTT port share. */
@@ -47,7 +47,11 @@ export interface ConnectionContext {
    * Returns undefined if the client ID belongs to another user. A disconnected session of the
    * anonymous user or of a removed user can be replaced.
    */
-  readonly open: (device: Device, clientId: string, request: SessionRequest) => Opened | undefined
+  readonly open: (
+    device: Device,
+    clientId: string,
+    request: SessionRequest,
+  ) => OpenedSession | undefined
   /** Called when the connection releases its client ID. */
   readonly left: (device: Device) => void
   readonly closed: (device: Device) => void
@@ -109,14 +113,14 @@ export class Device implements CountedConnection {
    * The current timer: the CONNECT timeout, the delay before a rejection, or the keep-alive check.
    */
   #deadline: Deadline | undefined
-  #loginEnd: Deadline | undefined
+  #authDeadline: Deadline | undefined
   #meter: QuotaMeter | undefined
   /** Set while a quota is exceeded. */
   #throttle: { readonly untilMs: number; readonly end: Deadline } | undefined
   /**
    * Kafka topics that do not exist yet and whose creation has already been charged to the quota.
    */
-  readonly #creating = new Set<string>()
+  readonly #creatingTopics = new Set<string>()
   /**
    * The number of packets requiring a response that the client has sent since the unsent output to
    * it reached MAX_UNSENT_BYTES.
@@ -136,10 +140,10 @@ export class Device implements CountedConnection {
       format: context.format,
       counts: context.counts,
       maxPacketBytes: this.#maxPacketBytes,
-      received: (packet) => this.#received(packet),
-      malformed: (error) => this.#malformed(error),
+      received: (packet) => this.#onPacket(packet),
+      malformed: (error) => this.#onMalformedPacket(error),
       closed: (reason) => {
-        this.#closed(reason)
+        this.#onClosed(reason)
         left()
       },
       drained: () => this.session?.progress(),
@@ -189,10 +193,10 @@ export class Device implements CountedConnection {
       this.link.endWith('disconnect', reasonCode, reason)
       this.#context.note(this, `was disconnected: ${reason}`)
     } else this.link.destroy(reason)
-    this.#leave()
+    this.#releaseSession()
   }
 
-  #malformed({ reasonCode, message }: MalformedPacket): void {
+  #onMalformedPacket({ reasonCode, message }: MalformedPacket): void {
     const advice = reasonCode === REASONS.PACKET_TOO_LARGE ? ' (see message.max.bytes)' : ''
     if (this.#state !== 'new') return this.#disconnect(reasonCode, message + advice)
     if (reasonCode !== REASONS.UNSUPPORTED_PROTOCOL_VERSION) {
@@ -219,13 +223,13 @@ export class Device implements CountedConnection {
             'the broker is shutting down',
           )
         } else this.link.end()
-        this.#leave()
+        this.#releaseSession()
         resolve()
       }),
     )
   }
 
-  #received(packet: ReceivedPacket): void {
+  #onPacket(packet: ReceivedPacket): void {
     if (this.#state === 'rejected') return
     this.lastActiveMs = this.#context.clock.monotonic()
     const violation = violationOf(packet)
@@ -326,7 +330,7 @@ export class Device implements CountedConnection {
     session.stored = undefined
     if (reasonCode === REASONS.SUCCESS) this.#will = undefined
     this.link.end()
-    this.#leave()
+    this.#releaseSession()
   }
 
   #connect(packet: ConnectPacket): void {
@@ -350,7 +354,7 @@ export class Device implements CountedConnection {
     } else this.#accept(packet, opened)
   }
 
-  #accept(packet: ConnectPacket, { session, isPresent }: Opened): void {
+  #accept(packet: ConnectPacket, { session, isPresent }: OpenedSession): void {
     const { clientId } = packet
     this.#state = 'connected'
     this.session = session
@@ -415,7 +419,7 @@ export class Device implements CountedConnection {
       this.permissions = guard.permissionsOf(principal, remote.host)
       this.#intake.mayCreate =
         guard.creatorOf?.(principal, remote.host, clientId) ?? this.permissions.mayCreate
-      if (guard.loginMs !== undefined) this.#limitLogin(guard.loginMs)
+      if (guard.loginMs !== undefined) this.#setAuthDeadline(guard.loginMs)
       return true
     }
     if (username === undefined) this.#reject(REASONS.NOT_AUTHORIZED, 'authentication is required')
@@ -423,9 +427,9 @@ export class Device implements CountedConnection {
     return false
   }
 
-  #limitLogin(ms: number): void {
+  #setAuthDeadline(ms: number): void {
     const { clock, deadlines } = this.#context
-    this.#loginEnd = deadlines.set(clock.monotonic() + ms, () =>
+    this.#authDeadline = deadlines.set(clock.monotonic() + ms, () =>
       this.#disconnect(
         REASONS.MAXIMUM_CONNECT_TIME,
         `the client authenticated more than ${ms} ms ago (connections.max.reauth.ms)`,
@@ -472,7 +476,7 @@ export class Device implements CountedConnection {
       this.#context.note(this, `published a message that was rejected: ${why}`)
       return this.#intake.pass(packet, REASONS.NOT_AUTHORIZED)
     }
-    if (packet.qos === 2) this.#takeOnce(packet, session)
+    if (packet.qos === 2) this.#receiveQos2(packet, session)
     else this.#intake.take(packet)
   }
 
@@ -481,7 +485,7 @@ export class Device implements CountedConnection {
    * ignores it, and after a disconnect it would publish everything again. `session.unreleased` is
    * still bounded, because there are only 65,535 packet identifiers.
    */
-  #takeOnce(packet: Publish, session: Session): void {
+  #receiveQos2(packet: Publish, session: Session): void {
     const { messageId } = packet
     const repeat = (): void => this.link.acknowledge(messageId, 2)
     // A known identifier means that the device missed the PUBREC. The message is already in Kafka
@@ -529,11 +533,11 @@ export class Device implements CountedConnection {
     const partitions = forwarder.isDeadLetterTopic(topic)
       ? 0
       : (guard?.partitionsToCreate?.(topic) ?? 0)
-    if (partitions === 0) this.#creating.delete(topic)
+    if (partitions === 0) this.#creatingTopics.delete(topic)
     else if (!this.permissions.mayCreate(topic)) return false
-    else if (!this.#creating.has(topic)) {
-      if (this.#creating.size >= MAX_WAITING_MESSAGES) this.#creating.clear()
-      this.#creating.add(topic)
+    else if (!this.#creatingTopics.has(topic)) {
+      if (this.#creatingTopics.size >= MAX_WAITING_MESSAGES) this.#creatingTopics.clear()
+      this.#creatingTopics.add(topic)
       this.#throttleFor(this.#meter?.recordMutations(partitions))
     }
     return true
@@ -579,7 +583,7 @@ export class Device implements CountedConnection {
    * message waited for that, it could be published after the messages of the client's next
    * connection.
    */
-  #leave(): void {
+  #releaseSession(): void {
     if (this.#state !== 'connected') return
     const session = this.session!
     this.#state = 'gone'
@@ -588,12 +592,12 @@ export class Device implements CountedConnection {
     this.#context.sessions.leave(session, this.#will)
   }
 
-  #closed(reason: string | null): void {
+  #onClosed(reason: string | null): void {
     const { deadlines, closed, note } = this.#context
-    for (const deadline of [this.#deadline, this.#loginEnd, this.#throttle?.end]) {
+    for (const deadline of [this.#deadline, this.#authDeadline, this.#throttle?.end]) {
       if (deadline !== undefined) deadlines.cancel(deadline)
     }
-    this.#leave()
+    this.#releaseSession()
     // Do not log health checks, which connect and close without sending anything.
     if (reason !== null && !this.link.hasLeftSilently()) note(this, `was disconnected: ${reason}`)
     closed(this)

@@ -10,7 +10,7 @@ import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../clie
 import type { TopicMetadata, TopicPartition } from '../../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
-import { type FanoutContext, offering } from './offers.ts'
+import { type FanoutContext, createRecordFanout } from './offers.ts'
 import type { Qos } from './publish.ts'
 import type { RetainedMessages } from './retained.ts'
 
@@ -65,7 +65,7 @@ export class Feed {
    * The topics that existed at the last refresh. Any other topic is new and is read from its
    * beginning.
    */
-  #known: ReadonlySet<string> | null = null
+  #knownTopics: ReadonlySet<string> | null = null
   /** Filters that have not yet been matched against the known topics. */
   #newFilters: string[] = []
   /** The filters of the restored sessions. Cleared after the first refresh. */
@@ -73,8 +73,8 @@ export class Feed {
   /** The topic refresh in progress. It resolves to false if Kafka did not respond. */
   #refreshing: Promise<boolean> | null = null
   #alarm: Alarm | null = null
-  readonly #full = new Set<Subscriber>()
-  #whenFree: (() => void)[] = []
+  readonly #fullSubscribers = new Set<Subscriber>()
+  #roomWaiters: (() => void)[] = []
   #isClosed = false
   #isSuspended = false
 
@@ -86,7 +86,7 @@ export class Feed {
       client: options.reading,
       codecs: new Codecs(),
       onRetriableError: options.onRetriableError,
-      take: (partition, records) => this.#take(partition, records),
+      take: (partition, records) => this.#onRecords(partition, records),
       gone: (topic) => {
         options.metadataClient.invalidateTopic(topic)
         // The next refresh finds out whether the topic was deleted.
@@ -151,15 +151,15 @@ export class Feed {
 
   /** Called after messages are written to a topic. Triggers a refresh if the topic is new. */
   written(topic: string): void {
-    if (this.#known === null || this.#known.has(topic)) return
+    if (this.#knownTopics === null || this.#knownTopics.has(topic)) return
     void this.#refresh()
   }
 
   /** Records whether a subscriber is full. The feed pauses while any subscriber is full. */
   fullness(subscriber: Subscriber, isFull: boolean): void {
-    if (isFull) this.#full.add(subscriber)
-    else this.#full.delete(subscriber)
-    if (this.#full.size === 0) for (const run of this.#whenFree.splice(0)) run()
+    if (isFull) this.#fullSubscribers.add(subscriber)
+    else this.#fullSubscribers.delete(subscriber)
+    if (this.#fullSubscribers.size === 0) for (const run of this.#roomWaiters.splice(0)) run()
   }
 
   /** Stops reading and forgets all positions, because a reset restarts the offsets at 0. */
@@ -185,7 +185,7 @@ export class Feed {
     this.#isClosed = true
     this.#alarm?.cancel()
     this.#follower.close()
-    for (const run of this.#whenFree.splice(0)) run()
+    for (const run of this.#roomWaiters.splice(0)) run()
   }
 
   #isIdle(): boolean {
@@ -209,8 +209,8 @@ export class Feed {
     const { metadataClient, clock } = this.#options
     if (this.#isClosed) return true
     if (this.#isIdle()) {
-      for (const topic of this.#topics.keys()) this.#drop(topic)
-      this.#known = null
+      for (const topic of this.#topics.keys()) this.#dropTopic(topic)
+      this.#knownTopics = null
       this.#restoredFilters = []
       return true
     }
@@ -231,16 +231,19 @@ export class Feed {
   async #followWanted(all: readonly TopicMetadata[]): Promise<void> {
     const { topicMapper, subscriptions } = this.#options
     const topicNames = new Set(all.map(({ name }) => name))
-    for (const topic of this.#topics.keys()) if (!topicNames.has(topic)) this.#drop(topic)
+    for (const topic of this.#topics.keys()) if (!topicNames.has(topic)) this.#dropTopic(topic)
     const topics = all.filter((one) => one.errorCode === errors.NONE && !one.isInternal)
     const newFilters = this.#newFilters.splice(0)
     const wanted = topics.filter((topic) => {
       const name = topic.name!
-      const reading = this.#compare(topic)
+      const reading = this.#reconcileTopic(topic)
       if (reading !== undefined) return reading.state !== 'followed'
-      return topicMapper.isWanted(name, this.#known === null ? subscriptions.filters() : newFilters)
+      return topicMapper.isWanted(
+        name,
+        this.#knownTopics === null ? subscriptions.filters() : newFilters,
+      )
     })
-    this.#known = new Set(topics.map(({ name }) => name!))
+    this.#knownTopics = new Set(topics.map(({ name }) => name!))
     this.#restoredFilters = []
     const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
     const failure = results.find((result) => result.status === 'rejected')
@@ -254,10 +257,10 @@ export class Feed {
    * Reconciles a topic's state with the cluster metadata and returns it, if the topic is being
    * read. A newly created topic is read from its first record.
    */
-  #compare({ name, topicId, partitions }: TopicMetadata): TopicState | undefined {
+  #reconcileTopic({ name, topicId, partitions }: TopicMetadata): TopicState | undefined {
     const { topicMapper, subscriptions } = this.#options
     const topic = name!
-    const isFirstRefresh = this.#known === null
+    const isFirstRefresh = this.#knownTopics === null
     const isWanted = (): boolean =>
       this.#retainedTopics.has(topic) ||
       topicMapper.isWanted(topic, isFirstRefresh ? this.#restoredFilters : subscriptions.filters())
@@ -269,8 +272,8 @@ export class Feed {
       for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
       return old
     }
-    if (old !== undefined) this.#drop(topic)
-    else if (this.#known?.has(topic) === true) return undefined
+    if (old !== undefined) this.#dropTopic(topic)
+    else if (this.#knownTopics?.has(topic) === true) return undefined
     if (!isWanted()) return undefined
     const state = isFirstRefresh ? 'restored' : 'waiting'
     this.#topics.set(topic, { topicId, sources: new Map(), state })
@@ -298,22 +301,23 @@ export class Feed {
     this.#follower.add(topic, positions)
   }
 
-  #drop(topic: string): void {
+  #dropTopic(topic: string): void {
     for (const source of this.#topics.get(topic)!.sources.values()) source.isGone = true
     this.#topics.delete(topic)
     this.#follower.remove(topic)
     this.#options.reading.invalidateTopic(topic)
   }
 
-  async #take(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
+  async #onRecords(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
     const source = this.source(partition)
     if (source === undefined) return
     // Store the retained messages before offering the records, because after a restart the feed
     // resumes after the last record that it offered.
     if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
-    const offer = offering(this.#options, source)
+    const offer = createRecordFanout(this.#options, source)
     for (const record of records) {
-      if (this.#full.size > 0) await new Promise<void>((resolve) => this.#whenFree.push(resolve))
+      if (this.#fullSubscribers.size > 0)
+        await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))
       if (this.#isClosed || source.isGone) return
       offer(record)
       source.next = record.offset + 1

@@ -76,7 +76,7 @@ interface WrittenRecord extends TopicPartition {
 }
 
 const DEAD_LETTER_RETRY_MS = 1000
-const KEPT_OF_LARGE_BYTES = 500
+const OVERSIZED_PREFIX_BYTES = 500
 
 export class Forwarder {
   readonly #options: ForwarderOptions
@@ -86,11 +86,11 @@ export class Forwarder {
   #rejected = 0
   #waitingBytes = 0
   /** Callbacks of paused connections, which resume reading when buffer space is free. */
-  #whenRoom: (() => void)[] = []
+  #roomWaiters: (() => void)[] = []
   /** The writes that wait for the end of a reset. They count toward MAX_WAITING_BYTES. */
-  #held: (() => void)[] | null = null
+  #heldWrites: (() => void)[] | null = null
   /** Ends the wait of each dead letter that is between two attempts. */
-  readonly #retrying = new Set<() => void>()
+  readonly #retryWaiters = new Set<() => void>()
 
   constructor(options: ForwarderOptions) {
     this.#options = options
@@ -135,7 +135,7 @@ export class Forwarder {
   }
 
   whenRoom(run: () => void): void {
-    this.#whenRoom.push(run)
+    this.#roomWaiters.push(run)
   }
 
   /**
@@ -143,13 +143,13 @@ export class Forwarder {
    * because the reset would delete them.
    */
   hold(): void {
-    this.#held ??= []
-    for (const endWait of this.#retrying) endWait()
+    this.#heldWrites ??= []
+    for (const endWait of this.#retryWaiters) endWait()
   }
 
   release(): void {
-    const held = this.#held ?? []
-    this.#held = null
+    const held = this.#heldWrites ?? []
+    this.#heldWrites = null
     for (const write of held) write()
   }
 
@@ -170,8 +170,8 @@ export class Forwarder {
       if (--left > 0) return
       this.#waitingBytes -= bytes
       done(isDeadLetter)
-      if (this.#whenRoom.length > 0 && this.#waitingBytes <= MAX_WAITING_BYTES / 2) {
-        for (const run of this.#whenRoom.splice(0)) run()
+      if (this.#roomWaiters.length > 0 && this.#waitingBytes <= MAX_WAITING_BYTES / 2) {
+        for (const run of this.#roomWaiters.splice(0)) run()
       }
     }
     const write = (): void => {
@@ -186,8 +186,8 @@ export class Forwarder {
         })
       }
     }
-    if (this.#held === null) write()
-    else this.#held.push(write)
+    if (this.#heldWrites === null) write()
+    else this.#heldWrites.push(write)
   }
 
   /**
@@ -246,7 +246,7 @@ export class Forwarder {
         this.#delivered++
         this.#options.written?.(topic)
         finish({ topic, partition, offset, value: record.value, timestamp })
-      } else if (this.#held !== null) {
+      } else if (this.#heldWrites !== null) {
         this.#rejected++
         finish(null)
       } else if (!isClosed(error)) {
@@ -286,10 +286,10 @@ export class Forwarder {
     const wait = stalls.begin('write', deadLetterTopic, topic)
     const send = (value: Buffer, why: string): void => {
       const error = { key: ERROR_HEADER, value: Buffer.from(why) }
-      const keptKey = value === payload ? key : (key?.subarray(0, KEPT_OF_LARGE_BYTES) ?? null)
+      const keptKey = value === payload ? key : (key?.subarray(0, OVERSIZED_PREFIX_BYTES) ?? null)
       const record = { timestamp: clock.now(), key: keptKey, value, headers: [...headers, error] }
       producer.send(deadLetterTopic, record, (error) => {
-        if (error === null || this.#held !== null) {
+        if (error === null || this.#heldWrites !== null) {
           stalls.end(wait, error === null)
           this.#rejected++
           finish()
@@ -297,14 +297,14 @@ export class Forwarder {
           headers = headers.filter((header) => header.key === TOPIC_HEADER)
           // Retrying an oversized message would never succeed, so store its first bytes and its
           // length instead.
-          const truncationReason = `${why}; the first ${KEPT_OF_LARGE_BYTES} of ${value.length} bytes are kept`
-          send(value.subarray(0, KEPT_OF_LARGE_BYTES), truncationReason)
+          const truncationReason = `${why}; the first ${OVERSIZED_PREFIX_BYTES} of ${value.length} bytes are kept`
+          send(value.subarray(0, OVERSIZED_PREFIX_BYTES), truncationReason)
         } else if (!isClosed(error)) {
           wait.cause = causeOf(error)
           const endWait = (): void => {
-            if (this.#retrying.delete(endWait)) send(value, why)
+            if (this.#retryWaiters.delete(endWait)) send(value, why)
           }
-          this.#retrying.add(endWait)
+          this.#retryWaiters.add(endWait)
           clock.at(clock.monotonic() + DEAD_LETTER_RETRY_MS, endWait)
         }
       })

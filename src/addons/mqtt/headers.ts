@@ -145,7 +145,10 @@ export function isExpired({ messageExpirySeconds }: Properties, ageMs: number): 
  * Returns the properties with the Message Expiry Interval reduced by the message's age
  * [MQTT-3.3.2-6].
  */
-export function aged(properties: Readonly<Properties>, ageMs: number): Readonly<Properties> {
+export function withReducedExpiry(
+  properties: Readonly<Properties>,
+  ageMs: number,
+): Readonly<Properties> {
   const seconds = properties.messageExpirySeconds
   if (seconds === undefined || ageMs < 1000) return properties
   return { ...properties, messageExpirySeconds: Math.max(1, seconds - Math.floor(ageMs / 1000)) }

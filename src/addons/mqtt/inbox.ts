@@ -176,7 +176,7 @@ export class Inbox {
     // because rereading the record would duplicate those that are already queued.
     if (!this.isFull() || isSameRecord(delivery.message, this.#waiting.at(-1)?.message)) {
       this.#waiting.push(delivery)
-      this.#count(delivery, 1)
+      this.#trackBytes(delivery, 1)
     } else if (needsAcknowledgement) this.unread.set(source, offset)
     else return false
     return true
@@ -185,14 +185,14 @@ export class Inbox {
   /** Returns a message to the front of the queue, even if the queue is full. */
   putBack(delivery: Delivery): void {
     this.#waiting.unshift(delivery)
-    this.#count(delivery, 1)
+    this.#trackBytes(delivery, 1)
   }
 
   removeFirst(count: number): void {
     if (count === 0) return
     const { source, offset } = this.#waiting[count - 1]!.message
     this.#lastSent = { source, offset }
-    for (const delivery of this.#waiting.splice(0, count)) this.#count(delivery, -1)
+    for (const delivery of this.#waiting.splice(0, count)) this.#trackBytes(delivery, -1)
   }
 
   /**
@@ -209,7 +209,7 @@ export class Inbox {
         continue
       }
       if (offset < (this.unread.get(source) ?? Infinity)) this.unread.set(source, offset)
-      this.#count(delivery, -1)
+      this.#trackBytes(delivery, -1)
     }
   }
 
@@ -219,7 +219,7 @@ export class Inbox {
     this.removeFirst(this.#waiting.length)
   }
 
-  #count(delivery: Delivery, sign: 1 | -1): void {
+  #trackBytes(delivery: Delivery, sign: 1 | -1): void {
     const bytes = sizeOf(delivery)
     this.#bytes += sign * bytes
     this.#memory.bytes += sign * (bytes + MESSAGE_BYTES)

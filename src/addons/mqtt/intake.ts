@@ -9,7 +9,7 @@ import type { PacketLink } from './packet-link.ts'
 import type { Publish } from './publish.ts'
 import { REASONS } from './reasons.ts'
 
-interface Waiting {
+interface PendingMessage {
   readonly messageId: number
   readonly qos: 0 | 1 | 2
   readonly acknowledging: (() => void) | undefined
@@ -26,9 +26,9 @@ export class Intake {
   readonly #deadLetterReasonCode: number
   readonly #forwarder: Forwarder
   /** The received messages, in the order of arrival. */
-  #waiting: Waiting[] = []
-  /** The index of the oldest unacknowledged message in `#waiting`. */
-  #first = 0
+  #pending: PendingMessage[] = []
+  /** The index of the oldest unacknowledged message in `#pending`. */
+  #oldestIndex = 0
   #isPaused = false
   /** True while a quota is exceeded. */
   #isThrottled = false
@@ -36,7 +36,7 @@ export class Intake {
   #isHolding = false
   /** True while a `whenRoom` callback is registered with the forwarder. */
   #waitsForRoom = false
-  #whenEmpty: (() => void) | null = null
+  #onDrained: (() => void) | null = null
 
   /**
    * `deadLetterReasonCode` is the MQTT 5 reason code with which a message is acknowledged if it
@@ -78,16 +78,16 @@ export class Intake {
    */
   take(packet: Publish, acknowledging?: () => void): void {
     const { messageId, qos, topic, payload, retain } = packet
-    const waiting: Waiting = { messageId, qos, acknowledging, reasonCode: undefined }
-    this.#waiting.push(waiting)
+    const waiting: PendingMessage = { messageId, qos, acknowledging, reasonCode: undefined }
+    this.#pending.push(waiting)
     const { mayCreate, publisher } = this
     let headers = headersOf(packet.ofFive)
     if (publisher !== undefined) headers = [...headers, publisher]
     this.#forwarder.forward({ topic, payload, qos, retain, headers, mayCreate }, (isDeadLetter) => {
       waiting.reasonCode = isDeadLetter ? this.#deadLetterReasonCode : REASONS.SUCCESS
-      this.#settle()
+      this.#acknowledgeInOrder()
     })
-    const mayRead = this.#count() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
+    const mayRead = this.#pendingCount() < MAX_WAITING_MESSAGES && this.#forwarder.hasRoom()
     if (!mayRead) this.#pause()
     if (!this.#forwarder.isOverfull()) return
     this.#isHolding = true
@@ -96,37 +96,37 @@ export class Intake {
 
   /** Acknowledges a message, in order, without writing it to Kafka. */
   pass({ messageId, qos }: Publish, reasonCode: number = REASONS.SUCCESS): void {
-    this.#waiting.push({ messageId, qos, acknowledging: undefined, reasonCode })
-    this.#settle()
-    if (this.#count() >= MAX_WAITING_MESSAGES) this.#pause()
+    this.#pending.push({ messageId, qos, acknowledging: undefined, reasonCode })
+    this.#acknowledgeInOrder()
+    if (this.#pendingCount() >= MAX_WAITING_MESSAGES) this.#pause()
   }
 
   /** Stops reading and calls `run` once all received messages are acknowledged. */
   drain(run: () => void): void {
     this.#pause()
-    this.#whenEmpty = run
-    if (this.#count() === 0) run()
+    this.#onDrained = run
+    if (this.#pendingCount() === 0) run()
   }
 
-  #settle(): void {
-    if (this.#waiting[this.#first]!.reasonCode === undefined) return
-    while (this.#waiting[this.#first]?.reasonCode !== undefined) {
-      const { messageId, qos, acknowledging, reasonCode } = this.#waiting[this.#first++]!
+  #acknowledgeInOrder(): void {
+    if (this.#pending[this.#oldestIndex]!.reasonCode === undefined) return
+    while (this.#pending[this.#oldestIndex]?.reasonCode !== undefined) {
+      const { messageId, qos, acknowledging, reasonCode } = this.#pending[this.#oldestIndex++]!
       acknowledging?.()
       if (qos !== 0) this.#link.acknowledge(messageId, qos, reasonCode)
     }
     // Remove acknowledged entries in bulk, because shifting the array for each message would
     // dominate the cost.
-    if (this.#first * 2 >= this.#waiting.length) {
-      this.#waiting.splice(0, this.#first)
-      this.#first = 0
+    if (this.#oldestIndex * 2 >= this.#pending.length) {
+      this.#pending.splice(0, this.#oldestIndex)
+      this.#oldestIndex = 0
     }
-    if (this.#whenEmpty === null) this.#resume()
-    else if (this.#count() === 0) this.#whenEmpty()
+    if (this.#onDrained === null) this.#resume()
+    else if (this.#pendingCount() === 0) this.#onDrained()
   }
 
-  #count(): number {
-    return this.#waiting.length - this.#first
+  #pendingCount(): number {
+    return this.#pending.length - this.#oldestIndex
   }
 
   #pause(): void {
@@ -136,8 +136,8 @@ export class Intake {
   }
 
   #resume(): void {
-    if (!this.#isPaused || this.#isThrottled || this.#whenEmpty !== null) return
-    if (this.#count() > MAX_WAITING_MESSAGES / 2) return
+    if (!this.#isPaused || this.#isThrottled || this.#onDrained !== null) return
+    if (this.#pendingCount() > MAX_WAITING_MESSAGES / 2) return
     if (!this.#forwarder.hasRoom()) {
       if (this.#waitsForRoom) return
       this.#waitsForRoom = true

@@ -7,7 +7,7 @@ import type { Address, Network } from '../../net/network.ts'
 import { PeerLog } from '../../net/peer-log.ts'
 import { Forwarder, type ForwarderOptions, type Traffic } from './forwarder.ts'
 import { routeWarnings } from './route-warnings.ts'
-import { type AnyRoute, inputsOf, inward } from './routes.ts'
+import { type AnyRoute, inputsOf, inboundRoutes } from './routes.ts'
 import { causeOf } from './stall-causes.ts'
 import { Stalls } from './stalls.ts'
 
@@ -80,7 +80,7 @@ export class KafkaSide {
         send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
       },
       stalls: this.stalls,
-      routes: inward(routes),
+      routes: inboundRoutes(routes),
       deadLetterTopic,
       ...(unrouted === undefined ? {} : { unrouted }),
       ...(retain === undefined ? {} : { retain }),
@@ -93,7 +93,7 @@ export class KafkaSide {
         ),
     })
     for (const warning of routeWarnings(routes)) warnOfMistake(warning)
-    this.#reportLater()
+    this.#scheduleReport()
   }
 
   /**
@@ -148,11 +148,11 @@ export class KafkaSide {
     this.#report()
   }
 
-  #reportLater(): void {
+  #scheduleReport(): void {
     const { clock } = this.#options
     this.#alarm = clock.at(clock.monotonic() + REPORT_MS, () => {
       this.#report()
-      this.#reportLater()
+      this.#scheduleReport()
     })
   }
 

@@ -17,7 +17,7 @@ const EMPTY = Buffer.alloc(0)
  * Returns a function that offers the records of one partition to subscribers. If `rereaders` is
  * given, only those subscribers receive records, each starting at its own offset.
  */
-export function offering(
+export function createRecordFanout(
   { topicMapper, subscriptions }: FanoutContext,
   source: FeedPartition,
   rereaders?: ReadonlyMap<Subscriber, number>,

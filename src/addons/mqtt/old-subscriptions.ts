@@ -46,10 +46,10 @@ export class OldSubscriptions {
   /** The `$share/NAME/` prefixes of the current filters, and the empty prefix. */
   readonly #prefixes: ReadonlySet<string>
   readonly #examinedTopics = new Set<string>()
-  readonly #tried = new Set<string>()
+  readonly #triedFilters = new Set<string>()
   readonly #pending: string[] = []
   /** The filters of the UNSUBSCRIBE packet that awaits its UNSUBACK. */
-  #sent: string[] = []
+  #inFlightFilters: string[] = []
   /** Whether the messages that were queued before this connection have arrived. */
   #isDrained = false
 
@@ -67,16 +67,16 @@ export class OldSubscriptions {
   /** Unsubscribes from the filters that match a topic, except for the current ones. */
   end(topic: string): void {
     if (this.#pending.length >= MAX_PENDING_FILTERS || this.#examinedTopics.has(topic)) return
-    if (this.#tried.size > MAX_REMEMBERED) {
-      this.#tried.clear()
+    if (this.#triedFilters.size > MAX_REMEMBERED) {
+      this.#triedFilters.clear()
       this.#examinedTopics.clear()
     }
     this.#examinedTopics.add(topic)
     for (const plain of filtersOf(topic)) {
       for (const prefix of this.#prefixes) {
         const filter = prefix + plain
-        if (this.#tried.has(filter) || this.#options.filters.includes(filter)) continue
-        this.#tried.add(filter)
+        if (this.#triedFilters.has(filter) || this.#options.filters.includes(filter)) continue
+        this.#triedFilters.add(filter)
         this.#pending.push(filter)
       }
     }
@@ -90,15 +90,15 @@ export class OldSubscriptions {
 
   /** Handles UNSUBACK. */
   responded(reasonCodes: readonly number[] = []): void {
-    for (const [index, filter] of this.#sent.splice(0).entries()) {
+    for (const [index, filter] of this.#inFlightFilters.splice(0).entries()) {
       if (reasonCodes[index] === REASONS.SUCCESS) this.#options.removed(filter)
     }
     this.#sendNext()
   }
 
   #sendNext(): void {
-    if (!this.#isDrained || this.#sent.length > 0 || this.#pending.length === 0) return
-    const unsubscriptions = (this.#sent = this.#pending.splice(0, FILTERS_PER_PACKET))
+    if (!this.#isDrained || this.#inFlightFilters.length > 0 || this.#pending.length === 0) return
+    const unsubscriptions = (this.#inFlightFilters = this.#pending.splice(0, FILTERS_PER_PACKET))
     this.#options.link.send({ cmd: 'unsubscribe', messageId: PACKET_ID, unsubscriptions })
   }
 

@@ -14,10 +14,17 @@ import {
   type PolledPartition,
 } from '../../client/index.ts'
 import type { TopicPartition, TopicPartitionOffset } from '../../client/index.ts'
-import { nameOf } from '../../client/topic-partition.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
 import type { Forwarder } from './forwarder.ts'
-import { aged, bytesOf, headerText, isExpired, propertiesOf, TOPIC_HEADER } from './headers.ts'
+import {
+  withReducedExpiry,
+  bytesOf,
+  headerText,
+  isExpired,
+  propertiesOf,
+  TOPIC_HEADER,
+} from './headers.ts'
 import type { LogCallback } from './kafka-side.ts'
 import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from './limits.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
@@ -60,7 +67,7 @@ const COMMIT_MS = 200
  * Unchanged offsets are committed again at this interval, because Kafka expires offsets that are
  * not committed for a week.
  */
-const COMMIT_AGAIN_MS = 60_000
+const RECOMMIT_MS = 60_000
 /** New topics and partitions are found within this time. */
 const REFRESH_INTERVAL_MS = 1000
 const EMPTY = Buffer.alloc(0)
@@ -80,17 +87,17 @@ export class OutboundPublisher {
   /**
    * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
    */
-  readonly #open = new Set<Outgoing>()
-  #openBytes = 0
+  readonly #pending = new Set<Outgoing>()
+  #pendingBytes = 0
   readonly #unsent: Outgoing[] = []
   readonly #window = new SendWindow<Outgoing>()
   /** The offset after the last record read, by partition name. */
-  readonly #reached = new Map<string, TopicPartitionOffset>()
+  readonly #readOffsets = new Map<string, TopicPartitionOffset>()
   #committed = { text: '[]', at: 0 }
   #link: PacketLink | null = null
   readonly #poisonDetector = new PoisonMessageDetector<Outgoing>()
   /** The timer that keeps a new connection idle before a suspected poison message is sent. */
-  #quiet: Alarm | undefined
+  #quietTimer: Alarm | undefined
   #sentAt = 0
   #commitWait: Wait | undefined
   #isStopping = false
@@ -111,10 +118,12 @@ export class OutboundPublisher {
       stalls,
       warn: (line) => log('warn', line),
     })
-    void this.#repeat('read', REFRESH_INTERVAL_MS, () => this.#assign())
-    void this.#repeat('read', 0, () => this.#read())
-    void this.#repeat('read', REFRESH_INTERVAL_MS, () => this.#progress.check(this.#hasRoom()))
-    void this.#repeat('commit', COMMIT_MS, async () => {
+    void this.#runUntilStopped('read', REFRESH_INTERVAL_MS, () => this.#assign())
+    void this.#runUntilStopped('read', 0, () => this.#read())
+    void this.#runUntilStopped('read', REFRESH_INTERVAL_MS, () =>
+      this.#progress.check(this.#hasRoom()),
+    )
+    void this.#runUntilStopped('commit', COMMIT_MS, async () => {
       this.#commitWait ??= stalls.begin('commit', groupId)
       await this.#commit()
       stalls.end(this.#commitWait)
@@ -133,7 +142,7 @@ export class OutboundPublisher {
       this.#sendUnsent()
     }
     if (this.#poisonDetector.isOnTrial())
-      this.#quiet = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
+      this.#quietTimer = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
     else use(link.receiveMaximum)
   }
 
@@ -142,7 +151,7 @@ export class OutboundPublisher {
   }
 
   disconnect(): void {
-    this.#quiet?.cancel()
+    this.#quietTimer?.cancel()
     const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
     const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
     if (oldest !== undefined && this.#poisonDetector.isCausedBy(oldest[1], ageMs)) {
@@ -199,7 +208,7 @@ export class OutboundPublisher {
   }
 
   /** Runs `step` repeatedly until the publisher stops. Never rejects. */
-  async #repeat(
+  async #runUntilStopped(
     activity: Activity,
     pauseMs: number,
     step: () => Promise<void> | void,
@@ -228,16 +237,17 @@ export class OutboundPublisher {
         return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
       },
     )
-    const known = new Set(assigned.map(nameOf))
-    const added = partitions.filter((one) => !known.has(nameOf(one)))
+    const known = new Set(assigned.map(formatTopicPartition))
+    const added = partitions.filter((one) => !known.has(formatTopicPartition(one)))
     // Retention may have deleted records after these offsets while the bridge was stopped.
     const committed = added.length === 0 ? [] : await this.#consumer.committed(added)
     for (const offset of committed) this.#progress.moveTo(offset)
-    const names = new Set(partitions.map(nameOf))
-    for (const name of this.#reached.keys()) if (!names.has(name)) this.#reached.delete(name)
+    const names = new Set(partitions.map(formatTopicPartition))
+    for (const name of this.#readOffsets.keys())
+      if (!names.has(name)) this.#readOffsets.delete(name)
     this.#consumer.assign(partitions)
-    const resumed = new Set(committed.map(nameOf))
-    void this.#progress.findStarts(added.filter((one) => !resumed.has(nameOf(one))))
+    const resumed = new Set(committed.map(formatTopicPartition))
+    void this.#progress.findStarts(added.filter((one) => !resumed.has(formatTopicPartition(one))))
   }
 
   async #read(): Promise<void> {
@@ -252,30 +262,32 @@ export class OutboundPublisher {
       })
     for (const polled of all) {
       this.#progress.polled(polled)
-      this.#take(polled)
+      this.#enqueueRecords(polled)
     }
     this.#sendUnsent()
   }
 
   #hasRoom(): boolean {
-    return this.#open.size <= MAX_QUEUED_MESSAGES / 2 && this.#openBytes <= MAX_OUTFLOW_BYTES / 2
+    return (
+      this.#pending.size <= MAX_QUEUED_MESSAGES / 2 && this.#pendingBytes <= MAX_OUTFLOW_BYTES / 2
+    )
   }
 
-  #take({ topic: kafkaTopic, partition, records, nextOffset }: PolledPartition): void {
+  #enqueueRecords({ topic: kafkaTopic, partition, records, nextOffset }: PolledPartition): void {
     const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
     for (const record of records) {
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
         if (typeof topic === 'string' && this.#wasPublishedTo(topic, record, kafkaTopic)) continue
         const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
-        this.#open.add(outgoing)
-        this.#openBytes += sizeOf(record)
+        this.#pending.add(outgoing)
+        this.#pendingBytes += sizeOf(record)
         if (typeof topic === 'string') this.#unsent.push(outgoing)
         else this.#sendToDeadLetterTopic(outgoing, topic.reason)
       }
     }
     const reached = { topic: kafkaTopic, partition, offset: nextOffset }
-    this.#reached.set(nameOf(reached), reached)
+    this.#readOffsets.set(formatTopicPartition(reached), reached)
   }
 
   /**
@@ -309,11 +321,16 @@ export class OutboundPublisher {
       this.#window.remove(messageId)
       return this.#finish(outgoing)
     }
-    let ofFive = aged(properties, ageMs)
+    let ofFive = withReducedExpiry(properties, ageMs)
     const mark = markOf(topic)
     if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
     const { retain } = route
-    outgoing.wait ??= stalls.begin('publish', route.kafkaTopic, placeOf(outgoing), UNACKNOWLEDGED)
+    outgoing.wait ??= stalls.begin(
+      'publish',
+      route.kafkaTopic,
+      positionText(outgoing),
+      UNACKNOWLEDGED,
+    )
     this.#sentAt = client.clock.monotonic()
     if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
     this.#window.remove(messageId)
@@ -326,27 +343,27 @@ export class OutboundPublisher {
   #sendToDeadLetterTopic(outgoing: Outgoing, reason: string): void {
     const { route, record } = outgoing
     this.#options.stalls.end(outgoing.wait, false)
-    const letter = { kafkaTopic: route.kafkaTopic, place: placeOf(outgoing), record }
+    const letter = { kafkaTopic: route.kafkaTopic, place: positionText(outgoing), record }
     this.#options.forwarder.deadLetterRecord(letter, reason, () => this.#finish(outgoing))
   }
 
   #finish(outgoing: Outgoing): void {
     this.#options.stalls.end(outgoing.wait)
-    this.#open.delete(outgoing)
-    this.#openBytes -= sizeOf(outgoing.record)
+    this.#pending.delete(outgoing)
+    this.#pendingBytes -= sizeOf(outgoing.record)
     if (this.#hasRoom() || this.#isStopping) this.#notifier.notify()
   }
 
   async #commit(): Promise<void> {
     const now = this.#options.client.clock.monotonic()
-    const places = new Map(this.#reached)
-    for (const { route, record } of this.#open) {
+    const places = new Map(this.#readOffsets)
+    for (const { route, record } of this.#pending) {
       const place = { topic: route.kafkaTopic, partition: record.partition, offset: record.offset }
-      const name = nameOf(place)
+      const name = formatTopicPartition(place)
       if (place.offset < (places.get(name)?.offset ?? 0)) places.set(name, place)
     }
-    const isOld = now - this.#committed.at >= COMMIT_AGAIN_MS
-    if (isOld) await this.#addSilent(places)
+    const isOld = now - this.#committed.at >= RECOMMIT_MS
+    if (isOld) await this.#addIdleOffsets(places)
     const text = JSON.stringify([...places.values()])
     if (text === this.#committed.text && !isOld) return
     await this.#consumer.commit([...places.values()])
@@ -356,14 +373,17 @@ export class OutboundPublisher {
   /**
    * Adds the committed offsets of the partitions from which no record has been read since startup.
    */
-  async #addSilent(places: Map<string, TopicPartitionOffset>): Promise<void> {
-    const silent = this.#consumer.assignment().filter((one) => !places.has(nameOf(one)))
+  async #addIdleOffsets(places: Map<string, TopicPartitionOffset>): Promise<void> {
+    const silent = this.#consumer
+      .assignment()
+      .filter((one) => !places.has(formatTopicPartition(one)))
     if (silent.length === 0) return
-    for (const one of await this.#consumer.committed(silent)) places.set(nameOf(one), one)
+    for (const one of await this.#consumer.committed(silent))
+      places.set(formatTopicPartition(one), one)
   }
 }
 
-function placeOf({ route, record }: Outgoing): string {
+function positionText({ route, record }: Outgoing): string {
   return `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
 }
 

@@ -54,7 +54,7 @@ export interface Transport extends Pick<Socket, 'unsent' | 'pause' | 'resume' | 
 /** How long `end()` waits for a peer that has stopped reading before it destroys the socket. */
 const LINGER_MS = 5000
 const PEER_ENDED = 'the other side closed the connection'
-const NOTHING = Buffer.alloc(0)
+const NO_BYTES = Buffer.alloc(0)
 const PUBACK = 0x40
 const PUBREC = 0x50
 /** Reason strings are truncated to this length, because they can quote data from the peer. */
@@ -64,8 +64,8 @@ export class PacketLink implements SocketEvents {
   readonly #options: PacketLinkOptions
   readonly #splitter: PacketSplitter
   #socket: Transport | null = null
-  #outgoing: Buffer[] = []
-  #outgoingBytes = 0
+  #sendBuffer: Buffer[] = []
+  #sendBufferBytes = 0
   #isFlushing = false
   #isClosed = false
   #reason: string | null = null
@@ -114,7 +114,7 @@ export class PacketLink implements SocketEvents {
 
   /** Returns the number of bytes that are buffered for sending. */
   unsent(): number {
-    return this.#outgoingBytes + (this.#socket?.unsent ?? 0)
+    return this.#sendBufferBytes + (this.#socket?.unsent ?? 0)
   }
 
   send(packet: Packet): void {
@@ -157,8 +157,8 @@ export class PacketLink implements SocketEvents {
   /** Sends a packet that is already encoded. */
   sendBytes(bytes: Buffer): void {
     if (this.#isClosed) return
-    this.#outgoing.push(bytes)
-    this.#outgoingBytes += bytes.length
+    this.#sendBuffer.push(bytes)
+    this.#sendBufferBytes += bytes.length
     this.#flushLater()
   }
 
@@ -192,7 +192,7 @@ export class PacketLink implements SocketEvents {
   /** Synchronously delivers the packets that were held back. */
   release(): void {
     this.#splitter.isHolding = false
-    this.bytes(NOTHING)
+    this.bytes(NO_BYTES)
     if (this.#hasPeerEnded) this.ended()
   }
 
@@ -257,27 +257,27 @@ export class PacketLink implements SocketEvents {
     this.#linger?.cancel()
     this.#isClosed = true
     this.#splitter.drop()
-    this.#outgoing = []
+    this.#sendBuffer = []
     this.#options.closed(this.#reason ?? error?.message ?? null)
   }
 
   #flushLater(): void {
-    if (this.#isFlushing || this.#socket === null || this.#outgoing.length === 0) return
+    if (this.#isFlushing || this.#socket === null || this.#sendBuffer.length === 0) return
     this.#isFlushing = true
     this.#options.clock.endOfTurn(() => this.#flush())
   }
 
   #flush(): void {
     this.#isFlushing = false
-    if (this.#isClosed || this.#socket === null || this.#outgoing.length === 0) return
-    const parts = this.#outgoing
+    if (this.#isClosed || this.#socket === null || this.#sendBuffer.length === 0) return
+    const parts = this.#sendBuffer
     const { counts } = this.#options
     if (counts !== undefined) {
       counts.packetsSent += parts.length
-      counts.bytesSent += this.#outgoingBytes
+      counts.bytesSent += this.#sendBufferBytes
     }
-    this.#outgoing = []
-    this.#outgoingBytes = 0
+    this.#sendBuffer = []
+    this.#sendBufferBytes = 0
     this.hasSentLast = true
     this.#socket.send(parts)
     // The socket reports `drained` only if it had to buffer data.

@@ -35,8 +35,8 @@ const PUBLISH = 3
 export function loadPacketFormat(): PacketFormat {
   // A parser switches to the version of the last CONNECT that it has seen, so CONNECT packets get a
   // separate parser.
-  const connect = parsing(4)
-  const others = { 4: parsing(4), 5: parsing(5) }
+  const connect = createParser(4)
+  const others = { 4: createParser(4), 5: createParser(5) }
   const parse = (bytes: Buffer, version: Version = 4): ReceivedPacket => {
     const type = bytes[0]! >>> 4
     if (type === PUBLISH) return readPublish(bytes, version)
@@ -53,7 +53,7 @@ export function loadPacketFormat(): PacketFormat {
   return { generate, parse }
 }
 
-function parsing(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
+function createParser(protocolVersion: Version): (bytes: Buffer) => Mqtt.Packet {
   const found: { packet?: Mqtt.Packet; error?: Error }[] = []
   const create = (): Mqtt.Parser =>
     library
@@ -125,7 +125,7 @@ export class PacketSplitter {
    */
   isHolding = false
   /** Buffered bytes that have not been delivered, usually the start of an incomplete packet. */
-  #rest: Buffer | null = null
+  #buffered: Buffer | null = null
   #length = 0
 
   constructor(maxBytes: number) {
@@ -137,7 +137,7 @@ export class PacketSplitter {
    * that call. Throws MalformedPacket.
    */
   offer(chunk: Buffer, take: (packet: Buffer) => boolean): void {
-    const bytes = this.#rest === null ? chunk : this.#append(chunk)
+    const bytes = this.#buffered === null ? chunk : this.#append(chunk)
     let at = 0
     while (!this.isHolding) {
       const size = packetSize(bytes, at)
@@ -153,34 +153,34 @@ export class PacketSplitter {
         return
       }
     }
-    this.#keep(bytes, at)
+    this.#bufferRest(bytes, at)
   }
 
   drop(): void {
-    this.#rest = null
+    this.#buffered = null
     this.#length = 0
   }
 
   #append(chunk: Buffer): Buffer {
     const length = this.#length + chunk.length
-    let rest = this.#rest!
+    let rest = this.#buffered!
     if (length > rest.length) {
       // Double the buffer, so that a packet that arrives byte by byte is not copied for every byte.
       const larger = Buffer.allocUnsafeSlow(Math.max(length, rest.length * 2))
       rest.copy(larger, 0, 0, this.#length)
-      this.#rest = rest = larger
+      this.#buffered = rest = larger
     }
     chunk.copy(rest, this.#length)
     this.#length = length
     return rest.subarray(0, length)
   }
 
-  #keep(bytes: Buffer, from: number): void {
+  #bufferRest(bytes: Buffer, from: number): void {
     const length = bytes.length - from
     if (length === 0) this.drop()
-    else if (this.#rest === null || from > 0) {
-      this.#rest = Buffer.allocUnsafeSlow(Math.max(length, 64))
-      bytes.copy(this.#rest, 0, from)
+    else if (this.#buffered === null || from > 0) {
+      this.#buffered = Buffer.allocUnsafeSlow(Math.max(length, 64))
+      bytes.copy(this.#buffered, 0, from)
       this.#length = length
     }
   }

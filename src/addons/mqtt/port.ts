@@ -22,7 +22,7 @@ import type { ReplayRequest, RetainedReplay } from './replay.ts'
 import { RetainedMessages } from './retained.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
 import { receiveSentPackets } from './sent-packets.ts'
-import { type Opened, Sessions, type SessionRequest } from './sessions.ts'
+import { type OpenedSession, Sessions, type SessionRequest } from './sessions.ts'
 import { type ClientCounts, Statistics } from './statistics.ts'
 import { SubscriptionTree } from './subscription-tree.ts'
 import { isSystemTopic } from './topic-filter.ts'
@@ -83,7 +83,7 @@ class MqttPort implements RunningMqttPort {
   address: Address
   readonly #options: MqttPortOptions
   readonly #kafka: KafkaSide
-  readonly #reading: Client
+  readonly #readClient: Client
   readonly #peers: PeerLog
   readonly #retained: RetainedMessages
   readonly #feed: Feed
@@ -93,7 +93,7 @@ class MqttPort implements RunningMqttPort {
   readonly #statistics: Statistics
   readonly #devices = new Set<Device>()
   readonly #byClientId = new Map<string, Device>()
-  #listening: Listening | null = null
+  #listener: Listening | null = null
   #gate: ConnectionGate | undefined
   #lastReset: Promise<unknown> = Promise.resolve()
 
@@ -113,7 +113,7 @@ class MqttPort implements RunningMqttPort {
     const { client, producer, forwarder } = this.#kafka
     const clientId = 'samsa-mqtt-subscribers'
     const reading = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
-    this.#reading = reading
+    this.#readClient = reading
     const topicMapper = this.#createTopicMapper()
     const audience = {
       topicMapper,
@@ -128,7 +128,7 @@ class MqttPort implements RunningMqttPort {
       ...audience,
       client: reading.fork(),
       onRetriableError,
-      missed: (source, from, to) => this.#missed(source, from, to),
+      missed: (source, from, to) => this.#warnOfMissedRecords(source, from, to),
     })
     this.#statistics = this.#statisticsOf(audience.subscriptions)
     const deadlines = new Deadlines(clock)
@@ -163,7 +163,7 @@ class MqttPort implements RunningMqttPort {
       open: (device, clientId, request) => this.#open(device, clientId, request),
       left: ({ clientId }) => void this.#byClientId.delete(clientId!),
       closed: (device) => void this.#devices.delete(device),
-      note: (device, line) => this.#note(device, line),
+      note: (device, line) => this.#logDevice(device, line),
     }
   }
 
@@ -172,7 +172,7 @@ class MqttPort implements RunningMqttPort {
     return isSystemTopic(filter) ? this.#statistics.replay(filter) : this.#retained.replay(request)
   }
 
-  #note({ clientId, remote, host }: Device, line: string): void {
+  #logDevice({ clientId, remote, host }: Device, line: string): void {
     this.#peers.line('info', host, `${clientId || 'A client'} (${remote}) ${line}`)
   }
 
@@ -180,7 +180,7 @@ class MqttPort implements RunningMqttPort {
     return user !== ANONYMOUS.name && this.#options.guard?.knows?.(user) === false
   }
 
-  #missed({ topic, partition }: FeedPartition, from: number, to: number): void {
+  #warnOfMissedRecords({ topic, partition }: FeedPartition, from: number, to: number): void {
     const what = `The records at offsets ${from} to ${to - 1} of ${topic}-${partition}`
     this.#peers.line(
       'warn',
@@ -236,12 +236,12 @@ class MqttPort implements RunningMqttPort {
       const device = new Device(socket, this.#connectionContext, left)
       this.#devices.add(device)
       this.#statistics.counts.sockets++
-      const rejected = (why: string): void => this.#note(device, `was rejected: ${why}`)
+      const rejected = (why: string): void => this.#logDevice(device, `was rejected: ${why}`)
       return new WebSocketSniffer(socket, device.link, { origins, rejected })
     }
     const limits = guard?.gate?.()
     const gate = (this.#gate = limits && new ConnectionGate(limits, this.#devices, serve))
-    this.#listening = await network.listen(
+    this.#listener = await network.listen(
       address,
       (socket) => {
         if (this.#devices.size >= MAX_CONNECTIONS) {
@@ -255,7 +255,7 @@ class MqttPort implements RunningMqttPort {
       },
       guard?.tls,
     )
-    this.address = this.#listening.address
+    this.address = this.#listener.address
   }
 
   traffic(): Traffic {
@@ -290,7 +290,7 @@ class MqttPort implements RunningMqttPort {
   }
 
   async stop(): Promise<void> {
-    await this.#listening?.close()
+    await this.#listener?.close()
     this.#gate?.close()
     const { clock } = this.#options
     const late = new Promise<void>((resolve) =>
@@ -305,10 +305,10 @@ class MqttPort implements RunningMqttPort {
     this.#catchUp.close()
     await this.#sessions.close()
     await this.#kafka.close()
-    await this.#reading.close()
+    await this.#readClient.close()
   }
 
-  #open(device: Device, wanted: string, request: SessionRequest): Opened | undefined {
+  #open(device: Device, wanted: string, request: SessionRequest): OpenedSession | undefined {
     const { random } = this.#options
     const clientId = wanted === '' ? `auto-${Buffer.from(random.bytes(8)).toString('hex')}` : wanted
     const user = device.principal.name

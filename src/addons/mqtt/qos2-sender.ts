@@ -29,11 +29,11 @@ export class Qos2Sender {
    * The identifiers of the messages that are between PUBREC and PUBCOMP, in the order of PUBREC
    * [MQTT-4.6.0-4].
    */
-  readonly #released = new Set<number>()
+  readonly #releasedIds = new Set<number>()
   /** Identifiers that the client may still hold for a message that the session has forgotten. */
-  readonly #stale = new Set<number>()
+  readonly #staleIds = new Set<number>()
   /** Identifiers whose PUBREL is scheduled but not yet sent on the current connection. */
-  readonly #unsent = new Set<number>()
+  readonly #unsentReleases = new Set<number>()
   /** The state of releasing the stale identifiers on the current connection. */
   #staleRelease: 'not started' | 'waiting' | 'timed out' | 'skipped' = 'not started'
   #failedAttempts = 0
@@ -48,45 +48,45 @@ export class Qos2Sender {
 
   /** Returns an identifier for a new message, or undefined if all are in use. */
   freeId(): number | undefined {
-    return QOS_2_IDS.find((id) => !this.#inFlight.has(id) && !this.#stale.has(id))
+    return QOS_2_IDS.find((id) => !this.#inFlight.has(id) && !this.#staleIds.has(id))
   }
 
   /** Whether messages must be sent with QoS 1, because no identifier is expected to become free. */
   isUnavailable(): boolean {
-    if (this.#stale.size < QOS_2_IDS.length) return false
+    if (this.#staleIds.size < QOS_2_IDS.length) return false
     return this.#staleRelease === 'timed out' || this.#staleRelease === 'skipped'
   }
 
   /** Schedules a PUBREL for an identifier that the client may hold, so that it can be reused. */
   markStale(id: number): void {
-    this.#stale.add(id)
-    if (this.#staleRelease !== 'skipped') this.#unsent.add(id)
+    this.#staleIds.add(id)
+    if (this.#staleRelease !== 'skipped') this.#unsentReleases.add(id)
   }
 
   isReleased(id: number): boolean {
-    return this.#released.has(id)
+    return this.#releasedIds.has(id)
   }
 
   /** Handles a successful PUBREC. */
   received(id: number): void {
-    this.#released.add(id)
-    this.#unsent.add(id)
+    this.#releasedIds.add(id)
+    this.#unsentReleases.add(id)
   }
 
   /** Handles PUBCOMP. Returns true if it completes a message that is in flight. */
   completed(id: number): boolean {
-    this.#stale.delete(id)
-    this.#unsent.delete(id)
-    return this.#released.delete(id)
+    this.#staleIds.delete(id)
+    this.#unsentReleases.delete(id)
+    return this.#releasedIds.delete(id)
   }
 
   /** Sends the scheduled PUBREL packets. Receive Maximum does not limit them [MQTT-4.9.0-3]. */
   flush(link: PacketLink): void {
-    for (const messageId of this.#unsent) {
+    for (const messageId of this.#unsentReleases) {
       link.send({ cmd: 'pubrel', messageId, reasonCode: REASONS.SUCCESS })
-      if (this.#stale.has(messageId)) this.#awaitStaleRelease()
+      if (this.#staleIds.has(messageId)) this.#awaitStaleRelease()
     }
-    if (this.#unsent.size > 0) this.#unsent.clear()
+    if (this.#unsentReleases.size > 0) this.#unsentReleases.clear()
   }
 
   #awaitStaleRelease(): void {
@@ -106,12 +106,12 @@ export class Qos2Sender {
     this.#timeout?.cancel()
     this.#timeout = null
     const wasAttempted = this.#staleRelease === 'waiting' || this.#staleRelease === 'timed out'
-    if (this.#stale.size === 0) this.#failedAttempts = 0
+    if (this.#staleIds.size === 0) this.#failedAttempts = 0
     else if (wasAttempted) this.#failedAttempts++
     const skipsNext = wasAttempted && this.#failedAttempts >= MAX_STALE_RELEASE_ATTEMPTS
     this.#staleRelease = skipsNext ? 'skipped' : 'not started'
-    this.#unsent.clear()
-    for (const id of this.#stale) this.markStale(id)
-    for (const id of this.#released) this.#unsent.add(id)
+    this.#unsentReleases.clear()
+    for (const id of this.#staleIds) this.markStale(id)
+    for (const id of this.#releasedIds) this.#unsentReleases.add(id)
   }
 }

@@ -7,7 +7,7 @@ import type {
   TopicPartition,
   TopicPartitionOffset,
 } from '../../client/index.ts'
-import { nameOf } from '../../client/topic-partition.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import { type Cause, causeOf } from './stall-causes.ts'
 import type { Stalls, Wait } from './stalls.ts'
 
@@ -18,7 +18,7 @@ export interface ReadProgressOptions {
   readonly warn: (message: string) => void
 }
 
-interface Watched {
+interface WatchedPartition {
   readonly wait: Wait
   readonly responses: number
   readonly offset: number | undefined
@@ -36,7 +36,7 @@ export class ReadProgress {
   /** The next offset to read, by topic and partition. */
   readonly #offsets = new Map<string, Map<number, number>>()
   readonly #topicIds = new Map<string, string>()
-  #partitions = new Map<string, Watched>()
+  #partitions = new Map<string, WatchedPartition>()
   /** The waits of the topics that have no assigned partition. */
   readonly #unassigned = new Map<string, Wait>()
   #checksSinceFailure = Infinity
@@ -78,7 +78,7 @@ export class ReadProgress {
     this.moveTo({ topic, partition, offset: nextOffset })
     if (fromOffset <= expected) return
     this.#options.warn(
-      `The records at offsets ${expected} to ${fromOffset - 1} of ${nameOf(polled)} were deleted ` +
+      `The records at offsets ${expected} to ${fromOffset - 1} of ${formatTopicPartition(polled)} were deleted ` +
         "before they could be published. Raise the topic's retention.ms or retention.bytes",
     )
   }
@@ -91,7 +91,9 @@ export class ReadProgress {
   check(hasRoom: boolean): void {
     const { topics, consumer, stalls } = this.#options
     const statuses = consumer.statuses()
-    const current = new Map(statuses.map((one) => [nameOf(one), this.#watch(one, hasRoom)]))
+    const current = new Map(
+      statuses.map((one) => [formatTopicPartition(one), this.#watch(one, hasRoom)]),
+    )
     for (const [name, { wait }] of this.#partitions) if (!current.has(name)) stalls.end(wait, false)
     this.#partitions = current
     this.#checksSinceFailure++
@@ -104,10 +106,10 @@ export class ReadProgress {
     }
   }
 
-  #watch(status: FetchStatus, hasRoom: boolean): Watched {
+  #watch(status: FetchStatus, hasRoom: boolean): WatchedPartition {
     const { consumer, stalls } = this.#options
     const { topic, partition, responses, error, blockedAt, isPending } = status
-    const last = this.#partitions.get(nameOf(status))
+    const last = this.#partitions.get(formatTopicPartition(status))
     const offset = this.#offsets.get(topic)?.get(partition)
     const isFailing = this.#checksSinceFailure < FAILING_CHECKS
     // Fetches succeed for a batch that cannot be decoded, and behind an open transaction.
@@ -122,7 +124,8 @@ export class ReadProgress {
       return { ...last, responses }
     }
     stalls.end(last?.wait, hasMoved)
-    const input = nameOf(status) + (offset === undefined ? '' : ` from offset ${offset}`)
+    const input =
+      formatTopicPartition(status) + (offset === undefined ? '' : ` from offset ${offset}`)
     return { wait: stalls.begin('read', topic, input), responses, offset }
   }
 }

@@ -130,27 +130,27 @@ export class RemoteBroker {
   #acceptedAt = 0
   #shortConnections = 0
   #hasSubscribed = false
-  #openPings = 0
+  #pendingPings = 0
   #closing: Closing | undefined
   #keepAliveSeconds = KEEPALIVE_SECONDS
   /** The filters that await their SUBACK, by packet identifier. */
-  #unconfirmed = new Map<number, string>()
+  #pendingFilters = new Map<number, string>()
   /** Whether the broker supports Subscription Identifiers. */
   #hasIds = false
   /** Whether an earlier run of the bridge has created the session. */
   #isSessionInherited = false
   /** Whether this run has had all filters confirmed in the current session. */
   #isSessionSubscribed = false
-  #repeats: RetainedRepeats
-  #old!: OldSubscriptions
+  #retainedRepeats: RetainedRepeats
+  #oldSubscriptions!: OldSubscriptions
   #copies!: MessageCopies
-  readonly #choice: VersionChoice
+  readonly #versionChoice: VersionChoice
 
   constructor(options: RemoteBrokerOptions) {
     this.#options = options
     this.#backoff = new Backoff(options.clock, RECONNECT)
-    this.#repeats = new RetainedRepeats(options.filters)
-    this.#choice = new VersionChoice(options.version)
+    this.#retainedRepeats = new RetainedRepeats(options.filters)
+    this.#versionChoice = new VersionChoice(options.version)
     this.#connect()
   }
 
@@ -202,7 +202,7 @@ export class RemoteBroker {
   }
 
   #ping(): void {
-    this.#openPings++
+    this.#pendingPings++
     this.#link!.send({ cmd: 'pingreq' })
   }
 
@@ -211,7 +211,7 @@ export class RemoteBroker {
    * that may have delivered it.
    */
   unrouted(topic: string): void {
-    if (this.#state !== 'closed') this.#old.end(topic)
+    if (this.#state !== 'closed') this.#oldSubscriptions.end(topic)
   }
 
   #connect(): void {
@@ -222,13 +222,14 @@ export class RemoteBroker {
       clock,
       format,
       maxPacketBytes: MAX_PACKET_BYTES,
-      received: (packet) => this.#received(packet),
-      closed: (reason) => this.#lost(link, reason ?? 'the broker closed the connection'),
+      received: (packet) => this.#onPacket(packet),
+      closed: (reason) =>
+        this.#onConnectionLost(link, reason ?? 'the broker closed the connection'),
     })
     this.#link = link
-    this.#openPings = 0
+    this.#pendingPings = 0
     this.#copies = new MessageCopies(filters, clock)
-    this.#old = new OldSubscriptions({
+    this.#oldSubscriptions = new OldSubscriptions({
       clock,
       link,
       filters,
@@ -239,7 +240,7 @@ export class RemoteBroker {
       },
     })
     this.#intake = new Intake(link, forwarder)
-    this.#watch()
+    this.#watchKeepAlive()
     const opened = (): void => {
       if (this.#state === 'connecting' && link === this.#link) this.#state = 'awaiting CONNACK'
     }
@@ -252,7 +253,7 @@ export class RemoteBroker {
         link.attach(result)
       }
     })
-    if (this.#choice.version === 5) link.useMqtt5()
+    if (this.#versionChoice.version === 5) link.useMqtt5()
     const { clientId, username, password } = this.#options
     link.send({
       cmd: 'connect',
@@ -271,14 +272,14 @@ export class RemoteBroker {
     })
   }
 
-  #received(packet: ReceivedPacket): void {
+  #onPacket(packet: ReceivedPacket): void {
     const { echoFilter, outbound } = this.#options
     const link = this.#link!
     switch (packet.cmd) {
       case 'publish':
         if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
         else if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
-        else this.#take(packet)
+        else this.#onPublish(packet)
         break
       case 'puback':
         outbound?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
@@ -293,13 +294,13 @@ export class RemoteBroker {
         )
         break
       case 'pingresp':
-        if (--this.#openPings === 0) this.#closing?.done()
+        if (--this.#pendingPings === 0) this.#closing?.done()
         break
       case 'unsuback':
-        this.#old.responded(packet.granted)
+        this.#oldSubscriptions.responded(packet.granted)
         break
       case 'suback':
-        this.#subscribed(packet.messageId!, packet.granted as readonly number[])
+        this.#onSubscribed(packet.messageId!, packet.granted as readonly number[])
         break
       case 'disconnect':
         link.destroy(
@@ -311,23 +312,23 @@ export class RemoteBroker {
     }
   }
 
-  #take(packet: Publish): void {
-    if (this.#link!.version === 4 && this.#repeats.isRepeat(packet))
+  #onPublish(packet: Publish): void {
+    if (this.#link!.version === 4 && this.#retainedRepeats.isRepeat(packet))
       return this.#intake!.pass(packet)
     const kind = this.#copies.classify(packet)
     if (kind === 'copy') this.#intake!.pass(packet)
     else this.#intake!.take(packet)
     if (!this.#isSessionInherited) return
     if (!this.#hasIds) {
-      if (kind === 'repeat') this.#old.repeated(packet.topic)
-    } else if (this.#copies.hasOldId(packet)) this.#old.end(packet.topic)
+      if (kind === 'repeat') this.#oldSubscriptions.repeated(packet.topic)
+    } else if (this.#copies.hasOldId(packet)) this.#oldSubscriptions.end(packet.topic)
   }
 
   #onResponse(code: number, sessionPresent: boolean, properties: Properties = {}): void {
     const link = this.#link!
     const rejection = REJECTION_REASONS[code]
     if (UNKNOWN_VERSION.includes(code)) {
-      if (this.#choice.rejected()) this.#reconnect()
+      if (this.#versionChoice.rejected()) this.#reconnect()
       else
         this.#fail(
           `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
@@ -339,8 +340,8 @@ export class RemoteBroker {
       link.destroy(
         `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
       )
-    else if (!this.#choice.accepted()) this.#reconnect()
-    else this.#accepted(sessionPresent, properties)
+    else if (!this.#versionChoice.accepted()) this.#reconnect()
+    else this.#onAccepted(sessionPresent, properties)
   }
 
   /** Reconnects with another protocol version, without reporting a lost connection. */
@@ -350,7 +351,7 @@ export class RemoteBroker {
     this.#connect()
   }
 
-  #accepted(sessionPresent: boolean, properties: Properties): void {
+  #onAccepted(sessionPresent: boolean, properties: Properties): void {
     const { filters, outbound, retains } = this.#options
     const link = this.#link!
     if (link.version === 5) link.useMqtt5(properties)
@@ -359,14 +360,14 @@ export class RemoteBroker {
     if (!sessionPresent) {
       if (this.#isSessionSubscribed) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
-      this.#repeats = new RetainedRepeats(filters)
+      this.#retainedRepeats = new RetainedRepeats(filters)
     }
     this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
     if (outbound !== undefined && properties.maximumQos === 0)
       this.#fail('does not support QoS 1, which routes with <= require.')
     else if (retains && properties.retainAvailable === 0)
       this.#fail("does not support retained messages. Remove 'retain' from the routes.")
-    else if (filters.length === 0) this.#ready()
+    else if (filters.length === 0) this.#onReady()
     else this.#subscribe()
   }
 
@@ -378,10 +379,10 @@ export class RemoteBroker {
   #subscribe(): void {
     const { filters } = this.#options
     const rh = this.#isSessionSubscribed ? NO_RETAINED : RETAINED_IF_NEW
-    if (this.#isSessionSubscribed) this.#repeats.renewed()
+    if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
     this.#copies.isSubscribed = this.#isSessionSubscribed
-    this.#unconfirmed = new Map(filters.map((filter, index) => [index + 1, filter]))
-    for (const [messageId, topic] of this.#unconfirmed) {
+    this.#pendingFilters = new Map(filters.map((filter, index) => [index + 1, filter]))
+    for (const [messageId, topic] of this.#pendingFilters) {
       // Without Retain As Published, the broker clears the flag of live messages.
       const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
       const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}
@@ -389,15 +390,15 @@ export class RemoteBroker {
     }
   }
 
-  #subscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
-    const filter = this.#unconfirmed.get(messageId)
-    if (!this.#unconfirmed.delete(messageId)) return
+  #onSubscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
+    const filter = this.#pendingFilters.get(messageId)
+    if (!this.#pendingFilters.delete(messageId)) return
     this.#copies.isSubscribed = true
     if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}.`)
-    else if (this.#unconfirmed.size === 0) this.#ready()
+    else if (this.#pendingFilters.size === 0) this.#onReady()
   }
 
-  #ready(): void {
+  #onReady(): void {
     const { echoFilter, logLine, log, outbound } = this.#options
     const link = this.#link!
     for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
@@ -409,11 +410,11 @@ export class RemoteBroker {
     this.#hasSubscribed = true
     this.#isSessionSubscribed = true
     this.#copies.isSubscribed = true
-    this.#old.subscribed()
+    this.#oldSubscriptions.subscribed()
     this.#state = 'connected'
     this.#backoff.succeeded()
     log.connected(VERSION_NAMES[link.version])
-    this.#watch()
+    this.#watchKeepAlive()
     outbound?.connect(link)
   }
 
@@ -421,7 +422,7 @@ export class RemoteBroker {
    * Sends PINGREQ regularly. Reports a broker that sends nothing, and later closes the connection,
    * unless reading is paused. A SUBACK may take long, because it follows the queued messages.
    */
-  #watch(silentMs = 0): void {
+  #watchKeepAlive(silentMs = 0): void {
     const { clock, log } = this.#options
     const link = this.#link!
     const halfKeepAliveMs = this.#keepAliveSeconds * 500
@@ -435,16 +436,16 @@ export class RemoteBroker {
       if (link.receivedBytes > received || wasPaused) {
         if (silentMs > 0) log.responding()
         if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()
-        return this.#watch()
+        return this.#watchKeepAlive()
       }
       log.unreachable(NO_RESPONSE)
       const limitMs = isConnected ? halfKeepAliveMs : CONNECT_TIMEOUT_MS
       if (silentMs + intervalMs >= limitMs) link.destroy(NO_RESPONSE)
-      else this.#watch(silentMs + intervalMs)
+      else this.#watchKeepAlive(silentMs + intervalMs)
     })
   }
 
-  #lost(link: PacketLink, reason: string): void {
+  #onConnectionLost(link: PacketLink, reason: string): void {
     if (link !== this.#link) return
     const { clock, outbound, log } = this.#options
     // A disconnect with unacknowledged messages in flight does not count toward a client ID
@@ -459,7 +460,7 @@ export class RemoteBroker {
     if (this.#closing !== undefined) return this.#closing.done()
     this.#alarm?.cancel()
     const advice = this.#certificateAdvice(reason)
-    if (this.#state === 'awaiting CONNACK') this.#choice.receivedNoResponse()
+    if (this.#state === 'awaiting CONNACK') this.#versionChoice.receivedNoResponse()
     this.#state = 'waiting'
     // OpenSSL's messages also have a thread ID, a source file and a line break.
     const brief = /SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1] ?? reason

@@ -53,9 +53,9 @@ export class Replay implements RetainedReplay {
   readonly #levels: readonly string[]
   #topics: Iterator<string> | undefined
   /** `RetainedEntry.number` of the last topic that `next` has visited. */
-  #number = 0
+  #lastEntryNumber = 0
   /** Topics that `next` must skip, because they were handled out of order. */
-  readonly #taken = new Set<string>()
+  readonly #handledTopics = new Set<string>()
   /**
    * The topics for which a retained message was being written to Kafka when the replay started. The
    * subscription may have missed the live copy, so their retained messages are sent after those
@@ -88,14 +88,14 @@ export class Replay implements RetainedReplay {
     for (let step = this.#topics.next(); step.done !== true; step = this.#topics.next()) {
       const topic = step.value
       const message = this.#deferred.has(topic) ? undefined : this.#claim(topic)
-      this.#number = this.#store.messages.get(topic)?.number ?? this.#number
+      this.#lastEntryNumber = this.#store.messages.get(topic)?.number ?? this.#lastEntryNumber
       if (message !== undefined) return message
     }
     for (const [topic, { writes, started }] of this.#deferred) {
       if (writes.settled < started) continue
       const message = this.#claim(topic)
       this.#deferred.delete(topic)
-      this.#taken.add(topic)
+      this.#handledTopics.add(topic)
       if (message !== undefined) return message
     }
     return undefined
@@ -103,7 +103,8 @@ export class Replay implements RetainedReplay {
 
   take({ topic, isRetained }: OutgoingMessage): OutgoingMessage | undefined {
     const message = this.#claim(topic)
-    if (message !== undefined || (isRetained && this.#matches(topic))) this.#taken.add(topic)
+    if (message !== undefined || (isRetained && this.#matches(topic)))
+      this.#handledTopics.add(topic)
     return message
   }
 
@@ -118,8 +119,9 @@ export class Replay implements RetainedReplay {
    */
   #claim(topic: string): OutgoingMessage | undefined {
     const kept = this.#store.messages.get(topic)
-    if (kept === undefined || this.#taken.has(topic) || !this.#matches(topic)) return undefined
-    if (kept.number <= this.#number && !this.#deferred.has(topic)) return undefined
+    if (kept === undefined || this.#handledTopics.has(topic) || !this.#matches(topic))
+      return undefined
+    if (kept.number <= this.#lastEntryNumber && !this.#deferred.has(topic)) return undefined
     const { subscription, clientId, isNew } = this.#request
     const { payload, qos, headers, timestamp, kafkaTopic, position, publisher } = kept.message
     const ahead = position && this.#aheadOfFeed(position)

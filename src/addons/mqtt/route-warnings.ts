@@ -1,6 +1,6 @@
 // Finds routes that are valid but probably not what their author meant.
 import type { OutwardRoute } from './outward-routes.ts'
-import { type AnyRoute, inward, type Route } from './routes.ts'
+import { type AnyRoute, inboundRoutes, type Route } from './routes.ts'
 import { covers, wildcardsOf } from './topic-filter.ts'
 
 /** Levels that are wildcards in shells, AMQP or NATS, but plain text in MQTT. */
@@ -16,7 +16,7 @@ const NAMED_WILDCARD = /^(:[a-z]\w*|<\w+>|\(?\.[*+]\)?)$/i
 
 /** Returns one log line for each likely mistake. */
 export function routeWarnings(routes: readonly AnyRoute[]): string[] {
-  const routesIn = inward(routes)
+  const routesIn = inboundRoutes(routes)
   return routes.flatMap((route) => {
     const warnings =
       route.direction === 'out'

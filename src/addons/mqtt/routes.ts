@@ -14,7 +14,7 @@ import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './to
  * One part of a template: literal text, the 1-based number of a wildcard, or 0 for the whole MQTT
  * topic.
  */
-type Piece = string | number
+type TemplatePart = string | number
 
 export interface Route {
   readonly direction: 'in'
@@ -24,8 +24,8 @@ export interface Route {
   /** The `$share/NAME/` prefix of a shared subscription, or an empty string. */
   readonly share: string
   readonly levels: readonly string[]
-  readonly topic: readonly Piece[]
-  readonly key: readonly Piece[]
+  readonly topic: readonly TemplatePart[]
+  readonly key: readonly TemplatePart[]
   /** The path of the JSON payload field to use as the key. If null, the `key` template is used. */
   readonly keyField: readonly string[] | null
   /**
@@ -42,11 +42,11 @@ export interface Route {
 
 export type AnyRoute = Route | OutwardRoute
 
-export function inward(routes: readonly AnyRoute[]): Route[] {
+export function inboundRoutes(routes: readonly AnyRoute[]): Route[] {
   return routes.filter((route) => route.direction === 'in')
 }
 
-export function outward(routes: readonly AnyRoute[]): OutwardRoute[] {
+export function outboundRoutes(routes: readonly AnyRoute[]): OutwardRoute[] {
   return routes.filter((route) => route.direction === 'out')
 }
 
@@ -70,14 +70,14 @@ const OPTIONS = 'key=KEY, value=$.FIELD, empty=null and continue'
 /** Parses an inbound or outbound route. A filter before `=>` may contain `<=`. Throws BadRoute. */
 export function parseAnyRoute(text: string, where: string): AnyRoute {
   if (text.includes('=>') || !text.includes('<=')) return parseRoute(text, where)
-  return parseOutwardRoute(text, invalidKafkaTopic, failing(text, where))
+  return parseOutwardRoute(text, invalidKafkaTopic, createFail(text, where))
 }
 
 /**
  * Returns a function that throws BadRoute. `where` starts the error message: `--route`, or a file
  * name and line number.
  */
-function failing(text: string, where: string): Fail {
+function createFail(text: string, where: string): Fail {
   return (at, why) => {
     throw new BadRoute(`${where} '${text}', character ${at + 1}: ${why}.`)
   }
@@ -85,7 +85,7 @@ function failing(text: string, where: string): Fail {
 
 /** Parses an inbound route. Throws BadRoute. */
 export function parseRoute(text: string, where: string): Route {
-  const fail = failing(text, where)
+  const fail = createFail(text, where)
   const arrow = text.indexOf('=>')
   if (arrow < 0) {
     return fail(
@@ -111,7 +111,7 @@ export function parseRoute(text: string, where: string): Route {
       : ''
     return fail(target.at, `'${target.word}' ${rejection}${hint}`)
   }
-  let key: readonly Piece[] | undefined
+  let key: readonly TemplatePart[] | undefined
   let keyField: readonly string[] | null = null
   let field: readonly string[] | null | undefined
   const flags = new Set<string>()
@@ -184,7 +184,7 @@ export function findRoutes(routes: readonly Route[], topic: string): RouteMatch[
 }
 
 export function fillTemplate(
-  template: readonly Piece[],
+  template: readonly TemplatePart[],
   topic: string,
   found: readonly string[],
 ): string {
@@ -212,9 +212,9 @@ function parseTemplate(
   { word, at }: { readonly word: string; readonly at: number },
   wildcards: number,
   fail: Fail,
-): Piece[] {
+): TemplatePart[] {
   if (word === '') return fail(at, 'the key is empty')
-  const pieces: Piece[] = []
+  const pieces: TemplatePart[] = []
   let end = 0
   for (const match of word.matchAll(/\{([^{}]*)\}?/g)) {
     const name = match[1]!

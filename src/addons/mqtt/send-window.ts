@@ -16,7 +16,7 @@ export class SendWindow<Item> {
   /** The in-flight messages by packet identifier, in the order in which they were sent. */
   readonly items = new Map<number, Item>()
   /** The identifiers of the messages that still have to be resent on the current connection. */
-  readonly #again = new Set<number>()
+  readonly #idsToResend = new Set<number>()
   #size = MAX_UNACKNOWLEDGED
   #lastId = 0
 
@@ -26,8 +26,8 @@ export class SendWindow<Item> {
    */
   reopen(receiveMaximum: number): void {
     this.#size = Math.min(receiveMaximum, MAX_UNACKNOWLEDGED)
-    this.#again.clear()
-    for (const messageId of this.items.keys()) this.#again.add(messageId)
+    this.#idsToResend.clear()
+    for (const messageId of this.items.keys()) this.#idsToResend.add(messageId)
   }
 
   /**
@@ -35,15 +35,15 @@ export class SendWindow<Item> {
    * [MQTT-4.4.0-1]. `send` may remove them.
    */
   resend(send: (item: Item, messageId: number) => void): void {
-    for (const messageId of this.#again) {
-      if (this.items.size - this.#again.size >= this.#size) return
-      this.#again.delete(messageId)
+    for (const messageId of this.#idsToResend) {
+      if (this.items.size - this.#idsToResend.size >= this.#size) return
+      this.#idsToResend.delete(messageId)
       send(this.items.get(messageId)!, messageId)
     }
   }
 
   hasRoom(): boolean {
-    return this.#again.size === 0 && this.items.size < this.#size
+    return this.#idsToResend.size === 0 && this.items.size < this.#size
   }
 
   /** Adds a message and returns its packet identifier. The caller chooses it for QoS 2. */
@@ -63,13 +63,13 @@ export class SendWindow<Item> {
    * Maximum.
    */
   skipResend(messageId: number): void {
-    this.#again.delete(messageId)
+    this.#idsToResend.delete(messageId)
   }
 
   remove(messageId: number): Item | undefined {
     const item = this.items.get(messageId)
     this.items.delete(messageId)
-    this.#again.delete(messageId)
+    this.#idsToResend.delete(messageId)
     return item
   }
 }

@@ -3,7 +3,7 @@
 // messages, and sends messages as fast as the client accepts them.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import { ALL_PERMISSIONS, type QuotaMeter, type TopicPermissions } from './guard.ts'
-import { aged, isExpired } from './headers.ts'
+import { withReducedExpiry, isExpired } from './headers.ts'
 import { type Delivery, Inbox, type OutgoingMessage, type PartitionOffsets } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { MAX_UNSENT_BYTES } from './limits.ts'
@@ -84,7 +84,7 @@ export class Session implements Subscriber {
    * True if the session was full for too long or has records to reread from Kafka. It does not
    * block the feed again until it has caught up.
    */
-  #isLate = false
+  #isLagging = false
   #alarm: Alarm | null = null
   #meter: QuotaMeter | undefined
   /** Set while the quota is exceeded. No new messages are delivered during that time. */
@@ -131,7 +131,7 @@ export class Session implements Subscriber {
     this.#link = link
     this.permissions = permissions
     this.#meter = meter
-    this.#count(0)
+    this.#chargeQuota(0)
     this.#window.reopen(link.receiveMaximum)
     for (const id of this.#window.items.keys()) {
       if (this.#qos2.isReleased(id)) this.#window.skipResend(id)
@@ -163,7 +163,7 @@ export class Session implements Subscriber {
    */
   end(): void {
     this.disconnect()
-    for (const messageId of this.#window.items.keys()) this.#settle(messageId)
+    for (const messageId of this.#window.items.keys()) this.#removeInFlight(messageId)
     this.inbox.clear()
   }
 
@@ -263,7 +263,7 @@ export class Session implements Subscriber {
   acknowledged(messageId: number): boolean {
     const qos = this.#window.items.get(messageId)?.qos
     if (qos === 1) {
-      this.#settle(messageId)
+      this.#removeInFlight(messageId)
       this.progress()
     }
     return qos !== 2
@@ -275,7 +275,7 @@ export class Session implements Subscriber {
     if (delivery?.qos === 1) return false
     if (isFailure(reasonCode)) {
       this.#qos2.completed(messageId)
-      this.#settle(messageId)
+      this.#removeInFlight(messageId)
     } else if (delivery === undefined) {
       const notFound = REASONS.PACKET_IDENTIFIER_NOT_FOUND
       this.#link?.send({ cmd: 'pubrel', messageId, reasonCode: notFound })
@@ -290,11 +290,11 @@ export class Session implements Subscriber {
 
   /** Handles PUBCOMP. */
   completed(messageId: number): void {
-    if (this.#qos2.completed(messageId)) this.#settle(messageId)
+    if (this.#qos2.completed(messageId)) this.#removeInFlight(messageId)
     this.progress()
   }
 
-  #settle(messageId: number): void {
+  #removeInFlight(messageId: number): void {
     const delivery = this.#window.remove(messageId)
     delivery?.share?.settled(delivery)
   }
@@ -303,8 +303,8 @@ export class Session implements Subscriber {
    * Discards an in-flight message that cannot be resent. The client may already have received it,
    * so a QoS 2 identifier is released with PUBREL.
    */
-  #abandon(messageId: number, qos: Qos): void {
-    this.#settle(messageId)
+  #discardInFlight(messageId: number, qos: Qos): void {
+    this.#removeInFlight(messageId)
     if (qos !== 2) return
     this.#qos2.markStale(messageId)
     this.#qos2.flush(this.#link!)
@@ -325,7 +325,7 @@ export class Session implements Subscriber {
     this.#window.resend((delivery, messageId) => {
       const isDiscarded = this.#discarded?.has(delivery) === true
       if (!isDiscarded && this.mayGet(delivery.message)) this.#send(delivery, messageId, true)
-      else this.#abandon(messageId, delivery.qos)
+      else this.#discardInFlight(messageId, delivery.qos)
     })
     const { waiting } = this.inbox
     let count = 0
@@ -365,22 +365,22 @@ export class Session implements Subscriber {
 
   #send({ message, qos, retain, ids }: Delivery, messageId: number, dup: boolean): void {
     const { topic, payload, timestamp } = message
-    let ofFive = aged(message.properties, this.#options.clock.now() - timestamp)
+    let ofFive = withReducedExpiry(message.properties, this.#options.clock.now() - timestamp)
     if (ids !== undefined) ofFive = { ...ofFive, subscriptionIds: ids }
     const link = this.#link!
     const before = link.unsent()
     if (link.publish({ topic, payload, qos, retain, dup, messageId, ofFive })) {
-      this.#count(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
+      this.#chargeQuota(link.version === 5 ? link.unsent() - before : topic.length + payload.length)
     } else {
       // An oversized message is discarded as if it had been sent [MQTT-3.1.2-25].
-      if (dup) this.#abandon(messageId, qos)
-      else this.#settle(messageId)
+      if (dup) this.#discardInFlight(messageId, qos)
+      else this.#removeInFlight(messageId)
       this.#options.dropped()
     }
   }
 
   /** Counts bytes against the quota of the subscriber. */
-  #count(bytes: number): void {
+  #chargeQuota(bytes: number): void {
     const waitMs = this.#meter?.fetched(bytes) ?? 0
     if (waitMs === 0) return
     const { clock } = this.#options
@@ -398,9 +398,9 @@ export class Session implements Subscriber {
   #updateFullness(): void {
     const { inbox } = this
     const isBehind = inbox.isFull() || (this.#link?.unsent() ?? 0) >= MAX_UNSENT_BYTES
-    if (inbox.unread.size > 0) this.#isLate = true
-    else if (!isBehind && inbox.waiting.length === 0) this.#isLate = false
-    const isFull = isBehind && this.#link !== null && !this.#isLate
+    if (inbox.unread.size > 0) this.#isLagging = true
+    else if (!isBehind && inbox.waiting.length === 0) this.#isLagging = false
+    const isFull = isBehind && this.#link !== null && !this.#isLagging
     if (isFull === this.#isFull) return
     this.#isFull = isFull
     this.#alarm?.cancel()
@@ -408,7 +408,7 @@ export class Session implements Subscriber {
     if (isFull) {
       const { clock } = this.#options
       this.#alarm = clock.at(clock.monotonic() + MAX_FEED_BLOCK_MS, () => {
-        this.#isLate = true
+        this.#isLagging = true
         this.#updateFullness()
       })
     }

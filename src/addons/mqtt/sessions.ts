@@ -48,7 +48,7 @@ export interface SessionsOptions extends Omit<StateTopicOptions, 'snapshot'> {
   readonly dropped: () => void
 }
 
-export interface Opened {
+export interface OpenedSession {
   readonly session: Session
   /** The Session Present flag: true if an existing session was resumed. */
   readonly isPresent: boolean
@@ -91,7 +91,7 @@ export class Sessions {
    * New subscriptions whose topics are not being read yet. They are not saved, because after a
    * restart those topics would be read from the beginning.
    */
-  readonly #unsettled = new Set<Subscription>()
+  readonly #pendingSubscriptions = new Set<Subscription>()
 
   constructor(options: SessionsOptions) {
     this.#options = options
@@ -204,7 +204,7 @@ export class Sessions {
     clientId: string,
     { user, host }: { user: string; host: string },
     { isClean, expirySeconds }: SessionRequest,
-  ): Opened {
+  ): OpenedSession {
     const old = this.#persistent.get(clientId)
     const isPresent = old?.user === user && !isClean
     if (old !== undefined && !isPresent) this.#end(old)
@@ -218,7 +218,7 @@ export class Sessions {
     session.leftAt = null
     session.stored = undefined
     this.#persistent.delete(clientId)
-    if (expirySeconds > 0) this.#keep(session)
+    if (expirySeconds > 0) this.#addPersistent(session)
     if (isChanged || isPresent !== this.#isPersistent(session)) void this.#state.save()
     return { session, isPresent }
   }
@@ -255,7 +255,7 @@ export class Sessions {
       const old = session.subscriptions.get(filter)
       const { since = here, isRestored = false, replayed = new Map() } = old ?? {}
       const subscription = { ...options, subscriber: session, filter, since, isRestored, replayed }
-      if (old === undefined) this.#unsettled.add(subscription)
+      if (old === undefined) this.#pendingSubscriptions.add(subscription)
       this.#add(session, subscription)
       const getsRetained = retainHandling === 0 || (retainHandling === 1 && old === undefined)
       if (getsRetained && !isShared(filter)) {
@@ -266,8 +266,8 @@ export class Sessions {
     })
     await feed.subscribed([...grants.keys()].map(withoutShare))
     for (const start of startReplays) start()
-    for (const subscription of subscriptions) this.#unsettled.delete(subscription)
-    await this.#changed(session)
+    for (const subscription of subscriptions) this.#pendingSubscriptions.delete(subscription)
+    await this.#saveIfPersistent(session)
   }
 
   /**
@@ -276,7 +276,7 @@ export class Sessions {
    */
   unsubscribe(session: Session, filters: readonly string[]): Promise<void> {
     for (const filter of filters) this.#remove(session, filter)
-    return this.#changed(session)
+    return this.#saveIfPersistent(session)
   }
 
   /** Returns the shared subscriptions among these filters. */
@@ -284,7 +284,7 @@ export class Sessions {
     return [...filters].flatMap((filter) => this.#shares.get(filter) ?? [])
   }
 
-  async #changed(session: Session): Promise<void> {
+  async #saveIfPersistent(session: Session): Promise<void> {
     session.stored = undefined
     if (this.#isPersistent(session)) await this.#state.save()
   }
@@ -293,7 +293,7 @@ export class Sessions {
     return this.#persistent.get(session.clientId) === session
   }
 
-  #keep(session: Session): void {
+  #addPersistent(session: Session): void {
     this.#persistent.set(session.clientId, session)
     if (this.#persistent.size <= MAX_KEPT_SESSIONS) return
     for (const other of this.#persistent.values()) {
@@ -344,7 +344,7 @@ export class Sessions {
     const { filter, qos, isRestored } = subscription
     const old = session.subscriptions.get(filter)
     session.subscribe(subscription)
-    if (old === undefined) this.#count(filter, 1)
+    if (old === undefined) this.#countSubscription(filter, 1)
     if (!isShared(filter)) {
       if (old !== undefined) subscriptions.remove(filter, old)
       subscriptions.add(filter, subscription, qos)
@@ -365,7 +365,7 @@ export class Sessions {
     const subscription = session.subscriptions.get(filter)
     if (subscription === undefined) return
     session.unsubscribe(filter)
-    this.#count(filter, -1)
+    this.#countSubscription(filter, -1)
     const share = this.#shares.get(filter)
     if (share === undefined) return subscriptions.remove(filter, subscription)
     share.members.delete(session)
@@ -377,7 +377,7 @@ export class Sessions {
     subscriptions.remove(share.subscription.filter, share.subscription)
   }
 
-  #count(filter: string, change: 1 | -1): void {
+  #countSubscription(filter: string, change: 1 | -1): void {
     this.#counts[isShared(filter) ? 'sharedSubscriptions' : 'subscriptions'] += change
   }
 
@@ -410,7 +410,10 @@ export class Sessions {
   #snapshot(): Map<string, string> {
     const texts = new Map<string, string>()
     for (const [clientId, session] of this.#persistent) {
-      texts.set(SESSION_KEY + clientId, (session.stored ??= JSON.stringify(this.#stored(session))))
+      texts.set(
+        SESSION_KEY + clientId,
+        (session.stored ??= JSON.stringify(this.#toStoredSession(session))),
+      )
     }
     for (const [filter, share] of this.#shares) {
       if (![...share.members.keys()].some((member) => this.#isPersistent(member))) continue
@@ -425,10 +428,10 @@ export class Sessions {
     return texts
   }
 
-  #stored(session: Session): StoredSession {
+  #toStoredSession(session: Session): StoredSession {
     const { user, host, expirySeconds, leftAt } = session
     const subscriptions = [...session.subscriptions.values()]
-      .filter((subscription) => !this.#unsettled.has(subscription))
+      .filter((subscription) => !this.#pendingSubscriptions.has(subscription))
       .map(({ filter, qos, noLocal, retainAsPublished, id, since }) => ({
         filter,
         qos,

@@ -25,7 +25,7 @@ export class Share implements Subscriber {
   readonly subscription: Subscription
   readonly #options: ShareOptions
   /** Messages that were sent to members and are not yet acknowledged. */
-  readonly #handedOut = new Set<Delivery>()
+  readonly #inFlight = new Set<Delivery>()
 
   constructor(filter: string, isRestored: boolean, options: ShareOptions) {
     this.#options = options
@@ -45,22 +45,22 @@ export class Share implements Subscriber {
     if (!this.#isAllowed(message)) return
     if (message.qos !== 0) {
       this.inbox.add({ message, qos: message.qos, retain: false })
-      this.#handOut()
-    } else if (!this.#hand(message)) this.#options.dropped()
+      this.#dispatchQueued()
+    } else if (!this.#sendToNextMember(message)) this.#options.dropped()
   }
 
   progress(): void {
-    this.#handOut()
+    this.#dispatchQueued()
     if (this.inbox.needsCatchUp()) this.#options.onNeedsCatchUp(this)
   }
 
   undeliveredOffsets(): PartitionOffsets {
-    return this.inbox.unacknowledgedOffsets(this.#handedOut)
+    return this.inbox.unacknowledgedOffsets(this.#inFlight)
   }
 
   /** Called when a member has acknowledged or discarded a message. */
   settled(delivery: Delivery): void {
-    this.#handedOut.delete(delivery)
+    this.#inFlight.delete(delivery)
   }
 
   /**
@@ -68,7 +68,7 @@ export class Share implements Subscriber {
    * delivered.
    */
   giveBack(delivery: Delivery): void {
-    this.#handedOut.delete(delivery)
+    this.#inFlight.delete(delivery)
     this.inbox.putBack(delivery)
   }
 
@@ -82,28 +82,28 @@ export class Share implements Subscriber {
     return false
   }
 
-  #handOut(): void {
+  #dispatchQueued(): void {
     const { waiting } = this.inbox
     const stuck = waiting.findIndex(
-      ({ message }) => !this.#hand(message) && this.#isAllowed(message),
+      ({ message }) => !this.#sendToNextMember(message) && this.#isAllowed(message),
     )
     this.inbox.removeFirst(stuck < 0 ? waiting.length : stuck)
   }
 
   /** Sends a message to the next available member. Returns false if no member can accept it now. */
-  #hand(message: OutgoingMessage): boolean {
+  #sendToNextMember(message: OutgoingMessage): boolean {
     for (const [member, subscription] of this.members) {
       const wanted = lowerQos(subscription.qos, message.qos)
       if (!member.hasRoom(wanted) || !member.mayGet(message)) continue
       // Lower the QoS here rather than in `transmit`, because the member must settle the same
-      // Delivery object that is in `#handedOut`.
+      // Delivery object that is in `#inFlight`.
       const qos = member.usableQos(wanted)
       this.members.delete(member)
       this.members.set(member, subscription)
       const retain = message.isRetained && subscription.retainAsPublished
       const ids = subscription.id === 0 ? undefined : [subscription.id]
       const delivery: Delivery = { message, qos, retain, ids, share: this }
-      if (qos !== 0) this.#handedOut.add(delivery)
+      if (qos !== 0) this.#inFlight.add(delivery)
       member.transmit(delivery)
       return true
     }

@@ -29,18 +29,18 @@ const ACTIVITIES = {
     stalled: ({ name }) => `Cannot commit for group ${name}, so a restart would repeat messages`,
     resumed: ({ name }) => `Committing for group ${name} again`,
   },
-} satisfies Record<string, Record<'stalled' | 'resumed', (about: About) => string>>
+} satisfies Record<string, Record<'stalled' | 'resumed', (about: WaitSubject) => string>>
 
 export type Activity = keyof typeof ACTIVITIES
 
-interface About {
+interface WaitSubject {
   /** The Kafka topic, or what else the activity concerns. */
   readonly name: string
   /** The MQTT topic or the Kafka record that waits. */
   readonly input: string
 }
 
-export interface Wait extends About {
+export interface Wait extends WaitSubject {
   readonly activity: Activity
   /** The number of checks before the wait began. */
   readonly since: number
@@ -89,7 +89,7 @@ export class Stalls {
   begin(activity: Activity, name: string, input = '', cause?: Cause): Wait {
     const wait = { activity, name, input, since: this.#checks, cause }
     this.#waits.add(wait)
-    this.#checkLater()
+    this.#scheduleCheck()
     return wait
   }
 
@@ -130,18 +130,18 @@ export class Stalls {
     this.#alarm?.cancel()
   }
 
-  #checkLater(): void {
+  #scheduleCheck(): void {
     if (this.#alarm !== undefined || this.#isClosed) return
     this.#alarm = this.#clock.at(this.#clock.monotonic() + CHECK_MS, () => {
       this.#alarm = undefined
       this.#checks++
       this.#check()
-      if (this.#waits.size > 0) this.#checkLater()
+      if (this.#waits.size > 0) this.#scheduleCheck()
     })
   }
 
   #check(): void {
-    const overdue = this.#overdue()
+    const overdue = this.#overdueWaits()
     for (const [subject, { first, hasMoved }] of this.#stalls) {
       if (overdue.has(subject)) continue
       if (!hasMoved && this.#reported.has(subject) && this.#stalls.size <= MAX_STALLS) continue
@@ -155,7 +155,7 @@ export class Stalls {
   }
 
   /** Returns the oldest overdue wait of each subject. */
-  #overdue(): Map<string, Wait> {
+  #overdueWaits(): Map<string, Wait> {
     const overdue = new Map<string, Wait>()
     for (const wait of this.#waits) {
       const age = this.#checks - wait.since

@@ -4,7 +4,7 @@ import type { Alarm } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { asError } from '../../client/errors.ts'
 import { type Client, hasCode, isRecordError, type Producer } from '../../client/index.ts'
-import { createCompacted, readCompacted, untilKnown } from './compacted-topic.ts'
+import { createCompacted, readCompacted, waitForTopic } from './compacted-topic.ts'
 import { SESSIONS_TOPIC } from './own-topics.ts'
 import { textOf } from './topic-filter.ts'
 
@@ -46,12 +46,12 @@ export class StateTopic {
   readonly #prefix: string
   /** The values that have been written to Kafka, by key. */
   readonly #saved = new Map<string, string>()
-  #isThere = false
+  #topicExists = false
   /** True if a write of the current save found that the topic does not exist. */
   #isMissing = false
   #saving: Promise<void> = Promise.resolve()
   /** The queued save, which has not taken its snapshot yet. */
-  #next: Promise<void> | null = null
+  #queuedSave: Promise<void> | null = null
   #alarm: Alarm | null = null
   #stallReason: string | null = null
   #isClosed = false
@@ -77,7 +77,7 @@ export class StateTopic {
       if (value === null) this.#saved.delete(name.slice(this.#prefix.length))
       else this.#saved.set(name.slice(this.#prefix.length), textOf(value))
     })
-    this.#isThere = true
+    this.#topicExists = true
     return this.#saved
   }
 
@@ -86,14 +86,14 @@ export class StateTopic {
    * rejects. Later changes are saved every second.
    */
   save(): Promise<void> {
-    if (this.#next !== null) return this.#next
+    if (this.#queuedSave !== null) return this.#queuedSave
     const { client, warn } = this.#options
     const { clock } = client
     const saving = (this.#saving = this.#saving.then(() => {
-      this.#next = null
+      this.#queuedSave = null
       return this.#saveOnce()
     }))
-    this.#next = new Promise((resolve) => {
+    this.#queuedSave = new Promise((resolve) => {
       const late = clock.at(clock.monotonic() + SAVE_TIMEOUT_MS, () => {
         if (!this.#isClosed)
           warn(
@@ -107,7 +107,7 @@ export class StateTopic {
         return resolve()
       })
     })
-    return this.#next
+    return this.#queuedSave
   }
 
   /**
@@ -129,7 +129,7 @@ export class StateTopic {
   /** Lets the next save recreate the topic with the whole state. */
   resume(): void {
     this.#isSuspended = false
-    this.#isThere = false
+    this.#topicExists = false
     this.#saved.clear()
   }
 
@@ -145,15 +145,15 @@ export class StateTopic {
     for (const key of this.#saved.keys()) if (!now.has(key)) changed.push(key)
     if (changed.length === 0) return
     try {
-      if (!this.#isThere) {
+      if (!this.#topicExists) {
         const { brokers } = await client.metadata([])
         // A session is one record, however many subscriptions it has.
         const bytes = String(SEGMENT_BYTES)
         const settings = { 'segment.bytes': bytes, 'max.message.bytes': bytes }
         const replicas = brokers.length >= REPLICAS ? REPLICAS : undefined
         await createCompacted(client, SESSIONS_TOPIC, settings, replicas)
-        await untilKnown(client, SESSIONS_TOPIC)
-        this.#isThere = true
+        await waitForTopic(client, SESSIONS_TOPIC)
+        this.#topicExists = true
       }
       await Promise.all(changed.toSorted().map((key) => this.#write(key, now.get(key))))
       this.#stallReason = null
@@ -163,7 +163,7 @@ export class StateTopic {
       this.#isMissing = false
       // The topic may have been deleted, so the next save creates it and writes the whole state.
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION, errors.TOPIC_AUTHORIZATION_FAILED)) {
-        this.#isThere = false
+        this.#topicExists = false
         this.#saved.clear()
       }
       if (isDeleted)

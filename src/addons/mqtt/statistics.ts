@@ -63,7 +63,7 @@ export class Statistics {
   constructor(options: StatisticsOptions) {
     this.#options = options
     this.#startedAt = options.clock.monotonic()
-    this.#alarm = this.#later()
+    this.#alarm = this.#schedulePublish()
     for (const name of Object.keys(this.#loadCounts())) {
       this.#loads.set(name, { count: 0, averages: LOAD_MINUTES.map(() => 0) })
     }
@@ -95,10 +95,10 @@ export class Statistics {
     this.#alarm.cancel()
   }
 
-  #later(): Alarm {
+  #schedulePublish(): Alarm {
     const { clock } = this.#options
     return clock.at(clock.monotonic() + PUBLISH_MS, () => {
-      this.#alarm = this.#later()
+      this.#alarm = this.#schedulePublish()
       this.#average()
       this.#publish()
     })

@@ -96,13 +96,13 @@ export function isSystemTopic(name: string): boolean {
  * Returns true if `wide` starts with a wildcard and `other` starts with '$', so that they cannot
  * match [MQTT-4.7.2-1].
  */
-function passesOver(wide: string, other: string): boolean {
+function skipsSystemTopic(wide: string, other: string): boolean {
   return other.startsWith('$') && /^[+#]/.test(wide)
 }
 
 /** Whether some topic matches both filters. */
 export function overlap(one: string, other: string): boolean {
-  if (passesOver(one, other) || passesOver(other, one)) return false
+  if (skipsSystemTopic(one, other) || skipsSystemTopic(other, one)) return false
   const [left, right] = [one.split('/'), other.split('/')]
   for (let index = 0; ; index++) {
     const [a, b] = [left[index], right[index]]
@@ -114,7 +114,7 @@ export function overlap(one: string, other: string): boolean {
 
 /** Whether every topic that matches `inner` matches `outer` too. */
 export function covers(outer: string, inner: string): boolean {
-  if (passesOver(outer, inner)) return false
+  if (skipsSystemTopic(outer, inner)) return false
   const [wide, narrow] = [outer.split('/'), inner.split('/')]
   for (let index = 0; ; index++) {
     const [a, b] = [wide[index], narrow[index]]

@@ -6,7 +6,7 @@ import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { Qos } from './publish.ts'
-import { type AnyRoute, inward, outward, type Route } from './routes.ts'
+import { type AnyRoute, inboundRoutes, outboundRoutes, type Route } from './routes.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
 import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-filter.ts'
 
@@ -47,8 +47,11 @@ export class TopicMapper {
   constructor(options: TopicMapperOptions) {
     this.#options = options
     const { routes } = options
-    this.#writers = inward(routes).map(({ filter, topic }) => ({ filter, topic: patternOf(topic) }))
-    this.#readers = outward(routes)
+    this.#writers = inboundRoutes(routes).map(({ filter, topic }) => ({
+      filter,
+      topic: patternOf(topic),
+    }))
+    this.#readers = outboundRoutes(routes)
   }
 
   /** Returns the Kafka topics that have an outbound route with the `retain` option. */

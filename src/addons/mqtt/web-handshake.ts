@@ -21,7 +21,7 @@ export interface WebSocketTarget {
 const KEY_SUFFIX = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11'
 /** The accepted subprotocols. MQTT 3.1 clients offer the second one. */
 const SUBPROTOCOLS = ['mqtt', 'mqttv3.1']
-const OF_THIS_MACHINE = /^https?:\/\/(([\w-]+\.)*localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
+const LOOPBACK_ORIGIN = /^https?:\/\/(([\w-]+\.)*localhost|127(\.\d+){3}|\[::1\])(:\d+)?$/
 const MAX_QUOTED_CHARACTERS = 200
 
 /**
@@ -128,7 +128,7 @@ function disallowedOrigin(
   origins: readonly string[],
 ): string | undefined {
   const origin = headers.get('origin')?.toLowerCase()
-  if (origin === undefined || OF_THIS_MACHINE.test(origin)) return undefined
+  if (origin === undefined || LOOPBACK_ORIGIN.test(origin)) return undefined
   if (origins.includes(origin) || origins.includes('*')) return undefined
   // Some clients, such as Paho, send the broker's own address as the origin. So does a web page in
   // a DNS rebinding attack, but a browser also sends User-Agent.

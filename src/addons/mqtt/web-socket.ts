@@ -30,7 +30,7 @@ export interface WebSocketClientOptions extends WebSocketTarget {
  * The first byte of `GET`. In MQTT it would start a PUBACK with reserved flags set, which is
  * invalid.
  */
-const G = 0x47
+const HTTP_GET_FIRST_BYTE = 0x47
 const [CONTINUATION, BINARY, CLOSE, PING, PONG] = [0, 2, 8, 9, 10]
 const FINAL = 0x80
 const MASKED = 0x80
@@ -38,7 +38,7 @@ const MASK_BYTES = 4
 const KEY_BYTES = 16
 const MAX_CONTROL_BYTES = 125
 const [NORMAL_CLOSURE, PROTOCOL_ERROR, UNSUPPORTED_DATA] = [1000, 1002, 1003]
-const NOTHING: Buffer = Buffer.alloc(0)
+const NO_BYTES: Buffer = Buffer.alloc(0)
 const NO_MASK: Buffer = Buffer.alloc(MASK_BYTES)
 
 /**
@@ -60,7 +60,9 @@ export class WebSocketSniffer implements SocketEvents {
   bytes(chunk: Buffer): void {
     if (chunk.length === 0) return
     this.#reader ??=
-      chunk[0] === G ? new WebSocket(this.#socket, this.#link, this.#side()) : this.#link
+      chunk[0] === HTTP_GET_FIRST_BYTE
+        ? new WebSocket(this.#socket, this.#link, this.#side())
+        : this.#link
     this.#reader.bytes(chunk)
   }
 
@@ -169,11 +171,11 @@ class WebSocket implements Transport {
    * Data that was sent during the handshake and is buffered until it ends, such as a client's
    * CONNECT packet.
    */
-  readonly #early: Buffer[] = []
+  readonly #handshakeQueue: Buffer[] = []
   /** In the state 'closing', a Close frame has been sent and no more frames follow. */
   #state: 'handshake' | 'open' | 'closing' = 'handshake'
   /** The bytes of an incomplete handshake or frame header. */
-  #rest = NOTHING
+  #partialHeader = NO_BYTES
   #frame: Frame | null = null
   /** True if the last data frame was not the final fragment of its message. */
   #isFragmented = false
@@ -190,7 +192,7 @@ class WebSocket implements Transport {
   }
 
   send(parts: readonly Buffer[]): void {
-    if (this.#state === 'handshake') pushAll(this.#early, parts)
+    if (this.#state === 'handshake') pushAll(this.#handshakeQueue, parts)
     else this.#sendFrame(BINARY, parts)
   }
 
@@ -212,12 +214,13 @@ class WebSocket implements Transport {
   }
 
   bytes(chunk: Buffer): void {
-    let bytes = this.#rest.length === 0 ? chunk : Buffer.concat([this.#rest, chunk])
-    this.#rest = NOTHING
+    let bytes =
+      this.#partialHeader.length === 0 ? chunk : Buffer.concat([this.#partialHeader, chunk])
+    this.#partialHeader = NO_BYTES
     while (bytes.length > 0 && this.#state !== 'closing' && !this.#link.isClosed()) {
       const used = this.#state === 'handshake' ? this.#readHttp(bytes) : this.#readFrame(bytes)
       if (used === 0) {
-        this.#rest = Buffer.from(bytes)
+        this.#partialHeader = Buffer.from(bytes)
         return
       }
       bytes = bytes.subarray(used)
@@ -230,7 +233,7 @@ class WebSocket implements Transport {
     if (end < 0 && bytes.length < MAX_HANDSHAKE_BYTES) return 0
     if (this.#side.onHandshake(end < 0 ? undefined : bytes.toString('latin1', 0, end))) {
       this.#state = 'open'
-      if (this.#early.length > 0) this.send(this.#early.splice(0))
+      if (this.#handshakeQueue.length > 0) this.send(this.#handshakeQueue.splice(0))
     }
     return end + 4
   }
@@ -254,7 +257,7 @@ class WebSocket implements Transport {
     if (opcode < CLOSE) this.#link.bytes(payload)
     else {
       kept.push(payload)
-      if (frame.seen === length) this.#control(opcode, kept)
+      if (frame.seen === length) this.#onControlFrame(opcode, kept)
     }
     return headBytes + count
   }
@@ -289,7 +292,7 @@ class WebSocket implements Transport {
     return maskAt + maskBytes
   }
 
-  #control(opcode: number, payload: readonly Buffer[]): void {
+  #onControlFrame(opcode: number, payload: readonly Buffer[]): void {
     if (opcode === CLOSE) {
       this.#close(NORMAL_CLOSURE)
       this.#link.ended()

@@ -33,7 +33,7 @@ export function avroSchemaOf(bytes: Buffer): string {
   try {
     return readHeader(new Cursor(bytes)).schema
   } catch (error) {
-    throw error instanceof Incomplete ? truncated() : error
+    throw error instanceof IncompleteInput ? truncated() : error
   }
 }
 
@@ -43,23 +43,23 @@ export class AvroBlocks {
   #chunks: Buffer[] = []
   #length = 0
   /** The number of buffered bytes below which the next header or block cannot be complete. */
-  #needed = 1;
+  #bytesNeeded = 1;
 
   /** Yields the blocks that the chunk completes. Throws ImportFormatError. */
   *push(chunk: Buffer, isLast: boolean): Generator<AvroBlock> {
     this.#chunks.push(chunk)
     this.#length += chunk.length
-    let bytes = this.#length < this.#needed ? undefined : Buffer.concat(this.#chunks)
-    while (bytes !== undefined && bytes.length >= this.#needed) {
+    let bytes = this.#length < this.#bytesNeeded ? undefined : Buffer.concat(this.#chunks)
+    while (bytes !== undefined && bytes.length >= this.#bytesNeeded) {
       const cursor = new Cursor(bytes)
       try {
         if (this.#header === undefined) this.#header = readHeader(cursor)
         else yield this.#readBlock(cursor, this.#header)
         bytes = bytes.subarray(cursor.at)
-        this.#needed = 1
+        this.#bytesNeeded = 1
       } catch (error) {
-        if (!(error instanceof Incomplete)) throw error
-        this.#needed = error.needed
+        if (!(error instanceof IncompleteInput)) throw error
+        this.#bytesNeeded = error.needed
       }
       this.#chunks = [bytes]
       this.#length = bytes.length
@@ -137,7 +137,7 @@ function truncated(): ImportFormatError {
 }
 
 /** Thrown if the buffered bytes end early. */
-class Incomplete extends Error {
+class IncompleteInput extends Error {
   readonly needed: number
 
   constructor(needed: number) {
@@ -156,7 +156,7 @@ class Cursor {
 
   take(length: number): Buffer {
     if (length < 0 || this.at + length > MAX_BLOCK_BYTES) throw corrupt()
-    if (this.at + length > this.#bytes.length) throw new Incomplete(this.at + length)
+    if (this.at + length > this.#bytes.length) throw new IncompleteInput(this.at + length)
     return this.#bytes.subarray(this.at, (this.at += length))
   }
 

@@ -46,8 +46,8 @@ export class CsvRows {
   #cells: Cell[] = []
   #text = ''
   /** The spaces before and after the quotes of the current cell. */
-  #before = ''
-  #after = ''
+  #leadingSpaces = ''
+  #trailingSpaces = ''
   #hasLiteralQuotes = false
   #startsFile = false
   /**
@@ -87,7 +87,7 @@ export class CsvRows {
       } else at = this.#readUnquoted(piece, at)
     }
     const isTooLong =
-      this.#characters + this.#text.length + this.#after.length > this.#maxCharacters
+      this.#characters + this.#text.length + this.#trailingSpaces.length > this.#maxCharacters
     if (this.#state === 'quoted' && (isLast || isTooLong)) {
       throw formatErrorAt(this.#firstLine, 'a quoted cell has no closing quote')
     }
@@ -128,12 +128,12 @@ export class CsvRows {
     const state = this.#state
     if (code === this.#separator) this.#endCell()
     else if (code === QUOTE && (state === 'blank' || state === 'quote')) {
-      if (state === 'blank') this.#before = this.#text
+      if (state === 'blank') this.#leadingSpaces = this.#text
       this.#text = state === 'blank' ? '' : `${this.#text}"`
       this.#state = 'quoted'
     } else if (state === 'blank' || state === 'plain') return this.#readPlain(piece, from)
     else if (code === SPACE || code === TAB) {
-      this.#after += piece[from]!
+      this.#trailingSpaces += piece[from]!
       this.#state = 'closed'
     } else {
       this.#restoreQuotes()
@@ -158,8 +158,8 @@ export class CsvRows {
         'a cell that contains quotes must be enclosed in quotes, with each inner quote doubled',
       )
     }
-    this.#text = `${this.#before}"${this.#text.replaceAll('"', '""')}"${this.#after}`
-    this.#after = ''
+    this.#text = `${this.#leadingSpaces}"${this.#text.replaceAll('"', '""')}"${this.#trailingSpaces}`
+    this.#trailingSpaces = ''
     this.#state = 'plain'
     this.#hasLiteralQuotes = true
   }
@@ -184,7 +184,7 @@ export class CsvRows {
       throw formatErrorAt(this.#firstLine, `the row has more than ${MAX_CELLS} cells`)
     }
     this.#characters += this.#text.length
-    this.#text = this.#after = ''
+    this.#text = this.#trailingSpaces = ''
     this.#state = 'blank'
   }
 

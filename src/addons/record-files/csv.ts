@@ -16,7 +16,7 @@ import {
   type DateParser,
   FIELDS,
   headersIn,
-  inLine,
+  withLineNumber,
   jsonIn,
   partitionIn,
   timeIn,
@@ -96,13 +96,16 @@ export function csvRecords(
   return function* (piece, isLast) {
     for (const row of rows.push(piece, isLast)) {
       if (row.cells.every(isEmptyCell)) continue
-      const cells = joined.cellsOf({ ...row, cells: unpadded(row.cells, head) })
+      const cells = joined.cellsOf({ ...row, cells: trimPadding(row.cells, head) })
       if (cells === undefined) continue
       const { line } = row
       const parseHeaders: HeaderParser = isDownloaded
         ? (headers) => downloadedHeadersIn(headers, (message) => warnOnce(message, line))
         : headersIn
-      yield { draft: inLine(line, () => draftOf(head, cells, parseDate, parseHeaders)), line }
+      yield {
+        draft: withLineNumber(line, () => draftOf(head, cells, parseDate, parseHeaders)),
+        line,
+      }
     }
   }
 }
@@ -143,7 +146,7 @@ function contentOf({ text, isQuoted }: Cell): Content {
 }
 
 /** Trims the cells if the header or the row has spaces after its separators. */
-function unpadded(cells: readonly Cell[], head: CsvHead): readonly Cell[] {
+function trimPadding(cells: readonly Cell[], head: CsvHead): readonly Cell[] {
   const later = cells.filter(({ text, isQuoted }, i) => i > 0 && !isQuoted && text !== '')
   const isPadded =
     head.isPadded || (later.length > 0 && later.every(({ text }) => text.startsWith(' ')))

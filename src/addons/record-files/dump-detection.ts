@@ -3,7 +3,7 @@ import { csvHeadIn } from './csv.ts'
 import { isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn } from './dumps.ts'
 import type { Warn } from './entry.ts'
-import { BEGINNING_BYTES } from './file-format.ts'
+import { HEADER_SEARCH_BYTES } from './file-format.ts'
 import { JsonValues } from './json.ts'
 import { exportFormatOf } from './tool-exports.ts'
 
@@ -31,7 +31,7 @@ export function firstItemIn(beginning: string): string | undefined {
 /** Warns if input whose lines, rows or items are stored whole looks like a dump. */
 export class DumpWatcher {
   readonly #warn: Warn
-  #beginning = ''
+  #leadingText = ''
   #isDone = false
 
   constructor(warn: Warn) {
@@ -44,9 +44,9 @@ export class DumpWatcher {
 
   push(piece: string): void {
     if (this.#isDone) return
-    this.#beginning += piece.slice(0, BEGINNING_BYTES - this.#beginning.length)
-    const verdict = isDump(this.#beginning)
-    this.#isDone = verdict !== undefined || this.#beginning.length === BEGINNING_BYTES
+    this.#leadingText += piece.slice(0, HEADER_SEARCH_BYTES - this.#leadingText.length)
+    const verdict = isDump(this.#leadingText)
+    this.#isDone = verdict !== undefined || this.#leadingText.length === HEADER_SEARCH_BYTES
     if (verdict === true) this.#warn(DUMP_NOTICE, 1)
   }
 }
@@ -57,15 +57,15 @@ function isDump(beginning: string): boolean | undefined {
   const item = firstItemIn(beginning)
   if (item !== undefined) {
     const tool = dumpToolOf(item) ?? exportFormatOf(item)
-    return tool !== undefined || areDumped(Object.keys(objectIn(item)))
+    return tool !== undefined || areDumpFields(Object.keys(objectIn(item)))
   }
   const line = /^[^[{][^\r\n]*[\r\n]/.exec(
     beginning.replace(KCAT_STATUS_LINES, '').trimStart(),
   )?.[0]
-  return line === undefined ? undefined : areDumped(csvHeadIn(line)?.names ?? [])
+  return line === undefined ? undefined : areDumpFields(csvHeadIn(line)?.names ?? [])
 }
 
-function areDumped(names: readonly string[]): boolean {
+function areDumpFields(names: readonly string[]): boolean {
   const hasValue = names.includes('value') || names.includes('payload')
   return isDownload(names) || (hasValue && DUMPED_FIELDS.every((name) => names.includes(name)))
 }

@@ -2,7 +2,7 @@
 // from its first 64 KiB, but a running program can take hours to write that much.
 import { csvHeadIn } from './csv.ts'
 import { firstItemIn } from './dump-detection.ts'
-import { BEGINNING_BYTES, encodingOf } from './file-format.ts'
+import { HEADER_SEARCH_BYTES, encodingOf } from './file-format.ts'
 import type { RecordForm } from './form.ts'
 import { hasClearHead } from './table-head.ts'
 
@@ -12,7 +12,7 @@ const MIN_BYTES = 4
 /** If `isSlow` is set, the first lines decide, unless they are ambiguous. */
 export function canDetectLayout(bytes: Buffer, form: RecordForm, isSlow: boolean): boolean {
   const { format = 'records' } = form
-  if (bytes.length >= BEGINNING_BYTES) return true
+  if (bytes.length >= HEADER_SEARCH_BYTES) return true
   if (bytes.length < MIN_BYTES && !(isSlow && bytes.indexOf('\n') > 0)) return false
   if (format === 'lines' || format === 'avro') return true
   if (!isSlow && (format === 'table' || bytes[0] !== '{'.charCodeAt(0))) return false

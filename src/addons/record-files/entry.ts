@@ -1,6 +1,6 @@
 // A record that a parser has read from a file which is not in Samsa's own record format.
 import type { Content, RecordDraft } from './content.ts'
-import { ImportFormatError, inLine } from './fields.ts'
+import { ImportFormatError, withLineNumber } from './fields.ts'
 
 /** A key or value. `json` is JSON text, which a schema can encode. */
 export type Part = Content | { readonly json: string }
@@ -34,7 +34,7 @@ const MAX_WARNINGS = 100
 /** Returns the result of `read`, or its format error with the line number. */
 export function orError<Item>(line: number, read: () => Item): Item | ImportFormatError {
   try {
-    return inLine(line, read)
+    return withLineNumber(line, read)
   } catch (error) {
     if (error instanceof ImportFormatError) return error
     throw error

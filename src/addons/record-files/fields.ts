@@ -40,7 +40,7 @@ export const FIELDS: ReadonlySet<string> = new Set([
 ])
 
 /** Runs `read`, and adds the line number to any format error that it throws. */
-export function inLine<Result>(line: number, read: () => Result): Result {
+export function withLineNumber<Result>(line: number, read: () => Result): Result {
   try {
     return read()
   } catch (error) {
@@ -129,9 +129,9 @@ export function partitionIn(value: unknown): number | null {
   throw new ImportFormatError(`the partition is ${text}, but must be a non-negative integer`)
 }
 
-const CLOCK = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$`
-const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${CLOCK}`, 'i')
-const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${CLOCK}`, 'i')
+const TIME_OF_DAY = String.raw`(?:[T,\s]+(\d\d?)(:\d\d(?::\d\d(?:[.,]\d+)?)?)\s*(Z|UTC|GMT|[+-]\d\d(?::?\d\d)?)?)?$`
+const YEAR_FIRST = new RegExp(String.raw`^(\d{4})[-/.](\d\d?)[-/.](\d\d?)${TIME_OF_DAY}`, 'i')
+const DAY_FIRST = new RegExp(String.raw`^(\d\d?)\.(\d\d?)\.(\d{4})${TIME_OF_DAY}`, 'i')
 
 /** Parses epoch milliseconds or a date. Returns null if the value is empty or -1. */
 export function timeIn(value: unknown, parseDate: DateParser): number | null {
@@ -139,10 +139,10 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
   const text = textIn(value)
   // Kafka uses -1 for no timestamp.
   if (text === '' || text === '-1') return null
-  if (/^-\d+([.,]\d+)?$/.test(text)) throw new ImportFormatError(before1970(text))
+  if (/^-\d+([.,]\d+)?$/.test(text)) throw new ImportFormatError(negativeTimeMessage(text))
   const time = parseInteger(text) ?? parseDate(text)
   if (time >= 0) return time
-  if (time < 0) throw new ImportFormatError(before1970(text))
+  if (time < 0) throw new ImportFormatError(negativeTimeMessage(text))
   const hint = /^[\d.,]+E\+?\d+$/i.test(text)
     ? 'A spreadsheet seems to have rounded the number. Export the file again with all digits ' +
       'in that column'
@@ -150,7 +150,7 @@ export function timeIn(value: unknown, parseDate: DateParser): number | null {
   throw new ImportFormatError(`${text} is not a valid timestamp. ${hint}`)
 }
 
-export function before1970(time: string): string {
+export function negativeTimeMessage(time: string): string {
   return `${time} is before 1970, and a record's timestamp cannot be negative`
 }
 

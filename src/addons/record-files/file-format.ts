@@ -3,7 +3,7 @@ import { type CsvHead, csvHeadIn } from './csv.ts'
 import { ImportFormatError } from './fields.ts'
 
 /** The number of bytes at the start of the file that are searched for the header row. */
-export const BEGINNING_BYTES = 64 * 1024
+export const HEADER_SEARCH_BYTES = 64 * 1024
 
 const SAVE_AS_CSV = 'Save the table as "CSV UTF-8" and import that file.'
 /** The first bytes of each format, in hexadecimal. */

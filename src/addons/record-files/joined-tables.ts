@@ -38,7 +38,7 @@ export class JoinedTables {
     const isRepeated = this.#titles.every((title, i) => title === cells[i]?.text.trim())
     // In a single column, a value can equal the title.
     if (this.#titles.length === 1 && !startsFile) {
-      if (isRepeated) this.#warn(DOUBTFUL_HEADER, line)
+      if (isRepeated) this.#warn(POSSIBLE_HEADER_WARNING, line)
       return false
     }
     if (isRepeated) this.#order = undefined
@@ -70,12 +70,13 @@ export class JoinedTables {
         line,
       )
     }
-    if (startsFile || shared >= Math.max(2, names.length / 2)) this.#warn(DOUBTFUL_HEADER, line)
+    if (startsFile || shared >= Math.max(2, names.length / 2))
+      this.#warn(POSSIBLE_HEADER_WARNING, line)
     return false
   }
 }
 
-const DOUBTFUL_HEADER =
+const POSSIBLE_HEADER_WARNING =
   'This row may be the header row of an appended file, but is read as a record. If it is a ' +
   'header, load the files separately.'
 

@@ -56,17 +56,18 @@ export class JsonValues {
     let from = 0
     for (let at = 0; at < piece.length; at++) {
       const char = piece[at]!
-      if (this.#state === 'word' && this.#endsWord(char)) yield this.#take(piece.slice(from, at))
+      if (this.#state === 'word' && this.#endsWord(char))
+        yield this.#finishValue(piece.slice(from, at))
       if (!this.#isInValue()) {
         from = at
-        this.#between(char)
-      } else if (this.#closes(char)) yield this.#take(piece.slice(from, at + 1))
+        this.#readBetweenValues(char)
+      } else if (this.#endsValue(char)) yield this.#finishValue(piece.slice(from, at + 1))
       if (char === '\r' || (char === '\n' && this.#previous !== '\r')) this.#line++
       this.#previous = char
     }
     if (!this.#isInValue()) return
     this.#text += piece.slice(from)
-    if (isLast) yield this.#take('')
+    if (isLast) yield this.#finishValue('')
     if (this.#text.length > this.#maxCharacters)
       throw formatErrorAt(
         this.#firstLine,
@@ -75,7 +76,7 @@ export class JsonValues {
       )
   }
 
-  #between(char: string): void {
+  #readBetweenValues(char: string): void {
     // Concatenated files can contain byte order marks, which `\s` treats as whitespace.
     if (/[\s,]/.test(char) || this.#state === 'more') return
     this.#firstLine = this.#line
@@ -94,7 +95,7 @@ export class JsonValues {
   }
 
   /** Consumes one character and returns whether it ends the current value. */
-  #closes(char: string): boolean {
+  #endsValue(char: string): boolean {
     if (this.#state === 'escape') this.#state = 'string'
     else if (this.#state === 'string') {
       if (char === '\\') this.#state = 'escape'
@@ -114,7 +115,7 @@ export class JsonValues {
     return false
   }
 
-  #take(rest: string): JsonText {
+  #finishValue(rest: string): JsonText {
     const text = this.#text + rest
     this.#text = ''
     this.#state = 'between'

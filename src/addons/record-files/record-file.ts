@@ -6,7 +6,7 @@ import { canDetectLayout, completeLines } from './early-layout.ts'
 import { dumpToolOf, kcatEntry, rpkEntry } from './dumps.ts'
 import type { Entry, Parser, Warn } from './entry.ts'
 import { ImportFormatError } from './fields.ts'
-import { BEGINNING_BYTES, checkIsText, layoutOf } from './file-format.ts'
+import { HEADER_SEARCH_BYTES, checkIsText, layoutOf } from './file-format.ts'
 import { EXPORT_FORMATS, type RecordForm } from './form.ts'
 import { tableHeadIn } from './table-head.ts'
 import { type TableOptions, tableRows } from './table.ts'
@@ -44,7 +44,7 @@ export type FileReader = (
 ) => Iterable<FileRecord | ImportFormatError>
 
 /** The size of the chunks in which a file is parsed. It keeps the temporary strings small. */
-const CHUNK_BYTES = BEGINNING_BYTES
+const CHUNK_BYTES = HEADER_SEARCH_BYTES
 
 export function fileReader(options: ReadOptions): FileReader {
   let beginning = Buffer.alloc(0)
@@ -96,13 +96,13 @@ function textReader(start: Buffer, isEntireFile: boolean, options: ReadOptions):
   }
 }
 
-interface Start {
+interface FileStart {
   readonly beginning: string
   readonly isWhole: boolean
   readonly isBinary: boolean
 }
 
-function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
+function parserOf(start: FileStart, options: ReadOptions): Parser<FileRecord> {
   const { name, form, maxCharacters, maxRecordBytes, warn } = options
   const { beginning } = start
   if (form.format === 'records') {
@@ -110,7 +110,7 @@ function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
     if (head !== undefined) return ownCsvParser(head, warn)
     return jsonItems(
       { isArray, maxCharacters, maxRecordBytes },
-      warningOfLoss(ownJsonReader(warn), warn),
+      withDataLossWarning(ownJsonReader(warn), warn),
     )
   }
   const parse = entryParser(start, options)
@@ -118,11 +118,11 @@ function parserOf(start: Start, options: ReadOptions): Parser<FileRecord> {
   const watcher = isStoredWhole ? new DumpWatcher(warn) : undefined
   return function* (piece, isLast) {
     watcher?.push(piece)
-    for (const entry of parse(piece, isLast)) yield converted(entry, form)
+    for (const entry of parse(piece, isLast)) yield toRecordOrError(entry, form)
   }
 }
 
-function entryParser(start: Start, options: ReadOptions): Parser {
+function entryParser(start: FileStart, options: ReadOptions): Parser {
   const { name, form, maxCharacters, maxRecordBytes, warn } = options
   const { beginning } = start
   if (form.format === 'lines') return textLines(form.keySeparator, maxCharacters)
@@ -139,7 +139,7 @@ function entryParser(start: Start, options: ReadOptions): Parser {
     maxCharacters,
     maxRecordBytes,
   }
-  if (form.format === 'rpk') return jsonItems(layout, warningOfLoss(rpkEntry, warn))
+  if (form.format === 'rpk') return jsonItems(layout, withDataLossWarning(rpkEntry, warn))
   if (form.format === 'kcat') return kcatParser(layout, start.isBinary, warn)
   const exported = EXPORT_FORMATS.find((format) => format === form.format)
   if (exported !== undefined) {
@@ -170,12 +170,15 @@ function kcatParser(layout: JsonLayout, isBinary: boolean, warn: Warn): Parser {
   }
 }
 
-function converted(entry: Entry | ImportFormatError, form: RecordForm) {
+function toRecordOrError(entry: Entry | ImportFormatError, form: RecordForm) {
   return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, form)
 }
 
 /** rpk prints the escape of U+FFFD in place of each byte that is not UTF-8. */
-function warningOfLoss<Item>(read: (text: string, line: number) => Item, warn: Warn): typeof read {
+function withDataLossWarning<Item>(
+  read: (text: string, line: number) => Item,
+  warn: Warn,
+): typeof read {
   let hasWarned = false
   return (text, line) => {
     if (!hasWarned && /[^\\]\\ufffd/.test(text) && dumpToolOf(text) === 'rpk') {
@@ -200,7 +203,7 @@ function avroReader({ form, formats }: ReadOptions): FileReader {
       for (const { schema, count, bytes: block } of blocks.push(chunk, isLast)) {
         decode ??= avroValues(schema)
         for (const { json, bytes } of decode(block, count)) {
-          const record = converted(valueEntry(json, ++line, form), form)
+          const record = toRecordOrError(valueEntry(json, ++line, form), form)
           yield record instanceof ImportFormatError
             ? record
             : { ...record, avro: { schema, bytes } }

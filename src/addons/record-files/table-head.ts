@@ -25,7 +25,7 @@ export interface TableHead {
   readonly isPadded: boolean
 }
 
-interface Reading {
+interface SeparatorCandidate {
   readonly separator: string
   /** The header row, or the first row of a table without one. */
   readonly first: Row
@@ -55,9 +55,9 @@ export function tableHeadIn(
     return rowsOf(fromLine(beginning, firstLine), isEntireFile, new CsvRows(separator, firstLine))
   }
   const isPlaced = form.headerLine !== undefined || form.columns !== undefined
-  const read = (separator: string) => readingOf(separator, sample(separator), isPlaced)
+  const read = (separator: string) => candidateOf(separator, sample(separator), isPlaced)
   const readStrictly = (separator: string) =>
-    readingOf(separator, wellQuoted(sample(separator)), isPlaced)
+    candidateOf(separator, wellQuotedRows(sample(separator)), isPlaced)
   const detect = () =>
     bestOf(SEPARATORS.map(readStrictly), form) ?? bestOf(SEPARATORS.map(read), form) ?? read('')
   const declared = form.separator ?? named ?? (form.columns?.length === 1 ? '' : undefined)
@@ -129,16 +129,16 @@ function rowsOf(text: string, isEntireFile: boolean, parser: CsvRows): Row[] {
 }
 
 /** Returns the rows before the first with misplaced quotes, which suggest a wrong separator. */
-function wellQuoted(rows: readonly Row[]): readonly Row[] {
+function wellQuotedRows(rows: readonly Row[]): readonly Row[] {
   const end = rows.findIndex((row) => row.hasLiteralQuotes)
   return end === -1 ? rows : rows.slice(0, end)
 }
 
-function readingOf(
+function candidateOf(
   separator: string,
   rows: readonly Row[],
   isPlaced: boolean,
-): Reading | undefined {
+): SeparatorCandidate | undefined {
   const width = Math.max(
     0,
     rows.map(({ cells }) => filledWidth(cells)).sort((a, b) => a - b)[rows.length >> 1] ?? 0,
@@ -167,15 +167,16 @@ function filledWidth(cells: readonly Cell[]): number {
 
 /** Returns the reading with the earliest header row that most rows agree with. */
 function bestOf(
-  all: readonly (Reading | undefined)[],
+  all: readonly (SeparatorCandidate | undefined)[],
   { columns }: RecordForm,
-): Reading | undefined {
+): SeparatorCandidate | undefined {
   const readings = all
     .filter((each) => each !== undefined)
     .filter(({ first }) => first.cells.length > 1)
-  const fits = ({ first }: Reading): number => Number(first.cells.length === columns?.length)
-  const isRegular = ({ agreement }: Reading): number => Number(agreement > 0.5)
-  const compare = (a: Reading, b: Reading): number =>
+  const fits = ({ first }: SeparatorCandidate): number =>
+    Number(first.cells.length === columns?.length)
+  const isRegular = ({ agreement }: SeparatorCandidate): number => Number(agreement > 0.5)
+  const compare = (a: SeparatorCandidate, b: SeparatorCandidate): number =>
     fits(b) - fits(a) ||
     isRegular(b) - isRegular(a) ||
     a.first.line - b.first.line ||
@@ -202,7 +203,7 @@ function checkHeader(columnNames: readonly string[], line: number): void {
 }
 
 /** If all rows lack the same number of cells, only the user knows which columns they omit. */
-function checkFilled(names: readonly string[], { first, rest }: Reading): void {
+function checkFilled(names: readonly string[], { first, rest }: SeparatorCandidate): void {
   const width = rest[0]?.cells.length ?? 0
   if (rest.length < 2 || width < 2 || width >= names.length) return
   if (rest.some(({ cells }) => cells.length !== width)) return

@@ -5,8 +5,8 @@ import { isRegExp } from '../../../base/built-in-types.ts'
 type Callable = Readonly<Record<string, (...given: readonly unknown[]) => unknown>>
 
 /** Methods that both strings and arrays have. */
-const COMMON = ['includes', 'indexOf', 'slice'] as const
-const OF_TEXT = [
+const COMMON_METHODS = ['includes', 'indexOf', 'slice'] as const
+const STRING_METHODS = [
   'startsWith',
   'endsWith',
   'toLowerCase',
@@ -14,15 +14,15 @@ const OF_TEXT = [
   'trim',
   'split',
   'match',
-  ...COMMON,
+  ...COMMON_METHODS,
 ] as const
-const OF_ARRAYS = ['some', 'every', 'filter', 'map', 'find', 'join', ...COMMON] as const
+const ARRAY_METHODS = ['some', 'every', 'filter', 'map', 'find', 'join', ...COMMON_METHODS] as const
 
-export const CALLABLE: ReadonlySet<string> = new Set([...OF_TEXT, ...OF_ARRAYS, 'test'])
+export const CALLABLE: ReadonlySet<string> = new Set([...STRING_METHODS, ...ARRAY_METHODS, 'test'])
 
 export function callMethod(on: unknown, name: string, given: readonly unknown[]): unknown {
   if (isRegExp(on)) return name === 'test' ? isFound(on, given[0]) : undefined
-  const known = typeof on === 'string' ? OF_TEXT : Array.isArray(on) ? OF_ARRAYS : []
+  const known = typeof on === 'string' ? STRING_METHODS : Array.isArray(on) ? ARRAY_METHODS : []
   if (!(known as readonly string[]).includes(name)) return undefined
   // A missing field as the argument yields undefined. JavaScript would instead search for the
   // string 'undefined'.

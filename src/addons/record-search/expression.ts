@@ -5,7 +5,7 @@ import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from '../../../base/exact-json.ts'
 import { CALLABLE, callMethod } from './expression-methods.ts'
 import { InvalidSearch } from './invalid-search.ts'
-import { comparable } from './zoned-time.ts'
+import { toComparable } from './zoned-time.ts'
 
 /** The record fields that an expression can refer to. */
 export interface RecordFields {
@@ -140,7 +140,8 @@ class Compiler {
         return orUndefined(this.#unary(node, part(node.argument)))
       case 'BinaryExpression':
         return orUndefined(
-          this.#ofTime(node, locals) ?? this.#binary(node, part(node.left), part(node.right)),
+          this.#timeComparison(node, locals) ??
+            this.#binary(node, part(node.left), part(node.right)),
         )
       case 'LogicalExpression':
         return logical(node.operator, part(node.left), part(node.right))
@@ -229,7 +230,7 @@ class Compiler {
     if (operator === '!') return (scope) => !of(scope)
     if (operator === '-') return (scope) => minus(of(scope))
     if (operator === '+') return (scope) => Number(of(scope))
-    if (operator === 'typeof') return (scope) => typeof plain(of(scope))
+    if (operator === 'typeof') return (scope) => typeof bigintToNumber(of(scope))
     return this.#fail(start, `the operator ${operator} is not supported in a search`)
   }
 
@@ -237,14 +238,18 @@ class Compiler {
     const calculate = OPERATORS[operator]
     if (calculate === undefined)
       return this.#fail(left.end, `the operator ${operator} is not supported in a search`)
-    if (!CALCULATIONS.has(operator))
+    if (!ARITHMETIC_OPERATORS.has(operator))
       return (scope) => calculate(one(scope) as number, other(scope) as number)
-    return (scope) => calculate(plain(one(scope)) as number, plain(other(scope)) as number)
+    return (scope) =>
+      calculate(bigintToNumber(one(scope)) as number, bigintToNumber(other(scope)) as number)
   }
 
   /** Compiles a comparison with `time`. Returns undefined for any other binary expression. */
-  #ofTime({ operator, left, right }: SyntaxNode, locals: readonly string[]): Evaluate | undefined {
-    const compare = CALCULATIONS.has(operator) ? undefined : OPERATORS[operator]
+  #timeComparison(
+    { operator, left, right }: SyntaxNode,
+    locals: readonly string[],
+  ): Evaluate | undefined {
+    const compare = ARITHMETIC_OPERATORS.has(operator) ? undefined : OPERATORS[operator]
     const time = [left, right].find(({ type, name }) => type === 'Identifier' && name === 'time')
     if (compare === undefined || time === undefined || locals.includes('time')) return undefined
     const other = time === left ? right : left
@@ -253,7 +258,7 @@ class Compiler {
     }
     const evaluate = this.compile(other, locals)
     return (scope) => {
-      const [own, given] = comparable(scope.subject, evaluate(scope)) as [number, number]
+      const [own, given] = toComparable(scope.subject, evaluate(scope)) as [number, number]
       return time === left ? compare(own, given) : compare(given, own)
     }
   }
@@ -336,7 +341,7 @@ function minus(value: unknown): unknown {
  * Converts a bigint to a number for arithmetic, because JavaScript does not allow mixing the two
  * types.
  */
-function plain(value: unknown): unknown {
+function bigintToNumber(value: unknown): unknown {
   return typeof value === 'bigint' ? Number(value) : value
 }
 
@@ -372,7 +377,7 @@ const OPERATORS: Readonly<Record<string, (one: number, other: number) => unknown
   '%': (one, other) => one % other,
 }
 
-const CALCULATIONS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
+const ARITHMETIC_OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
 
 /**
  * Whether one character was added, dropped, replaced or moved. A looser match would take fields
@@ -380,10 +385,10 @@ const CALCULATIONS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
  */
 function isTypoOf(typed: string, name: string): boolean {
   if (Math.abs(typed.length - name.length) > 1) return false
-  return shortenings(typed).some((one) => shortenings(name).includes(one))
+  return deletionVariants(typed).some((one) => deletionVariants(name).includes(one))
 }
 
 /** Returns the word without each of its characters in turn, and then the whole word. */
-function shortenings(word: string): string[] {
+function deletionVariants(word: string): string[] {
   return Array.from({ length: word.length + 1 }, (_, i) => word.slice(0, i) + word.slice(i + 1))
 }

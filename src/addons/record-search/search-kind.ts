@@ -5,8 +5,8 @@ export type SearchKind = 'text' | 'expression'
 
 const NAME = '(key|value|headers|partition|offset|timestamp|time)'
 /** Matches the typical start of an expression, valid or not. Plain text rarely starts this way. */
-const BEGINNING = new RegExp(String.raw`^[\s!(]*${NAME}\s*(\.\w|\[|\?\.|[=!<>]=|[<>])`)
-const OF_RECORD = new RegExp(`^${NAME}$`)
+const EXPRESSION_START = new RegExp(String.raw`^[\s!(]*${NAME}\s*(\.\w|\[|\?\.|[=!<>]=|[<>])`)
+const RECORD_FIELD = new RegExp(`^${NAME}$`)
 const KEYWORD = /^(typeof|null|undefined|true|false)$/
 /**
  * Matches string literals, and regular expression literals in positions where an operand can start.
@@ -19,11 +19,11 @@ const PARAMETERS = /([\w$]+|\([\w$,\s]*\))\s*=>/g
 const TEST = /[\w)\]]\s*([=!]==?|[<>]=?)\s*[\w([!+-]|[\w)\]]\.\w+\(/
 
 export function kindOf(text: string): SearchKind {
-  if (BEGINNING.test(text)) return 'expression'
+  if (EXPRESSION_START.test(text)) return 'expression'
   const code = codeOf(text)
   const own = new Set(code.match(PARAMETERS)?.flatMap((each) => each.match(WORD) ?? []))
   const words = (code.match(WORD) ?? []).filter((word) => !KEYWORD.test(word) && !own.has(word))
-  const isOfRecord = words.length > 0 && words.every((word) => OF_RECORD.test(word))
+  const isOfRecord = words.length > 0 && words.every((word) => RECORD_FIELD.test(word))
   return isOfRecord && /^\s*[\w([!+-]/.test(code) && TEST.test(code) ? 'expression' : 'text'
 }
 

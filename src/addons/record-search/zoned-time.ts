@@ -47,7 +47,7 @@ const ZEROS = '0000-00-00T00:00:00.000'
  * Converts a record's time and the other operand to comparable values. They are compared as
  * instants if the operand is a number or has a time zone, and as local date-time strings otherwise.
  */
-export function comparable(
+export function toComparable(
   record: { readonly time: string; readonly timestamp: number },
   other: unknown,
 ): readonly [time: unknown, other: unknown] {

@@ -9,9 +9,9 @@ import {
   GLOBAL_CONTEXT,
   hasPrefix,
   isInScope,
-  joined,
-  qualified,
-  split,
+  joinSubject,
+  qualifySubject,
+  splitSubject,
 } from './subject-names.ts'
 
 export interface Version extends StoredSchema {
@@ -85,7 +85,7 @@ export class Catalog {
         else this.#contexts.delete(change.context)
         break
       case 'NOOP':
-        for (const [context, id] of Object.entries(change.maxIds)) this.#countId(context, id)
+        for (const [context, id] of Object.entries(change.maxIds)) this.#updateMaxId(context, id)
     }
     return true
   }
@@ -214,8 +214,9 @@ export class Catalog {
   aliases(prefix: string): Map<string, string[]> {
     const found = new Map<string, string[]>()
     for (const [scope, { alias }] of this.#configs) {
-      if (alias === undefined || split(scope).name === '' || !hasPrefix(scope, prefix)) continue
-      const subject = qualified(alias, contextOf(scope))
+      if (alias === undefined || splitSubject(scope).name === '' || !hasPrefix(scope, prefix))
+        continue
+      const subject = qualifySubject(alias, contextOf(scope))
       if (found.get(subject)?.push(scope) === undefined) found.set(subject, [scope])
     }
     for (const names of found.values()) names.sort()
@@ -243,7 +244,7 @@ export class Catalog {
     versions.splice(versions.findLastIndex(({ version }) => version < one.version) + 1, 0, one)
     this.#subjects.set(one.subject, versions)
     for (const [index, key] of this.#entriesOf(one)) index.add(key, one)
-    this.#countId(contextOf(one.subject), one.id)
+    this.#updateMaxId(contextOf(one.subject), one.id)
   }
 
   #remove(subject: string, version: number): void {
@@ -264,7 +265,7 @@ export class Catalog {
     ]
   }
 
-  #countId(context: string, id: number): void {
+  #updateMaxId(context: string, id: number): void {
     this.#maxIds.set(context, Math.max(id, this.maxId(context)))
   }
 }
@@ -274,7 +275,7 @@ export class Catalog {
  * context.
  */
 export function targetOf(subject: string, reference: Reference): Reference {
-  return { ...reference, subject: qualified(reference.subject, contextOf(subject)) }
+  return { ...reference, subject: qualifySubject(reference.subject, contextOf(subject)) }
 }
 
 export function idKey(context: string, id: number): string {
@@ -287,7 +288,7 @@ export function versionKey({ subject, version }: Pick<Version, 'subject' | 'vers
 
 /** Returns the scope, its context and the global context, from narrowest to widest. */
 function scopesOf(scope: string): string[] {
-  return [scope, joined(contextOf(scope), ''), joined(GLOBAL_CONTEXT, '')]
+  return [scope, joinSubject(contextOf(scope), ''), joinSubject(GLOBAL_CONTEXT, '')]
 }
 
 function setOrDelete<Value>(map: Map<string, Value>, key: string, value: Value | undefined): void {

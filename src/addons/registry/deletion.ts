@@ -4,7 +4,7 @@ import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'
 import { noSubject, noVersion, restError } from './errors.ts'
 import { rejectIfReadOnly } from './settings.ts'
-import { DEFAULT_CONTEXT, joined } from './subject-names.ts'
+import { DEFAULT_CONTEXT, joinSubject } from './subject-names.ts'
 
 export interface Deleted {
   readonly versions: readonly number[]
@@ -72,7 +72,7 @@ export function deleteSubject(catalog: Catalog, subject: string, isPermanent: bo
 
 /** Returns the changes that delete a context. Throws RestError if the context is not empty. */
 export function deleteContext(catalog: Catalog, context: string): Change[] {
-  if (catalog.inScope(joined(context, '')).length > 0) {
+  if (catalog.inScope(joinSubject(context, '')).length > 0) {
     throw restError(
       'contextNotEmpty',
       `Cannot delete the context ${context} because it still contains subjects. ` +

@@ -131,9 +131,9 @@ export class Election {
         const { errorCode, code } = error as Partial<KafkaError>
         const { isRetriable = code !== 'UNSUPPORTED_VERSION' } = error as Partial<KafkaError>
         const why = messageOf(error)
-        if (errorCode === errors.FENCED_INSTANCE_ID) return this.#fenced()
+        if (errorCode === errors.FENCED_INSTANCE_ID) return this.#onFenced()
         if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#member.memberId = ''
-        if (errorCode !== undefined && REJOINS.includes(errorCode)) {
+        if (errorCode !== undefined && REJOIN_ERRORS.includes(errorCode)) {
           generationId = undefined
           this.#end('the leader election is still in progress')
           continue
@@ -213,7 +213,7 @@ export class Election {
    * Leaves the election after being fenced. Rejoining would fence the other registry in turn, and
    * both would write in the meantime.
    */
-  #fenced(): void {
+  #onFenced(): void {
     const why = `another registry has the same URL ${urlOf(this.#options.identity)}`
     this.#state = 'fenced'
     this.#end(`${why}. Give each registry its own host name and restart this one`)
@@ -232,7 +232,7 @@ export class Election {
   }
 }
 
-const REJOINS: readonly number[] = [
+const REJOIN_ERRORS: readonly number[] = [
   errors.REBALANCE_IN_PROGRESS,
   errors.ILLEGAL_GENERATION,
   errors.UNKNOWN_MEMBER_ID,

@@ -89,7 +89,7 @@ export class KafkaStore implements Store {
   loaded(): Promise<void> | undefined {
     return this.#state === 'serving'
       ? undefined
-      : this.#awaitLoad(this.#after(REQUEST_TIMEOUT_MS), true)
+      : this.#awaitLoad(this.#deadlineAfter(REQUEST_TIMEOUT_MS), true)
   }
 
   /** Like `loaded`, but waits for the first attempt only, without a timeout. */
@@ -105,7 +105,7 @@ export class KafkaStore implements Store {
     request: RestRequest,
     decide: () => Decision | Promise<Decision>,
   ): Promise<RestResponse> {
-    const deadline = this.#after(REQUEST_TIMEOUT_MS)
+    const deadline = this.#deadlineAfter(REQUEST_TIMEOUT_MS)
     const isForwarded = request.headers[FORWARDED] === 'true'
     const backoff = new Backoff(this.#options.client.clock, {
       timeoutMs: REQUEST_TIMEOUT_MS - LAST_ATTEMPT_MS,
@@ -153,7 +153,7 @@ export class KafkaStore implements Store {
     if (term?.isOwn === true && !this.#lateWrites.isEmpty && !this.#isCorrectionDue) {
       this.#isCorrectionDue = true
       // This promise never rejects.
-      void this.#correct(term)
+      void this.#writeCorrections(term)
     }
     return false
   }
@@ -162,12 +162,12 @@ export class KafkaStore implements Store {
    * Writes the corrections for skipped records. Every write starts with the pending corrections, so
    * the next write retries if this one fails.
    */
-  async #correct(term: Term): Promise<void> {
+  async #writeCorrections(term: Term): Promise<void> {
     const nothing = (): Decision => ({ changes: [], respond: () => ({ body: '' }) })
     try {
       await this.#queue.take(() => {
         this.#isCorrectionDue = false
-        return this.#write(term, nothing, this.#after(REQUEST_TIMEOUT_MS))
+        return this.#write(term, nothing, this.#deadlineAfter(REQUEST_TIMEOUT_MS))
       })
     } catch (error) {
       this.#isCorrectionDue = false
@@ -186,7 +186,7 @@ export class KafkaStore implements Store {
     while (this.#state === 'loading') {
       try {
         this.#clusterId = await this.#topic.clusterId()
-        await this.#topic.catchUp(this.#after(3 * REQUEST_TIMEOUT_MS))
+        await this.#topic.catchUp(this.#deadlineAfter(3 * REQUEST_TIMEOUT_MS))
         if (this.#state === 'loading') this.#state = 'serving'
       } catch (error) {
         if (this.#state !== 'loading') return
@@ -249,7 +249,7 @@ export class KafkaStore implements Store {
     decide: () => Decision | Promise<Decision>,
     deadline: number,
   ): Promise<RestResponse | undefined> {
-    if (this.#after(0) >= deadline)
+    if (this.#deadlineAfter(0) >= deadline)
       throw restError(
         'timedOut',
         "Timed out waiting for the registry's earlier changes to be written to Kafka.",
@@ -269,7 +269,7 @@ export class KafkaStore implements Store {
     const { changes, respond } = await decide()
     if (this.#election.term() !== term) return undefined
     // The write gets a new deadline, regardless of how long the decision took.
-    const readBy = this.#after(REQUEST_TIMEOUT_MS)
+    const readBy = this.#deadlineAfter(REQUEST_TIMEOUT_MS)
     if (changes.length > 0) await this.#stored(() => this.#topic.append(changes, readBy))
     return respond()
   }
@@ -335,7 +335,7 @@ export class KafkaStore implements Store {
    * and the registry continues with its current state.
    */
   async #catchUpBriefly(): Promise<boolean> {
-    const deadline = this.#after(CATCH_UP_MS)
+    const deadline = this.#deadlineAfter(CATCH_UP_MS)
     let hasCaughtUp: boolean | undefined
     const ended = (isDone: boolean): void => {
       hasCaughtUp = isDone
@@ -349,7 +349,7 @@ export class KafkaStore implements Store {
     return hasCaughtUp === true
   }
 
-  #after(ms: number): number {
+  #deadlineAfter(ms: number): number {
     return this.#options.client.clock.monotonic() + ms
   }
 }

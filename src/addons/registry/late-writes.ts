@@ -39,7 +39,7 @@ export class LateWrites {
       this.#skipped.delete(versionKey(change))
       return true
     }
-    if (isWriter || this.#at(change) !== undefined) {
+    if (isWriter || this.#findVersion(change) !== undefined) {
       this.#skipped.set(versionKey(change), { subject, version })
     }
     return false
@@ -51,18 +51,18 @@ export class LateWrites {
    */
   corrections(): Change[] {
     const schemas = Array.from(this.#skipped.values(), (place) => {
-      return { kind: 'SCHEMA', ...place, stored: this.#at(place) } as const
+      return { kind: 'SCHEMA', ...place, stored: this.#findVersion(place) } as const
     })
     return [this.#catalog.noop(), ...schemas]
   }
 
   #contradicts(place: VersionRef, stored: StoredSchema): boolean {
-    if ((this.#at(place)?.id ?? stored.id) !== stored.id) return true
+    if ((this.#findVersion(place)?.id ?? stored.id) !== stored.id) return true
     const others = this.#catalog.withId(contextOf(place.subject), stored.id)
     return others.length > 0 && !others.some((one) => isSameContent(one, stored))
   }
 
-  #at({ subject, version }: VersionRef): Version | undefined {
+  #findVersion({ subject, version }: VersionRef): Version | undefined {
     return version > 0 ? this.#catalog.version(subject, version, true) : undefined
   }
 }

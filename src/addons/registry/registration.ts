@@ -122,7 +122,7 @@ export class Registration {
   async register(submitted: SchemaRequest, isForced: boolean): Promise<Registered> {
     const { subject } = submitted
     const known = await this.existing(submitted)
-    if (known !== undefined) return unchanged(known)
+    if (known !== undefined) return unchangedResult(known)
     const isImport = this.#checkMode(submitted)
     const next = (this.#catalog.version(subject, LATEST, true)?.version ?? 0) + 1
     const version = submitted.version > 0 ? submitted.version : next
@@ -140,12 +140,12 @@ export class Registration {
     }
     const content = isImport
       ? await this.#canonicalize(submitted, false)
-      : await this.#asNext(submitted, next)
+      : await this.#nextVersionContent(submitted, next)
     if (!isImport) {
       const versions = this.#catalog.versions(subject)
       const same =
         submitted.version === 0 ? await this.#findEquivalent(versions, content) : undefined
-      if (same !== undefined) return unchanged(same)
+      if (same !== undefined) return unchangedResult(same)
       const reasons = isForced ? [] : await this.#checkCompatibility(subject, content, versions)
       if (reasons.length > 0) {
         const { compatibilityLevel: level } = this.#catalog.config(subject)
@@ -203,7 +203,7 @@ export class Registration {
    * Builds the content of the next version. A request without schema text reuses the latest
    * version's schema with new metadata or rules.
    */
-  async #asNext(submitted: SchemaRequest, next: number): Promise<Content> {
+  async #nextVersionContent(submitted: SchemaRequest, next: number): Promise<Content> {
     const latest = this.#catalog.version(submitted.subject, LATEST)
     let given = submitted.content
     if (given.schema.trim() === '' && latest !== undefined) {
@@ -261,7 +261,7 @@ export class Registration {
     const exact = versions.findLast((one) => isSameContent(one, content))
     if (exact !== undefined) return exact
     const numbered = versionIn(content.metadata)
-    const wanted = serializeWithoutText(unnumbered(content))
+    const wanted = serializeWithoutText(withoutVersionProperty(content))
     for (const one of versions.toReversed()) {
       if (numbered !== undefined && numbered !== (versionIn(one.metadata) ?? `${one.version}`))
         continue
@@ -274,7 +274,8 @@ export class Registration {
       // Compare the text first, because it is cached and large metadata is slow to compare.
       const text = await this.#texts.formatVersion(one, isInlined ? 'resolved' : 'canonical')
       if (text !== content.schema) continue
-      if (serializeWithoutText(unnumbered({ ...one, references })) === wanted) return one
+      if (serializeWithoutText(withoutVersionProperty({ ...one, references })) === wanted)
+        return one
     }
     return undefined
   }
@@ -330,14 +331,14 @@ export class Registration {
   }
 }
 
-function unchanged(one: Version): Registered {
+function unchangedResult(one: Version): Registered {
   return { version: one.version, id: one.id, content: one, changes: [] }
 }
 
 /**
  * Removes the version property from the metadata. Missing and empty metadata are equal afterwards.
  */
-function unnumbered(content: Content): Content {
+function withoutVersionProperty(content: Content): Content {
   return { ...content, metadata: withVersion(content.metadata, undefined) }
 }
 

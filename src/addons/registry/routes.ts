@@ -23,15 +23,15 @@ import { changedConfig, rejectIfReadOnly } from './settings.ts'
 import {
   ANY_CONTEXT,
   checkSubject,
-  contextNamed,
+  parseContextName,
   contextOf,
   DEFAULT_CONTEXT,
   GLOBAL_CONTEXT,
   hasPrefix,
   isInScope,
-  joined,
-  qualified,
-  split,
+  joinSubject,
+  qualifySubject,
+  splitSubject,
 } from './subject-names.ts'
 
 export interface Decision {
@@ -131,13 +131,13 @@ export function routeRequest(
   const { method, path } = request
   const isInContext = path[0] === 'contexts' && path.length > 2
   const { target, values } = find({ method, path: isInContext ? path.slice(2) : path })
-  const context = isInContext ? contextNamed(path[1]!) : undefined
+  const context = isInContext ? parseContextName(path[1]!) : undefined
   return target({ ...routeContext, request, context, values })
 }
 
 function listSchemas(call: Call): RestResponse {
   const { catalog, request, context } = call
-  const prefix = qualified(request.query.get('subjectPrefix') ?? '', context)
+  const prefix = qualifySubject(request.query.get('subjectPrefix') ?? '', context)
   const ruleType = request.query.get('ruleType') ?? ''
   const aliases = flagOf(request, 'aliases') ? catalog.aliases(prefix) : undefined
   const found = catalog
@@ -171,11 +171,11 @@ async function schemaOfId(call: Call): Promise<RestResponse> {
 function withId(call: Call): Version[] {
   const { catalog, request, values } = call
   const id = /^-?\d{1,10}$/.test(values[0]!) ? Number(values[0]) : Number.NaN
-  const { context, name } = split(aliased(call, request.query.get('subject') ?? ''))
+  const { context, name } = splitSubject(resolveAlias(call, request.query.get('subject') ?? ''))
   const searched = name !== '' && context === DEFAULT_CONTEXT ? catalog.contexts() : [context]
   for (const each of name === '' ? [] : searched) {
     const all = catalog.withId(each, id)
-    const own = all.findLast(({ subject }) => subject === joined(each, name))
+    const own = all.findLast(({ subject }) => subject === joinSubject(each, name))
     if (own !== undefined) return [own, ...all.filter((one) => one !== own)]
   }
   const all = catalog.withId(context, id)
@@ -210,7 +210,7 @@ function idsOfGuid({ catalog, values }: Call): RestResponse {
 function listSubjects(call: Call): RestResponse {
   const { catalog, request, context } = call
   const given = request.query.get('subjectPrefix') ?? (context === undefined ? ANY_CONTEXT : '')
-  const prefix = qualified(given, context)
+  const prefix = qualifySubject(given, context)
   const isWanted = deletionFilter(request)
   const found = catalog.subjects().filter((subject) => {
     return hasPrefix(subject, prefix) && isWanted(catalog.version(subject, LATEST) === undefined)
@@ -298,7 +298,7 @@ async function register(call: Call): Promise<RestResponse> {
     }
     return { changes, respond: () => respond(stored()) }
   }
-  const topic = /^(.+)-(?:key|value)$/.exec(split(subject).name)?.[1]
+  const topic = /^(.+)-(?:key|value)$/.exec(splitSubject(subject).name)?.[1]
   return call.write(isForced ? request : withoutForce(request), decide, topic)
 }
 
@@ -365,7 +365,7 @@ function getConfig(call: Call): RestResponse {
   const { catalog, request } = call
   const scope = scopeOf(call)
   const config = catalog.config(scope)
-  if (isTop(scope) || flagOf(request, 'defaultToGlobal')) return json(config)
+  if (isTopLevelScope(scope) || flagOf(request, 'defaultToGlobal')) return json(config)
   const own = catalog.ownConfig(scope)
   if (own !== undefined) return json({ ...own, compatibilityLevel: config.compatibilityLevel })
   throw restError('noSubjectConfig', `The subject '${scope}' has no subject-level config.`)
@@ -388,7 +388,7 @@ function removeConfig(call: Call): Promise<RestResponse> {
   const scope = scopeOf(call)
   return call.write(request, () => {
     const own = catalog.ownConfig(scope)
-    if (own === undefined && !isTop(scope)) throw noSubject(scope)
+    if (own === undefined && !isTopLevelScope(scope)) throw noSubject(scope)
     rejectIfReadOnly(catalog, scope)
     const { compatibilityLevel } = catalog.config(scope)
     const changes = [{ kind: 'CONFIG', scope, config: undefined } as const]
@@ -399,7 +399,7 @@ function removeConfig(call: Call): Promise<RestResponse> {
 function getMode(call: Call): RestResponse {
   const { catalog, request } = call
   const scope = scopeOf(call)
-  const inherits = isTop(scope) || flagOf(request, 'defaultToGlobal')
+  const inherits = isTopLevelScope(scope) || flagOf(request, 'defaultToGlobal')
   const mode = inherits ? catalog.mode(scope) : catalog.ownMode(scope)
   if (mode !== undefined) return json({ mode })
   throw restError(
@@ -427,7 +427,7 @@ function removeMode(call: Call): Promise<RestResponse> {
   const scope = scopeOf(call)
   return call.write(request, () => {
     const isRecursive = flagOf(request, 'recursive')
-    const mode = isTop(scope) ? catalog.mode(scope) : catalog.ownMode(scope)
+    const mode = isTopLevelScope(scope) ? catalog.mode(scope) : catalog.ownMode(scope)
     if (mode === undefined && !isRecursive) throw noSubject(scope)
     const changes = catalog
       .scopesWithMode()
@@ -445,30 +445,30 @@ function listContexts(call: Call): RestResponse {
 
 function removeContext({ catalog, request, values, write }: Call): Promise<RestResponse> {
   return write(request, () => ({
-    changes: deleteContext(catalog, contextNamed(values[0]!)),
+    changes: deleteContext(catalog, parseContextName(values[0]!)),
     respond: () => ({ status: 204, body: '' }),
   }))
 }
 
 function scopeOf({ values, context }: Call): string {
-  return qualified(values[0] ?? '', context)
+  return qualifySubject(values[0] ?? '', context)
 }
 
 /**
  * Whether the scope is the default or the global context, which always have a config and a mode.
  */
-function isTop(scope: string): boolean {
-  return scope === '' || scope === joined(GLOBAL_CONTEXT, '')
+function isTopLevelScope(scope: string): boolean {
+  return scope === '' || scope === joinSubject(GLOBAL_CONTEXT, '')
 }
 
 function subjectOf(call: Call): string {
-  return aliased(call, call.values[0]!)
+  return resolveAlias(call, call.values[0]!)
 }
 
-function aliased({ catalog, context }: Call, text: string): string {
-  const subject = qualified(text, context)
-  const alias = split(subject).name === '' ? undefined : catalog.ownConfig(subject)?.alias
-  return alias === undefined ? subject : qualified(alias, contextOf(subject))
+function resolveAlias({ catalog, context }: Call, text: string): string {
+  const subject = qualifySubject(text, context)
+  const alias = splitSubject(subject).name === '' ? undefined : catalog.ownConfig(subject)?.alias
+  return alias === undefined ? subject : qualifySubject(alias, contextOf(subject))
 }
 
 /**
@@ -476,9 +476,9 @@ function aliased({ catalog, context }: Call, text: string): string {
  * up in all contexts.
  */
 function matchingSubjects({ catalog }: Call, subject: string, withDeleted: boolean): string[] {
-  const { context, name } = split(subject)
+  const { context, name } = splitSubject(subject)
   return (context === DEFAULT_CONTEXT ? catalog.contexts() : [context])
-    .map((each) => joined(each, name))
+    .map((each) => joinSubject(each, name))
     .filter((each) => catalog.version(each, LATEST, withDeleted) !== undefined)
 }
 

@@ -8,7 +8,7 @@ import {
   type SchemaSource,
 } from './formats/format.ts'
 
-interface Earlier {
+interface EarlierVersion {
   readonly version: number
   readonly source: SchemaSource
 }
@@ -31,7 +31,7 @@ export type SchemaJob =
   | {
       readonly kind: 'compare'
       readonly source: SchemaSource
-      readonly earlier: readonly Earlier[]
+      readonly earlier: readonly EarlierVersion[]
       readonly isBackward: boolean
       readonly isForward: boolean
       readonly isLenient?: boolean

@@ -17,7 +17,7 @@ const MAX_TOTAL_LENGTH = 4 * 1024 * 1024
 const MAX_CACHED_LENGTH = 8 * 1024 * 1024
 const ENTRY_LENGTH = 1024
 /** The number of earlier versions compared in one job. Other jobs can run between two such jobs. */
-const COMPARED_AT_ONCE = 16
+const VERSIONS_PER_JOB = 16
 
 type FormattedText = readonly [text: string, notAsNew?: string]
 
@@ -27,7 +27,7 @@ export class SchemaTexts {
   /** The cached texts by job digest, oldest first. */
   readonly #cache = new Map<string, FormattedText>()
   #cachedLength = 0
-  readonly #ofVersions = new WeakMap<Version, Map<string, string>>()
+  readonly #textsByVersion = new WeakMap<Version, Map<string, string>>()
 
   constructor(catalog: Catalog, examiner: SchemaProcessor) {
     this.#catalog = catalog
@@ -59,17 +59,17 @@ export class SchemaTexts {
     let formatted = this.#cache.get(key)
     if (formatted === undefined) {
       formatted = (await this.#runJob({ kind: 'spell', source, form })) as FormattedText
-      this.#remember(key, formatted)
+      this.#addToCache(key, formatted)
       // A canonical or normalized text may be stored next. It is its own canonical form, so cache
       // that result too.
       const isStorable = form === 'canonical' || form === 'normalized'
       if (isStorable)
-        this.#remember(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)
+        this.#addToCache(keyOf({ ...source, text: formatted[0] }, 'canonical'), formatted)
     }
     const [text, newSchemaErrors] = formatted
     if (validates && newSchemaErrors !== undefined) {
       const advice = 'To accept such schemas, send {"validateNewSchemas": false} to PUT /config.'
-      throw unparsed(source.type, `${newSchemaErrors} ${advice}`)
+      throw parseError(source.type, `${newSchemaErrors} ${advice}`)
     }
     return text
   }
@@ -79,8 +79,8 @@ export class SchemaTexts {
    * cannot be parsed is returned unchanged.
    */
   async formatVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
-    const forms = this.#ofVersions.get(one) ?? new Map<string, string>()
-    this.#ofVersions.set(one, forms)
+    const forms = this.#textsByVersion.get(one) ?? new Map<string, string>()
+    this.#textsByVersion.set(one, forms)
     if (!forms.has(form)) {
       const text = await this.format(one.subject, one, form).catch((error: unknown) => {
         if (isInvalidSchema(error)) return one.schema
@@ -119,7 +119,7 @@ export class SchemaTexts {
       isLenient,
     } as const
     while (compared.length > 0) {
-      const some = compared.splice(0, COMPARED_AT_ONCE).map((one) => {
+      const some = compared.splice(0, VERSIONS_PER_JOB).map((one) => {
         return { version: one.version, source: this.#sourceOf(one.subject, one, false) }
       })
       const reasons = await this.#runJob({ ...job, earlier: some })
@@ -131,7 +131,7 @@ export class SchemaTexts {
   async #runJob(job: SchemaJob): Promise<readonly string[]> {
     const outcome = await this.#processor.examine(job)
     if ('texts' in outcome) return outcome.texts
-    throw unparsed(job.source.type, outcome.invalid + typeAdvice(job.source))
+    throw parseError(job.source.type, outcome.invalid + typeAdvice(job.source))
   }
 
   /**
@@ -182,7 +182,7 @@ export class SchemaTexts {
     )
   }
 
-  #remember(key: string, formatted: FormattedText): void {
+  #addToCache(key: string, formatted: FormattedText): void {
     if (this.#cache.has(key)) return
     this.#cache.set(key, formatted)
     this.#cachedLength += Math.max(formatted[0].length, ENTRY_LENGTH)
@@ -217,7 +217,7 @@ function typeAdvice({ type, text }: SchemaSource): string {
   return isJsonSchema ? ' If this is a JSON Schema, set "schemaType": "JSON".' : ''
 }
 
-function unparsed(type: SchemaType, why: string): RestError {
+function parseError(type: SchemaType, why: string): RestError {
   return restError('invalidSchema', `Invalid schema of type ${type}: ${why}`)
 }
 

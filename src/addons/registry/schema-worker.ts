@@ -16,7 +16,7 @@ const JOB_MS = 60_000
 const IDLE_MS = 30_000
 const HEAP_MB = 512
 
-const IN_THREAD = `
+const WORKER_SCRIPT = `
 const { parentPort, workerData } = require('node:worker_threads')
 const { examine } = require(workerData)
 parentPort.on('message', (job) => parentPort.postMessage(examine(job)))`
@@ -40,7 +40,7 @@ export class SchemaWorker implements SchemaProcessor {
       const result = await new Promise<Outcome | Error>((resolve) => {
         this.#settle = resolve
         this.#endAfter(JOB_MS, `it took more than ${JOB_MS / 1000} seconds`)
-        this.#worker ??= this.#started()
+        this.#worker ??= this.#startWorker()
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- no window
         this.#worker.postMessage(job)
       })
@@ -54,8 +54,8 @@ export class SchemaWorker implements SchemaProcessor {
     this.#end('the registry is shutting down')
   }
 
-  #started(): Worker {
-    const worker = new Worker(IN_THREAD, {
+  #startWorker(): Worker {
+    const worker = new Worker(WORKER_SCRIPT, {
       eval: true,
       workerData: this.#program,
       execArgv: [],

@@ -64,15 +64,15 @@ export class SchemasTopic {
 
   /** Resolves when the catalog has everything that is committed now. */
   async catchUp(deadline: number): Promise<void> {
-    const found = await this.#found(this.#client)
+    const found = await this.#findTopic(this.#client)
     if (found === undefined) return
     const ends = await listOffsets(this.#client, this.#options.topic, [0], LATEST)
-    await this.#reached(found.topicId, ends.get(0)!, deadline)
+    await this.#waitForOffset(found.topicId, ends.get(0)!, deadline)
   }
 
   /** Creates the topic if it does not exist, and returns whether it was missing. */
   async ensure(deadline: number): Promise<boolean> {
-    if ((await this.#found(this.#client)) !== undefined) return false
+    if ((await this.#findTopic(this.#client)) !== undefined) return false
     const { topic: name, log } = this.#options
     const { brokers } = await this.#client.metadata([])
     const replicationFactor = Math.min(this.#options.replicationFactor, brokers.length)
@@ -90,7 +90,7 @@ export class SchemasTopic {
       throw new KafkaError(errorCode, `create ${name}`)
     const { clock } = this.#client
     const backoff = new Backoff(clock, { timeoutMs: deadline - clock.monotonic() })
-    while ((await this.#found(this.#client)) === undefined) {
+    while ((await this.#findTopic(this.#client)) === undefined) {
       if (!(await backoff.wait()))
         throw restError('timedOut', `Timed out waiting for the topic ${name} to be created.`)
     }
@@ -103,7 +103,7 @@ export class SchemasTopic {
     const { topicId } = await this.#client.topic(topic)
     const records = changes.map((change) => ({ ...recordOf(change), partition: 0 }))
     const { baseOffset, count } = (await produce(this.#client, topic, records)).at(-1)!
-    await this.#reached(topicId, baseOffset + count, deadline)
+    await this.#waitForOffset(topicId, baseOffset + count, deadline)
   }
 
   async clusterId(): Promise<string> {
@@ -122,7 +122,7 @@ export class SchemasTopic {
     await Promise.all([this.#reader.close(), this.#client.close()])
   }
 
-  async #reached(topicId: string, offset: number, deadline: number): Promise<void> {
+  async #waitForOffset(topicId: string, offset: number, deadline: number): Promise<void> {
     const isThere = (): boolean =>
       this.#position.topicId === topicId && this.#position.offset >= offset
     this.#wakeups++
@@ -139,7 +139,7 @@ export class SchemasTopic {
    * Returns the topic's metadata, or undefined if it does not exist. Rejects if its partition count
    * or cleanup policy could lose schemas.
    */
-  async #found(client: Client): Promise<TopicMetadata | undefined> {
+  async #findTopic(client: Client): Promise<TopicMetadata | undefined> {
     const { topic } = this.#options
     client.invalidateTopic(topic)
     const found = await client.topic(topic).catch((error: unknown) => {
@@ -188,7 +188,7 @@ export class SchemasTopic {
       try {
         // If the topic is not found, the catalog is kept, because the broker may not know the topic
         // yet.
-        const found = await this.#found(this.#reader)
+        const found = await this.#findTopic(this.#reader)
         if (found !== undefined) {
           while (await this.#read(found)) {
             delays.succeeded()

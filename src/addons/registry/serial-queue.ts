@@ -5,13 +5,13 @@ import { RestError } from '../../net/rest/exchange.ts'
 const MAX_QUEUED = 1024
 
 export class SerialQueue {
-  readonly #what: string
-  #last: Promise<unknown> = Promise.resolve()
+  readonly #description: string
+  #lastTask: Promise<unknown> = Promise.resolve()
   #waiting = 0
 
   /** `what` describes the queued tasks in the error message, such as 'pending changes'. */
   constructor(what: string) {
-    this.#what = what
+    this.#description = what
   }
 
   /** Queues `run` and returns its result. Rejects with RestError if the queue is full. */
@@ -19,13 +19,13 @@ export class SerialQueue {
     if (this.#waiting >= MAX_QUEUED) {
       throw new RestError(
         503,
-        `The schema registry is busy: it already has ${MAX_QUEUED} ${this.#what}. Try again ` +
+        `The schema registry is busy: it already has ${MAX_QUEUED} ${this.#description}. Try again ` +
           'later.',
       )
     }
     this.#waiting++
-    const result = this.#last.then(run).finally(() => this.#waiting--)
-    this.#last = result.catch(() => undefined)
+    const result = this.#lastTask.then(run).finally(() => this.#waiting--)
+    this.#lastTask = result.catch(() => undefined)
     return result
   }
 }

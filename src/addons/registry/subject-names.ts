@@ -15,44 +15,44 @@ export interface SubjectName {
   readonly name: string
 }
 
-export function split(subject: string): SubjectName {
+export function splitSubject(subject: string): SubjectName {
   if (!subject.startsWith(':.')) return { context: DEFAULT_CONTEXT, name: subject }
   const end = subject.indexOf(':', 2)
   if (end === -1) return { context: subject.slice(1), name: '' }
   return { context: subject.slice(1, end), name: subject.slice(end + 1) }
 }
 
-export function joined(context: string, name: string): string {
+export function joinSubject(context: string, name: string): string {
   return context === DEFAULT_CONTEXT ? name : `:${context}:${name}`
 }
 
 export function contextOf(subject: string): string {
-  return split(subject).context
+  return splitSubject(subject).context
 }
 
 /** Returns the subject name as it is stored. A subject without a context is placed in `context`. */
-export function qualified(subject: string, context = DEFAULT_CONTEXT): string {
+export function qualifySubject(subject: string, context = DEFAULT_CONTEXT): string {
   if (subject.startsWith(ANY_CONTEXT)) return subject
-  const own = split(subject)
-  return joined(subject.startsWith(':.') ? own.context : context, own.name)
+  const own = splitSubject(subject)
+  return joinSubject(subject.startsWith(':.') ? own.context : context, own.name)
 }
 
 /** Returns the context name for a path segment such as `eu`, `.eu` or `:.eu:`. */
-export function contextNamed(text: string): string {
+export function parseContextName(text: string): string {
   const name = text.replace(/^:/, '').replace(/:$/, '')
   return name.startsWith('.') ? name : `.${name}`
 }
 
 export function hasPrefix(subject: string, prefix: string): boolean {
-  const { context, name } = split(subject)
+  const { context, name } = splitSubject(subject)
   if (prefix.startsWith(ANY_CONTEXT)) return name.startsWith(prefix.slice(ANY_CONTEXT.length))
-  const wanted = split(prefix)
+  const wanted = splitSubject(prefix)
   return context === wanted.context && name.startsWith(wanted.name)
 }
 
 /** Whether `scope`, a subject or a context, covers the subject. */
 export function isInScope(subject: string, scope: string): boolean {
-  const { context, name } = split(scope)
+  const { context, name } = splitSubject(scope)
   if (name !== '') return subject === scope
   return context === GLOBAL_CONTEXT || context === contextOf(subject)
 }
@@ -62,7 +62,7 @@ export function isInScope(subject: string, scope: string): boolean {
  * valid.
  */
 export function checkSubject(subject: string, use: 'schemas' | 'settings'): void {
-  const { context, name } = split(subject)
+  const { context, name } = splitSubject(subject)
   const reject = (why: string): never => {
     throw restError(
       'invalidSubject',

@@ -6,7 +6,7 @@ import { RestError } from '../../net/rest/exchange.ts'
 
 export const NOT_AUTHORIZED = 40301
 export const KAFKA_FAILED = 50002
-export const TRY_AGAIN = 50003
+export const KAFKA_RETRIABLE = 50003
 
 /** Errors that the request itself caused. Confluent's proxy responds to some of these with 500. */
 const BAD_REQUESTS: readonly number[] = [
@@ -53,7 +53,7 @@ export function check(
 }
 
 /** Adapts an error to API v3, which uses plain 422 instead of five-digit 422xx codes. */
-export function inV3({ status, errorCode, message }: RestError): RestError {
+export function toV3Error({ status, errorCode, message }: RestError): RestError {
   return new RestError(status === 422 ? status : errorCode, message)
 }
 
@@ -62,5 +62,5 @@ function codeOf({ code, errorCode, isRetriable }: KafkaError): number {
   if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return 40403
   if (errorCode === errors.BROKER_NOT_AVAILABLE) return 50302
   if (BAD_REQUESTS.includes(errorCode)) return 40002
-  return isRetriable ? TRY_AGAIN : KAFKA_FAILED
+  return isRetriable ? KAFKA_RETRIABLE : KAFKA_FAILED
 }

@@ -8,7 +8,7 @@ import { type ConsumedRecord, LATEST, listOffsets } from '../../client/consume.t
 import { Consumer } from '../../client/consumer.ts'
 import { asError } from '../../client/errors.ts'
 import type { PolledPartition } from '../../client/fetcher.ts'
-import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
+import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import type { Logger } from '../../../base/logger.ts'
@@ -66,7 +66,7 @@ export class Instance {
   readonly #schemas: Schemas
   #subscription: Subscription = { kind: 'none' }
   #calls: Promise<unknown> = Promise.resolve()
-  #waiting = 0
+  #pendingCalls = 0
   #usedAt: number
   /** Aborts the poll in progress. */
   #interruption: AbortController | undefined
@@ -110,19 +110,19 @@ export class Instance {
    * through this method.
    */
   enqueue<Result>(call: () => Result | Promise<Result>): Promise<Result> {
-    if (this.#waiting >= MAX_PENDING_CALLS) {
+    if (this.#pendingCalls >= MAX_PENDING_CALLS) {
       reject(
         429,
         `The consumer instance ${this.name} already has ${MAX_PENDING_CALLS} pending ` +
           'requests. Try again later.',
       )
     }
-    this.#waiting++
+    this.#pendingCalls++
     const result = this.#calls.then(() =>
       this.#isClosed ? reject(40403, `The consumer instance ${this.name} was deleted.`) : call(),
     )
     const done = (): void => {
-      this.#waiting--
+      this.#pendingCalls--
       this.#usedAt = this.#client.clock.monotonic()
     }
     this.#calls = result.then(done, done)
@@ -131,19 +131,19 @@ export class Instance {
 
   /** Returns the monotonic time of the last use, or Infinity during a call. */
   idleSince(): number {
-    return this.#waiting > 0 ? Infinity : this.#usedAt
+    return this.#pendingCalls > 0 ? Infinity : this.#usedAt
   }
 
   async subscribe(topics: readonly string[]): Promise<void> {
     if (topics.length === 0) return this.unsubscribe()
-    this.#mayBecome('names')
+    this.#checkSubscriptionKind('names')
     this.consumer.subscribe(topics)
     this.#subscription = { kind: 'names', topics }
   }
 
   subscribeToPattern(source: string): void {
-    this.#mayBecome('pattern')
-    const pattern = compiled(source)
+    this.#checkSubscriptionKind('pattern')
+    const pattern = compilePattern(source)
     const fits = (name: string): boolean => {
       try {
         return !subscription.isTooCostly && pattern.matches(name)
@@ -175,8 +175,10 @@ export class Instance {
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return this.unsubscribe()
-    this.#mayBecome('assigned')
-    this.consumer.assign([...new Map(partitions.map((one) => [nameOf(one), one])).values()])
+    this.#checkSubscriptionKind('assigned')
+    this.consumer.assign([
+      ...new Map(partitions.map((one) => [formatTopicPartition(one), one])).values(),
+    ])
     this.#subscription = { kind: 'assigned' }
   }
 
@@ -184,8 +186,8 @@ export class Instance {
   async seek(
     targets: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
   ): Promise<void> {
-    const assigned = new Set(this.consumer.assignment().map(nameOf))
-    const other = targets.map(nameOf).find((name) => !assigned.has(name))
+    const assigned = new Set(this.consumer.assignment().map(formatTopicPartition))
+    const other = targets.map(formatTopicPartition).find((name) => !assigned.has(name))
     if (other !== undefined) {
       const hint =
         'If the instance is subscribed to topics, fetch records before you seek, because ' +
@@ -298,7 +300,7 @@ export class Instance {
         const header = schemaHeader(record.headers, of)
         return await this.#schemas.decode(format, bytes, header, `${part.topic}-${of}`)
       } catch (error) {
-        const what = `The ${of} at offset ${offset} of ${nameOf(part)} cannot be read as ${format}`
+        const what = `The ${of} at offset ${offset} of ${formatTopicPartition(part)} cannot be read as ${format}`
         const why = asError(error).message.replace(/\.$/, '')
         throw new RestError(
           40801,
@@ -311,7 +313,7 @@ export class Instance {
     return `{"topic":${JSON.stringify(part.topic)},${content},${place}}`
   }
 
-  #mayBecome(kind: Subscription['kind']): void {
+  #checkSubscriptionKind(kind: Subscription['kind']): void {
     if (this.#subscription.kind === 'none' || this.#subscription.kind === kind) return
     const rule =
       'A consumer instance cannot combine a topic subscription, a pattern subscription and ' +
@@ -320,7 +322,7 @@ export class Instance {
   }
 }
 
-function compiled(source: string): JavaPattern {
+function compilePattern(source: string): JavaPattern {
   try {
     return new JavaPattern(source)
   } catch (error) {

@@ -8,7 +8,7 @@ import { router } from '../../net/rest/routes.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { reject, type Route, V2_TYPE } from './call.ts'
 import { Instances } from './instances.ts'
-import { inV3, toRestError } from './errors.ts'
+import { toV3Error, toRestError } from './errors.ts'
 import type { ProtobufJson } from './schemas.ts'
 import { type ProxyUser, Sessions } from './sessions.ts'
 import { CONSUMER_ROUTES } from './v2/consumers.ts'
@@ -79,7 +79,7 @@ export class RestProxy {
     } catch (error) {
       const restError = toRestError(error)
       if (restError === undefined) throw error
-      throw isV3 ? inV3(restError) : restError
+      throw isV3 ? toV3Error(restError) : restError
     } finally {
       release()
     }

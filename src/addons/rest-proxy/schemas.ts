@@ -48,14 +48,14 @@ const SELECTION_TTL_MS = 5000
 const MAX_CACHED_SELECTIONS = 100
 const NOT_SERIALIZED = 42207
 
-let loading: Promise<typeof Formats> | undefined
+let formatsPromise: Promise<typeof Formats> | undefined
 
 /**
  * Loads the schema formats. Tests that use virtual time call this first, because loading takes real
  * time.
  */
 export function loadFormats(): Promise<typeof Formats> {
-  return (loading ??= import('../registry/bundled-formats.ts'))
+  return (formatsPromise ??= import('../registry/bundled-formats.ts'))
 }
 
 export class Schemas {
@@ -115,13 +115,13 @@ export class Schemas {
     header: Uint8Array | undefined,
     subject: string,
   ): Promise<string> {
-    const decoded = await (await this.#loaded()).decode(bytes, header, subject)
+    const decoded = await (await this.#loadSchemaRecords()).decode(bytes, header, subject)
     if (decoded === undefined) throw new Error('it does not start with a schema ID')
     if (formatOf(decoded.type) === format) return decoded.json
     throw new Error(`its schema (ID ${decoded.id}) has the format ${formatOf(decoded.type)}`)
   }
 
-  async #loaded(): Promise<SchemaRecords> {
+  async #loadSchemaRecords(): Promise<SchemaRecords> {
     if (this.#records !== undefined) return this.#records
     const options = { ...this.requireRegistry(), clock: this.#clock }
     const { RegistryClient, SchemaRecords: Records } = await loadFormats()
@@ -133,7 +133,7 @@ export class Schemas {
   }
 
   async #choose(selector: SchemaSelector): Promise<ChosenSchema> {
-    const records = await this.#loaded()
+    const records = await this.#loadSchemaRecords()
     const { subject, registered } = await find(records, selector)
     const { id, schema } = registered
     const version =

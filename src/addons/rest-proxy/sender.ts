@@ -6,7 +6,7 @@ import { hasCode } from '../../client/errors.ts'
 import { Producer, type ProducerRecord } from '../../client/producer.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import { isTopicName, reject } from './call.ts'
-import { toRestError, TRY_AGAIN } from './errors.ts'
+import { toRestError, KAFKA_RETRIABLE } from './errors.ts'
 
 export type Sent = { readonly partition: number; readonly offset: number } | RestError
 
@@ -55,7 +55,7 @@ interface ProducerState {
 export class Sender {
   readonly #client: Client
   readonly #budget: Budget
-  readonly #all = new Set<ProducerState>()
+  readonly #producers = new Set<ProducerState>()
   /** The producer for new records. Older producers are closed when their last call completes. */
   #current: ProducerState | undefined
 
@@ -87,7 +87,7 @@ export class Sender {
   send(topic: string, records: readonly ProducerRecord[]): Promise<Sent[]> {
     const sizes = records.map(sizeOf)
     this.#budget.take(sizes.reduce((sum, size) => sum + size, 0))
-    const producing = (this.#current ??= this.#begin())
+    const producing = (this.#current ??= this.#createProducer())
     producing.calls++
     if (producing.topics.add(topic).size >= MAX_TOPICS_PER_PRODUCER) this.#current = undefined
     const { clock } = this.#client
@@ -100,7 +100,7 @@ export class Sender {
         resolve(
           responses.map((response) => response ?? deliveryTimeoutError(producing.retriableError)),
         )
-        if (--producing.calls === 0 && producing !== this.#current) this.#end(producing)
+        if (--producing.calls === 0 && producing !== this.#current) this.#closeProducer(producing)
       }
       const alarm = clock.at(clock.monotonic() + DELIVERY_MS, () => {
         // Retire the producer, because it stops retrying the records only when it is closed.
@@ -118,10 +118,10 @@ export class Sender {
   }
 
   close(): void {
-    for (const producing of this.#all) this.#end(producing)
+    for (const producing of this.#producers) this.#closeProducer(producing)
   }
 
-  #begin(): ProducerState {
+  #createProducer(): ProducerState {
     const client = this.#client.fork()
     const onRetriableError = (error: Error | null): void => void (producing.retriableError = error)
     const producer = new Producer({ client, onRetriableError, metadataMaxAgeMs: METADATA_MS })
@@ -132,12 +132,12 @@ export class Sender {
       calls: 0,
       retriableError: null,
     }
-    this.#all.add(producing)
+    this.#producers.add(producing)
     return producing
   }
 
-  #end(producing: ProducerState): void {
-    if (!this.#all.delete(producing)) return
+  #closeProducer(producing: ProducerState): void {
+    if (!this.#producers.delete(producing)) return
     producing.producer.close()
     // The promise never rejects, and nothing needs to wait for the connections to close.
     void producing.client.close()
@@ -156,5 +156,5 @@ function failure(error: Error): RestError {
 function deliveryTimeoutError(retriableError: Error | null): RestError {
   const why = retriableError === null ? '' : ` (${retriableError.message})`
   const late = `Kafka did not acknowledge the record within ${DELIVERY_MS / 1000} s${why}.`
-  return new RestError(TRY_AGAIN, `${late} The record may still have been written.`)
+  return new RestError(KAFKA_RETRIABLE, `${late} The record may still have been written.`)
 }

@@ -19,7 +19,10 @@ export async function warnOfDifferences(
   const [described] = await describeTopicConfigs(client, [name], [SIZE_KEY, ...config.keys()])
   const actual = new Map(described!.configs.map((each) => [each.name, each.value ?? '']))
   const differences = [...config]
-    .filter(([key, value]) => actual.has(key) && plain(actual.get(key)!) !== plain(value))
+    .filter(
+      ([key, value]) =>
+        actual.has(key) && normalizeValue(actual.get(key)!) !== normalizeValue(value),
+    )
     .map(([key, value]) => `${key} is ${actual.get(key)} instead of ${value}`)
   if (isKept && (await hasOtherSeedRecords(client, topic, Number(actual.get(SIZE_KEY))))) {
     differences.push('its record files or their options have changed')
@@ -34,7 +37,7 @@ export async function warnOfDifferences(
 }
 
 /** Returns the same text for all spellings of a configuration value. */
-function plain(value: string): string {
+function normalizeValue(value: string): string {
   const items = value.split(',').map((item) => item.trim().toLowerCase())
   return items
     .map((item) => (item === '' || Number.isNaN(Number(item)) ? item : Number(item)))

@@ -12,9 +12,9 @@ export type AppendToFile = (path: string, text: string) => void
 export class ExportedFiles {
   readonly #append: AppendToFile
   /** The paths in lowercase, because Windows and macOS ignore case. */
-  readonly #taken = new Set<string>()
+  readonly #usedPaths = new Set<string>()
   /** The record files of each topic, and the size of the last one. */
-  readonly #ofTopics = new Map<string, { readonly paths: string[]; bytes: number }>()
+  readonly #filesByTopic = new Map<string, { readonly paths: string[]; bytes: number }>()
   #bytes = 0
   #records = 0
 
@@ -27,8 +27,8 @@ export class ExportedFiles {
     const safe = name.replaceAll(/^\.|[^\w.-]/g, '_').slice(0, MAX_NAME_LENGTH)
     const stem = `${folder}/${RESERVED_ON_WINDOWS.test(safe) ? '_' : ''}${safe}`
     let path = stem + extension
-    for (let n = 2; this.#taken.has(path.toLowerCase()); n++) path = `${stem}-${n}${extension}`
-    this.#taken.add(path.toLowerCase())
+    for (let n = 2; this.#usedPaths.has(path.toLowerCase()); n++) path = `${stem}-${n}${extension}`
+    this.#usedPaths.add(path.toLowerCase())
     this.#write(path, text)
     return path
   }
@@ -37,8 +37,8 @@ export class ExportedFiles {
   addLines(topic: string, lines: readonly string[]): void {
     this.#records += lines.length
     if (this.#records > MAX_SEED_RECORDS) throw tooLarge(`${MAX_SEED_RECORDS} records`)
-    const files = this.#ofTopics.get(topic) ?? { paths: [], bytes: Infinity }
-    this.#ofTopics.set(topic, files)
+    const files = this.#filesByTopic.get(topic) ?? { paths: [], bytes: Infinity }
+    this.#filesByTopic.set(topic, files)
     let text = ''
     for (const line of lines) {
       const size = Buffer.byteLength(line)
@@ -56,7 +56,7 @@ export class ExportedFiles {
 
   /** Returns the path of a topic's record file, or a list if it has several. */
   pathsOf(topic: string): string | readonly string[] | undefined {
-    const paths = this.#ofTopics.get(topic)?.paths ?? []
+    const paths = this.#filesByTopic.get(topic)?.paths ?? []
     return paths.length > 1 ? paths : paths[0]
   }
 

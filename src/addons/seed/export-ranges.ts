@@ -42,7 +42,7 @@ export async function newestRanges(
   for (const partition of partitions) {
     const [start, end] = [starts.get(partition)!, ends.get(partition)!]
     const whole = { topic, partition, start, end, isTruncated: false }
-    ranges.push(end - start <= max ? whole : await narrowed(client, whole, max))
+    ranges.push(end - start <= max ? whole : await narrowRange(client, whole, max))
   }
   return ranges
 }
@@ -51,7 +51,7 @@ export async function newestRanges(
  * Compaction and transactions leave gaps, so this counts backwards in growing windows. One record
  * more than `max` shows that the export is truncated.
  */
-async function narrowed(client: Client, whole: ExportRange, max: number): Promise<ExportRange> {
+async function narrowRange(client: Client, whole: ExportRange, max: number): Promise<ExportRange> {
   let [start, count] = [whole.end, 0]
   for (let size = max + 1; count <= max && start > whole.start; size *= 2) {
     const end = start

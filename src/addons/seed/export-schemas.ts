@@ -21,7 +21,7 @@ export class SchemaExport {
   readonly #records: SchemaRecords
   readonly #warn: (message: string) => void
   /** The subjects that are not deleted. */
-  #live: ReadonlySet<string> = new Set()
+  #liveSubjects: ReadonlySet<string> = new Set()
   readonly #subjects = new Map<string, readonly SubjectVersion[]>()
   /** The subject and version for each pair of schema ID and preferred subject. */
   readonly #selectors = new Map<string, SchemaSelector | undefined>()
@@ -41,13 +41,13 @@ export class SchemaExport {
    */
   static async open(registry: RegistryClient, warn: (text: string) => void): Promise<SchemaExport> {
     const schemas = new SchemaExport(registry, await import('../registry/bundled-formats.ts'), warn)
-    schemas.#live = new Set(await registry.subjects())
+    schemas.#liveSubjects = new Set(await registry.subjects())
     return schemas
   }
 
   /** Adds the subject to the export, and returns false if the registry does not have it. */
   async includeIfExists(subject: string): Promise<boolean> {
-    if (this.#live.has(subject)) await this.#include(subject)
+    if (this.#liveSubjects.has(subject)) await this.#include(subject)
     return this.has(subject)
   }
 

@@ -197,7 +197,7 @@ export class Field {
     }
     if (yaml.isSeq(node)) {
       const items = this.items().map((item) => item.json(depth + 1))
-      return `${this.#counted('[')}${items.join()}]`
+      return `${this.#countToken('[')}${items.join()}]`
     }
     if (this.isMap) {
       const members = this.entries().map(([name, field]) => {
@@ -208,19 +208,19 @@ export class Field {
               'contains a comma.',
           )
         }
-        return `${this.#counted(JSON.stringify(name))}:${field.json(depth + 1)}`
+        return `${this.#countToken(JSON.stringify(name))}:${field.json(depth + 1)}`
       })
-      return `${this.#counted('{')}${members.join()}}`
+      return `${this.#countToken('{')}${members.join()}}`
     }
-    if (this.isEmpty) return this.#counted('null')
+    if (this.isEmpty) return this.#countToken('null')
     const isPlain = yaml.isScalar(node) && node.type === 'PLAIN' && node.tag === undefined
     const text = this.text()
     const literal = /^[TFN]/.test(text) ? text.toLowerCase() : text
-    return this.#counted(isPlain && JSON_LITERAL.test(text) ? literal : JSON.stringify(text))
+    return this.#countToken(isPlain && JSON_LITERAL.test(text) ? literal : JSON.stringify(text))
   }
 
   /** Counts a token, with its punctuation, toward the limit. */
-  #counted(json: string): string {
+  #countToken(json: string): string {
     this.#source.jsonCharacters += json.length + 4
     if (this.#source.jsonCharacters <= MAX_INLINE_CHARACTERS) return json
     return this.#failBriefly(

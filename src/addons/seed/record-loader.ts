@@ -139,7 +139,7 @@ export class RecordLoader {
         if (rules.isCompacted && entry.key.bytes === null)
           item.fail('The topic is compacted, so its records need keys. Add keyField: FIELD.')
         const isNew = first + index === records.length
-        return isNew ? this.#recordOf(entry, rules) : this.#encoded(entry, rules)
+        return isNew ? this.#recordOf(entry, rules) : this.#encodeRecord(entry, rules)
       } catch (error) {
         if (!(error instanceof ImportFormatError)) throw error
         return item.fail(withoutLine(error.message))
@@ -206,10 +206,10 @@ export class RecordLoader {
     if (this.#count % RECORDS_PER_PROGRESS === 0) {
       this.#options.progress?.(`Read ${this.#count} seed records`)
     }
-    return this.#encoded(entry, rules, ownSchema)
+    return this.#encodeRecord(entry, rules, ownSchema)
   }
 
-  #encoded(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
+  #encodeRecord(entry: FileRecord, rules: TopicRules, ownSchema?: SeedSchema): SeedRecord {
     const { key, value, headers, partition, timestamp, isRelative } = entry
     const keyEncoder = this.#encoderOf(entry, 'key', rules.keySchema)
     const valueEncoder = this.#encoderOf(entry, 'value', rules.valueSchema)

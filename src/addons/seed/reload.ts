@@ -18,7 +18,7 @@ const MAX_NAME_LENGTH = 249
 /** An ACL or a naming policy may allow only a topic's real name. */
 const NAME_ERRORS: readonly number[] = [errors.TOPIC_AUTHORIZATION_FAILED, errors.POLICY_VIOLATION]
 /** With too few brokers, `createTopic` reduces the replication factor. */
-const HARMLESS: readonly number[] = [
+const HARMLESS_ERRORS: readonly number[] = [
   errors.NONE,
   errors.TOPIC_ALREADY_EXISTS,
   errors.INVALID_REPLICATION_FACTOR,
@@ -46,11 +46,11 @@ export async function checkReload(client: Client, topics: readonly SeedTopic[]):
       )
     }
     // The topic may be new, or the client may have the permission CREATE on the whole cluster.
-    if (!isAllowed('CREATE')) await checkCreation(client, topic, name, HARMLESS)
+    if (!isAllowed('CREATE')) await checkCreation(client, topic, name, HARMLESS_ERRORS)
     // A broker does not validate the settings of a topic that exists, so they get another name.
     const unused = name.slice(0, MAX_NAME_LENGTH - CHECK_SUFFIX.length) + CHECK_SUFFIX
     if (bits !== undefined)
-      await checkCreation(client, topic, unused, [...HARMLESS, ...NAME_ERRORS])
+      await checkCreation(client, topic, unused, [...HARMLESS_ERRORS, ...NAME_ERRORS])
   }
 }
 

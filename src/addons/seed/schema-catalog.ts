@@ -48,7 +48,7 @@ export class SchemaCatalog {
   readonly #declared = new Map<string, readonly Field[]>()
   readonly #loaded = new Map<Field, SeedSchema | 'loading'>()
   /** The schemas that were taken from Avro files, by the item that names the file. */
-  readonly #adopted = new Map<Field, SeedSchema>()
+  readonly #avroFileSchemas = new Map<Field, SeedSchema>()
   readonly #encoders = new Map<string, Encoder>()
 
   private constructor(folder: SeedFolder, formats: Formats | undefined, like: string | undefined) {
@@ -98,7 +98,7 @@ export class SchemaCatalog {
     if (known !== undefined) return known
     const schema = this.#find(selector, fail)
     const { framedEncoder, readJson, InvalidRecord } = this.#formats!
-    const encodeJson = this.#checked(fail, () =>
+    const encodeJson = this.#parseOrFail(fail, () =>
       framedEncoder({ id: 0, schema: schema.parsed }, selector.message, {}),
     )
     const encode = (json: string): Buffer | string => {
@@ -120,7 +120,7 @@ export class SchemaCatalog {
 
   /** Adds the schema of the Avro file that `item` names to a subject that is not declared. */
   adopt(subject: string, text: string, item: Field): SeedSchema {
-    const known = this.#adopted.get(item)
+    const known = this.#avroFileSchemas.get(item)
     if (known !== undefined) return known
     const fail: Fail = (why) =>
       item.fail(
@@ -128,7 +128,7 @@ export class SchemaCatalog {
           'valueSchema: null for the topic.',
       )
     const formats = this.#formats!
-    const parsed = this.#checked(fail, () =>
+    const parsed = this.#parseOrFail(fail, () =>
       formats.parseSchema({ type: 'AVRO', text }, { isNew: this.#validatesAvro }),
     )
     const earlier = this.schemas.filter((each) => each.subject === subject)
@@ -139,7 +139,7 @@ export class SchemaCatalog {
       if (problem !== undefined) fail(`It is not compatible with the earlier files. ${problem}`)
       this.schemas.push((schema = { subject, type: 'AVRO', text, references: [], parsed }))
     }
-    this.#adopted.set(item, schema)
+    this.#avroFileSchemas.set(item, schema)
     return schema
   }
 
@@ -200,9 +200,10 @@ export class SchemaCatalog {
       fields.references?.items().map((each) => this.#reference(each)) ??
       (wrapped?.references ?? []).map((each) => this.#savedReference(each, fileField))
     const isNew = type !== 'AVRO' || this.#validatesAvro
-    const parsed = this.#checked(
+    const parsed = this.#parseOrFail(
       (why) => fileField.fail(`${file.path} is not a valid schema. ${why}`),
-      () => formats.parseSchema({ type, text, references: resolved(references) }, { isNew }),
+      () =>
+        formats.parseSchema({ type, text, references: resolveReferences(references) }, { isNew }),
     )
     const level = this.compatibility.get(subject) ?? DEFAULT_LEVEL
     const before = earlier.map((each) => each.parsed)
@@ -243,7 +244,7 @@ export class SchemaCatalog {
     }
   }
 
-  #checked<Result>(fail: Fail, parse: () => Result): Result {
+  #parseOrFail<Result>(fail: Fail, parse: () => Result): Result {
     try {
       return parse()
     } catch (error) {
@@ -271,7 +272,7 @@ function typeOf(path: string, text: string): SchemaType | undefined {
 }
 
 /** Lists direct and indirect references, each after those that it references itself. */
-function resolved(references: SeedSchema['references']): ResolvedReference[] {
+function resolveReferences(references: SeedSchema['references']): ResolvedReference[] {
   const texts = new Map<string, string>()
   const visit = (list: SeedSchema['references']): void => {
     for (const { name, schema } of list) {

@@ -190,7 +190,9 @@ async function writePartition(
   let isComplete = true
   for (let i = first; i < boundaries.length - 1; i++) {
     const baseSequence = boundaries[i]!
-    const batch = records.slice(baseSequence, boundaries[i + 1]).map((each) => timed(each, startMs))
+    const batch = records
+      .slice(baseSequence, boundaries[i + 1])
+      .map((each) => withAbsoluteTime(each, startMs))
     const bytes = buildBatch(batch, { producerId, producerEpoch: 0, baseSequence })
     try {
       await produceBatches(client, name, [{ partition, bytes, count: batch.length }], {})
@@ -205,7 +207,7 @@ async function writePartition(
   return isComplete
 }
 
-function timed(record: SeedRecord, startMs: number): NewRecord {
+function withAbsoluteTime(record: SeedRecord, startMs: number): NewRecord {
   if (!record.isRelative) return record
   const { key, value, headers, timestamp } = record
   return { key, value, headers, timestamp: startMs + timestamp }

@@ -11,8 +11,8 @@ type Work = (...values: never[]) => unknown
  * Wraps a user function that must be synchronous. An async function is rejected when the topology
  * is built. A function that returns a promise is rejected when it first does so.
  */
-export function synchronous<F extends Work>(operator: string, work: F): F {
-  callable(operator, work)
+export function requireSynchronous<F extends Work>(operator: string, work: F): F {
+  requireFunction(operator, work)
   if (work.constructor.name.startsWith('Async')) throw promiseError(operator)
   const call = work as unknown as (...values: unknown[]) => unknown
   const checked = (...values: unknown[]): unknown => {
@@ -25,9 +25,9 @@ export function synchronous<F extends Work>(operator: string, work: F): F {
 
 /**
  * Checks that an argument is a function. Operators that ignore or await the function's result use
- * this instead of `synchronous`.
+ * this instead of `requireSynchronous`.
  */
-export function callable<F extends Work>(operator: string, work: F): F {
+export function requireFunction<F extends Work>(operator: string, work: F): F {
   if (typeof work === 'function') return work
   throw invalid(`${operator} expects a function, but got ${kindOf(work)}`)
 }

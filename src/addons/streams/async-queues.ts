@@ -8,7 +8,7 @@ import { StreamsError } from './errors.ts'
 import type { SubTopology, Topology } from './topology.ts'
 
 /** A queued item. */
-interface Waiting {
+interface QueuedItem {
   /** Runs `go` in the item's task, in the context of its input record or punctuation. */
   readonly resume: (go: () => void) => void
   readonly isCall: boolean
@@ -19,7 +19,7 @@ interface Waiting {
 }
 
 interface Queue {
-  readonly waiting: Waiting[]
+  readonly waiting: QueuedItem[]
   calls: number
   /** The `isFull` callback of the most recent call. */
   isFull: (calls: number) => boolean
@@ -104,7 +104,7 @@ export class AsyncQueues<RecordContext> {
     line.isFull = isFull
     return new Promise((passed) => {
       const resume = this.#suspend(depth, recordContext)
-      const held: Waiting = { resume, isCall: true, go: null, passed }
+      const held: QueuedItem = { resume, isCall: true, go: null, passed }
       line.waiting.push(held)
       void response.then((go) => {
         held.go = go
@@ -113,7 +113,7 @@ export class AsyncQueues<RecordContext> {
     })
   }
 
-  #suspend(depth: number, recordContext: RecordContext): Waiting['resume'] {
+  #suspend(depth: number, recordContext: RecordContext): QueuedItem['resume'] {
     this.#counts[depth] = (this.#counts[depth] ?? 0) + 1
     return (go) => {
       this.#counts[depth]!--

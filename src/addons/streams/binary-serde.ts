@@ -38,11 +38,14 @@ export function binarySerdeOf<T>(serde: Serde<T>): BinarySerde<T> {
   const known = BINARY_FORMS.get(serde) as BinarySerde<T> | undefined
   return (
     known ?? {
-      encode: (value) => encoded(serde, value),
+      encode: (value) => serializeChecked(serde, value),
       // The serde gets a copy, because its result may share the bytes, and the user may modify it.
       decode: (binary) =>
-        decoded(serde, typeof binary === 'string' ? bytesOf(binary) : Buffer.from(binary)),
-      read: (bytes, start, end) => decoded(serde, bytes.subarray(start, end)),
+        deserializeChecked(
+          serde,
+          typeof binary === 'string' ? bytesOf(binary) : Buffer.from(binary),
+        ),
+      read: (bytes, start, end) => deserializeChecked(serde, bytes.subarray(start, end)),
     }
   )
 }
@@ -51,18 +54,18 @@ export function binarySerdeOf<T>(serde: Serde<T>): BinarySerde<T> {
  * Serializes with a user's serde and checks that the result is bytes. A serde that calls a schema
  * registry might wrongly return a promise.
  */
-export function encoded<T>(serde: Serde<T>, value: T): Uint8Array {
+export function serializeChecked<T>(serde: Serde<T>, value: T): Uint8Array {
   const bytes: unknown = serde.serialize(value)
   if (isBytes(bytes)) return bytes
   throw failure('serialize', isPromise(bytes) ? 'a promise' : typeof bytes)
 }
 
-function decoded<T>(serde: Serde<T>, bytes: Uint8Array): T {
-  return notPromise(serde.deserialize(bytes))
+function deserializeChecked<T>(serde: Serde<T>, bytes: Uint8Array): T {
+  return rejectPromise(serde.deserialize(bytes))
 }
 
 /** Returns a deserialized value unchanged. Throws if it is a promise. */
-export function notPromise<T>(value: T): T {
+export function rejectPromise<T>(value: T): T {
   if (isPromise(value)) throw failure('deserialize', 'a promise')
   return value
 }

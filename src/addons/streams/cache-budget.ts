@@ -2,7 +2,7 @@
 // too small for the caches to combine updates.
 
 /** The caches are judged after this many evictions. */
-const JUDGED_EVICTIONS = 10_000
+const EVICTIONS_BEFORE_CHECK = 10_000
 /** A full cache that combines a smaller share of its updates costs more than it saves. */
 const MIN_COMBINED_SHARE = 0.25
 
@@ -26,7 +26,7 @@ export class CacheBudget {
 
   /** Counts a row that left a cache because the budget was exceeded. */
   countEvicted(): void {
-    if (++this.#evicted < JUDGED_EVICTIONS) return
+    if (++this.#evicted < EVICTIONS_BEFORE_CHECK) return
     if (this.#combined < MIN_COMBINED_SHARE * (this.#combined + this.#evicted)) {
       this.#warn?.(
         `The record cache of ${this.maxBytes} bytes is too small to help: it evicted ` +

@@ -38,7 +38,7 @@ import { addAuthenticationHint, secureNetwork } from './runtime/login.ts'
 import { atLeastOnce, exactlyOnce } from './runtime/output-writers.ts'
 import { inputsOf, Names } from './runtime/plan.ts'
 import { Planner } from './runtime/planner.ts'
-import { preparation, type Prepare } from './runtime/preparation.ts'
+import { createPrepare, type Prepare } from './runtime/preparation.ts'
 import { fetchTopicOffsets, Replicas } from './runtime/replicas.ts'
 import { follow, type GlobalUpdates } from './runtime/restore.ts'
 import { StallMonitor } from './runtime/stall-monitor.ts'
@@ -102,7 +102,7 @@ interface Prepared {
   readonly watch: TopicWatch
 }
 
-interface Running {
+interface Runtime {
   readonly planner: Planner
   readonly consumer: Consumer
   readonly producer: Producer
@@ -142,21 +142,21 @@ export class KafkaStreams {
   readonly #names: Names
   readonly #warnings: Warnings
   readonly #monitor: StallMonitor
-  readonly #drops: DropWarnings
+  readonly #dropWarnings: DropWarnings
   readonly #conflicts: TopologyConflicts
   readonly #prepare: Prepare
   #state: KafkaStreamsState = 'CREATED'
   #client: Client | null = null
   #directory: StateDirectory | null = null
   #replicas: Replicas | null = null
-  #running: Running | null = null
+  #running: Runtime | null = null
   /** Interrupts the current poll. */
   #interrupt = new AbortController()
   /** Resolves when the loop has ended. */
   #loop: Promise<void> = Promise.resolve()
   #closing: Promise<void> | null = null
   /** The timer for the next check of the watched topics. Null while a check is running. */
-  #watching: Alarm | null = null
+  #topicCheckTimer: Alarm | null = null
   /** Resolves start(). */
   #started: (() => void) | null = null
 
@@ -172,7 +172,7 @@ export class KafkaStreams {
       options.warn ? options.warn(message) : process.emitWarning(message, 'SamsaWarning'),
     )
     this.#monitor = new StallMonitor(this.#clock, this.#warnings)
-    this.#drops = new DropWarnings({
+    this.#dropWarnings = new DropWarnings({
       clock: this.#clock,
       warnings: this.#warnings,
       names: this.#names,
@@ -184,7 +184,7 @@ export class KafkaStreams {
       names: this.#names,
       warnings: this.#warnings,
     })
-    this.#prepare = preparation(this.#monitor, async (error) => {
+    this.#prepare = createPrepare(this.#monitor, async (error) => {
       if (this.#stopped.signal.aborted) throw error
       await this.#pause()
     })
@@ -235,7 +235,7 @@ export class KafkaStreams {
     this.#state = 'PENDING_SHUTDOWN'
     this.#stopped.abort()
     this.#interrupt.abort()
-    this.#watching?.cancel()
+    this.#topicCheckTimer?.cancel()
     this.#monitor.stop()
     try {
       await this.#leaveInTime()
@@ -246,7 +246,7 @@ export class KafkaStreams {
       this.#running = null
       this.#state = hasFailed ? 'ERROR' : 'NOT_RUNNING'
       this.#started?.()
-      this.#drops.reportLate()
+      this.#dropWarnings.reportLate()
     }
   }
 
@@ -407,7 +407,7 @@ export class KafkaStreams {
     ).catch(() => undefined)
     await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
-    const running = this.#assemble(client, { planner, replicas, watch })
+    const running = this.#createRuntime(client, { planner, replicas, watch })
     this.#running = running
     const wanted = topology.hasPatterns()
       ? subscriptionOf(topology, names)
@@ -427,23 +427,24 @@ export class KafkaStreams {
       },
     })
     this.#loop = keepProcessAlive(() => this.#run(running))
-    if (watched.length > 0) this.#watchLater()
+    if (watched.length > 0) this.#scheduleTopicCheck()
   }
 
-  #watchLater(): void {
+  #scheduleTopicCheck(): void {
     if (this.#stopped.signal.aborted) return
     const at = this.#clock.monotonic() + Math.min(WATCH_MS, this.#metadataMaxAgeMs())
-    this.#watching = this.#clock.at(at, () => this.#watchNow())
+    this.#topicCheckTimer = this.#clock.at(at, () => this.#checkTopicsNow())
   }
 
-  #watchNow(): void {
-    if (this.#watching === null || this.#running === null) return
-    this.#watching.cancel()
-    this.#watching = null
+  #checkTopicsNow(): void {
+    if (this.#topicCheckTimer === null || this.#running === null) return
+    this.#topicCheckTimer.cancel()
+    this.#topicCheckTimer = null
     this.#running.watch.check().then(
-      () => this.#watchLater(),
+      () => this.#scheduleTopicCheck(),
       // An unreachable cluster is reported by the stall monitor.
-      (error: unknown) => (error instanceof StreamsError ? this.#abort(error) : this.#watchLater()),
+      (error: unknown) =>
+        error instanceof StreamsError ? this.#abort(error) : this.#scheduleTopicCheck(),
     )
   }
 
@@ -478,7 +479,7 @@ export class KafkaStreams {
     return (this.#replicas = new Replicas({ directory: this.#directory, clock, warn }))
   }
 
-  #assemble(client: Client, { planner, replicas, watch }: Prepared): Running {
+  #createRuntime(client: Client, { planner, replicas, watch }: Prepared): Runtime {
     const [names, monitor] = [this.#names, this.#monitor]
     const { applicationId, stateStoreCacheMaxBytes: maxBytes = 0 } = this.#options
     const isExactlyOnce = this.#options.processingGuarantee === 'exactly_once_v2'
@@ -525,7 +526,7 @@ export class KafkaStreams {
       watch,
       monitor,
       warnings: this.#warnings,
-      drops: this.#drops,
+      drops: this.#dropWarnings,
       standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,
@@ -544,11 +545,11 @@ export class KafkaStreams {
   }
 
   /** Runs the processing loop until the application stops. Never rejects. */
-  async #run(running: Running): Promise<void> {
+  async #run(running: Runtime): Promise<void> {
     const { signal } = this.#stopped
     while (!signal.aborted) {
       try {
-        await this.#round(running)
+        await this.#runRound(running)
       } catch (error) {
         if (signal.aborted) return
         this.#monitor.noteError(error, 'open', 'write')
@@ -561,10 +562,10 @@ export class KafkaStreams {
     }
   }
 
-  async #round({ consumer, worker }: Running): Promise<void> {
+  async #runRound({ consumer, worker }: Runtime): Promise<void> {
     const { signal } = (this.#interrupt = new AbortController())
     const isOpen = await worker.open()
-    if (isOpen) this.#monitor.end(waits.OPENING)
+    if (isOpen) this.#monitor.end(waits.STARTUP_WAIT_ID)
     if (isOpen && this.#state === 'REBALANCING') {
       this.#state = 'RUNNING'
       this.#started?.()
@@ -587,7 +588,7 @@ export class KafkaStreams {
     if (error === null || this.#stopped.signal.aborted) return
     if (error instanceof KafkaError || isRetriableError(error)) {
       this.#monitor.noteError(error, 'open', 'write')
-      this.#watchNow()
+      this.#checkTopicsNow()
       return
     }
     this.#fail(error)

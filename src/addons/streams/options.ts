@@ -4,7 +4,7 @@ import { invalid, kindOf, requirePolicies } from './arguments.ts'
 import { StreamsError } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
 import { Topology } from './topology.ts'
-import { notNegative } from './windows.ts'
+import { requireNonNegative } from './windows.ts'
 
 /** Options of KafkaStreams. */
 export interface KafkaStreamsOptions {
@@ -181,7 +181,7 @@ function checkStateOptions(topology: Topology, options: KafkaStreamsOptions): vo
         kindOf(cacheBytes),
     )
   }
-  notNegative('standbyReplicas', standbyReplicas)
+  requireNonNegative('standbyReplicas', standbyReplicas)
   if (groupProtocol === 'classic') return
   if (groupProtocol !== 'streams') {
     throw invalid(

@@ -56,8 +56,8 @@ const NO_RECORDS: readonly InputRecord[] = []
 export class RecordQueue {
   readonly topic: string
   readonly sources: readonly SourceNode[]
-  readonly #first: Decoder
-  readonly #others: readonly Decoder[] | null
+  readonly #firstDecoder: Decoder
+  readonly #otherDecoders: readonly Decoder[] | null
   #records = NO_RECORDS
   /** The same array as `#records` if the queue created it and may append to it, or else null. */
   #appendable: InputRecord[] | null = null
@@ -79,8 +79,8 @@ export class RecordQueue {
     })
     this.topic = topic
     this.sources = sources
-    this.#first = first!
-    this.#others = others.length === 0 ? null : others
+    this.#firstDecoder = first!
+    this.#otherDecoders = others.length === 0 ? null : others
     this.#unreadable = unreadable
   }
 
@@ -125,8 +125,8 @@ export class RecordQueue {
     while (this.#head === null && this.#next < this.#records.length) {
       const input = this.#records[this.#next]!
       try {
-        const record = decode(this.#first, input)
-        const others = this.#others === null ? null : decodeAll(this.#others, input)
+        const record = decode(this.#firstDecoder, input)
+        const others = this.#otherDecoders === null ? null : decodeAll(this.#otherDecoders, input)
         const { timestamp } = record
         this.#head = { topic: this.topic, input, timestamp, streamTime: timestamp, record, others }
       } catch (error) {

@@ -3,7 +3,14 @@
 import { tagOf } from '../../../base/built-in-types.ts'
 import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
 import { kindOf } from './arguments.ts'
-import { encoded, int64In, int64String, notPromise, serdeOf, utf8 } from './binary-serde.ts'
+import {
+  serializeChecked,
+  int64In,
+  int64String,
+  rejectPromise,
+  serdeOf,
+  utf8,
+} from './binary-serde.ts'
 import { numberOf, wrongType } from './callback-results.ts'
 import type { Change, Window, Windowed } from './record.ts'
 
@@ -25,7 +32,7 @@ const bytes: Serde<Uint8Array> = {
   deserialize: (value) => value,
 }
 
-function fixed(
+function fixedSizeSerde(
   name: string,
   size: number,
   write: (to: Buffer, value: number) => void,
@@ -50,17 +57,17 @@ function requireSize(name: string, size: number, found: number): void {
 
 /** Java's Long: 64 bits. Throws for numbers that JavaScript cannot represent exactly. */
 const long = serdeOf<number>({
-  encode: (value) => int64String(safe(value)),
+  encode: (value) => int64String(requireSafeInteger(value)),
   decode: decodeLong,
   read: (from, start, end) => decodeLong(binaryString(from, start, end)),
 })
 
 function decodeLong(binary: Binary): number {
   requireSize('a long', 8, binary.length)
-  return safe(int64In(typeof binary === 'string' ? binary : binaryString(binary), 0))
+  return requireSafeInteger(int64In(typeof binary === 'string' ? binary : binaryString(binary), 0))
 }
 
-const integer = fixed(
+const integer = fixedSizeSerde(
   'an integer',
   4,
   (to, value) => {
@@ -70,7 +77,7 @@ const integer = fixed(
   },
   (from) => from.readInt32BE(),
 )
-const double = fixed(
+const double = fixedSizeSerde(
   'a double',
   8,
   (to, value) => {
@@ -96,7 +103,7 @@ function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
 function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   const parse = (text: string): T => {
     const value: unknown = JSON.parse(text)
-    return check === undefined ? (value as T) : notPromise(check(value))
+    return check === undefined ? (value as T) : rejectPromise(check(value))
   }
   return serdeOf({
     encode(value) {
@@ -154,13 +161,13 @@ function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
 
 function windowedSerializer<K>(key: Serde<K>, times: readonly (keyof Window)[]) {
   return {
-    ...preparedAs(key),
+    ...prepareWithKeySerde(key),
     [WINDOW_BYTES]: 8 * times.length,
     serialize(windowed: Windowed<K>): Uint8Array {
       const { window } = windowed
       if (window === undefined)
         throw wrongType('A windowed serde expects { key, window }', windowed)
-      return withTimes(encoded(key, windowed.key), ...times.map((time) => window[time]))
+      return withTimes(serializeChecked(key, windowed.key), ...times.map((time) => window[time]))
     },
   }
 }
@@ -169,7 +176,7 @@ function windowedSerializer<K>(key: Serde<K>, times: readonly (keyof Window)[]) 
  * Passes a whole windowed key to the key serde's `prepare`. This works because the schema ID is at
  * the start and the window times are at the end.
  */
-function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
+function prepareWithKeySerde<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
   return key.prepare === undefined ? {} : { prepare: (from) => key.prepare!(from) }
 }
 
@@ -177,7 +184,7 @@ function preparedAs<K>(key: Serde<K>): Pick<Serde<K>, 'prepare'> {
  * Builds the `prepare` method of a composite serde. It calls each inner serde's `prepare` with that
  * serde's part of the bytes.
  */
-export function preparedInParts(
+export function compositePrepare(
   serdes: readonly Pick<Serde<unknown>, 'prepare'>[],
   partsOf: (bytes: Uint8Array) => Iterable<[Pick<Serde<unknown>, 'prepare'>, Uint8Array | null]>,
 ): Pick<Serde<unknown>, 'prepare'> {
@@ -193,7 +200,7 @@ export function preparedInParts(
 }
 
 /** Concatenates fields, each preceded by its int32 length. A length of -1 means null. */
-export function packed(fields: readonly (Uint8Array | null)[]): Buffer {
+export function packFields(fields: readonly (Uint8Array | null)[]): Buffer {
   const to = Buffer.allocUnsafe(fields.reduce((sum, field) => sum + 4 + (field?.length ?? 0), 0))
   let at = 0
   for (const field of fields) {
@@ -204,7 +211,7 @@ export function packed(fields: readonly (Uint8Array | null)[]): Buffer {
   return to
 }
 
-export function unpacked(bytes: Uint8Array): (Uint8Array | null)[] {
+export function unpackFields(bytes: Uint8Array): (Uint8Array | null)[] {
   const from = asBuffer(bytes)
   const fields: (Uint8Array | null)[] = []
   for (let at = 0; at < from.length;) {
@@ -240,8 +247,8 @@ export function changeSerde<V>(of: Serde<V>): Serde<Change<V>> {
   return {
     ...(of.prepare !== undefined && { prepare }),
     serialize({ newValue, oldValue }) {
-      const fresh = newValue === null ? null : encoded(of, newValue)
-      const old = oldValue === null ? null : encoded(of, oldValue)
+      const fresh = newValue === null ? null : serializeChecked(of, newValue)
+      const old = oldValue === null ? null : serializeChecked(of, oldValue)
       if (fresh === null) return Buffer.concat([old!, Buffer.of(OLD)])
       if (old === null) return Buffer.concat([fresh, Buffer.of(NEW)])
       return Buffer.concat([varint(fresh.length), fresh, old, Buffer.of(BOTH)])
@@ -276,7 +283,7 @@ export function splitTime(from: Uint8Array): [Uint8Array, number] {
   return [from.subarray(0, at), int64In(binaryString(from, at), 0)]
 }
 
-function safe(value: number): number {
+function requireSafeInteger(value: number): number {
   if (typeof value !== 'number') throw wrongType('Serdes.long expects a number', value)
   if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not a safe integer`)
   return value

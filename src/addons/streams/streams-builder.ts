@@ -1,6 +1,6 @@
 // StreamsBuilder creates streams and tables from topics. `build` returns the topology that their
 // operators define.
-import { invalid, isPattern, requireSerdes, synchronous, topicNames } from './arguments.ts'
+import { invalid, isPattern, requireSerdes, requireSynchronous, topicNames } from './arguments.ts'
 import { GlobalKTable, globalSerde } from './dsl/global-k-table.ts'
 import { KStream } from './dsl/k-stream.ts'
 import { KTable } from './dsl/k-table.ts'
@@ -125,7 +125,7 @@ function sourceNode<K, V>(
   topics: readonly string[] | RegExp,
   { key, value, timestamp, reset = 'earliest' }: Consumed<K, V>,
 ): SourceNode {
-  const checked = timestamp === undefined ? null : synchronous('timestamp', timestamp)
+  const checked = timestamp === undefined ? null : requireSynchronous('timestamp', timestamp)
   const extractor = checked as TimestampExtractor<unknown, unknown> | null
   const node = { kind: 'source', name, key, value, timestamp: extractor, reset } as const
   if (!isPattern(topics)) return { ...node, topics }

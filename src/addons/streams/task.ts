@@ -162,7 +162,7 @@ export class Task {
   #newestTopic = ''
   #newestOffset = -1
   /** The policies and topics for which `drops.skipped` was called. */
-  readonly #skipped = new Set<string>()
+  readonly #reportedSkips = new Set<string>()
 
   constructor(options: TaskOptions) {
     const { part, partition, log, entries, changelog, cache } = options
@@ -621,8 +621,8 @@ export class Task {
     topic: string,
     error: () => Error,
   ): void {
-    if (this.#skipped.has(`${option} ${topic}`)) return
-    this.#skipped.add(`${option} ${topic}`)
+    if (this.#reportedSkips.has(`${option} ${topic}`)) return
+    this.#reportedSkips.add(`${option} ${topic}`)
     const { drops, failed, unreadable } = this.#options
     drops?.skipped(option, error(), topic, option === 'failedRecords' ? failed : unreadable)
   }

@@ -91,7 +91,7 @@ export class TopologyTestDriver {
   readonly #globalStores = new Map<string, StateStore>()
   readonly #sent: SentRecord[] = []
   readonly #outputs = new Map<string, SentRecord[]>()
-  readonly #ends = new Map<string, number>()
+  readonly #endOffsets = new Map<string, number>()
   /** The timers for the timeouts of asynchronous functions. */
   readonly #alarms = new Set<{ readonly at: number; readonly run: () => void }>()
   #settling: Promise<void> | null = null
@@ -110,7 +110,7 @@ export class TopologyTestDriver {
       part: topology.whole(),
       partition: 0,
       now: () => this.#now,
-      after: (ms, run) => this.#after(ms, run),
+      after: (ms, run) => this.#setTimer(ms, run),
       send: (record) => this.#sent.push(withBytes(record)),
       log,
       globalStores: this.#globalStores,
@@ -118,7 +118,7 @@ export class TopologyTestDriver {
       failed: options.failedRecords ?? 'fail',
     })
     this.#task.start()
-    this.#work()
+    this.#processUntilIdle()
   }
 
   createInputTopic<K, V>(name: string, key: Serde<K>, value: Serde<V>): TestInputTopic<K, V> {
@@ -178,8 +178,8 @@ export class TopologyTestDriver {
 
   /** Sends a record as raw bytes, for example to test a record that a serde cannot deserialize. */
   pipeBytes(topic: string, record: Omit<RawRecord, 'topic' | 'partition' | 'offset'>): void {
-    const offset = this.#ends.get(topic) ?? 0
-    this.#ends.set(topic, offset + 1)
+    const offset = this.#endOffsets.get(topic) ?? 0
+    this.#endOffsets.set(topic, offset + 1)
     const raw = { ...record, topic, partition: 0, offset }
     const global = this.#topology.globalTables.find(({ source }) => source.topics.includes(topic))
     if (global !== undefined) {
@@ -192,7 +192,7 @@ export class TopologyTestDriver {
       throw new Error(`the topology does not read topic ${topic}`)
     }
     this.#task.add(raw)
-    this.#work()
+    this.#processUntilIdle()
   }
 
   /** Advances the wall clock and runs the punctuators that are due. */
@@ -200,7 +200,7 @@ export class TopologyTestDriver {
     this.#now += ms
     for (const { at, run } of this.#alarms) if (at <= this.#now) run()
     this.#task.punctuate()
-    this.#work()
+    this.#processUntilIdle()
   }
 
   /** Resolves when all asynchronous functions have finished and their results are processed. */
@@ -208,7 +208,7 @@ export class TopologyTestDriver {
     const settle = async () => {
       while (this.#task.isWaiting()) {
         await this.#task.release()
-        this.#work()
+        this.#processUntilIdle()
       }
     }
     return (this.#settling ??= settle().finally(() => (this.#settling = null)))
@@ -239,13 +239,13 @@ export class TopologyTestDriver {
     return this.#task.stores.get(name) ?? this.#globalStores.get(name)
   }
 
-  #after(ms: number, run: () => void): Cancellable {
+  #setTimer(ms: number, run: () => void): Cancellable {
     const alarm = { at: this.#now + ms, run }
     this.#alarms.add(alarm)
     return { cancel: () => void this.#alarms.delete(alarm) }
   }
 
-  #work(): void {
+  #processUntilIdle(): void {
     do this.#deliver()
     while (this.#task.process() || this.#sent.length > 0)
   }
@@ -257,8 +257,8 @@ export class TopologyTestDriver {
       if (queue === undefined) this.#outputs.set(topic, [record])
       else queue.push(record)
       if (this.#task.queueOf(topic) === undefined) continue
-      const offset = this.#ends.get(topic) ?? 0
-      this.#ends.set(topic, offset + 1)
+      const offset = this.#endOffsets.get(topic) ?? 0
+      this.#endOffsets.set(topic, offset + 1)
       this.#task.add({ ...record, partition: 0, offset })
     }
   }

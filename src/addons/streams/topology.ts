@@ -92,7 +92,7 @@ export class Topology {
   readonly #parents = new Map<string, readonly string[]>()
   readonly #stores = new Map<string, StoreBuilder>()
   /** The names of the nodes that are connected to each store. */
-  readonly #users = new Map<string, Set<string>>()
+  readonly #nodesByStore = new Map<string, Set<string>>()
   readonly globalTables: GlobalTable[] = []
   readonly copartitions: Copartition[] = []
   /** The repartition topics, each with the partition count that the user specified, or null. */
@@ -125,9 +125,9 @@ export class Topology {
       throw new StreamsError('INVALID_TOPOLOGY', `there are two stores named ${store.name}`)
     }
     this.#stores.set(store.name, store)
-    const all = this.#users.get(store.name) ?? new Set()
+    const all = this.#nodesByStore.get(store.name) ?? new Set()
     for (const user of users) all.add(user)
-    this.#users.set(store.name, all)
+    this.#nodesByStore.set(store.name, all)
   }
 
   childrenOf(name: string): readonly string[] {
@@ -155,7 +155,7 @@ export class Topology {
   }
 
   mayUse(node: string, store: string): boolean {
-    return this.#users.get(store)?.has(node) ?? false
+    return this.#nodesByStore.get(store)?.has(node) ?? false
   }
 
   node(name: string): TopologyNode | undefined {
@@ -192,12 +192,12 @@ export class Topology {
   describe(): string {
     const parts = this.subTopologies().map(({ nodes }) => ({
       isGlobal: false,
-      nodes: nodes.map((node) => this.#described(node)),
+      nodes: nodes.map((node) => this.#describeNode(node)),
     }))
     const globals = this.globalTables.map(({ source, store }) => {
       const name = `${source.name}-update`
       const nodes: DescribedNode[] = [
-        { ...this.#described(source), children: [name] },
+        { ...this.#describeNode(source), children: [name] },
         { kind: 'Processor', name, detail: `stores: [${store.name}]`, children: [] },
       ]
       return { isGlobal: true, nodes }
@@ -205,7 +205,7 @@ export class Topology {
     return describeParts([...parts, ...globals])
   }
 
-  #described(node: TopologyNode): DescribedNode {
+  #describeNode(node: TopologyNode): DescribedNode {
     const { name } = node
     const children = this.childrenOf(name)
     if (node.kind === 'source') {
@@ -224,7 +224,7 @@ export class Topology {
 
   /** Returns the whole topology as a single sub-topology, as the test driver runs it. */
   whole(): SubTopology {
-    return this.#part(0, [...this.#nodes.keys()])
+    return this.#subTopology(0, [...this.#nodes.keys()])
   }
 
   /**
@@ -242,7 +242,7 @@ export class Topology {
       for (const name of names.slice(1)) root.set(find(name), find(names[0]!))
     }
     for (const [name, children] of this.#children) join([name, ...children])
-    for (const users of this.#users.values()) join([...users])
+    for (const users of this.#nodesByStore.values()) join([...users])
     // A partition must belong to exactly one task. All pattern sources are grouped together,
     // because any two patterns might match the same topic.
     const sources = this.sources()
@@ -257,13 +257,13 @@ export class Topology {
       if (group === undefined) byRoot.set(find(name), [name])
       else group.push(name)
     }
-    return [...byRoot.values()].map((names, id) => this.#part(id, names))
+    return [...byRoot.values()].map((names, id) => this.#subTopology(id, names))
   }
 
-  #part(id: number, names: readonly string[]): SubTopology {
+  #subTopology(id: number, names: readonly string[]): SubTopology {
     const nodes = names.map((name) => this.#nodes.get(name)!)
     const used = this.stores().filter(({ name }) =>
-      names.some((node) => this.#users.get(name)!.has(node)),
+      names.some((node) => this.#nodesByStore.get(name)!.has(node)),
     )
     const topics = nodes.flatMap((node) => (node.kind === 'source' ? node.topics : []))
     return { id, nodes, stores: used, topics: [...new Set(topics)] }

@@ -10,15 +10,15 @@ export class TimeWindows {
   readonly graceMs: number
 
   private constructor(sizeMs: number, advanceMs: number, graceMs: number) {
-    positive('the size of a window', sizeMs)
-    positive('the advance of a window', advanceMs)
+    requirePositive('the size of a window', sizeMs)
+    requirePositive('the advance of a window', advanceMs)
     if (advanceMs > sizeMs) {
       const what = `windows of ${sizeMs} ms that advance by ${advanceMs} ms would leave gaps`
       throw new StreamsError('INVALID_TOPOLOGY', what)
     }
     this.sizeMs = sizeMs
     this.advanceMs = advanceMs
-    this.graceMs = notNegative('the grace period of a window', graceMs)
+    this.graceMs = requireNonNegative('the grace period of a window', graceMs)
   }
 
   /**
@@ -71,8 +71,8 @@ export class SessionWindows {
   readonly graceMs: number
 
   private constructor(gapMs: number, graceMs: number) {
-    this.gapMs = positive('the inactivity gap of sessions', gapMs)
-    this.graceMs = notNegative('the grace period of a session', graceMs)
+    this.gapMs = requirePositive('the inactivity gap of sessions', gapMs)
+    this.graceMs = requireNonNegative('the grace period of a session', graceMs)
   }
 
   /** Creates session windows without a grace period for late records. */
@@ -98,8 +98,8 @@ export class SlidingWindows {
   readonly graceMs: number
 
   private constructor(timeDifferenceMs: number, graceMs: number) {
-    this.timeDifferenceMs = notNegative('the time difference of a window', timeDifferenceMs)
-    this.graceMs = notNegative('the grace period of a window', graceMs)
+    this.timeDifferenceMs = requireNonNegative('the time difference of a window', timeDifferenceMs)
+    this.graceMs = requireNonNegative('the grace period of a window', graceMs)
   }
 
   /** Creates sliding windows without a grace period for late records. */
@@ -127,11 +127,12 @@ export class JoinWindows {
 
   private constructor(beforeMs: number, afterMs: number, graceMs: number) {
     // One of the two may be negative, as in "from 5 to 10 seconds later".
-    for (const ms of [beforeMs, afterMs]) notNegative('the time difference of a join', Math.abs(ms))
-    notNegative('the size of a join window', beforeMs + afterMs)
+    for (const ms of [beforeMs, afterMs])
+      requireNonNegative('the time difference of a join', Math.abs(ms))
+    requireNonNegative('the size of a join window', beforeMs + afterMs)
     this.beforeMs = beforeMs
     this.afterMs = afterMs
-    this.graceMs = notNegative('the grace period of a join', graceMs)
+    this.graceMs = requireNonNegative('the grace period of a join', graceMs)
   }
 
   static ofTimeDifferenceWithNoGrace(timeDifferenceMs: number): JoinWindows {
@@ -157,19 +158,19 @@ export class JoinWindows {
   }
 }
 
-export function positive(what: string, value: number): number {
+export function requirePositive(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value > 0) return value
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `Invalid value for ${what}: expected an integer greater than 0, but got ${shown(value)}`,
+    `Invalid value for ${what}: expected an integer greater than 0, but got ${formatInvalid(value)}`,
   )
 }
 
-export function notNegative(what: string, value: number): number {
+export function requireNonNegative(what: string, value: number): number {
   if (Number.isSafeInteger(value) && value >= 0) return value
   throw new StreamsError(
     'INVALID_TOPOLOGY',
-    `Invalid value for ${what}: expected an integer of 0 or more, but got ${shown(value)}`,
+    `Invalid value for ${what}: expected an integer of 0 or more, but got ${formatInvalid(value)}`,
   )
 }
 
@@ -177,6 +178,6 @@ export function notNegative(what: string, value: number): number {
  * Formats an invalid value. Strings are labeled, because a numeric string from an environment
  * variable would look valid.
  */
-function shown(value: unknown): string {
+function formatInvalid(value: unknown): string {
   return typeof value === 'string' ? `the string '${value}'` : String(value)
 }

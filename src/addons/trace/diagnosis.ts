@@ -3,14 +3,14 @@
 import { plural } from '../../../base/number-text.ts'
 import { closestMatch } from '../../config/nearest.ts'
 import { type Diagnosis, recordText, type ShownEvent, type Timeline } from './document.ts'
-import { clipped, positionText } from './events.ts'
+import { truncateText, positionText } from './events.ts'
 import { covers, hasTakenEffect, pathOf } from './record-path.ts'
 import { earlyRead, nearMiss, sharedGroup } from './test-causes.ts'
 
 type Rule = (timeline: Timeline, wait: ShownEvent | undefined) => Diagnosis | undefined
 
 /** The outcomes of hazards that often fail a test, the most harmful first. */
-const HARMFUL = [
+const HARMFUL_OUTCOMES = [
   'lost',
   'never-came-back',
   'written-twice',
@@ -40,7 +40,7 @@ export function diagnose(
     rejectedWrite,
     abandonedRecord,
     otherHazard,
-    lastingError,
+    unresolvedError,
     nearMiss,
     ...(isComplete ? [earlyRead, sharedGroup, silence, similarTopic] : []),
   ]
@@ -70,7 +70,9 @@ function canCause({ topic, group }: ShownEvent, thrown: string): boolean {
 function harmfulHazard(timeline: Timeline): Diagnosis | undefined {
   const { events, lanes } = timeline
   const hazards = events.filter(({ kind }) => kind === 'hazard')
-  const [hazard] = HARMFUL.flatMap((one) => hazards.find(({ outcome }) => outcome === one) ?? [])
+  const [hazard] = HARMFUL_OUTCOMES.flatMap(
+    (one) => hazards.find(({ outcome }) => outcome === one) ?? [],
+  )
   if (hazard === undefined) return undefined
   const again = events.findIndex(
     ({ kind, record, nth }) => kind === 'delivery' && record === hazard.record && nth !== undefined,
@@ -209,16 +211,16 @@ function abandonedRecord(timeline: Timeline, wait?: ShownEvent): Diagnosis | und
 }
 
 /** Finds an error that was the last thing to happen to its client. */
-function lastingError({ events, lanes }: Timeline): Diagnosis | undefined {
+function unresolvedError({ events, lanes }: Timeline): Diagnosis | undefined {
   const last = new Map(events.map((event) => [event.lane, event]))
   // Setup and cleanup code often expects these errors.
   const isUnexpected = ({ kind, name = '', error }: ShownEvent): boolean =>
     kind === 'error' && error !== 'TOPIC_ALREADY_EXISTS' && !name.startsWith('Delete')
   const failed = [...last.values()].findLast(
-    (one) => isUnexpected(one) && !isOvercome(events, one) && !followsDeletion(events, one),
+    (one) => isUnexpected(one) && !hasRecovered(events, one) && !followsDeletion(events, one),
   )
   if (failed === undefined) return undefined
-  const about = failed.topics?.length ? ` for ${clipped(failed.topics.join(', '), 100)}` : ''
+  const about = failed.topics?.length ? ` for ${truncateText(failed.topics.join(', '), 100)}` : ''
   return {
     sentence:
       `Client ${lanes[failed.lane]} wrote and read nothing after its ${failed.name} request` +
@@ -239,7 +241,7 @@ function followsDeletion(events: readonly ShownEvent[], failed: ShownEvent): boo
 }
 
 /** Whether the client polled the error's topics afterwards. Folded polls have their first time. */
-function isOvercome(events: readonly ShownEvent[], error: ShownEvent): boolean {
+function hasRecovered(events: readonly ShownEvent[], error: ShownEvent): boolean {
   const endOf = ({ at, durationMs = 0 }: ShownEvent): number => at + durationMs
   const { lane, topics = [] } = error
   return events.some(
@@ -269,7 +271,7 @@ function silence({ events, records, lanes }: Timeline, wait?: ShownEvent): Diagn
   const others =
     topics.length === 0
       ? ''
-      : ` (clients wrote ${plural(written.length, 'record')} to ${clipped(topics.join(', '), 100)})`
+      : ` (clients wrote ${plural(written.length, 'record')} to ${truncateText(topics.join(', '), 100)})`
   return {
     sentence: `The test waited for ${wait.topic}, but no client wrote to it${others}.`,
     event,

@@ -1,5 +1,5 @@
 // The data that a trace's HTML file embeds and its page displays.
-import { clipped, type EventFields, positionText } from './events.ts'
+import { truncateText, type EventFields, positionText } from './events.ts'
 
 const MAX_QUOTED_LENGTH = 60
 
@@ -82,7 +82,7 @@ export function textOf(payload: ShownPayload | null): string | null {
 /** Quotes a text key, so that spaces and quotation marks in it are visible. */
 export function keyText(key: ShownPayload | null, maxLength: number): string {
   if (key === null) return 'null'
-  return clipped(typeof key === 'string' ? JSON.stringify(key) : key.text, maxLength)
+  return truncateText(typeof key === 'string' ? JSON.stringify(key) : key.text, maxLength)
 }
 
 /** Names a record in a sentence, by its position and its key or value. */
@@ -95,6 +95,6 @@ export function recordText(
   const content =
     part === 'key' && record.key !== null
       ? `key ${keyText(record.key, MAX_QUOTED_LENGTH)}`
-      : `value ${clipped(`${textOf(record.value)}`, MAX_QUOTED_LENGTH)}`
+      : `value ${truncateText(`${textOf(record.value)}`, MAX_QUOTED_LENGTH)}`
   return `${positionText(record)} (${content})`
 }

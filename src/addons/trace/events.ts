@@ -138,6 +138,6 @@ export function durationText(ms: number): string {
   return `${Number((ms / size).toFixed(1))} ${unit}`
 }
 
-export function clipped(text: string, maxLength = MAX_TEXT_LENGTH): string {
+export function truncateText(text: string, maxLength = MAX_TEXT_LENGTH): string {
   return text.length > maxLength ? `${text.slice(0, maxLength - 3)}...` : text
 }

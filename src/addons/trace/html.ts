@@ -8,7 +8,7 @@ import { readFile } from '../../../storage/fs/whole-file.ts'
 import { diagnose } from './diagnosis.ts'
 import type { Diagnosis, FailedLine, ShownPayload, Timeline, TraceDocument } from './document.ts'
 import {
-  clipped,
+  truncateText,
   MAX_EVENTS,
   MAX_HEADERS,
   MAX_PAYLOAD_BYTES,
@@ -41,9 +41,9 @@ export function traceDocument(source: TraceSource): TraceDocument {
   const timelines = source.timelines.map(buildTimeline)
   const omitted = source.timelines.reduce((sum, one) => sum + one.omitted, 0)
   return {
-    title: clipped(source.title),
-    failure: source.failure && clipped(source.failure.replaceAll(COLOR_CODE, '').trim()),
-    failedAt: failedAt && { ...failedAt, code: clipped(failedAt.code ?? '') },
+    title: truncateText(source.title),
+    failure: source.failure && truncateText(source.failure.replaceAll(COLOR_CODE, '').trim()),
+    failedAt: failedAt && { ...failedAt, code: truncateText(failedAt.code ?? '') },
     diagnosis: diagnosisOf(source, timelines.at(-1)!),
     timelines,
     notices: [...(source.notices ?? []), ...limitNotices(omitted, timelines)],
@@ -93,7 +93,9 @@ function diagnosisOf(source: TraceSource, timeline: Timeline): Diagnosis | undef
   const thrown = source.failedAt && source.failure
   const own = hasPassed ? undefined : diagnose(timeline, isComplete, thrown)
   const diagnosis =
-    summary === undefined ? own && { ...own, isInferred: true } : { sentence: clipped(summary) }
+    summary === undefined
+      ? own && { ...own, isInferred: true }
+      : { sentence: truncateText(summary) }
   if (record === undefined) return diagnosis
   const index = timeline.records.findLastIndex((one) => positionText(one) === positionText(record))
   const event = timeline.events.findIndex((one) => one.record === index)

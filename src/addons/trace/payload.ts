@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer'
 import { StringDecoder } from 'node:string_decoder'
 import { plural } from '../../../base/number-text.ts'
 import type { ShownPayload } from './document.ts'
-import { clipped, MAX_PAYLOAD_BYTES, type Payload } from './events.ts'
+import { truncateText, MAX_PAYLOAD_BYTES, type Payload } from './events.ts'
 
 // oxlint-disable-next-line no-control-regex
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000E-\u001F]/
@@ -14,7 +14,7 @@ export function shownPayload(payload: Payload | null): ShownPayload | null {
   if (payload === null) return null
   const { bytes, size, decoded } = payload
   if (decoded !== undefined && 'json' in decoded) {
-    const text = clipped(decoded.json, MAX_PAYLOAD_BYTES)
+    const text = truncateText(decoded.json, MAX_PAYLOAD_BYTES)
     return { text, note: text === decoded.json ? decoded.format : `${decoded.format}, truncated` }
   }
   const isComplete = bytes.length === size

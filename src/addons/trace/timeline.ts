@@ -74,9 +74,11 @@ class Linker {
     if (topic === undefined || partition === undefined) return
     const log = this.#logOf(topic, partition)
     if (content !== undefined) {
-      if (offset !== undefined) place(log, offset, content)
+      if (offset !== undefined) forgetReplacedRecord(log, offset, content)
       event.record =
-        kind === 'write' ? this.#written(event, log, content) : this.#received(event, log, content)
+        kind === 'write'
+          ? this.#linkWrite(event, log, content)
+          : this.#linkReceive(event, log, content)
       event.topic = event.partition = event.offset = undefined
     } else if (kind === 'commit' || kind === 'acknowledge') {
       event.log = log.id
@@ -86,7 +88,7 @@ class Linker {
     } else if (offset !== undefined) event.record = log.byOffset.get(offset)
   }
 
-  #written(event: Draft<ShownEvent>, log: PartitionLog, content: RecordContent): number {
+  #linkWrite(event: Draft<ShownEvent>, log: PartitionLog, content: RecordContent): number {
     const { offset, error, transaction, lane } = event
     if (offset !== undefined && log.written.has(offset)) {
       event.kind = 'retry'
@@ -102,7 +104,7 @@ class Linker {
     } else log.written.add(offset)
     // Repeating a record of an aborted transaction is correct, so only plain writes are counted.
     if (transaction === undefined) {
-      event.nth = this.#repeat(`write ${log.id} ${lane} ${identityOf(content)}`)
+      event.nth = this.#countRepetition(`write ${log.id} ${lane} ${identityOf(content)}`)
     } else {
       const record = this.#shared.records[index]!
       record.transaction = 'open'
@@ -111,7 +113,7 @@ class Linker {
     return index
   }
 
-  #received(event: Draft<ShownEvent>, log: PartitionLog, content: RecordContent): number {
+  #linkReceive(event: Draft<ShownEvent>, log: PartitionLog, content: RecordContent): number {
     const offset = event.offset!
     let index = log.byOffset.get(offset)
     if (index === undefined) {
@@ -121,7 +123,7 @@ class Linker {
       log.byOffset.set(offset, index)
     }
     const reader = event.group === undefined ? `lane ${event.lane}` : `group ${event.group}`
-    event.nth = this.#repeat(`${index} ${reader}`)
+    event.nth = this.#countRepetition(`${index} ${reader}`)
     return index
   }
 
@@ -145,7 +147,7 @@ class Linker {
     return records.length - 1
   }
 
-  #repeat(key: string): number | undefined {
+  #countRepetition(key: string): number | undefined {
     const count = (this.#repetitions.get(key) ?? 0) + 1
     this.#repetitions.set(key, count)
     return count > 1 ? count : undefined
@@ -194,7 +196,7 @@ class Linker {
 }
 
 /** Forgets the earlier record at this offset, if it was another one. */
-function place(log: PartitionLog, offset: number, content: RecordContent): void {
+function forgetReplacedRecord(log: PartitionLog, offset: number, content: RecordContent): void {
   const known = log.contents.get(offset)
   log.contents.set(offset, content)
   if (known === undefined || identityOf(known) === identityOf(content)) return

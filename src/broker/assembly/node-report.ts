@@ -10,7 +10,7 @@ import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/r
 import type { NotWatched } from '../../telemetry/flow.ts'
 import { isRepeatedSetup } from '../../telemetry/permanent-errors.ts'
 import { type Diagnosis, isCausedBy } from '../../telemetry/problem.ts'
-import { isOwn } from '../../telemetry/own-clients.ts'
+import { isInternalClient } from '../../telemetry/own-clients.ts'
 import type {
   ClientsReport,
   ConnectionReport,
@@ -98,7 +98,7 @@ async function rejectedReport(of: ReportSources): Promise<Reports['refused']> {
 async function clientsOf(of: ReportSources): Promise<ClientsReport> {
   const { node, telemetry } = of
   const diagnosis = await diagnosisOf(node)
-  const clients = [...telemetry.connections].filter(({ clientId }) => !isOwn(clientId))
+  const clients = [...telemetry.connections].filter(({ clientId }) => !isInternalClient(clientId))
   return {
     nodeId: node.id,
     startedAt: telemetry.startedAt,

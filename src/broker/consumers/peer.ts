@@ -2,7 +2,7 @@
 // client's connections to each other, and unrelated clients often share all three.
 import type { Clock } from '../../../base/clock.ts'
 import type { FlowService } from '../../telemetry/flow.ts'
-import { isOfNode } from '../../telemetry/own-clients.ts'
+import { isNodeClient } from '../../telemetry/own-clients.ts'
 import { softwareOf } from '../../telemetry/telemetry.ts'
 import type { Exchange } from '../handlers/observer.ts'
 import type { Claim } from './attribution.ts'
@@ -113,7 +113,7 @@ export class Peer implements Identity {
     this.isBystander = this.isTool && BYSTANDERS.test(this.clientId)
     this.isViewer = this.isBystander || (this.isTool && VIEWER_CLIENT_IDS.test(this.clientId))
     this.isOwn = INTERNAL_CLIENT_IDS.test(this.clientId)
-    this.isUnchecked = isOfNode(clientId) || this.clientId.length > MAX_NAME_LENGTH
+    this.isUnchecked = isNodeClient(clientId) || this.clientId.length > MAX_NAME_LENGTH
     this.managesOwnCommits =
       this.library === 'samsa' || /-StreamThread-\d+-consumer$/.test(this.clientId)
   }

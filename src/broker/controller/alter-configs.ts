@@ -169,8 +169,10 @@ function firstError(state: MetadataState, resource: AlteredResource): ApiError |
           return apiError(errors.BROKER_ID_NOT_REGISTERED, `No node with id ${id} found.`)
         }
       }
-      const strange = unknownOperation(resource)
-      return strange === undefined ? undefined : reject(`Unknown operations type ${strange}`)
+      const unknownType = unknownOperation(resource)
+      return unknownType === undefined
+        ? undefined
+        : reject(`Unknown operations type ${unknownType}`)
     }
     case RESOURCE_TOPIC:
     case RESOURCE_GROUP:

@@ -15,7 +15,7 @@ export class BeganAtEnd {
   readonly #evidence: Evidence
   /** The functions that withdraw the findings. */
   readonly #suspects = new Map<Reader, () => void>()
-  readonly #checked = new WeakSet<Reader>()
+  readonly #checkedReaders = new WeakSet<Reader>()
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence
@@ -27,8 +27,8 @@ export class BeganAtEnd {
    */
   fetchedNothing(reader: Reader, logStartOffset: number): void {
     const { peer, partition, fetchOffset: offset, hadNoOffset } = reader
-    if (!hadNoOffset || this.#checked.has(reader)) return
-    this.#checked.add(reader)
+    if (!hadNoOffset || this.#checkedReaders.has(reader)) return
+    this.#checkedReaders.add(reader)
     const end = partition.listings.get(peer.clientId)?.end
     if (end?.offset !== offset || end.ageMs > RECENT_WRITE_MS || logStartOffset >= offset) return
     const { topic, index } = partition
@@ -43,7 +43,7 @@ export class BeganAtEnd {
     }))
     if (withdraw === undefined) return
     const suspects = this.#suspects.set(reader, withdraw)
-    if (suspects.size > MAX_FINDINGS) this.#withdraw(suspects.keys().next().value!)
+    if (suspects.size > MAX_FINDINGS) this.#clearSuspect(suspects.keys().next().value!)
   }
 
   /** Called for the first response with records on a connection. */
@@ -52,7 +52,7 @@ export class BeganAtEnd {
       const isOtherBroker =
         suspect.peer.clientId === peer.clientId && suspect.peer.nodeId !== peer.nodeId
       const isSameGroup = suspect.claims.some(({ by }) => by.group === group)
-      if (suspect.peer === peer || isSameGroup || isOtherBroker) this.#withdraw(suspect)
+      if (suspect.peer === peer || isSameGroup || isOtherBroker) this.#clearSuspect(suspect)
     }
   }
 
@@ -60,7 +60,7 @@ export class BeganAtEnd {
     this.#suspects.clear()
   }
 
-  #withdraw(suspect: Reader): void {
+  #clearSuspect(suspect: Reader): void {
     this.#suspects.get(suspect)?.()
     this.#suspects.delete(suspect)
   }

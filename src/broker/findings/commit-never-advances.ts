@@ -62,7 +62,7 @@ export class CommitNeverAdvances {
 
   *warnings(): Generator<Warning> {
     for (const position of this.#positions.values()) {
-      if (position === null || !hasReadOn(position)) continue
+      if (position === null || !hasReadPastCommit(position)) continue
       const { first, reader, timestamp } = position
       const { peer, group, offset } = first
       const { topic, index } = first.partition
@@ -97,7 +97,7 @@ function keyOf(group: string, { topic, index }: TrackedPartition): string {
   return `${topic}:${index}:${group}`
 }
 
-function hasReadOn({ first, reader, commits }: Position): boolean {
+function hasReadPastCommit({ first, reader, commits }: Position): boolean {
   // A consumer that goes back to a record rightly commits it, and nobody receives aborted records.
   if (reader.hasRewound || reader.partition.isLastInTransaction) return false
   const from = Math.max(first.offset, reader.firstServedFrom)

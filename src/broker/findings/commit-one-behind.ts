@@ -49,7 +49,7 @@ export class CommitOneBehind {
   /** The members by group and topic, then by member ID. Null if the group commits correctly. */
   readonly #subscriptions = new Map<string, Map<string, Committer> | null>()
   /** The clients whose library adds 1. It names itself only on its bootstrap connection. */
-  readonly #addingClients = new Set<string>()
+  readonly #clientsAddingOne = new Set<string>()
 
   constructor(evidence: Evidence) {
     this.#evidence = evidence
@@ -57,7 +57,7 @@ export class CommitOneBehind {
 
   connected({ clientId, software }: Peer): void {
     if (!addsOneOnResume(software)) return
-    const clients = this.#addingClients.add(clientId)
+    const clients = this.#clientsAddingOne.add(clientId)
     if (clients.size > MAX_CLIENTS) clients.delete(clients.values().next().value!)
   }
 
@@ -73,7 +73,7 @@ export class CommitOneBehind {
   }
 
   committed(commit: Commit, readers: readonly Reader[]): void {
-    if (this.#addingClients.has(commit.peer.clientId)) return
+    if (this.#clientsAddingOne.has(commit.peer.clientId)) return
     const { group, partition, offset, isAlone } = commit
     const key = `${partition.topic}:${group}`
     const known = this.#subscriptions.get(key)

@@ -16,8 +16,8 @@ import { StuckOnRecord } from './stuck-on-record.ts'
 export class Consumers implements ConsumerListener {
   readonly #evidence: Evidence
   readonly #beganAtEnd: BeganAtEnd
-  readonly #stuck: StuckOnRecord
-  readonly #beyond: CommitBeyondFetched
+  readonly #stuckOnRecord: StuckOnRecord
+  readonly #beyondFetched: CommitBeyondFetched
   readonly #oneBehind: CommitOneBehind
   readonly #movedBack: CommitMovedBack
   readonly #neverAdvances: CommitNeverAdvances
@@ -25,8 +25,8 @@ export class Consumers implements ConsumerListener {
   constructor(evidence: Evidence) {
     this.#evidence = evidence
     this.#beganAtEnd = new BeganAtEnd(evidence)
-    this.#stuck = new StuckOnRecord(evidence)
-    this.#beyond = new CommitBeyondFetched(evidence)
+    this.#stuckOnRecord = new StuckOnRecord(evidence)
+    this.#beyondFetched = new CommitBeyondFetched(evidence)
     this.#oneBehind = new CommitOneBehind(evidence)
     this.#movedBack = new CommitMovedBack(evidence)
     this.#neverAdvances = new CommitNeverAdvances(evidence)
@@ -34,14 +34,14 @@ export class Consumers implements ConsumerListener {
 
   clear(): void {
     this.#beganAtEnd.clear()
-    this.#stuck.clear()
+    this.#stuckOnRecord.clear()
     this.#oneBehind.clear()
     this.#movedBack.clear()
     this.#neverAdvances.clear()
   }
 
   review(): void {
-    this.#stuck.review()
+    this.#stuckOnRecord.review()
   }
 
   warnings(): Warning[] {
@@ -65,16 +65,16 @@ export class Consumers implements ConsumerListener {
   }
 
   onFetchRequest(reader: Reader, now: number): void {
-    if (reader.hasRewound) this.#stuck.onFetchRequest(reader, now)
+    if (reader.hasRewound) this.#stuckOnRecord.onFetchRequest(reader, now)
     this.#movedBack.onFetchRequest(reader, now)
   }
 
   fetched(reader: Reader, hasRecords: boolean, logStartOffset: number, now: number): void {
     const { peer, servedFrom, servedUpTo, fetchOffset } = reader
     if (peer.isTool) return
-    if (servedFrom >= 0 && fetchOffset > servedUpTo) this.#beyond.skipped(reader)
+    if (servedFrom >= 0 && fetchOffset > servedUpTo) this.#beyondFetched.skipped(reader)
     // Fetch responses before version 5 have no log start offset.
-    if (hasRecords) this.#stuck.served(reader, Math.max(0, logStartOffset), now)
+    if (hasRecords) this.#stuckOnRecord.served(reader, Math.max(0, logStartOffset), now)
     if (peer.hasReceivedRecords) return
     if (hasRecords) this.#beganAtEnd.firstServed(reader)
     else this.#beganAtEnd.fetchedNothing(reader, logStartOffset)
@@ -82,12 +82,12 @@ export class Consumers implements ConsumerListener {
 
   onCommitRequest(commit: Commit): void {
     // Tools that set offsets are not members.
-    if (commit.memberId !== '') this.#beyond.onCommitRequest(commit)
+    if (commit.memberId !== '') this.#beyondFetched.onCommitRequest(commit)
   }
 
   committed(commit: Commit): void {
     const { peer, memberId, partition, isTransactional } = commit
-    this.#stuck.committed(commit)
+    this.#stuckOnRecord.committed(commit)
     if (isTransactional || memberId === '') return this.#neverAdvances.committedByOther(commit)
     if (peer.managesOwnCommits || peer.isUnchecked) return
     if (partition.attribution.ownerOf(commit.group)?.pool.isCrowded === true) return

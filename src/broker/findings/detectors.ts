@@ -36,7 +36,7 @@ export class FindingDetectors implements RequestObserver {
   readonly #brokers = new Set<number>()
   /** Whether a test may have closed connections since the last reset. */
   #wasDisturbed = false
-  #beforeReset: readonly Finding[] = []
+  #findingsBeforeReset: readonly Finding[] = []
   #warningsBeforeReset: readonly Warning[] = []
   /** The value of `samsa.findings.ignore` that is in effect. */
   #ignoreRules: readonly string[] | undefined
@@ -67,7 +67,7 @@ export class FindingDetectors implements RequestObserver {
       ...this.#partitioners.findings(),
       ...this.#topics.findings(),
     ]
-    return this.#visible(found)
+    return this.#withoutIgnored(found)
   }
 
   /** Whether a client has created the topic explicitly since the broker started. */
@@ -95,18 +95,21 @@ export class FindingDetectors implements RequestObserver {
 
   /** Like `findings`, but includes those that existed at each reset. */
   findingsSinceStart(): readonly Finding[] {
-    return distinctFindings([...this.#beforeReset, ...this.findings()])
+    return distinctFindings([...this.#findingsBeforeReset, ...this.findings()])
   }
 
   /** Returns the current warnings, and those that existed at each reset. */
   warningsSinceStart(): readonly Warning[] {
-    const current = this.#visible([...this.#consumers.warnings(), ...this.#partitioners.warnings()])
+    const current = this.#withoutIgnored([
+      ...this.#consumers.warnings(),
+      ...this.#partitioners.warnings(),
+    ])
     return distinctFindings([...this.#warningsBeforeReset, ...current])
   }
 
   /** Keeps the current findings and warnings. Call it before a reset changes anything. */
   keepFindings(): void {
-    this.#beforeReset = this.findingsSinceStart()
+    this.#findingsBeforeReset = this.findingsSinceStart()
     this.#warningsBeforeReset = this.warningsSinceStart()
     this.#partitioners.clear()
   }
@@ -145,7 +148,7 @@ export class FindingDetectors implements RequestObserver {
       const peer = this.#peerOf(exchange)
       if (peer === null) return false
       const isTracked = this.tracker.arrived(exchange, api, request)
-      return this.#arrived(peer, exchange.node.metadata.image(), api, request) || isTracked
+      return this.#onRequest(peer, exchange.node.metadata.image(), api, request) || isTracked
     } catch (error) {
       exchange.node.unexpected(error)
       return false
@@ -158,7 +161,7 @@ export class FindingDetectors implements RequestObserver {
       if (peer === null) return
       const image = exchange.node.metadata.image()
       this.tracker.responded(exchange, api, request, response)
-      if (api.name === 'Fetch') this.#fetched(peer, image, response as never)
+      if (api.name === 'Fetch') this.#onFetchResponse(peer, image, response as never)
       else this.#onResponse(peer, api, request, response)
     } catch (error) {
       exchange.node.unexpected(error)
@@ -203,7 +206,7 @@ export class FindingDetectors implements RequestObserver {
     this.#evidence.warn('removed-version', peer, { message })
   }
 
-  #visible<Found extends Finding | Warning>(found: readonly Found[]): Found[] {
+  #withoutIgnored<Found extends Finding | Warning>(found: readonly Found[]): Found[] {
     const shown = found.filter((one) => !this.#evidence.isIgnored(one))
     return distinctFindings(shown.sort((one, other) => one.timestamp - other.timestamp))
   }
@@ -220,7 +223,7 @@ export class FindingDetectors implements RequestObserver {
     return this.tracker.peerOf(exchange)
   }
 
-  #arrived(peer: Peer, image: MetadataImage, { name }: Api, request: unknown): boolean {
+  #onRequest(peer: Peer, image: MetadataImage, { name }: Api, request: unknown): boolean {
     if (name === 'CreateTopics' || name === 'DeleteTopics') return true
     if (name === 'Fetch') return !isFollowerFetch(request as never)
     if (name === 'CreatePartitions') {
@@ -232,7 +235,7 @@ export class FindingDetectors implements RequestObserver {
       return false
     }
     if (!isFixture(peer)) return false
-    if (name === 'Metadata') this.#awaits(peer, image, request as never)
+    if (name === 'Metadata') this.#trackMissingTopics(peer, image, request as never)
     return name === 'ListOffsets'
   }
 
@@ -240,14 +243,18 @@ export class FindingDetectors implements RequestObserver {
    * Counts a Metadata request for a missing topic as an attempt to read it, because a test that
    * waits for the topic sends no other requests for it.
    */
-  #awaits(peer: Peer, image: MetadataImage, request: RequestOf<typeof Metadata>): void {
+  #trackMissingTopics(peer: Peer, image: MetadataImage, request: RequestOf<typeof Metadata>): void {
     if (request.allowAutoTopicCreation) return
     for (const { name } of request.topics ?? []) {
       if (name && !image.topicsByName.has(name)) this.#topics.read(peer, name, false)
     }
   }
 
-  #fetched(peer: Peer, image: MetadataImage, { responses }: ResponseDraft<typeof Fetch>): void {
+  #onFetchResponse(
+    peer: Peer,
+    image: MetadataImage,
+    { responses }: ResponseDraft<typeof Fetch>,
+  ): void {
     for (const { topic, topicId, partitions } of responses) {
       const name = topicByNameOrId(image, topic, topicId)?.name
       if (name === undefined || !partitions.some((one) => one.errorCode === errors.NONE)) continue

@@ -23,7 +23,7 @@ class Leniencies implements LeniencyObserver {
   readonly #warn: (warning: Warning) => void
   readonly #isIgnored: (subject: Subject) => boolean
   /** The kinds that apply to this broker and have not been reported. */
-  readonly #watched: Set<Leniency>
+  readonly #unreportedKinds: Set<Leniency>
 
   constructor(env: WatchedBroker, warn: (warning: Warning) => void) {
     const { config } = env
@@ -34,13 +34,13 @@ class Leniencies implements LeniencyObserver {
       config.get('samsa.findings.enable') &&
       config.sourceOf(LENIENCIES[kind].key) === 'profile' &&
       !isAcceptedBy(config.get('samsa.like'), kind)
-    this.#watched = new Set((Object.keys(LENIENCIES) as Leniency[]).filter(applies))
+    this.#unreportedKinds = new Set((Object.keys(LENIENCIES) as Leniency[]).filter(applies))
   }
 
   joins(exchange: Exchange, groupId: string, sessionTimeoutMs: number): void {
     const kind = 'short-session-timeout'
     const { key, kafkaMs } = LENIENCIES[kind]
-    if (sessionTimeoutMs >= kafkaMs || !this.#watched.has(kind)) return
+    if (sessionTimeoutMs >= kafkaMs || !this.#unreportedKinds.has(kind)) return
     const group = groupId.slice(0, MAX_NAME_LENGTH)
     this.#report(kind, exchange, {
       group,
@@ -55,7 +55,7 @@ class Leniencies implements LeniencyObserver {
 
   appended(exchange: Exchange, topic: string, batch: Uint8Array): void {
     const kind = 'future-timestamp'
-    if (!this.#watched.has(kind)) return
+    if (!this.#unreportedKinds.has(kind)) return
     const { key, kafkaMs } = LENIENCIES[kind]
     const aheadMs = new BatchView(batch).maxTimestamp - this.#env.clock.now()
     if (aheadMs <= kafkaMs || this.#allowsFuture(exchange, topic)) return
@@ -92,7 +92,7 @@ class Leniencies implements LeniencyObserver {
     const clientId = exchange.clientId?.slice(0, MAX_NAME_LENGTH) ?? ''
     const warning = { kind, clientId, ...details, timestamp: this.#env.clock.now() }
     if (this.#isIgnored(warning)) return
-    this.#watched.delete(kind)
+    this.#unreportedKinds.delete(kind)
     this.#warn(warning)
   }
 }

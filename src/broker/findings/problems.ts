@@ -21,7 +21,7 @@ import { ignoredBy } from './ignored.ts'
 import { isTypo, plainName } from './mistyped-topic.ts'
 
 /** A client may wait this long for a topic that another service creates when it starts. */
-export const MISSING_TOPIC_PATIENCE_MS = 60_000
+export const MISSING_TOPIC_GRACE_MS = 60_000
 /** A client that waits for a topic asks at least this many times, with shorter pauses than this. */
 const MIN_LOOKUPS = 3
 const MAX_LOOKUP_PAUSE_MS = 8000
@@ -98,14 +98,18 @@ export function listProblems(sources: ProblemSources): Problem[] {
     )
   })
   const all = [
-    ...findings.map((one) => marked({ ...one, severity: 'warning' }, recovery?.fromFinding(one))),
+    ...findings.map((one) =>
+      withResolved({ ...one, severity: 'warning' }, recovery?.fromFinding(one)),
+    ),
     ...rejections.flatMap((rejection) => {
       const problem = problemOfError(rejection, sources)
-      return problem === undefined ? [] : marked(problem, recovery?.fromError(rejection))
+      return problem === undefined ? [] : withResolved(problem, recovery?.fromError(rejection))
     }),
     ...missingSubscriptions(sources),
     ...telemetry.autoCreations.list().map(autoCreated),
-    ...telemetry.lostMembers.list().map((one) => marked(memberLost(one), recovery?.fromLoss(one))),
+    ...telemetry.lostMembers
+      .list()
+      .map((one) => withResolved(memberLost(one), recovery?.fromLoss(one))),
     ...telemetry.timedOutTransactions.list().map(transactionTimeout),
     ...derived,
   ]
@@ -117,7 +121,7 @@ export function listProblems(sources: ProblemSources): Problem[] {
   return [...distinct.values()].sort((one, other) => one.timestamp - other.timestamp)
 }
 
-function marked(problem: Problem, isResolved = false): Problem {
+function withResolved(problem: Problem, isResolved = false): Problem {
   return isResolved ? { ...problem, isResolved } : problem
 }
 
@@ -210,8 +214,8 @@ function missingTopic(
   const similar = [...topics.values()].find(
     (one) => isTypo(one.name, topic) || plainNameOf(one) === plain,
   )?.name
-  const { hint, fix } = hintAt(similar, useOf)
-  const isOverdue = telemetry.now() - firstAt >= MISSING_TOPIC_PATIENCE_MS
+  const { hint, fix } = similarTopicHint(similar, useOf)
+  const isOverdue = telemetry.now() - firstAt >= MISSING_TOPIC_GRACE_MS
   const isWaiting = isNeeded && (similar !== undefined || isOverdue)
   return {
     kind: 'missing-topic',
@@ -235,7 +239,7 @@ function plainNameOf(topic: TopicImage): string {
 }
 
 /** The existing topic may be the misspelled one, because producers auto-create topics. */
-function hintAt(
+function similarTopicHint(
   similar: string | undefined,
   useOf: TrafficEvidence['useOf'],
 ): { hint: string; fix: string } {

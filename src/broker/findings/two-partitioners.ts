@@ -112,7 +112,7 @@ export class TwoPartitioners {
   }
 
   *findings(): Generator<Finding> {
-    const writers = [...this.#seed, ...this.#all()].flatMap((writer) => {
+    const writers = [...this.#seed, ...this.#allWriters()].flatMap((writer) => {
       const hash = hashOf(writer)
       return hash === undefined ? [] : [{ writer, hash, rank: rankOf(writer, hash) }]
     })
@@ -133,7 +133,7 @@ export class TwoPartitioners {
   }
 
   *warnings(): Generator<Warning> {
-    for (const { split, peer, topic, topicId, since } of this.#all()) {
+    for (const { split, peer, topic, topicId, since } of this.#allWriters()) {
       if (split === undefined || this.#grownTopicIds.has(topicId)) continue
       // A streams task writes each key to the changelog partition that has the task's number.
       if (peer.library === 'samsa' || peer.clientId.includes('-StreamThread-')) continue
@@ -161,12 +161,14 @@ export class TwoPartitioners {
    * so everything that Samsa's tools have written since `clear` is the seed.
    */
   keepOnlySeed(): void {
-    const seeded = this.#all().filter(({ source }) => source === 'seed' || source === 'fixture')
+    const seeded = this.#allWriters().filter(
+      ({ source }) => source === 'seed' || source === 'fixture',
+    )
     this.clear()
     this.#seed = seeded.map((writer) => ({ ...writer, source: 'seed' }))
   }
 
-  #all(): Writer[] {
+  #allWriters(): Writer[] {
     return [...this.#writers.values()].flatMap((byTopic) => [...byTopic.values()])
   }
 

@@ -25,7 +25,8 @@ export class FlowObserver extends FindingDetectors {
     super(clock)
     this.traffic = new Traffic(since)
     this.tracker.listeners.push(this.traffic)
-    this.#services = lookUp && new ServiceFinder(clock, lookUp, (peer) => this.#identified(peer))
+    this.#services =
+      lookUp && new ServiceFinder(clock, lookUp, (peer) => this.#onPeerIdentified(peer))
     if (this.#services) this.tracker.listeners.push(this.#services)
   }
 
@@ -67,7 +68,7 @@ export class FlowObserver extends FindingDetectors {
   }
 
   /** Either end of a wrong match, the fetcher or the group member, may be identified last. */
-  #identified(peer: Peer): void {
+  #onPeerIdentified(peer: Peer): void {
     const { clock, partitions } = this.tracker
     this.traffic.identified(peer, clock.now())
     if (peer.service === undefined) return

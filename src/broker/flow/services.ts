@@ -18,8 +18,8 @@ export class ServiceFinder implements ConsumerListener {
   readonly #lookUp: ServiceLookup
   readonly #onDecided: (peer: Peer) => void
   /** Has only open connections, so max.connections limits it. */
-  readonly #waiting = new Map<Peer, { from: number; to: number }>()
-  #running: Promise<void> = Promise.resolve()
+  readonly #pendingPeers = new Map<Peer, { from: number; to: number }>()
+  #runningLookup: Promise<void> = Promise.resolve()
   #delayMs = MIN_DELAY_MS
   #dueAt = -Infinity
   #alarm: Alarm | undefined
@@ -34,7 +34,7 @@ export class ServiceFinder implements ConsumerListener {
     const isLocal = peer.host === 'localhost' || remote.host === local.host
     if (!isLocal || peer.isTool || peer.isOwn || peer.isUnchecked) return
     peer.isServicePending = true
-    this.#waiting.set(peer, { from: remote.port, to: local.port })
+    this.#pendingPeers.set(peer, { from: remote.port, to: local.port })
     if (this.#alarm !== undefined) return
     const isBusy = peer.openedAt - this.#dueAt < MIN_DELAY_MS
     this.#delayMs = isBusy ? Math.min(2 * this.#delayMs, MAX_DELAY_MS) : MIN_DELAY_MS
@@ -46,9 +46,9 @@ export class ServiceFinder implements ConsumerListener {
   }
 
   disconnected(peer: Peer): void {
-    if (!this.#waiting.delete(peer)) return
-    this.#decide(peer, undefined)
-    if (this.#waiting.size > 0 || this.#alarm === undefined) return
+    if (!this.#pendingPeers.delete(peer)) return
+    this.#setService(peer, undefined)
+    if (this.#pendingPeers.size > 0 || this.#alarm === undefined) return
     this.#alarm.cancel()
     this.#alarm = undefined
     this.#dueAt = -Infinity
@@ -56,17 +56,20 @@ export class ServiceFinder implements ConsumerListener {
 
   /** Resolves when all current connections have been looked up. */
   flush(): Promise<void> {
-    return (this.#running = this.#running.then(async () => {
-      const [peers, connections] = [[...this.#waiting.keys()], [...this.#waiting.values()]]
+    return (this.#runningLookup = this.#runningLookup.then(async () => {
+      const [peers, connections] = [
+        [...this.#pendingPeers.keys()],
+        [...this.#pendingPeers.values()],
+      ]
       if (peers.length === 0) return
-      this.#waiting.clear()
+      this.#pendingPeers.clear()
       // If the system does not tell, client IDs identify the clients.
       const services = await this.#lookUp(connections).catch(() => [])
-      for (const [i, peer] of peers.entries()) this.#decide(peer, services[i])
+      for (const [i, peer] of peers.entries()) this.#setService(peer, services[i])
     }))
   }
 
-  #decide(peer: Peer, service: Peer['service']): void {
+  #setService(peer: Peer, service: Peer['service']): void {
     peer.service = service
     peer.isServicePending = false
     this.#onDecided(peer)

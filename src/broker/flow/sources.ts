@@ -34,7 +34,7 @@ export class Sources {
   readonly byId = new Map<number, Source>()
   forgotten = 0
   isFull = false
-  readonly #named = new Map<string, Source>()
+  readonly #byKey = new Map<string, Source>()
   /** In the order in which they disconnected. */
   readonly #disconnected = new Set<Source>()
   /** The IDs of provisional clients, with that of the client which each turned out to be. */
@@ -106,7 +106,7 @@ export class Sources {
   }
 
   #find(peer: Peer, topicId: string, isWriting: boolean): Source | undefined {
-    if (!isDefaultId(peer.clientId)) return this.#named.get(keyOf(peer))
+    if (!isDefaultId(peer.clientId)) return this.#byKey.get(keyOf(peer))
     // The Writer of kafka-go sends no client ID, and has a pool of connections.
     const isPooled = isWriting && peer.clientId === ''
     return [...(isPooled ? this.byId.values() : this.#disconnected)].findLast(
@@ -122,7 +122,7 @@ export class Sources {
   #attach(source: Source): Source {
     const { identity } = source
     const isNamed = !identity.isServicePending && !isDefaultId(identity.clientId)
-    if (isNamed) this.#named.set(keyOf(identity), source)
+    if (isNamed) this.#byKey.set(keyOf(identity), source)
     this.#disconnected.delete(source)
     source.connections++
     return source
@@ -132,7 +132,7 @@ export class Sources {
     const source = this.#disconnected.values().next().value!
     this.#disconnected.delete(source)
     this.byId.delete(source.id)
-    this.#named.delete(keyOf(source.identity))
+    this.#byKey.delete(keyOf(source.identity))
     this.#edges -= source.writes.size
     if (source.writes.size > 0 || source.firstRead !== undefined) this.forgotten++
   }

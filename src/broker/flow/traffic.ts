@@ -19,7 +19,7 @@ export class Traffic implements ConsumerListener {
   readonly transactionalGroups = new Map<string, Pick<Commit, 'group' | 'peer'>>()
   /** By topic ID and partition. */
   readonly runs = new Map<string, Map<number, WriteRun>>()
-  readonly #connected = new Map<Peer, Source>()
+  readonly #sourceByPeer = new Map<Peer, Source>()
 
   constructor(now: number) {
     this.since = now
@@ -50,18 +50,18 @@ export class Traffic implements ConsumerListener {
 
   /** Called when the lookup of a connection's service has ended, even without a result. */
   identified(peer: Peer, now: number): void {
-    const provisional = this.#connected.get(peer)
+    const provisional = this.#sourceByPeer.get(peer)
     if (provisional === undefined) return
     const source = this.sources.settle(provisional, now)
-    this.#connected.set(peer, source)
+    this.#sourceByPeer.set(peer, source)
     peer.sourceId = source.id
     if (!peer.isOpen) this.disconnected(peer)
   }
 
   disconnected(peer: Peer): void {
     if (peer.isServicePending) return
-    const source = this.#connected.get(peer)
-    if (this.#connected.delete(peer)) this.sources.disconnect(source!)
+    const source = this.#sourceByPeer.get(peer)
+    if (this.#sourceByPeer.delete(peer)) this.sources.disconnect(source!)
   }
 
   /** Forgets all writes, because the topics were emptied. */
@@ -86,9 +86,9 @@ export class Traffic implements ConsumerListener {
   }
 
   #sourceOf(peer: Peer, topicId: string, isWriting: boolean): Source {
-    let source = this.#connected.get(peer)
+    let source = this.#sourceByPeer.get(peer)
     if (source === undefined) {
-      this.#connected.set(peer, (source = this.sources.connect(peer, topicId, isWriting)))
+      this.#sourceByPeer.set(peer, (source = this.sources.connect(peer, topicId, isWriting)))
       peer.sourceId = source.id
     }
     return source

@@ -22,7 +22,7 @@ export class WriteRun {
 
 export class WriteHistory {
   /** A ring of `key`, `from`, `to` and `writer`. */
-  #finished: Float64Array | undefined
+  #finishedRuns: Float64Array | undefined
   #count = 0
   #nextKey = 0
 
@@ -42,7 +42,7 @@ export class WriteHistory {
 
   writerOf(run: WriteRun, offset: number): number | undefined {
     if (run.from <= offset && offset < run.to) return run.writer
-    const runs = this.#finished ?? []
+    const runs = this.#finishedRuns ?? []
     for (let at = 0; at < runs.length; at += FIELDS) {
       if (runs[at] !== run.key) continue
       if (runs[at + 1]! <= offset && offset < runs[at + 2]!) return runs[at + 3]
@@ -51,7 +51,7 @@ export class WriteHistory {
   }
 
   #finish({ key, from, to, writer }: WriteRun): void {
-    const runs = (this.#finished ??= new Float64Array(MAX_RUNS * FIELDS))
+    const runs = (this.#finishedRuns ??= new Float64Array(MAX_RUNS * FIELDS))
     const at = (this.#count++ % MAX_RUNS) * FIELDS
     runs[at] = key
     runs[at + 1] = from

@@ -152,9 +152,9 @@ export const clusterDeclaration = {
 
 type Options = Arguments<typeof clusterDeclaration>['options']
 
-const ON_NODES = ['kill', 'pause', 'resume', 'restart']
-const ON_ALL = ['start', 'status', 'add']
-const ON_ALL_OR_NODES = ['stop', 'hand-over']
+const NODE_ACTIONS = ['kill', 'pause', 'resume', 'restart']
+const CLUSTER_ACTIONS = ['start', 'status', 'add']
+const CLUSTER_OR_NODE_ACTIONS = ['stop', 'hand-over']
 
 export async function cluster(
   unsecured: CommandContext,
@@ -164,7 +164,7 @@ export async function cluster(
   const context = withPrivateFiles(withCommandConfig(unsecured, options['command-config']))
   const [action = '', ...nodes] = operands
   const directory = options['data-dir'] ?? DEFAULT_DIRECTORY
-  checkWords(action, nodes)
+  checkOperands(action, nodes)
   checkActionOptions(context, clusterDeclaration, { action, options })
   try {
     if (action === 'status') return await status(context, directory, options)
@@ -182,20 +182,20 @@ export async function cluster(
 }
 
 /** Throws StartFailure if the action and the node IDs do not fit together. */
-function checkWords(action: string, nodes: readonly string[]): void {
-  const all = [...ON_ALL, ...ON_ALL_OR_NODES, ...ON_NODES]
+function checkOperands(action: string, nodes: readonly string[]): void {
+  const all = [...CLUSTER_ACTIONS, ...CLUSTER_OR_NODE_ACTIONS, ...NODE_ACTIONS]
   if (!all.includes(action)) {
     const near = closestMatch(action, all)
     const hint =
       near === undefined ? `Expected one of: ${all.join(', ')}.` : `Did you mean ${near}?`
     throw usageFailure(`Unknown action '${action}' for samsa cluster. ${hint}`)
   }
-  const invalid = nodes.find((node) => ON_ALL.includes(action) || !/^\d{1,9}$/.test(node))
-  if (ON_NODES.includes(action) && (nodes.length === 0 || invalid !== undefined)) {
+  const invalid = nodes.find((node) => CLUSTER_ACTIONS.includes(action) || !/^\d{1,9}$/.test(node))
+  if (NODE_ACTIONS.includes(action) && (nodes.length === 0 || invalid !== undefined)) {
     throw usageFailure(`The ${action} action requires a node ID, such as 2.`)
   }
   if (invalid !== undefined) {
-    const some = ON_ALL.includes(action) ? '' : ' or to the nodes whose IDs you pass'
+    const some = CLUSTER_ACTIONS.includes(action) ? '' : ' or to the nodes whose IDs you pass'
     throw usageFailure(
       `Unexpected argument '${invalid}'. The ${action} action applies to the whole ` +
         `cluster${some}. Use --data-dir to select a cluster.`,

@@ -22,7 +22,7 @@ import {
 import { retentionFindings } from './retention-check.ts'
 
 /** The settings of the broker's last start, as far as the metadata log records them. */
-interface Former {
+interface FormerSettings {
   /** The security protocols of the client listeners. */
   readonly protocols: readonly string[]
   /** The listeners with TLS or SASL. */
@@ -94,9 +94,9 @@ export function formerRetentionFindings(
   return retentionFindings(machine, [{ config, metadataDirectory: directory, logDirectories }])
 }
 
-function formerIn(fs: FileSystem, directory: string, id: number): Former {
+function formerIn(fs: FileSystem, directory: string, id: number): FormerSettings {
   const acls = new Set<string>()
-  let last: Omit<Former, 'hasAcls'> = { protocols: [], secured: [], directories: 1 }
+  let last: Omit<FormerSettings, 'hasAcls'> = { protocols: [], secured: [], directories: 1 }
   for (const { record } of inspectDirectory(fs, directory, undefined).records()) {
     if (record.name === 'AccessControlEntryRecord') acls.add(record.value.id)
     else if (record.name === 'RemoveAccessControlEntryRecord') acls.delete(record.value.id)
@@ -114,7 +114,7 @@ function formerIn(fs: FileSystem, directory: string, id: number): Former {
 }
 
 function listenerFindings(
-  { protocols: before, secured }: Former,
+  { protocols: before, secured }: FormerSettings,
   config: BrokerConfig,
   plan: ClusterPlan,
 ): PreflightFinding[] {
@@ -145,7 +145,7 @@ function listenerFindings(
 }
 
 /** The options that add the broker's secured listeners to the node's two plain ones. */
-function additionalListeners(secured: Former['secured'], plan: ClusterPlan): string {
+function additionalListeners(secured: FormerSettings['secured'], plan: ClusterPlan): string {
   const { host, port: clientPort } = clientAddress(plan, plan.first)
   const all = [
     { name: 'PLAINTEXT', protocol: 'PLAINTEXT', port: clientPort },
@@ -165,7 +165,7 @@ const AUTHORIZER = 'authorizer.class.name'
 
 /** An explicitly empty authorizer.class.name means that the user wants no authorizer. */
 function authorizerFindings(
-  { hasAcls, protocols }: Former,
+  { hasAcls, protocols }: FormerSettings,
   config: BrokerConfig,
 ): PreflightFinding[] {
   if (config.explicit.has(AUTHORIZER)) return []

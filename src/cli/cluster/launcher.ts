@@ -33,7 +33,7 @@ import {
   MAX_VOTERS,
   setsMinIsr,
   nodeIds,
-  openWarning,
+  exposureWarning,
   withDataDirOption,
   planFor,
   planOfNode,
@@ -41,15 +41,15 @@ import {
   programName,
   readPlan,
   SAMSA,
-  votes,
+  isVotingNode,
   writePlan,
   likeOf,
 } from './plan.ts'
-import { endLeftovers, startProcess } from './process.ts'
+import { stopOrphanedNodes, startProcess } from './process.ts'
 import { rejectIfRetired } from './retirement.ts'
 import type { ClusterRegistry } from './schema-registry.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
-import { swap, written } from './swap.ts'
+import { swap, tryWritePlan } from './swap.ts'
 
 export interface LaunchOptions extends PlanOptions {
   readonly directory: string
@@ -102,7 +102,7 @@ export async function launch(context: CommandContext, options: LaunchOptions): P
   const stopSignal = context.stopSignal()
   let plan: ClusterPlan
   try {
-    plan = await prepared(context, options)
+    plan = await preparePlan(context, options)
   } catch (error) {
     throw directoryFailure(directory, error)
   }
@@ -149,7 +149,7 @@ function localProcesses(context: CommandContext, directory: string): Processes {
 }
 
 /** Validates the plan and writes the files that the nodes read. Rejects with StartFailure. */
-async function prepared(context: CommandContext, options: LaunchOptions): Promise<ClusterPlan> {
+async function preparePlan(context: CommandContext, options: LaunchOptions): Promise<ClusterPlan> {
   const { fs, random, program } = context
   const { directory, json } = options
   rejectIfRetired(fs, directory)
@@ -183,7 +183,7 @@ async function prepared(context: CommandContext, options: LaunchOptions): Promis
   const hasOwnLevel = plan.set.some((setting) => /^samsa\.release\.version\s*=/.test(setting))
   const level = isNew && !hasOwnLevel ? LEVEL_LINE : ''
   if (!json) context.log(`Starting ${count} in ${directory} ...\n${level}${likeLine(likeOf(plan))}`)
-  await endLeftovers(context, directory, nodeIds(plan))
+  await stopOrphanedNodes(context, directory, nodeIds(plan))
   if (plan.growing === 'files') {
     const { moveIntoNode } = await import('./grow.ts')
     await moveIntoNode(fs, directory, plan, () => writePlan(fs, directory, plan))
@@ -200,12 +200,12 @@ function warningsOf(plan: ClusterPlan, { directory, set }: LaunchOptions): strin
       `--set does not apply to node ${id}, because Apache Kafka runs it. Edit ` +
       `${apacheSettingsFile(directory, Number(id))} instead.`,
   )
-  const open = openWarning(plan, directory, hostOf(plan, plan.first))
+  const open = exposureWarning(plan, directory, hostOf(plan, plan.first))
   return open === undefined ? unreached : [...unreached, open]
 }
 
 /** Commands that write the plan or rely on it. They are rejected while a node is being swapped. */
-const ONE_AT_A_TIME: readonly Command['name'][] = ['swap', 'leave', 'add']
+const EXCLUSIVE_COMMANDS: readonly Command['name'][] = ['swap', 'leave', 'add']
 /** Commands that start a node. */
 const STARTING: readonly Command['name'][] = ['restart', 'swap', 'add']
 
@@ -219,14 +219,14 @@ export class Launcher {
    * Whether the launcher stops the nodes when it exits or leaves them running. It leaves them
    * running after a complete hand-over to Apache Kafka.
    */
-  #atEnd: 'stops' | 'leaves' = 'stops'
+  #nodesOnExit: 'stops' | 'leaves' = 'stops'
   /** The node that is being moved to another program or address. */
-  #swapping: number | undefined
+  #swappingNodeId: number | undefined
   /**
    * A node was rolled back, but cluster.json could not be written, for example because the disk was
    * full. The file may be out of date, so the write is retried.
    */
-  #isUnwritten = false
+  #isPlanUnsaved = false
   #console: ConsolePort | undefined
 
   constructor(
@@ -264,7 +264,7 @@ export class Launcher {
     let exitCode = 0
     const ids = nodeIds(this.#plan)
     const wereRunning = ids.filter((id) => this.#nodes.adopt(id))
-    if (isHandedOver(this.#plan) && wereRunning.length > 0) this.#atEnd = 'leaves'
+    if (isHandedOver(this.#plan) && wereRunning.length > 0) this.#nodesOnExit = 'leaves'
     try {
       const started = this.startAll()
       const first = await Promise.race([started, stopSignal, request])
@@ -279,13 +279,13 @@ export class Launcher {
     } finally {
       this.#console?.close()
       await this.#options.registry?.close()
-      this.#writeAgain()
-      if (this.#atEnd === 'leaves') this.#nodes.releaseAll()
+      this.#retryPlanWrite()
+      if (this.#nodesOnExit === 'leaves') this.#nodes.releaseAll()
       await this.#nodes.stopAll()
       server.close()
     }
-    if (this.#atEnd === 'stops') this.#report({ event: 'stopped' }, 'All nodes have stopped.')
-    else this.#report({ event: 'left', nodes: ids }, leftText(directory, ids))
+    if (this.#nodesOnExit === 'stops') this.#report({ event: 'stopped' }, 'All nodes have stopped.')
+    else this.#report({ event: 'left', nodes: ids }, handedOverText(directory, ids))
     return exitCode
   }
 
@@ -299,14 +299,14 @@ export class Launcher {
    */
   async #serve(end: Promise<unknown>): Promise<void> {
     const { whenReady, seed, registry } = this.#options
-    if (isHandedOver(this.#plan)) this.#atEnd = 'leaves'
+    if (isHandedOver(this.#plan)) this.#nodesOnExit = 'leaves'
     const serve =
       registry && (await Promise.race([registry.start(this.#plan), end.then(() => null)]))
     if (serve === null || (seed !== undefined && !(await seed(this.#plan, end, serve)))) return
-    if (this.#atEnd === 'leaves' && (whenReady ?? registry) === undefined) return
+    if (this.#nodesOnExit === 'leaves' && (whenReady ?? registry) === undefined) return
     this.#console = await this.#openConsole()
     if (whenReady === undefined) this.#announce()
-    void this.#setMinimum().then(() => this.#widen())
+    void this.#updateMinIsr().then(() => this.#increaseReplication())
     const work = whenReady?.()
     // Ignore a failure that is caused by the shutdown itself.
     work?.catch(() => undefined)
@@ -331,11 +331,14 @@ export class Launcher {
   async execute(command: Command): Promise<unknown> {
     const { name, node = -1, voter = false } = command
     for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
-    this.#writeAgain()
-    const isAboutSwapped = node === this.#swapping && (name === 'restart' || name === 'stop')
-    if (this.#swapping !== undefined && (isAboutSwapped || ONE_AT_A_TIME.includes(name))) {
+    this.#retryPlanWrite()
+    const isAboutSwapped = node === this.#swappingNodeId && (name === 'restart' || name === 'stop')
+    if (
+      this.#swappingNodeId !== undefined &&
+      (isAboutSwapped || EXCLUSIVE_COMMANDS.includes(name))
+    ) {
       throw usageFailure(
-        `Node ${this.#swapping} is being restarted by 'samsa cluster hand-over'. Wait ` +
+        `Node ${this.#swappingNodeId} is being restarted by 'samsa cluster hand-over'. Wait ` +
           'until it is running again.',
       )
     }
@@ -345,13 +348,13 @@ export class Launcher {
         return this.#status()
       case 'kill':
         await this.#nodes.kill(node)
-        return this.#did({ event: 'killed', node }, `Node ${node} was killed.`)
+        return this.#logAndReply({ event: 'killed', node }, `Node ${node} was killed.`)
       case 'pause':
         this.#nodes.pause(node)
-        return this.#did({ event: 'paused', node }, `Node ${node} is paused.`)
+        return this.#logAndReply({ event: 'paused', node }, `Node ${node} is paused.`)
       case 'resume':
         this.#nodes.resume(node)
-        return this.#did({ event: 'resumed', node }, `Node ${node} has resumed.`)
+        return this.#logAndReply({ event: 'resumed', node }, `Node ${node} has resumed.`)
       case 'restart':
         return this.#restart(node)
       case 'add':
@@ -364,22 +367,22 @@ export class Launcher {
             "The 'samsa cluster start' process cannot exit yet, because some nodes have not " +
               'been handed over to Apache Kafka.',
           )
-        this.#atEnd = 'leaves'
+        this.#nodesOnExit = 'leaves'
         this.#stop('leave')
-        return { event: 'left', text: leftText(this.#options.directory, nodeIds(this.#plan)) }
+        return { event: 'left', text: handedOverText(this.#options.directory, nodeIds(this.#plan)) }
       case 'stop':
         return command.node === undefined ? this.#stopAll() : this.#stopOne(node)
     }
   }
 
-  #writeAgain(): void {
-    if (!this.#isUnwritten || this.#swapping !== undefined) return
+  #retryPlanWrite(): void {
+    if (!this.#isPlanUnsaved || this.#swappingNodeId !== undefined) return
     const place = { fs: this.#context.fs, directory: this.#options.directory }
-    this.#isUnwritten = written(place, this.#plan) !== undefined
+    this.#isPlanUnsaved = tryWritePlan(place, this.#plan) !== undefined
   }
 
   async #stopAll(): Promise<unknown> {
-    this.#atEnd = 'stops'
+    this.#nodesOnExit = 'stops'
     await this.#options.registry?.close()
     await this.#nodes.stopAll()
     this.#stop('stop')
@@ -388,7 +391,7 @@ export class Launcher {
 
   async #stopOne(node: number): Promise<unknown> {
     await this.#nodes.stop(node)
-    return this.#did({ event: 'node stopped', node }, `Node ${node} has stopped.`)
+    return this.#logAndReply({ event: 'node stopped', node }, `Node ${node} has stopped.`)
   }
 
   async #swap(node: number, target: Command): Promise<unknown> {
@@ -398,12 +401,12 @@ export class Launcher {
       this.#plan = plan
     }
     const unwritten = (): void => {
-      this.#isUnwritten = true
+      this.#isPlanUnsaved = true
     }
-    this.#swapping = node
+    this.#swappingNodeId = node
     // Samsa nodes exit with the launcher, and the Apache Kafka nodes should not keep running
     // without them.
-    this.#atEnd = 'stops'
+    this.#nodesOnExit = 'stops'
     const wasHandedOver = isHandedOver(this.#plan)
     try {
       await swap(
@@ -413,17 +416,17 @@ export class Launcher {
         target,
       )
     } catch (error) {
-      if (wasHandedOver) this.#atEnd = 'leaves'
+      if (wasHandedOver) this.#nodesOnExit = 'leaves'
       throw error
     } finally {
-      this.#swapping = undefined
+      this.#swappingNodeId = undefined
     }
     if (target.host !== undefined && this.#plan.hosts === undefined) await this.#reopenConsole()
     const { program, address } = this.#status().nodes.find(({ id }) => id === node)!
     const event = { event: 'swapped', node, program, address }
     const text = `Node ${node} is now running on ${program} at ${address}.`
     // A hand-over in this terminal prints its own progress.
-    return whenReady === undefined ? this.#did(event, text) : { ...event, text }
+    return whenReady === undefined ? this.#logAndReply(event, text) : { ...event, text }
   }
 
   /**
@@ -433,16 +436,16 @@ export class Launcher {
   async #restart(node: number): Promise<unknown> {
     const restarted = this.#nodes.restart(node)
     const plan = this.#plan
-    const voters = nodeIds(plan).filter((id) => votes(plan, id)).length
+    const voters = nodeIds(plan).filter((id) => isVotingNode(plan, id)).length
     const all = this.#nodes.list()
-    const others = all.filter(({ id }) => id !== node && votes(plan, id))
+    const others = all.filter(({ id }) => id !== node && isVotingNode(plan, id))
     const running = others.filter(({ state }) => state === 'running' || state === 'starting')
-    const count = running.length + (votes(plan, node) ? 1 : 0)
+    const count = running.length + (isVotingNode(plan, node) ? 1 : 0)
     const text = `Node ${node} is running again.`
     const isRejected = !all.some(({ id, isByHand }) => id === node && isByHand !== true)
     if (count > voters / 2 || isRejected) {
       await restarted
-      return this.#did({ event: 'restarted', node }, text)
+      return this.#logAndReply({ event: 'restarted', node }, text)
     }
     restarted.then(
       () => this.#report({ event: 'restarted', node }, text),
@@ -453,7 +456,7 @@ export class Launcher {
     )
     const missing = others.find((other) => !running.includes(other))!
     const go = `samsa cluster ${missing.state === 'paused' ? 'resume' : 'restart'} ${missing.id}`
-    return this.#did(
+    return this.#logAndReply(
       { event: 'waiting', node },
       `Node ${node} is waiting for a quorum: only ${count} of ${voters} controllers are ` +
         `running. Run '${go}' to bring another controller back online.`,
@@ -464,7 +467,7 @@ export class Launcher {
    * Updates min.insync.replicas in the cluster metadata. With eligible leader replicas (KIP-966),
    * the setting is stored there, and the value in the properties files has no effect.
    */
-  async #setMinimum(): Promise<void> {
+  async #updateMinIsr(): Promise<void> {
     const { set, directory } = this.#options
     if (this.#plan.growing === undefined && !setsMinIsr(set)) return
     const { clock, network } = this.#context
@@ -488,10 +491,10 @@ export class Launcher {
    * servers for the launcher's admin requests.
    */
   #addresses(): Address[] {
-    return this.#copies().map((id) => clientAddress(this.#plan, id))
+    return this.#replicaNodeIds().map((id) => clientAddress(this.#plan, id))
   }
 
-  #copies(): number[] {
+  #replicaNodeIds(): number[] {
     return nodeIds(this.#plan).slice(0, Math.min(this.#plan.voters, 3))
   }
 
@@ -499,11 +502,11 @@ export class Launcher {
    * Adds replicas to the partitions of a former single broker. Every start retries this until it
    * has succeeded.
    */
-  async #widen(): Promise<void> {
+  async #increaseReplication(): Promise<void> {
     if (this.#plan.growing === undefined) return
     const { fs, clock, pause, network } = this.#context
     const { first } = this.#plan
-    const nodes = this.#copies()
+    const nodes = this.#replicaNodeIds()
     try {
       const { increaseReplication } = await import('./widen.ts')
       const environment = { network: await network(), clock, pause }
@@ -536,7 +539,7 @@ export class Launcher {
     const text =
       `Node ${id} has joined at ${address} as a broker. It is not a voter in the controller ` +
       'quorum.'
-    return this.#did({ event: 'added', node: id, address }, text)
+    return this.#logAndReply({ event: 'added', node: id, address }, text)
   }
 
   /**
@@ -544,7 +547,7 @@ export class Launcher {
    */
   async #addVoter(): Promise<unknown> {
     const { nodes, first, joined = [] } = this.#plan
-    const voting = nodeIds(this.#plan).filter((id) => votes(this.#plan, id))
+    const voting = nodeIds(this.#plan).filter((id) => isVotingNode(this.#plan, id))
     if (nodes >= MAX_NODES)
       throw usageFailure(`Cannot add a node: a local cluster is limited to ${MAX_NODES} nodes.`)
     if (voting.length >= MAX_VOTERS) {
@@ -566,7 +569,7 @@ export class Launcher {
     const text =
       `Node ${id} has joined at ${address}. The controller quorum now has ` +
       `${voting.length + 1} voters.`
-    return this.#did({ event: 'added', node: id, address, votes: true }, text)
+    return this.#logAndReply({ event: 'added', node: id, address, votes: true }, text)
   }
 
   #status(): LauncherStatus {
@@ -574,7 +577,7 @@ export class Launcher {
     const nodes = this.#nodes.list().map(({ id, state, pid = null, isByHand }) => {
       const address = addressText(clientAddress(this.#plan, id))
       const apache = this.#plan.apache?.[id]
-      const node = { id, address, state, pid, votes: votes(this.#plan, id) }
+      const node = { id, address, state, pid, votes: isVotingNode(this.#plan, id) }
       if (isByHand !== true) return { ...node, program: programName(apache) }
       return { ...node, program: APACHE_KAFKA, isByHand }
     })
@@ -582,7 +585,7 @@ export class Launcher {
   }
 
   /** Logs the event and returns it as the reply to the `samsa cluster` command that caused it. */
-  #did(event: object, text: string): unknown {
+  #logAndReply(event: object, text: string): unknown {
     this.#report(event, text)
     return { ...event, text }
   }
@@ -601,7 +604,7 @@ export class Launcher {
    */
   #openConsole(requested = this.#options.console): Promise<ConsolePort | undefined> {
     const ids = nodeIds(this.#plan)
-    const isWanted = requested['console-port'] !== undefined || !isAsApache(this.#plan)
+    const isWanted = requested['console-port'] !== undefined || !hasKafkaProfile(this.#plan)
     if (!isWanted) return Promise.resolve(undefined)
     return openConsole(this.#context, requested, {
       addresses: ids.map((id) => clientAddress(this.#plan, id)),
@@ -637,7 +640,7 @@ export class Launcher {
   }
 }
 
-function leftText(directory: string, ids: readonly number[]): string {
+function handedOverText(directory: string, ids: readonly number[]): string {
   const scripts = ids.map((id) => `  sh ${shellWord(apacheScript(directory, id))}\n`).join('')
   return (
     'Apache Kafka now runs all nodes, and they keep running without Samsa.\nTo start them ' +
@@ -646,7 +649,7 @@ function leftText(directory: string, ids: readonly number[]): string {
   )
 }
 
-function isAsApache({ set }: ClusterPlan): boolean {
+function hasKafkaProfile({ set }: ClusterPlan): boolean {
   return set.some((setting) => /^samsa\.profile\s*=\s*kafka\s*$/.test(setting))
 }
 

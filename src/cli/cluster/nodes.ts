@@ -123,7 +123,7 @@ export class ClusterNodes {
     if (node.process !== undefined || this.#isStopping) return node.process !== undefined
     const process = this.#options.find?.(id, {
       ended: (how, why) => {
-        if (node.process === process) this.#ended(node, how, why)
+        if (node.process === process) this.#onExit(node, how, why)
       },
     })
     if (process === undefined) return false
@@ -138,8 +138,8 @@ export class ClusterNodes {
    */
   async start(id: number): Promise<void> {
     if (this.#isStopping) throw new StartFailure(STOPPING)
-    if (!this.adopt(id)) this.#spawn(this.#known(id))
-    const node = this.#known(id)
+    if (!this.adopt(id)) this.#spawn(this.#requireNode(id))
+    const node = this.#requireNode(id)
     while (node.state === 'starting') await changed(node)
     if (node.state === 'running' || node.state === 'paused') return
     if (this.#isStopping) throw new StartFailure(STOPPING)
@@ -155,7 +155,7 @@ export class ClusterNodes {
         wake(node)
       },
       ended: (how, why) => {
-        if (node.process === process) this.#ended(node, how, why)
+        if (node.process === process) this.#onExit(node, how, why)
       },
     })
     node.process = process
@@ -195,7 +195,7 @@ export class ClusterNodes {
 
   /** Starts the node, stopping it first if it is running. */
   async restart(id: number): Promise<void> {
-    const node = this.#own(id)
+    const node = this.#requireManagedNode(id)
     const isApache = node.process?.apache !== undefined
     if (node.process !== undefined) await this.#stop(node, isApache ? ORDERLY_STOP_MS : STOP_MS)
     await this.start(id)
@@ -203,7 +203,7 @@ export class ClusterNodes {
 
   /** Stops the node if it is running, allowing time for a controlled shutdown. */
   async stop(id: number): Promise<void> {
-    const node = this.#own(id)
+    const node = this.#requireManagedNode(id)
     if (node.process !== undefined) await this.#stop(node, ORDERLY_STOP_MS)
   }
 
@@ -252,7 +252,7 @@ export class ClusterNodes {
     late.cancel()
   }
 
-  #ended(node: Node, how: string, why: string): void {
+  #onExit(node: Node, how: string, why: string): void {
     const { state } = node
     node.process = undefined
     node.why = why
@@ -261,7 +261,7 @@ export class ClusterNodes {
     wake(node)
   }
 
-  #known(id: number): Node {
+  #requireNode(id: number): Node {
     const node = this.#nodes.get(id)
     if (node !== undefined && !this.#isStopping) return node
     if (this.#isStopping) throw usageFailure(STOPPING)
@@ -270,8 +270,8 @@ export class ClusterNodes {
     )
   }
 
-  #own(id: number): Node {
-    const node = this.#known(id)
+  #requireManagedNode(id: number): Node {
+    const node = this.#requireNode(id)
     if (node.process?.apache?.isByHand !== true) return node
     throw usageFailure(
       `Node ${id} is an Apache Kafka process that was started manually (pid ` +
@@ -280,7 +280,7 @@ export class ClusterNodes {
   }
 
   #withProcess(id: number): Node {
-    const node = this.#known(id)
+    const node = this.#requireNode(id)
     if (node.process !== undefined && node.state !== 'stopping') return node
     throw usageFailure(`Node ${id} is not running. Run 'samsa cluster restart ${id}' to start it.`)
   }

@@ -19,7 +19,7 @@ import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
-import { bracketed, shellWord } from '../shared/hints.ts'
+import { bracketIpv6, shellWord } from '../shared/hints.ts'
 import { isDataAtUnescapedPath } from './unescaped-paths.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'
@@ -33,10 +33,10 @@ export function dataDirOption(directory: string): string {
  * Adds --data-dir to every `samsa cluster` command in a message, unless `directory` is the default.
  */
 export function withDataDirOption(text: string, directory: string): string {
-  return text.replace(ABOUT_CLUSTER, (command) => command + dataDirOption(directory))
+  return text.replace(CLUSTER_COMMAND_PATTERN, (command) => command + dataDirOption(directory))
 }
 
-const ABOUT_CLUSTER =
+const CLUSTER_COMMAND_PATTERN =
   /\bsamsa cluster (?:start|status|kill|pause|resume|restart|add|stop|hand-over)\b(?: \d+)?/g
 
 export const CLUSTER_FILE = 'cluster.json'
@@ -369,7 +369,7 @@ export function isLoopback(host: string): boolean {
 }
 
 /** Returns a warning if other machines could connect to nodes on `host` without authentication. */
-export function openWarning(
+export function exposureWarning(
   plan: ClusterPlan,
   directory: string,
   host: string,
@@ -401,7 +401,7 @@ export function controllerAddress(plan: ClusterPlan, id: number): Address {
 }
 
 export function addressText({ host, port }: Address): string {
-  return `${bracketed(host)}:${port}`
+  return `${bracketIpv6(host)}:${port}`
 }
 
 export function dataDirectory(directory: string, id: number): string {
@@ -437,16 +437,16 @@ export function pidFile(directory: string, id: number): string {
 }
 
 /** Escapes backslashes and line breaks for a properties file. */
-function escaped(assignment: string): string {
+function escapeProperty(assignment: string): string {
   return assignment.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
 }
 
-export function votes({ first, voters, joined = [] }: ClusterPlan, id: number): boolean {
+export function isVotingNode({ first, voters, joined = [] }: ClusterPlan, id: number): boolean {
   return id < first + voters || joined.includes(id)
 }
 
 export function settingsOf(plan: ClusterPlan, directory: string, id: number): string {
-  const isVoter = votes(plan, id)
+  const isVoter = isVotingNode(plan, id)
   const controller = (of: number): string => addressText(controllerAddress(plan, of))
   const first = nodeIds(plan).slice(0, plan.voters)
   const voters = first.map((voter) => `${voter}@${controller(voter)}`)
@@ -477,7 +477,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     ...quorum,
     `samsa.cluster.id=${plan.clusterId}`,
     // The path is absolute, because a node may be started manually from any directory.
-    `log.dirs=${plan.hasUnescapedPaths === true ? data : escaped(directoryEntry(data))}`,
+    `log.dirs=${plan.hasUnescapedPaths === true ? data : escapeProperty(directoryEntry(data))}`,
     'samsa.profile=development',
     // A restarted node soon leads its preferred partitions again. Apache Kafka's default is 300 s.
     'leader.imbalance.check.interval.seconds=10',
@@ -488,7 +488,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     `transaction.state.log.min.isr=${inSync}`,
     `share.coordinator.state.topic.replication.factor=${copies}`,
     `share.coordinator.state.topic.min.isr=${inSync}`,
-    ...[...(plan.secure?.set ?? []), ...plan.set].map(escaped),
+    ...[...(plan.secure?.set ?? []), ...plan.set].map(escapeProperty),
   ]
   return `# Written by samsa cluster start: change it with --set there.\n${settings.join('\n')}\n`
 }

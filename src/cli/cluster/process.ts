@@ -108,7 +108,7 @@ const STOP_TIMEOUT_MS = 5000
  * Stops nodes left behind by a previous launcher. Nodes exit with their launcher unless they are
  * paused, so resuming them is usually enough.
  */
-export async function endLeftovers(
+export async function stopOrphanedNodes(
   { fs, pause }: Pick<CommandContext, 'fs' | 'pause'>,
   directory: string,
   ids: readonly number[],

@@ -44,7 +44,7 @@ export async function swap(
   const after = host === undefined ? withProgram(before, id, apache) : withHost(before, id, host)
   await nodes.stop(id)
   // Write the plan while the node is stopped, so that either program can take over after a crash.
-  const why = written(on, after) ?? (await started(on, after, id))
+  const why = tryWritePlan(on, after) ?? (await tryStartNode(on, after, id))
   if (why === undefined) {
     if (after.apache?.[id] === undefined) removeFile(fs, apacheScript(directory, id))
     return
@@ -52,8 +52,8 @@ export async function swap(
   // Remove the start script, because Apache Kafka ignores Samsa's lock and must not be started on a
   // directory in use.
   if (before.apache?.[id] === undefined) removeFile(fs, apacheScript(directory, id))
-  if (written(on, before) !== undefined) on.unwritten()
-  const whyNotBack = await started(on, before, id)
+  if (tryWritePlan(on, before) !== undefined) on.unwritten()
+  const whyNotBack = await tryStartNode(on, before, id)
   const place = (plan: ClusterPlan): string =>
     host === undefined ? `with ${programName(plan.apache?.[id])}` : `at ${hostOf(plan, id)}`
   const now =
@@ -65,7 +65,7 @@ export async function swap(
 }
 
 /** Writes the plan. Returns an error message if that fails, and undefined otherwise. */
-export function written(
+export function tryWritePlan(
   { fs, directory }: Pick<SwapContext, 'fs' | 'directory'>,
   plan: ClusterPlan,
 ): string | undefined {
@@ -80,7 +80,7 @@ export function written(
 }
 
 /** Starts the node. Returns an error message if that fails, and undefined otherwise. */
-async function started(
+async function tryStartNode(
   { clock, directory, nodes, usePlan }: SwapContext,
   plan: ClusterPlan,
   id: number,

@@ -80,14 +80,14 @@ export class Observer {
         return { status, controller, partitions }
       } catch {
         // Try the next node. The node table already shows which nodes are down.
-        await this.#forget(address)
+        await this.#closeClient(address)
       }
     }
     return { status, controller: null, partitions: [] }
   }
 
   async close(): Promise<void> {
-    for (const address of this.#clients.keys()) await this.#forget(address)
+    for (const address of this.#clients.keys()) await this.#closeClient(address)
   }
 
   async #highWatermarks(status: LauncherStatus, topics: Topics): Promise<Map<string, number>> {
@@ -115,7 +115,7 @@ export class Observer {
             }
           }
         } catch {
-          await this.#forget(address)
+          await this.#closeClient(address)
         }
       }),
     )
@@ -136,7 +136,7 @@ export class Observer {
     return client
   }
 
-  async #forget(address: string): Promise<void> {
+  async #closeClient(address: string): Promise<void> {
     const client = this.#clients.get(address)
     this.#clients.delete(address)
     await client?.close()
@@ -187,7 +187,8 @@ export function changesOf(before: ClusterView, after: ClusterView): string[] {
       const was = known.get(now.name)
       return was === undefined ? [] : [{ was, now }]
     })
-    if (old.length === 0) lines.push(`${topic}: created with ${counted(partitions.length)}`)
+    if (old.length === 0)
+      lines.push(`${topic}: created with ${partitionCountText(partitions.length)}`)
     else pushAll(lines, changesOfTopic(topic, old))
   }
   for (const topic of byTopic(before.partitions).keys()) {
@@ -209,7 +210,7 @@ function changesOfTopic(topic: string, all: readonly Change[]): string[] {
       ? [`${topic}: leader changed for ${led.length} of its partitions`]
       : led.map(
           ({ was, now }) =>
-            `${now.name}: leader ${shown(was.leader)} -> ${shown(now.leader)} (epoch ${now.epoch})`,
+            `${now.name}: leader ${formatLeader(was.leader)} -> ${formatLeader(now.leader)} (epoch ${now.epoch})`,
         )
   const synced = all.filter(
     ({ was, now }) =>
@@ -226,13 +227,13 @@ function changesOfTopic(topic: string, all: readonly Change[]): string[] {
     const isIn = ({ inSync }: PartitionView): boolean => inSync.includes(id)
     const gone = synced.filter(({ was, now }) => isIn(was) && !isIn(now)).length
     const back = synced.filter(({ was, now }) => !isIn(was) && isIn(now)).length
-    if (gone > 0) lines.push(`${topic}: node ${id} is out of sync in ${counted(gone)}`)
-    if (back > 0) lines.push(`${topic}: node ${id} is in sync again in ${counted(back)}`)
+    if (gone > 0) lines.push(`${topic}: node ${id} is out of sync in ${partitionCountText(gone)}`)
+    if (back > 0) lines.push(`${topic}: node ${id} is in sync again in ${partitionCountText(back)}`)
   }
   return lines
 }
 
-function counted(partitions: number): string {
+function partitionCountText(partitions: number): string {
   return partitions === 1 ? '1 partition' : `${partitions} partitions`
 }
 
@@ -353,7 +354,14 @@ function rowsFor(
 
 function rowOf(partition: PartitionView): string[] {
   const { name, leader, epoch, inSync, replicas, highWatermark } = partition
-  return [name, shown(leader), `${epoch}`, list(inSync), list(replicas), `${highWatermark ?? '?'}`]
+  return [
+    name,
+    formatLeader(leader),
+    `${epoch}`,
+    list(inSync),
+    list(replicas),
+    `${highWatermark ?? '?'}`,
+  ]
 }
 
 function rowOfTopic(topic: string, all: readonly PartitionView[]): string[] {
@@ -366,7 +374,7 @@ function rowOfTopic(topic: string, all: readonly PartitionView[]): string[] {
   return [`${topic} (${all.length})`, `${led} online`, '', `${fullyReplicated} full`, '', sum]
 }
 
-function shown(leader: number): string {
+function formatLeader(leader: number): string {
   return leader < 0 ? 'none' : `${leader}`
 }
 

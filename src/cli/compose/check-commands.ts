@@ -17,7 +17,7 @@ export function checkCommands(node: Replacement, container: Container): Needs[] 
     for (const { command = [], user, working_dir: folder } of service[kind] ?? []) {
       const workingDirectory = folder ?? container.workingDirectory
       const needs = needsOf({ ...container, workingDirectory }, command)
-      warnOfNeeds(node, `${kind} hook`, needs, user ?? service.user)
+      warnOfUnmetNeeds(node, `${kind} hook`, needs, user ?? service.user)
       if (user === undefined || isPortableUser(user)) continue
       node.warnings.push(
         `Its ${kind} hook runs as ${user}, whom Samsa's image lacks. Use a numeric ID.`,
@@ -33,7 +33,7 @@ export function checkCommands(node: Replacement, container: Container): Needs[] 
   ]
   return scripts.map(([label, words]) => {
     const needs = needsOf(container, words)
-    warnOfNeeds(node, label, needs, service.user)
+    warnOfUnmetNeeds(node, label, needs, service.user)
     return needs
   })
 }
@@ -50,7 +50,7 @@ function needsOwnHealthCheck(node: Replacement, container: Container): boolean {
   return node.family.usesRpk ?? (missing.length > 0 || usesHttp || UNSUPPORTED_CHECK.test(text))
 }
 
-function warnOfNeeds(
+function warnOfUnmetNeeds(
   node: Replacement,
   label: string,
   needs: Needs,

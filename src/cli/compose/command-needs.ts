@@ -2,7 +2,7 @@
 import path from 'node:path'
 import type { ContainerFiles } from './container-files.ts'
 import { contains, HOME_FOLDER, WRITABLE_FOLDERS, withoutLinks } from './image-paths.ts'
-import { expanded } from './project.ts'
+import { expandVariables } from './project.ts'
 import { parseShell, type ShellCommand } from './shell-commands.ts'
 
 export interface Needs {
@@ -76,13 +76,15 @@ class CommandWalk {
     for (const file of outputs) this.#write(file)
     const [first, ...rest] = words
     if (first === undefined) return
-    const program = expanded(first, this.#variables)
+    const program = expandVariables(first, this.#variables)
     const name = path.posix.basename(program)
     const isMounted = program.includes('/') && this.#files.mountOf(this.#resolve(program))
     const isWrapper =
       program === 'exec' || (WRAPPERS.test(name) && !isMounted && this.#find(program))
     if (this.#assign(first) || isWrapper) {
-      const start = rest.findIndex((word) => !WRAPPER_OPTION.test(expanded(word, this.#variables)))
+      const start = rest.findIndex(
+        (word) => !WRAPPER_OPTION.test(expandVariables(word, this.#variables)),
+      )
       if (start >= 0) this.visit({ words: rest.slice(start), outputs: [] })
     } else if (program !== first && isLiteral(program) && /\s/.test(program)) {
       this.visit({ words: [...program.trim().split(/\s+/), ...rest], outputs: [] })
@@ -106,7 +108,7 @@ class CommandWalk {
 
   #assign(word: string): boolean {
     const [, name, text = ''] = /^(\w+)(?:\[.*\])?\+?=(.*)$/s.exec(word) ?? []
-    const value = expanded(text, this.#variables)
+    const value = expandVariables(text, this.#variables)
     // An empty value is usually a placeholder that a later branch replaces.
     if (name !== undefined && value !== '' && isLiteral(value)) this.#variables[name] = value
     return name !== undefined
@@ -149,7 +151,7 @@ class CommandWalk {
     const inputs =
       program === 'rm' ? [] : operands.filter((one) => ![...written, ...copies].includes(one))
     for (const word of inputs) {
-      if (!INSTALLATION_PATH.test(expanded(word, this.#variables))) continue
+      if (!INSTALLATION_PATH.test(expandVariables(word, this.#variables))) continue
       if (this.#read(word) && isEdit) this.#write(word)
     }
     for (const file of [...written, ...copies]) this.#write(file, program === 'mkdir')
@@ -165,7 +167,7 @@ class CommandWalk {
     this.#read(file)
     this.#startArguments = [
       this.#resolve(file),
-      ...options.map((word) => expanded(word, this.#variables)),
+      ...options.map((word) => expandVariables(word, this.#variables)),
     ]
   }
 
@@ -173,7 +175,7 @@ class CommandWalk {
   #read(file: string): boolean {
     if (!isLiteral(this.#resolve(file))) return false
     if (this.#exists(file)) return true
-    this.#missing.add(expanded(file, this.#variables))
+    this.#missing.add(expandVariables(file, this.#variables))
     return false
   }
 
@@ -182,8 +184,8 @@ class CommandWalk {
     if (!isLiteral(resolved)) return
     const isWritable = WRITABLE.some((folder) => contains(folder, resolved))
     if (!isWritable && !this.#files.mountOf(resolved))
-      this.#readOnly.add(expanded(file, this.#variables))
-    const parent = path.posix.dirname(expanded(file, this.#variables))
+      this.#readOnly.add(expandVariables(file, this.#variables))
+    const parent = path.posix.dirname(expandVariables(file, this.#variables))
     if (!createsParents && INSTALLATION_PATH.test(`${parent}/file`)) this.#read(parent)
     if (!this.#files.has(resolved)) this.#created.add(resolved)
   }
@@ -197,7 +199,7 @@ class CommandWalk {
   }
 
   #resolve(file: string): string {
-    const text = expanded(file, this.#variables)
+    const text = expandVariables(file, this.#variables)
     return withoutLinks(text.startsWith('/') ? text : `${this.#directory}/${text}`)
   }
 }

@@ -88,12 +88,12 @@ export async function compose(
   const previous = readOverride(context, override)
   const program = [
     ...(await findCompose(capture)),
-    ...repeated('-p', options['project-name']),
-    ...repeated('--project-directory', options['project-directory']),
-    ...repeated('--env-file', envFiles),
-    ...repeated('--profile', options.profile),
+    ...repeatOption('-p', options['project-name']),
+    ...repeatOption('--project-directory', options['project-directory']),
+    ...repeatOption('--env-file', envFiles),
+    ...repeatOption('--profile', options.profile),
   ]
-  const original = [...program, ...repeated('-f', sources)]
+  const original = [...program, ...repeatOption('-f', sources)]
   const { project, hasAllProfiles, warnings } = await readProject(capture, original)
   const host = { fs: context.fs, packageFolder: root }
   const plan = planOverride(host, project, options, generated)
@@ -147,6 +147,6 @@ function overrideOf({ replacements }: Plan, root: string, listsAllMounts: boolea
   return { services: Object.fromEntries(services), volumes: Object.fromEntries(volumes) }
 }
 
-function repeated(option: string, values: string | readonly string[] = []): string[] {
+function repeatOption(option: string, values: string | readonly string[] = []): string[] {
   return [values].flat().flatMap((value) => [option, value])
 }

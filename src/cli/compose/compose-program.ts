@@ -13,7 +13,7 @@ export type Capture = (
 const MIN_VERSION = '2.24.4'
 const TIMEOUT_MS = 60_000
 const MAX_OUTPUT_BYTES = 64 << 20
-const UNREAD_PROFILES =
+const UNREAD_PROFILES_WARNING =
   'Compose cannot read all profiles together, so only the active ones are covered.'
 
 export function captureWith(env: Environment): Capture {
@@ -62,7 +62,7 @@ export async function readProject(
   const all = await capture([...compose, '--profile', '*', ...config])
   const { isOk, text, errors = '' } = all.isOk ? all : await capture([...compose, ...config])
   if (!isOk) throw new StartFailure(`Compose cannot read the project:\n${text}`, EXIT_FAILURE)
-  const warnings = [...(all.isOk ? [] : [UNREAD_PROFILES]), ...unsetWarnings(errors)]
+  const warnings = [...(all.isOk ? [] : [UNREAD_PROFILES_WARNING]), ...unsetWarnings(errors)]
   try {
     return { project: parseProject(text), hasAllProfiles: all.isOk, warnings }
   } catch {

@@ -40,7 +40,7 @@ export async function publishConsoles(
     const obstacle = obstacleOf(node)
     const published = obstacle
       ? undefined
-      : (earlier.shift() ?? (await takeFree(network, candidates)))
+      : (earlier.shift() ?? (await takeFreePort(network, candidates)))
     if (published === undefined) {
       node.warnings.push(`The console is not published, because ${obstacle ?? 'no port is free'}.`)
       continue
@@ -78,7 +78,7 @@ function hasOnlySecuredListeners(node: Replacement): boolean {
   return protocols.length > 0 && protocols.every(isSecured)
 }
 
-async function takeFree(network: Network, ports: number[]): Promise<number | undefined> {
+async function takeFreePort(network: Network, ports: number[]): Promise<number | undefined> {
   for (let port = ports.shift(); port !== undefined; port = ports.shift()) {
     try {
       await (await network.listen({ host: '127.0.0.1', port }, () => undefined)).close()

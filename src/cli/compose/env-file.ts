@@ -14,19 +14,19 @@ export function variablesIn(texts: readonly string[], shell: Environment): Envir
     ...text.matchAll(ENTRY),
   ])) {
     const text = quoted?.replaceAll(/\\(["\\])/g, '$1') ?? plain.replace(/ #.*/, '').trim()
-    variables.set(name!, literal ?? interpolated(text, valueOf))
+    variables.set(name!, literal ?? interpolate(text, valueOf))
   }
   return { ...Object.fromEntries(variables), ...shell }
 }
 
-function interpolated(text: string, valueOf: (name: string) => string | undefined): string {
+function interpolate(text: string, valueOf: (name: string) => string | undefined): string {
   return text.replaceAll(REFERENCE, (...match: (string | undefined)[]) => {
     const [, bare, braced, colon, operator, operand = ''] = match
     const name = bare ?? braced
     if (name === undefined) return '$'
     const value = valueOf(name)
     const isSet = colon ? Boolean(value) : value !== undefined
-    if (operator === '+') return isSet ? interpolated(operand, valueOf) : ''
-    return operator === '-' && !isSet ? interpolated(operand, valueOf) : (value ?? '')
+    if (operator === '+') return isSet ? interpolate(operand, valueOf) : ''
+    return operator === '-' && !isSet ? interpolate(operand, valueOf) : (value ?? '')
   })
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { readFiles } from '../shared/project/files.ts'
 import { version } from '../shared/version.ts'
-import { Tagged } from './override-file.ts'
+import { TaggedValue } from './override-file.ts'
 
 /**
  * Returns a function that gives a service its `image`, `pull_policy` and `build`. The tag depends
@@ -23,6 +23,6 @@ export function imageBuild(root: string): (service: string) => object {
     // tag, because parallel builds of one tag can conflict.
     image: `localhost/samsa:${tag}-${service}`,
     pull_policy: 'never',
-    build: new Tagged('!override', { context: root, dockerfile: 'docker/Dockerfile' }),
+    build: new TaggedValue('!override', { context: root, dockerfile: 'docker/Dockerfile' }),
   })
 }

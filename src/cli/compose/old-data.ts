@@ -48,7 +48,7 @@ export function warnOfMountedData({ services }: Project, nodes: readonly Replace
     for (const { type, source } of new Set(mounts)) {
       const users = services.filter((service) => {
         const kept = nodes.find((one) => one.service === service)?.keptMounts ?? service.volumes
-        return source && kept?.some((mount) => exposes(mount, source))
+        return source && kept?.some((mount) => mountExposes(mount, source))
       })
       if (users.length === 0) continue
       node.warnings.push(
@@ -95,7 +95,7 @@ function volumeNames(mounts: readonly Mount[]): string {
 }
 
 /** Whether the mount is that volume or folder of the host, or a writable parent folder. */
-function exposes({ type, source, read_only }: Mount, data: string): boolean {
+function mountExposes({ type, source, read_only }: Mount, data: string): boolean {
   return (
     source === data ||
     (type === 'bind' && !read_only && path.normalize(data).startsWith(path.join(source!, path.sep)))

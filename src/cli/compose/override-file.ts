@@ -8,11 +8,11 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 
 /** A value with one of Compose's YAML tags, which prevent merging with the user's value. */
-export class Tagged {
+export class TaggedValue {
   readonly tag: '!override' | '!reset'
   readonly value: unknown
 
-  constructor(tag: Tagged['tag'], value: unknown = null) {
+  constructor(tag: TaggedValue['tag'], value: unknown = null) {
     this.tag = tag
     this.value = value
   }
@@ -62,7 +62,7 @@ function withChecksum(body: string): string {
 
 /** Returns the text that follows a key's colon. Scalars and list items are written as JSON. */
 function yamlOf(value: unknown, indent: string): string {
-  if (value instanceof Tagged) return ` ${value.tag}${yamlOf(value.value, indent)}`
+  if (value instanceof TaggedValue) return ` ${value.tag}${yamlOf(value.value, indent)}`
   if (typeof value !== 'object' || value === null || Object.keys(value).length === 0) {
     return ` ${literalOf(value)}`
   }

@@ -37,7 +37,7 @@ export function findProjectFiles(context: CommandContext, options: FileOptions):
   const { file, 'env-file': given, 'project-directory': directory } = options
   if (file.length > 0) return { ...namedFiles(context, file), envFiles: given }
   const chosen = given.length > 0 ? given : listOf(context.environment['COMPOSE_ENV_FILES'])
-  const local = existing(context, directory ?? '.', ['.env'])
+  const local = existingFiles(context, directory ?? '.', ['.env'])
   const listedFiles = filesIn(variablesOf(context, chosen.length > 0 ? chosen : local))
   const files = listedFiles
     ? namedFiles(context, listedFiles)
@@ -47,7 +47,7 @@ export function findProjectFiles(context: CommandContext, options: FileOptions):
     return { ...files, envFiles: given }
   }
   // With -f, Compose would no longer read the .env file in the working directory.
-  return { ...files, envFiles: [...existing(context, home, ['.env']), ...local] }
+  return { ...files, envFiles: [...existingFiles(context, home, ['.env']), ...local] }
 }
 
 /** Returns the profiles in COMPOSE_PROFILES, which Compose enables unless --profile is given. */
@@ -57,7 +57,7 @@ export function defaultProfiles(
   directory = path.dirname(sources[0]!),
 ): string[] {
   const chosen = envFiles.length > 0 ? envFiles : listOf(context.environment['COMPOSE_ENV_FILES'])
-  const files = chosen.length > 0 ? chosen : existing(context, directory, ['.env'])
+  const files = chosen.length > 0 ? chosen : existingFiles(context, directory, ['.env'])
   return listOf(variablesOf(context, files)['COMPOSE_PROFILES'])
 }
 
@@ -68,10 +68,10 @@ export function findGenerated(
 ): string[] {
   const candidates = sources.flatMap((source) => {
     const directory = path.dirname(source)
-    const isBase = existing(context, directory, BASE_NAMES)[0] === path.normalize(source)
+    const isBase = existingFiles(context, directory, BASE_NAMES)[0] === path.normalize(source)
     return [
       withInfix(source, 'samsa'),
-      ...(isBase ? existing(context, directory, OVERRIDE_NAMES) : []),
+      ...(isBase ? existingFiles(context, directory, OVERRIDE_NAMES) : []),
     ]
   })
   const others = candidates.filter((file) => path.relative(file, override) !== '')
@@ -107,14 +107,14 @@ function namedFiles(context: CommandContext, files: readonly string[]): ComposeF
 }
 
 function defaultFiles(context: CommandContext, start: string, directory = start): ComposeFiles {
-  const [base] = existing(context, directory, BASE_NAMES)
+  const [base] = existingFiles(context, directory, BASE_NAMES)
   if (base === undefined) {
     const parent = path.join(directory, '..')
     if (path.resolve(parent) !== path.resolve(directory))
       return defaultFiles(context, start, parent)
     throw noComposeFile(context, start)
   }
-  const overrides = existing(context, directory, OVERRIDE_NAMES)
+  const overrides = existingFiles(context, directory, OVERRIDE_NAMES)
   const generated = overrides.find((file) => isGenerated(readText(context, file)))
   const own = overrides.find((file) => file !== generated)
   if (own === undefined) {
@@ -147,7 +147,11 @@ function noComposeFile({ fs }: CommandContext, directory: string): StartFailure 
   return usageFailure(lines.join('\n'))
 }
 
-function existing({ fs }: CommandContext, directory: string, names: readonly string[]): string[] {
+function existingFiles(
+  { fs }: CommandContext,
+  directory: string,
+  names: readonly string[],
+): string[] {
   return names
     .map((name) => path.join(directory, name))
     .filter((file) => fs.stat(file)?.kind === 'file')

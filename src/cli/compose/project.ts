@@ -108,11 +108,11 @@ export function commandLineOf(service: Service): string {
 }
 
 export function expandedCommandLineOf(service: Service): string {
-  return expanded(commandLineOf(service), service.environment ?? {})
+  return expandVariables(commandLineOf(service), service.environment ?? {})
 }
 
 /** Replaces the variables that are defined, and keeps the others. */
-export function expanded(text: string, variables: Readonly<Record<string, string>>): string {
+export function expandVariables(text: string, variables: Readonly<Record<string, string>>): string {
   return text.replaceAll(
     /\$(?:(\w+)|\{(\w+)(?::?[-?][^{}]*)?\})/g,
     (reference, bare: string | undefined, braced: string) => variables[bare ?? braced] ?? reference,

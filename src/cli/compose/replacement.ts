@@ -5,7 +5,7 @@ import { ContainerFiles, type Host } from './container-files.ts'
 import type { Family } from './families.ts'
 import { HOME_FOLDER, SERVER_PROPERTIES, START_SCRIPT } from './image-paths.ts'
 import { variableChanges } from './image-variables.ts'
-import { Tagged } from './override-file.ts'
+import { TaggedValue } from './override-file.ts'
 import { commandLineOf, type Mount, type Port, type Service, settingOf } from './project.ts'
 
 export type Role = Family['server'] | 'controller'
@@ -111,16 +111,18 @@ export class Replacement {
     const environment = { ...this.environment, ...(ignored && { [IGNORE_VARIABLE]: ignored }) }
     const added = console ? [`127.0.0.1:${console.published}:${console.target}`] : []
     return {
-      ...(service.platform && { platform: new Tagged('!reset') }),
+      ...(service.platform && { platform: new TaggedValue('!reset') }),
       ...this.#user(),
       ...this.#command(),
       ...(this.keepsCommand && !service.working_dir && { working_dir: workingDirectory }),
       ...(Object.keys(environment).length > 0 && { environment }),
       ...this.#healthCheck(),
       ...(console && { ports: added }),
-      ...(this.ports && { ports: new Tagged('!override', [...this.ports, ...added]) }),
+      ...(this.ports && { ports: new TaggedValue('!override', [...this.ports, ...added]) }),
       ...(mounts.length > 0 && {
-        volumes: listsAllMounts ? new Tagged('!override', [...this.keptMounts, ...mounts]) : mounts,
+        volumes: listsAllMounts
+          ? new TaggedValue('!override', [...this.keptMounts, ...mounts])
+          : mounts,
       }),
     }
   }
@@ -134,7 +136,7 @@ export class Replacement {
   #command(): object {
     if (!this.isNode || this.keepsCommand) return {}
     return {
-      ...(this.service.entrypoint && { entrypoint: new Tagged('!reset') }),
+      ...(this.service.entrypoint && { entrypoint: new TaggedValue('!reset') }),
       command: [START_SCRIPT, ...this.startOptions],
     }
   }
@@ -155,7 +157,7 @@ export class Replacement {
   #user(): object {
     const { user, group_add: groups = [] } = this.service
     if (!user) return {}
-    if (!isPortableUser(user)) return { user: new Tagged('!reset') }
+    if (!isPortableUser(user)) return { user: new TaggedValue('!reset') }
     // Group 0 can write to the data directory.
     return groups.includes('0') ? {} : { group_add: ['0'] }
   }

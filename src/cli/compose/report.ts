@@ -9,11 +9,11 @@ export interface Report extends Pick<Plan, 'clusters' | 'kept' | 'warnings'> {
   readonly file: string
   /** Other override files that Samsa wrote for the project. They are not updated. */
   readonly earlierFiles: readonly string[]
-  readonly replaced: readonly Replaced[]
+  readonly replaced: readonly ReplacedService[]
   readonly commands: Readonly<Record<'start' | 'logs' | 'undo', readonly string[]>>
 }
 
-interface Replaced {
+interface ReplacedService {
   readonly service: string
   readonly role: Role
   /** The old image. Null if the service has only a `build`. */
@@ -78,7 +78,7 @@ export function reportText(report: Report, program: string): string {
   return printableLines(`${texts.join('\n\n')}\n`)
 }
 
-function serviceLines(one: Replaced): string[] {
+function serviceLines(one: ReplacedService): string[] {
   const details = Object.entries({
     replaces: one.image?.split('@')[0] ?? 'its own build',
     like: one.like && `Apache Kafka ${one.like}`,

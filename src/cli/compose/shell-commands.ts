@@ -40,12 +40,12 @@ export function parseShell(script: string): { commands: ShellCommand[]; function
       isPattern = operator !== ')' && word !== 'esac'
     } else if (word !== undefined) {
       for (const inner of substitutedCommands(word)) commands.push(inner)
-      if (words.length > 0 || !KEYWORDS.test(word)) words.push(unquoted(word))
+      if (words.length > 0 || !KEYWORDS.test(word)) words.push(unquote(word))
       if (words[0] === 'function' && words.length === 2) functions.push(words.splice(0)[1]!)
       isPattern = words[0] === 'case' && word === 'in'
       if (isPattern) words = []
     } else if (redirect?.endsWith('>') && target !== undefined) {
-      outputs.push(unquoted(target))
+      outputs.push(unquote(target))
     } else if (operator !== undefined) {
       const isEmpty = words.length + outputs.length === 0
       if (/^\(\s*\)$/.test(operator)) functions.push(words[0] ?? '')
@@ -65,7 +65,7 @@ function substitutedCommands(word: string): ShellCommand[] {
     .flatMap((part) => parseShell(part.replace(/^(\$\(|`)/, '').slice(0, -1)).commands)
 }
 
-function unquoted(word: string): string {
+function unquote(word: string): string {
   return word.replaceAll(new RegExp(`${QUOTED}|\\\\[^]`, 'g'), (part) => {
     if (/^\$?'/.test(part)) return part.slice(part.indexOf("'") + 1, -1)
     if (part.startsWith('"')) return part.slice(1, -1).replaceAll(/\\(["\\$`])/g, '$1')

@@ -6,7 +6,14 @@ import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { DATA_MOUNTS } from './families.ts'
 import { contains, WRITABLE_FOLDERS } from './image-paths.ts'
 import { oldDirectories, warnOfLostData } from './old-data.ts'
-import { commandLineOf, expanded, listOf, type Mount, mountOf, replicasOf } from './project.ts'
+import {
+  commandLineOf,
+  expandVariables,
+  listOf,
+  type Mount,
+  mountOf,
+  replicasOf,
+} from './project.ts'
 import { isRoot, type Replacement } from './replacement.ts'
 
 /** Folders of a node or partition. Other mounts in a data folder are the user's own files. */
@@ -81,7 +88,7 @@ function isHandedOver({ service, family }: Replacement, directory: string): bool
 
 function forcedDirectories({ keepsCommand, service, variables }: Replacement): string[] {
   if (!keepsCommand) return []
-  const line = expanded(commandLineOf(service), variables)
+  const line = expandVariables(commandLineOf(service), variables)
   return [...line.matchAll(FORCED_DIRECTORIES)].flatMap((match) => listOf(match[1]))
 }
 

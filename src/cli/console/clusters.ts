@@ -35,13 +35,13 @@ const UNNAMED = 'default'
 /** A valid cluster name. Names are used in URL paths without escaping. */
 const NAME = /^\w[\w.-]{0,63}$/
 const READ_ONLY = 'samsa.console.read.only'
-const OF_REGISTRY = 'schema.registry.'
+const REGISTRY_PREFIX = 'schema.registry.'
 const USER = 'basic.auth.user.info'
 
 /** Returns the clusters that the options name. Throws StartFailure. */
 export function clustersOf(context: CommandContext, options: ClusterOptions): NamedCluster[] {
   const { 'bootstrap-server': servers, 'command-config': file, cluster, logs } = options
-  const named = cluster.map((word) => namedBy(context, word))
+  const named = cluster.map((word) => parseNamedCluster(context, word))
   const hasOwn = named.length === 0 || servers !== undefined
   if (!hasOwn && (file !== undefined || logs.length > 0)) {
     throw usageFailure(
@@ -93,7 +93,7 @@ function registriesOf(words: readonly string[], all: readonly NamedCluster[]): M
   return found
 }
 
-function namedBy(context: CommandContext, word: string): NamedCluster {
+function parseNamedCluster(context: CommandContext, word: string): NamedCluster {
   const [, name = '', place = ''] = /^([^=]*)=(.+)$/.exec(word) ?? []
   if (!NAME.test(name)) {
     throw usageFailure(
@@ -143,13 +143,13 @@ export async function registryOf(
   { registry: url, properties, file }: NamedCluster,
 ): Promise<RegistryOptions | undefined> {
   if (url === undefined) return undefined
-  const user = properties.get(`${OF_REGISTRY}${USER}`) ?? properties.get(USER)
+  const user = properties.get(`${REGISTRY_PREFIX}${USER}`) ?? properties.get(USER)
   const [, username, password = ''] = /^([^:]+):(.*)$/s.exec(user ?? '') ?? []
   const login = username === undefined ? undefined : { username, password }
   const options = { url, login, network: await context.network(), clock: context.clock }
   const stores = [...properties]
-    .filter(([name]) => name.startsWith(`${OF_REGISTRY}ssl.`))
-    .map(([name, value]) => [name.slice(OF_REGISTRY.length), value] as const)
+    .filter(([name]) => name.startsWith(`${REGISTRY_PREFIX}ssl.`))
+    .map(([name, value]) => [name.slice(REGISTRY_PREFIX.length), value] as const)
   if (stores.length === 0) return options
   const [{ clientSecurity }, { storeReader }] = await Promise.all([
     import('../../security/client-security.ts'),

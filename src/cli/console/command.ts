@@ -13,7 +13,7 @@ import {
   type ConsoleOptions,
   ConsoleServer,
   problemWith,
-  searchHere,
+  searchInCurrentThread,
   searchInThread,
 } from '../../addons/console/index.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -23,15 +23,15 @@ import { portNumber } from '../shared/configuration.ts'
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import {
   CONNECTION,
-  HANDED_SOCKETS,
-  type HandedSocket,
+  IPC_SOCKETS_VARIABLE,
+  type SocketMessage,
   type IdleConsole,
   PAGE_TOKEN,
 } from '../process/console-process.ts'
 import { clustersOf, type NamedCluster, registryOf, isConsoleKey } from './clusters.ts'
 import { listenOnFreePort } from '../process/free-port.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { bracketed, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
+import { bracketIpv6, DEFAULT_ADDRESS, produceHello, shellWord } from '../shared/hints.ts'
 import type { Address } from '../../net/network.ts'
 import { version } from '../shared/version.ts'
 
@@ -84,7 +84,7 @@ export async function runConsole(
 ): Promise<number> {
   const { options } = parseArguments(consoleDeclaration, words)
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
-  const isHanded = context.environment[HANDED_SOCKETS] !== undefined
+  const isHanded = context.environment[IPC_SOCKETS_VARIABLE] !== undefined
   const clusters = clustersOf(context, options)
   // Connect once, so that a wrong address fails here instead of showing an empty page. With several
   // clusters, one may be down, and its page reports that.
@@ -111,7 +111,7 @@ export async function runConsole(
         .writeHead(401, BASIC_CHALLENGE)
         .end('The console requires a password. Use the one that the broker printed at startup.')
   })
-  if (isHanded) await serveHanded(server)
+  if (isHanded) await serveIpcConnections(server)
   else {
     const address = await listenOnFreePort(server, '127.0.0.1', port)
     context.out(`console  http://localhost:${address}\n`)
@@ -150,7 +150,7 @@ async function optionsOf(
             { program, bootstrap, registry: registry?.url },
             isAlone ? clock : undefined,
           )
-        : searchHere({ network, clock, bootstrap }, registry),
+        : searchInCurrentThread({ network, clock, bootstrap }, registry),
     registry,
     version: version(),
     firstRecord: firstRecord(context.program, bootstrap, file),
@@ -161,7 +161,7 @@ async function optionsOf(
 
 function firstRecord(program: string, bootstrap: readonly Address[], login?: string): string {
   const { host, port } = bootstrap[0]!
-  const address = `${bracketed(host)}:${port}`
+  const address = `${bracketIpv6(host)}:${port}`
   const at = address === DEFAULT_ADDRESS ? '' : ` -b ${shellWord(address)}`
   const as = login === undefined ? '' : ` --command-config ${shellWord(login)}`
   return `${produceHello(program)}${at}${as}`
@@ -183,7 +183,7 @@ const IDLE_MS = 10 * 60_000
  * Serves the connections that the parent process passes over IPC. Resolves when the parent
  * disconnects.
  */
-function serveHanded(server: Server): Promise<void> {
+function serveIpcConnections(server: Server): Promise<void> {
   let taken = 0
   let open = 0
   let idle: NodeJS.Timeout | undefined
@@ -191,7 +191,7 @@ function serveHanded(server: Server): Promise<void> {
     const message: IdleConsole = { taken }
     process.send?.(message)
   }
-  process.on('message', (message: HandedSocket | object, socket: Socket | undefined) => {
+  process.on('message', (message: SocketMessage | object, socket: Socket | undefined) => {
     if (message !== CONNECTION) return
     taken++
     open++

@@ -16,7 +16,7 @@ import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
 import {
   METADATA_MAX_AGE_MS,
-  type Reading,
+  type ConsumeRun,
   type SelectedTopic,
   selectTopics,
   topicMatcher,
@@ -195,7 +195,7 @@ function checkGroupOptions(options: Options): void {
   )
 }
 
-async function readTopics(reading: Reading, group: string | undefined): Promise<void> {
+async function readTopics(reading: ConsumeRun, group: string | undefined): Promise<void> {
   const { printer, selection, start, follow, signal } = reading
   const topics = await selectTopics(reading)
   if (signal.aborted) return
@@ -217,7 +217,7 @@ async function readTopics(reading: Reading, group: string | undefined): Promise<
  * Prints the records of one topic. With both --follow and --wait, it waits for a deleted topic to
  * be recreated and then reads it from the beginning.
  */
-async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> {
+async function readTopic(reading: ConsumeRun, first: SelectedTopic): Promise<void> {
   const { client, wait, follow, signal } = reading
   const backoff = new Backoff(client.clock, { maxMs: 200, signal })
   for (let selected: SelectedTopic | undefined = first; selected && !signal.aborted;) {
@@ -239,7 +239,7 @@ async function readTopic(reading: Reading, first: SelectedTopic): Promise<void> 
   }
 }
 
-async function printRecords(reading: Reading, selected: SelectedTopic): Promise<void> {
+async function printRecords(reading: ConsumeRun, selected: SelectedTopic): Promise<void> {
   const { context, client, printer, selection, follow, committed, signal } = reading
   const { topic, partitions, start } = selected
   const from = isStartingPoint(start)

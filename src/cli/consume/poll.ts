@@ -13,9 +13,9 @@ import {
   type StartingPoint,
   type TopicPartition,
 } from '../../client/index.ts'
-import { nameOf, numbersByTopic } from '../../client/topic-partition.ts'
+import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
-import { currentTopics, METADATA_MAX_AGE_MS, type Reading } from './selection.ts'
+import { currentTopics, METADATA_MAX_AGE_MS, type ConsumeRun } from './selection.ts'
 import type { SelectedTopic } from './selection.ts'
 import { findStartOffsets, isStartingPoint } from './start.ts'
 
@@ -29,7 +29,7 @@ const SLOW_JOIN_MS = 5000
 
 /** Follows the topics without a group. New topics and partitions are read from the beginning. */
 export async function followTopics(
-  reading: Reading,
+  reading: ConsumeRun,
   topics: readonly SelectedTopic[],
 ): Promise<void> {
   const { context, client, printer, selection, committed, signal } = reading
@@ -54,7 +54,7 @@ export async function followTopics(
       })
       // Nothing is unassigned, because a broker with outdated metadata may omit a topic.
       const all = [...consumer.assignment(), ...partitionsIn(current)]
-      consumer.assign([...new Map(all.map((one) => [nameOf(one), one])).values()])
+      consumer.assign([...new Map(all.map((one) => [formatTopicPartition(one), one])).values()])
       refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
     }
   } finally {
@@ -64,7 +64,7 @@ export async function followTopics(
 
 /** Reads as a member of the group, and commits the offsets of the records that were printed. */
 export async function readInGroup(
-  reading: Reading,
+  reading: ConsumeRun,
   topics: readonly SelectedTopic[],
   groupId: string,
 ): Promise<void> {
@@ -73,14 +73,15 @@ export async function readInGroup(
   const starts = new Map<string, StartingPoint>()
   for (const one of topics) {
     if (!isStartingPoint(one.start)) continue
-    for (const partition of partitionsIn([one])) starts.set(nameOf(partition), one.start)
+    for (const partition of partitionsIn([one]))
+      starts.set(formatTopicPartition(partition), one.start)
   }
   const options = consumerOptions(reading)
   const progress: Progress = { outage: undefined, ends: undefined }
   const consumer = new Consumer({
     ...options,
     groupId,
-    reset: (partition) => starts.get(nameOf(partition)) ?? 'earliest',
+    reset: (partition) => starts.get(formatTopicPartition(partition)) ?? 'earliest',
     autoCommitIntervalMs: AUTO_COMMIT_INTERVAL_MS,
     onRetriableError: (error) => {
       progress.outage ??= { error, since: client.clock.monotonic() }
@@ -105,7 +106,7 @@ export async function readInGroup(
             `stop this command and run '${context.program} groups reset' for the group.`,
         )
       }
-      if (!reading.follow) await addEnds(reading, added, (progress.ends ??= new Map()))
+      if (!reading.follow) await addEndOffsets(reading, added, (progress.ends ??= new Map()))
     },
   })
   try {
@@ -133,7 +134,7 @@ interface Progress {
   ends: Map<string, number> | undefined
 }
 
-async function checkGroupType({ client }: Reading, groupId: string): Promise<void> {
+async function checkGroupType({ client }: ConsumeRun, groupId: string): Promise<void> {
   const listing = await findGroup(client, groupId).catch((error: unknown) => {
     // Old brokers list groups only with a cluster permission, which joining does not require.
     if (hasCode(error, errors.CLUSTER_AUTHORIZATION_FAILED)) return undefined
@@ -146,19 +147,20 @@ async function checkGroupType({ client }: Reading, groupId: string): Promise<voi
   )
 }
 
-async function addEnds(
-  { client, committed }: Reading,
+async function addEndOffsets(
+  { client, committed }: ConsumeRun,
   added: readonly TopicPartition[],
   ends: Map<string, number>,
 ): Promise<void> {
   for (const [topic, partitions] of numbersByTopic(added)) {
     const offsets = await startingOffsets(client, topic, partitions, { from: 'latest', committed })
-    for (const [partition, end] of offsets) ends.set(nameOf({ topic, partition }), end)
+    for (const [partition, end] of offsets)
+      ends.set(formatTopicPartition({ topic, partition }), end)
   }
 }
 
 async function printAssigned(
-  reading: Reading,
+  reading: ConsumeRun,
   consumer: Consumer,
   progress: Progress,
 ): Promise<void> {
@@ -176,7 +178,8 @@ async function printAssigned(
 
 async function isAtEnd(consumer: Consumer, ends: ReadonlyMap<string, number>): Promise<boolean> {
   for (const partition of consumer.assignment()) {
-    if ((await consumer.position(partition)) < ends.get(nameOf(partition))!) return false
+    if ((await consumer.position(partition)) < ends.get(formatTopicPartition(partition))!)
+      return false
   }
   return consumer.isSettled()
 }
@@ -196,7 +199,7 @@ async function commit(consumer: Consumer, groupId: string): Promise<void> {
 }
 
 /** Polls once and prints the records. Returns whether any position has moved. */
-async function printNext(reading: Reading, consumer: Consumer): Promise<boolean> {
+async function printNext(reading: ConsumeRun, consumer: Consumer): Promise<boolean> {
   const { context, printer, signal } = reading
   const polled = await consumer.poll({
     timeoutMs: POLL_MS,
@@ -217,7 +220,7 @@ async function printNext(reading: Reading, consumer: Consumer): Promise<boolean>
   return polled.length > 0
 }
 
-function consumerOptions({ context, client, committed }: Reading): ConsumerOptions {
+function consumerOptions({ context, client, committed }: ConsumeRun): ConsumerOptions {
   return {
     client,
     codecs: new Codecs(),

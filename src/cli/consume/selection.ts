@@ -17,7 +17,7 @@ export interface Selection {
 }
 
 /** One run of `samsa consume`. */
-export interface Reading {
+export interface ConsumeRun {
   readonly context: CommandContext
   readonly client: Client
   readonly printer: Printer
@@ -64,7 +64,7 @@ export function topicMatcher(patterns: readonly string[]): Selection['matches'] 
 }
 
 /** Returns the topics to start with. With --wait, it waits for them. Rejects with StartFailure. */
-export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
+export async function selectTopics(reading: ConsumeRun): Promise<SelectedTopic[]> {
   if (reading.selection.matches !== undefined) return selectMatching(reading)
   const { context, client, selection, wait, committed, signal } = reading
   const selected = new Map<string, SelectedTopic>()
@@ -95,7 +95,7 @@ export async function selectTopics(reading: Reading): Promise<SelectedTopic[]> {
   }
 }
 
-async function selectMatching(reading: Reading): Promise<SelectedTopic[]> {
+async function selectMatching(reading: ConsumeRun): Promise<SelectedTopic[]> {
   const { context, client, selection, signal } = reading
   const patterns = selection.names.join(' or ')
   // Matching a pattern needs the metadata of all topics, so it is retried less often.

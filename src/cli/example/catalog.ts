@@ -15,22 +15,22 @@ export const EXAMPLES: readonly Example[] = [
   { name: 'smart-meter', summary: 'MQTT meters on a live page', needs: [] },
   { name: 'activity', summary: 'Stream processing for a website', needs: [] },
   { name: 'three-brokers', summary: 'Replication and a killed leader', needs: [] },
-  scripted('commit-log', 'A store on a compacted topic'),
-  scripted('metrics', 'One feed from several services'),
-  scripted('taxi', "A tutorial's Python programs", 'python3-kafka'),
-  scripted('reviews', 'A fraud filter, with Avro', 'PostgreSQL'),
-  scripted('crypto', 'Prices and transactional wallets', 'InfluxDB'),
-  scripted('vehicles', 'Telemetry with OAuth and ACLs', 'Mosquitto', 'InfluxDB', 'iso-codes'),
-  scripted('five-apis', "Each of Kafka's five APIs", 'Java and Maven for Connect'),
-  scripted('wordcount-java', "Kafka Streams' WordCountDemo", 'Java', 'Maven'),
-  scripted('flume', 'From a topic into HDFS', 'Java', 'Maven'),
+  scriptExample('commit-log', 'A store on a compacted topic'),
+  scriptExample('metrics', 'One feed from several services'),
+  scriptExample('taxi', "A tutorial's Python programs", 'python3-kafka'),
+  scriptExample('reviews', 'A fraud filter, with Avro', 'PostgreSQL'),
+  scriptExample('crypto', 'Prices and transactional wallets', 'InfluxDB'),
+  scriptExample('vehicles', 'Telemetry with OAuth and ACLs', 'Mosquitto', 'InfluxDB', 'iso-codes'),
+  scriptExample('five-apis', "Each of Kafka's five APIs", 'Java and Maven for Connect'),
+  scriptExample('wordcount-java', "Kafka Streams' WordCountDemo", 'Java', 'Maven'),
+  scriptExample('flume', 'From a topic into HDFS', 'Java', 'Maven'),
   {
-    ...scripted('testing', 'Test suites in four languages', 'Python', 'Java', 'Maven', 'Go'),
+    ...scriptExample('testing', 'Test suites in four languages', 'Python', 'Java', 'Maven', 'Go'),
     script: 'play.sh',
   },
 ]
 
-function scripted(name: string, summary: string, ...needs: string[]): Example {
+function scriptExample(name: string, summary: string, ...needs: string[]): Example {
   return { name, summary, needs: ['bash', ...needs], script: 'run.sh' }
 }
 

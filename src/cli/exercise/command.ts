@@ -9,7 +9,7 @@ import { CATALOG, type Exercise, exerciseNamed, EXERCISES } from '../../grader/c
 import { checkExercise, type CheckOptions } from '../../grader/check.ts'
 import { checkStages } from '../../grader/course/check.ts'
 import { type Stage, STAGES } from '../../grader/course/stages.ts'
-import { indented, reportText, scoreText } from '../../grader/report.ts'
+import { wrapIndented, reportText, scoreText } from '../../grader/report.ts'
 import { COURSE, courseOptions, rejectCourseOptions } from './course-options.ts'
 import { launch } from './launcher.ts'
 import { writeBrokerStarter, writeStarter } from './starter.ts'
@@ -222,7 +222,7 @@ async function check(
     command,
     timeoutMs: timeoutMsOf(chosen, options),
     timeline: options.timeline ?? `${chosen.name}-timeline.html`,
-    report: (text) => context.error(indented(text, '    ')),
+    report: (text) => context.error(wrapIndented(text, '    ')),
     print: (line) => {
       if (options.verbose) context.error(`  ${line}\n`)
     },

@@ -14,7 +14,7 @@ export function flowMermaid({ topics, clients, notes }: FlowReport): string {
       ...client.writes.flatMap(({ topic }) => ids.get(topic) ?? []).map((id) => `c${i} --> ${id}`),
       ...client.reads.flatMap(({ topic }) => ids.get(topic) ?? []).map((id) => `${id} --> c${i}`),
     ]),
-    ...notes.map((note, i) => `n${i}>"${escaped(note)}"]`),
+    ...notes.map((note, i) => `n${i}>"${escapeMermaid(note)}"]`),
     'classDef warning stroke:#d97706,stroke-width:3px',
   ]
   return `flowchart LR\n${lines.map((line) => `  ${line}\n`).join('')}`
@@ -22,7 +22,7 @@ export function flowMermaid({ topics, clients, notes }: FlowReport): string {
 
 function node(name: string, problems: readonly FlowProblem[], open: string, close: string): string {
   const titles = problems.filter(({ severity }) => severity === 'warning').map(({ title }) => title)
-  const label = [name, ...new Set(titles)].map(escaped).join('<br>') || ' '
+  const label = [name, ...new Set(titles)].map(escapeMermaid).join('<br>') || ' '
   return `${open}"${label}"${close}${titles.length > 0 ? ':::warning' : ''}`
 }
 
@@ -30,7 +30,7 @@ function node(name: string, problems: readonly FlowProblem[], open: string, clos
  * Mermaid interprets HTML, Markdown, formulas, icons and directives even inside quotes. So only
  * letters, digits and single separators between them stay, and the rest becomes entity codes.
  */
-function escaped(text: string): string {
+function escapeMermaid(text: string): string {
   const code = (char: string): string => `#${char.codePointAt(0)};`
   return (
     printable(text)

@@ -41,13 +41,15 @@ export function clientLabel({ name, group }: FlowClient): string {
 function topicLines({ name, partitions }: FlowTopic, clients: readonly FlowClient[]) {
   const isHere = ({ topic }: FlowTraffic): boolean => topic === name
   const writers = clients.flatMap((client) =>
-    client.writes.filter(isHere).flatMap((one) => labelled('written by', trafficText(client, one))),
+    client.writes
+      .filter(isHere)
+      .flatMap((one) => labelledLines('written by', trafficText(client, one))),
   )
   const readers = clients.flatMap((client) =>
     client.reads.filter(isHere).flatMap((one) => {
       const bound = one.isLagPartial ? 'at least ' : ''
       const lag = one.lag === null ? '' : `, lag ${bound}${numberText(one.lag)}`
-      return labelled('read by', trafficText(client, one) + lag)
+      return labelledLines('read by', trafficText(client, one) + lag)
     }),
   )
   const size = partitions === 0 ? 'does not exist' : plural(partitions, 'partition')
@@ -67,14 +69,14 @@ function trafficText(client: FlowClient, { records, recordsPerSecond }: FlowTraf
 /** Many notices share a fix, so a notice omits a fix that is already in `printedFixes`. */
 function problemLines(problems: readonly FlowProblem[], printedFixes: Set<string>): string[] {
   return problems.flatMap(({ severity, message, fix }) => {
-    const lines = labelled(severity, message)
+    const lines = labelledLines(severity, message)
     if (fix === undefined || (severity === 'notice' && printedFixes.has(fix))) return lines
     printedFixes.add(fix)
-    return lines.concat(labelled('fix', fix))
+    return lines.concat(labelledLines('fix', fix))
   })
 }
 
-function labelled(label: string, text: string): string[] {
+function labelledLines(label: string, text: string): string[] {
   const lines = wrapText(printable(text), TERMINAL_COLUMNS - LABEL_WIDTH)
   return lines.map((line, i) => (i === 0 ? `  ${label}` : '').padEnd(LABEL_WIDTH) + line)
 }

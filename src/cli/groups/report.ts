@@ -15,7 +15,7 @@ import {
   topicOffsets,
   type TopicPartitions,
 } from '../../client/index.ts'
-import { nameOf } from '../../client/topic-partition.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import { listAdvice } from '../shared/connection.ts'
@@ -116,7 +116,7 @@ async function reportPartitions(
 ): Promise<PartitionReport[]> {
   const rows = new Map<string, Row>()
   const rowOf = (topic: string, partition: number): Row => {
-    const name = nameOf({ topic, partition })
+    const name = formatTopicPartition({ topic, partition })
     const empty = { topic, partition, offset: null, endOffset: null, lag: null, memberIds: [] }
     if (!rows.has(name)) rows.set(name, empty)
     return rows.get(name)!

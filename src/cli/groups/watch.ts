@@ -33,7 +33,7 @@ export async function watch(
       ? result
       : [`${result.message.replace(/\.$/, '')}. Retrying.`]
     const text = lines.map((line) => `${line}\n`).join('')
-    if (isScreen) drawScreen(context, fitted(lines, screenSize(context).rows - 1))
+    if (isScreen) drawScreen(context, fitToHeight(lines, screenSize(context).rows - 1))
     else if (text !== previous) {
       if (Array.isArray(result)) context.out(previous === undefined || json ? text : `\n${text}`)
       else context.error(printableLines(text))
@@ -43,7 +43,7 @@ export async function watch(
   }
 }
 
-function fitted(lines: readonly string[], height: number): readonly string[] {
+function fitToHeight(lines: readonly string[], height: number): readonly string[] {
   if (lines.length <= height) return lines
   const hidden = lines.length - height + 1
   return [...lines.slice(0, height - 1), `(${hidden} more lines; run without --watch to see all)`]

@@ -203,7 +203,7 @@ async function list(client: Client, options: ToolOptions, { out }: CommandContex
     for (const [resource, all] of found) {
       const texts = [...all].flatMap(([text, { principal }]) => (isWanted(principal) ? text : []))
       if (texts.length === 0) continue
-      out(`Current ACLs for resource \`${resource}\`:\n${indented(texts)}\n\n`)
+      out(`Current ACLs for resource \`${resource}\`:\n${indentLines(texts)}\n\n`)
     }
   }
   if (!options.has('principal')) return print(() => true)
@@ -213,9 +213,9 @@ async function list(client: Client, options: ToolOptions, { out }: CommandContex
   }
 }
 
-type Described = ResponseOf<typeof DescribeAcls>['resources'][number]
+type DescribedResource = ResponseOf<typeof DescribeAcls>['resources'][number]
 /** ACL entries, keyed by their printed form. */
-type Acls = ReadonlyMap<string, Described['acls'][number]>
+type Acls = ReadonlyMap<string, DescribedResource['acls'][number]>
 
 /**
  * Fetches the ACLs of a resource, or of all resources if it is undefined. The result is keyed by
@@ -268,10 +268,10 @@ function throwIfError(errorCode: number, message: string | null): void {
 }
 
 function formatEntries(entries: readonly Entry[]): string {
-  return indented(entries.map((entry) => describedEntry(numbersOf(entry))))
+  return indentLines(entries.map((entry) => describedEntry(numbersOf(entry))))
 }
 
-function indented(texts: readonly string[]): string {
+function indentLines(texts: readonly string[]): string {
   return texts.map((text) => `\t${text}`).join('\n')
 }
 
@@ -279,13 +279,13 @@ function resourceText({ type, name, pattern }: Resource): string {
   return `ResourcePattern(resourceType=${type}, name=${name}, patternType=${pattern})`
 }
 
-function describedResource({ resourceType, resourceName, patternType }: Described): string {
+function describedResource({ resourceType, resourceName, patternType }: DescribedResource): string {
   const type = RESOURCE_TYPES[resourceType] ?? 'UNKNOWN'
   const pattern = PATTERN_TYPES[patternType] ?? 'UNKNOWN'
   return resourceText({ type, name: resourceName, pattern })
 }
 
-function describedEntry(acl: Described['acls'][number]): string {
+function describedEntry(acl: DescribedResource['acls'][number]): string {
   const operation = OPERATIONS[acl.operation] ?? 'UNKNOWN'
   const permission = PERMISSIONS[acl.permissionType] ?? 'UNKNOWN'
   return `(principal=${acl.principal}, host=${acl.host}, operation=${operation}, permissionType=${permission})`

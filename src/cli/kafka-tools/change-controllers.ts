@@ -39,7 +39,7 @@ export async function addController(
     const voter = { voterId, voterDirectoryId, listeners }
     const request = { clusterId: null, timeoutMs: TIMEOUT_MS, ...voter, ackWhenCommitted: true }
     await withToolClient(context, servers, async (client) =>
-      checked(await client.send(AddRaftVoter, request)),
+      checkResponse(await client.send(AddRaftVoter, request)),
     )
   }
   const places = listeners.map(({ name, host, port }) => {
@@ -72,7 +72,7 @@ export async function removeController(
   if (!options.has('dry-run')) {
     const request = { clusterId: null, voterId, voterDirectoryId }
     await withToolClient(context, servers, async (client) =>
-      checked(await client.send(RemoveRaftVoter, request)),
+      checkResponse(await client.send(RemoveRaftVoter, request)),
     )
   }
   const done = options.has('dry-run') ? 'DRY RUN of removing ' : 'Removed '
@@ -80,7 +80,7 @@ export async function removeController(
   return 0
 }
 
-function checked(response: {
+function checkResponse(response: {
   readonly errorCode: number
   readonly errorMessage: string | null
 }): void {

@@ -10,7 +10,7 @@ import {
   alterShareGroupOffsets,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
@@ -93,7 +93,7 @@ export async function deleteShareOffsets(
     const why = found?.errorMessage ?? defaultMessage(found?.errorCode ?? -1)
     return [name, isDone ? 'Successful' : `Error: ${why}`]
   })
-  print(`\n${tableText([growing('TOPIC'), column('STATUS')], rows)}`)
+  print(`\n${tableText([autoWidthColumn('TOPIC'), column('STATUS')], rows)}`)
 }
 
 export async function resetShareOffsets(
@@ -116,7 +116,7 @@ export async function resetShareOffsets(
     : partitionsIn(known)
   const wanted = { target: targetIn(options), scope, knownOffsets: known }
   const offsets = await newOffsets(context, client, options, wanted)
-  if (options.has('execute')) await move(client, groupId, offsets)
+  if (options.has('execute')) await alterOffsets(client, groupId, offsets)
   context.out(tableOf([groupId], rowsOf(groupId, offsets)))
 }
 
@@ -134,7 +134,7 @@ async function stateOf(client: Client, groupId: string): Promise<string> {
   }
 }
 
-async function move(client: Client, groupId: string, offsets: GroupOffsets): Promise<void> {
+async function alterOffsets(client: Client, groupId: string, offsets: GroupOffsets): Promise<void> {
   try {
     await alterShareGroupOffsets(client, groupId, offsets)
   } catch (error) {

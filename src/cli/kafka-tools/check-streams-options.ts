@@ -26,7 +26,7 @@ export function checkStreamsOptions(options: ToolOptions): void {
   const hasOption = (name: string): boolean => options.has(name)
   if (hasOption('describe')) checkDescribe(options)
   if (hasOption('delete')) {
-    needScope(options, 'delete')
+    requireScope(options, 'delete')
     if (INPUTS.some(hasOption)) {
       const what = 'topic-specific offset deletion from a streams group'
       throw new ToolFailure(`Kafka Streams does not support ${what}.`)
@@ -50,13 +50,13 @@ function formatOptionNames(names: readonly string[]): string {
   return names.map((name) => `[${name}]`).join(', ')
 }
 
-function needScope(options: ToolOptions, action: string): void {
+function requireScope(options: ToolOptions, action: string): void {
   if (SCOPES.some((name) => options.has(name))) return
   fail(action, `takes one of these options: ${formatOptionNames(SCOPES)}`)
 }
 
 function checkDescribe(options: ToolOptions): void {
-  needScope(options, 'describe')
+  requireScope(options, 'describe')
   if (VIEWS.filter((name) => options.has(name)).length > 1) {
     fail('describe', `takes at most one of these options: ${formatOptionNames(VIEWS)}`)
   }
@@ -85,7 +85,7 @@ function checkReset(options: ToolOptions): void {
   if (!isDone && !options.has('dry-run')) {
     fail('reset-offsets', 'takes the option: [execute] or [dry-run]')
   }
-  needScope(options, 'reset-offsets')
+  requireScope(options, 'reset-offsets')
   checkSingleTarget(options)
 }
 

@@ -5,7 +5,7 @@ import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { serversOf, withToolClient } from './tool-client.ts'
@@ -58,7 +58,7 @@ async function listEndpoints(client: Client, options: ToolOptions): Promise<stri
   const { brokers } = await client.send(DescribeCluster, draft)
   const columns = [
     column('ID', 10),
-    growing('HOST', 0),
+    autoWidthColumn('HOST', 0),
     column('PORT', 10),
     column('RACK', 10),
     column('STATE', 10),

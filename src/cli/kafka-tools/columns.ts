@@ -16,7 +16,7 @@ export function column(name: string, width = 0): Column {
 }
 
 /** A column that widens to fit its longest cell, but not to fit its name. */
-export function growing(name: string, minWidth = 15): Column {
+export function autoWidthColumn(name: string, minWidth = 15): Column {
   return { name, width: minWidth, grows: true }
 }
 
@@ -29,7 +29,7 @@ export function tableLines(columns: readonly Column[], rows: readonly Row[]): st
   const cells = rows.map((row) => row.map(String))
   const widths = columns.map(({ width, grows }, i) =>
     grows
-      ? widest(
+      ? maxTextWidth(
           cells.map((row) => row[i]!),
           width,
         )
@@ -41,7 +41,7 @@ export function tableLines(columns: readonly Column[], rows: readonly Row[]): st
 }
 
 /** Returns the length of the longest text, or `minWidth` if that is larger. */
-export function widest(texts: readonly string[], minWidth = 15): number {
+export function maxTextWidth(texts: readonly string[], minWidth = 15): number {
   return maxOf(
     texts.map(({ length }) => length),
     minWidth,

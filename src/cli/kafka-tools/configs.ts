@@ -132,7 +132,7 @@ function actionOf(
 }
 
 /** Matches a comma that is not inside square brackets. */
-const BETWEEN = /,(?=[^\]]*(?:\[|$))/
+const ENTRY_SEPARATOR = /,(?=[^\]]*(?:\[|$))/
 const EQUALS = /\s*=\s*(?=[^\]]*(?:\[|$))/
 
 function changesOf(context: CommandContext, options: ToolOptions): Changes {
@@ -148,7 +148,7 @@ function changesOf(context: CommandContext, options: ToolOptions): Changes {
   if (file !== undefined) {
     for (const { name, value } of parseProperties(readText(context, file))) added.set(name, value)
   }
-  for (const text of list?.split(BETWEEN) ?? []) {
+  for (const text of list?.split(ENTRY_SEPARATOR) ?? []) {
     const pair = text.split(EQUALS)
     if (pair.length !== 2) {
       throw new ToolFailure(

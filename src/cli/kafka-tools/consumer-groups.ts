@@ -3,10 +3,10 @@
 import { createRequire } from 'node:module'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { type Described, describeGroupsText } from './describe-consumer-groups.ts'
+import { type GroupView, describeGroupsText } from './describe-consumer-groups.ts'
 import { deleteGroups, deleteOffsets } from './delete-consumer-groups.ts'
 import { failureOf } from './group-failure.ts'
-import { CONSUMER_TYPES, groupNames, listedText, filterValuesOf } from './list-groups.ts'
+import { CONSUMER_TYPES, groupNames, groupListText, filterValuesOf } from './list-groups.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { RESET_OPTIONS, resetOffsets } from './reset-offsets.ts'
 import {
@@ -79,7 +79,7 @@ export async function consumerGroups(
 ): Promise<number> {
   const missing = 'Missing required argument "[bootstrap-server]"'
   const servers = options.has('validate-regex') ? '' : serversOf(options, missing)
-  checkWords(options)
+  checkOptions(options)
   const names = ACTIONS.map((name) => `--${name}`).join(', ')
   const action = onlyAction(options, ACTIONS, `Command must include exactly one action: ${names}`)
   checkGroupChange(options)
@@ -97,7 +97,8 @@ export async function consumerGroups(
       ? await groupNames(client, CONSUMER_TYPES)
       : [...new Set(options.all('group'))]
     try {
-      if (action === 'describe') await describeGroupsText(context, client, shownOf(options), ids)
+      if (action === 'describe')
+        await describeGroupsText(context, client, viewOptionsOf(options), ids)
       else if (action === 'delete') await deleteGroups(client, ids, context.out)
       else if (action === 'delete-offsets') {
         const words = options.all('topic')
@@ -112,7 +113,7 @@ export async function consumerGroups(
   })
 }
 
-function checkWords(options: ToolOptions): void {
+function checkOptions(options: ToolOptions): void {
   const scope = (action: string): void => {
     if (!options.has(action) || options.has('group') || options.has('all-groups')) return
     throw new ToolFailure(`Option [${action}] takes one of these options: [all-groups], [group]`)
@@ -144,7 +145,10 @@ function checkWords(options: ToolOptions): void {
   rejectCombination(options, 'topic', ['list', 'describe'])
 }
 
-function shownOf(options: ToolOptions): { readonly what: Described; readonly isVerbose: boolean } {
+function viewOptionsOf(options: ToolOptions): {
+  readonly what: GroupView
+  readonly isVerbose: boolean
+} {
   const what = options.has('members') ? 'members' : options.has('state') ? 'state' : 'offsets'
   return { what, isVerbose: options.has('verbose') }
 }
@@ -162,7 +166,7 @@ async function list(
   const types = filterValuesOf(options, 'type', ['Classic', 'Consumer'])
   const states = filterValuesOf(options, 'state', STATES)
   const columns = { withType: options.has('type'), withState: options.has('state') }
-  print(await listedText(client, { types: types ?? CONSUMER_TYPES, states }, columns))
+  print(await groupListText(client, { types: types ?? CONSUMER_TYPES, states }, columns))
 }
 
 const STATES = [

@@ -117,7 +117,10 @@ async function renew(client: Client, options: ToolOptions, print: Print): Promis
   const hmac = options.one('hmac') ?? ''
   const renewPeriodMs = options.number('renew-time-period') ?? -1
   print(`Calling renew token operation with hmac :${hmac} , renew-time-period :${renewPeriodMs}\n`)
-  const response = await client.send(RenewDelegationToken, { hmac: decoded(hmac), renewPeriodMs })
+  const response = await client.send(RenewDelegationToken, {
+    hmac: decodeHmac(hmac),
+    renewPeriodMs,
+  })
   throwIfError(response.errorCode)
   print(`Completed renew operation. New expiry date : ${formatMinute(response.expiryTimestampMs)}`)
 }
@@ -128,7 +131,7 @@ async function expire(client: Client, options: ToolOptions, print: Print): Promi
   print(
     `Calling expire token operation with hmac :${hmac} , expire-time-period :${expiryTimePeriodMs}\n`,
   )
-  const draft = { hmac: decoded(hmac), expiryTimePeriodMs }
+  const draft = { hmac: decodeHmac(hmac), expiryTimePeriodMs }
   const response = await client.send(ExpireDelegationToken, draft)
   throwIfError(response.errorCode)
   print(`Completed expire operation. New expiry date : ${formatMinute(response.expiryTimestampMs)}`)
@@ -163,7 +166,7 @@ function throwIfError(errorCode: number): void {
  * Decodes the HMAC. Throws if it has characters that are not base64, because lenient decoding would
  * silently produce a different secret.
  */
-function decoded(hmac: string): Buffer {
+function decodeHmac(hmac: string): Buffer {
   if (/^[A-Za-z0-9+/]*={0,2}$/.test(hmac)) return Buffer.from(hmac, 'base64')
   throw new ToolError(
     '--hmac is not valid base64. Copy the whole value from the HMAC column of --describe.',

@@ -6,7 +6,7 @@ import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { sendToGroupCoordinator, deleteGroup } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
@@ -119,5 +119,5 @@ function outcomesText(outcomes: readonly Outcome[]): string {
       const status = hasSucceeded ? 'Successful' : `Error: ${javaError(errorCode, null)}`
       return [topic, partition < 0 ? '-' : String(partition), status]
     })
-  return `\n${tableText([growing('TOPIC'), column('PARTITION', 10), column('STATUS', 15)], rows)}`
+  return `\n${tableText([autoWidthColumn('TOPIC'), column('PARTITION', 10), column('STATUS', 15)], rows)}`
 }

@@ -138,10 +138,10 @@ export function internalTopicsOf({ groupId, topology }: DescribedStreams): Inter
   return { names: all.filter(isOwn), warning: warning.join('') }
 }
 
-const ENDS = [
+const INTERNAL_SUFFIXES = [
   'changelog',
   'repartition',
   'subscription-(registration|response)-topic',
   'KTABLE-FK-JOIN-SUBSCRIPTION-(REGISTRATION|RESPONSE)-\\d+-topic',
 ]
-const INTERNAL_NAME = new RegExp(`-(${ENDS.join('|')})$`)
+const INTERNAL_NAME = new RegExp(`-(${INTERNAL_SUFFIXES.join('|')})$`)

@@ -11,12 +11,12 @@ import {
   type TopicPartitions,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 
-export type Described = 'offsets' | 'members' | 'state'
+export type GroupView = 'offsets' | 'members' | 'state'
 type Group = Awaited<ReturnType<typeof describeConsumerGroup>>
 
-const NOTHING = '-'
+const EMPTY_CELL = '-'
 
 /**
  * Prints the selected view of each group. If any group cannot be described, it prints nothing and
@@ -25,7 +25,7 @@ const NOTHING = '-'
 export async function describeGroupsText(
   { out, error }: Pick<CommandContext, 'out' | 'error'>,
   client: Client,
-  { what, isVerbose }: { readonly what: Described; readonly isVerbose: boolean },
+  { what, isVerbose }: { readonly what: GroupView; readonly isVerbose: boolean },
   ids: readonly string[],
 ): Promise<void> {
   const groups: Group[] = []
@@ -68,7 +68,7 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
       .filter(([partition, { offset }]) => offset >= 0 && !taken.has(keyOf({ topic, partition })))
       .map(([partition]) => partition),
   }))
-  const all = [...readers, { assigned: left, owner: [NOTHING, NOTHING, NOTHING] }]
+  const all = [...readers, { assigned: left, owner: [EMPTY_CELL, EMPTY_CELL, EMPTY_CELL] }]
   const names = new Set(all.flatMap(({ assigned }) => assigned.map(({ topic }) => topic)))
   const { topics } = await client.metadata([...names])
   const ends = await topicOffsets(client, topics, LATEST)
@@ -78,22 +78,22 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
       const at = committed.get(topic)?.get(partition)
       const end = ends.get(topic)?.get(partition)
       const numbers = numbersOf(at, end)
-      const epoch = at === undefined || at.leaderEpoch < 0 ? NOTHING : String(at.leaderEpoch)
+      const epoch = at === undefined || at.leaderEpoch < 0 ? EMPTY_CELL : String(at.leaderEpoch)
       const shown = isVerbose ? [epoch, ...numbers] : numbers
       return [group.groupId, topic, String(partition), ...shown, ...owner]
     }),
   )
   if (rows.length === 0) return ''
   const columns = [
-    growing('GROUP'),
-    growing('TOPIC'),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('TOPIC'),
     column('PARTITION', 10),
     ...(isVerbose ? [column('LEADER-EPOCH', 15)] : []),
     column('CURRENT-OFFSET', 15),
     column('LOG-END-OFFSET', 15),
     column('LAG', 15),
-    growing('CONSUMER-ID'),
-    growing('HOST'),
+    autoWidthColumn('CONSUMER-ID'),
+    autoWidthColumn('HOST'),
     column('CLIENT-ID'),
   ]
   return `\n${tableText(columns, rows)}`
@@ -102,7 +102,7 @@ async function offsetsText(client: Client, group: Group, isVerbose: boolean): Pr
 function numbersOf(at: OffsetAndMetadata | undefined, end: number | undefined): string[] {
   const offset = at === undefined || at.offset < 0 ? undefined : at.offset
   const lag = offset === undefined || end === undefined ? undefined : end - offset
-  return [offset, end, lag].map((number) => String(number ?? NOTHING))
+  return [offset, end, lag].map((number) => String(number ?? EMPTY_CELL))
 }
 
 interface TopicAndPartition {
@@ -131,11 +131,11 @@ function membersText({ groupId, members, assignmentEpoch }: Group, isVerbose: bo
   const hasInstances = members.some(({ instanceId }) => (instanceId ?? '') !== '')
   const isMixed = [true, false].every((kind) => members.some((each) => each.isUpgraded === kind))
   const columns = [
-    growing('GROUP'),
-    growing('CONSUMER-ID'),
-    ...(hasInstances ? [growing('GROUP-INSTANCE-ID', 17)] : []),
-    growing('HOST'),
-    growing('CLIENT-ID'),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('CONSUMER-ID'),
+    ...(hasInstances ? [autoWidthColumn('GROUP-INSTANCE-ID', 17)] : []),
+    autoWidthColumn('HOST'),
+    autoWidthColumn('CLIENT-ID'),
     column('#PARTITIONS', 15),
     ...(isVerbose ? VERBOSE_MEMBER : [column('')]),
     ...(isVerbose && isMixed ? [column('UPGRADED')] : []),
@@ -146,16 +146,16 @@ function membersText({ groupId, members, assignmentEpoch }: Group, isVerbose: bo
     const row = [groupId, ...who, clientHost, clientId, String(countOf(assigned))]
     if (!isVerbose) return [...row, '']
     const verbose = [...row, ...verboseOf(member, assignmentEpoch)]
-    return isMixed ? [...verbose, String(member.isUpgraded ?? NOTHING)] : verbose
+    return isMixed ? [...verbose, String(member.isUpgraded ?? EMPTY_CELL)] : verbose
   })
   return `\n${tableText(columns, rows)}`
 }
 
 const VERBOSE_MEMBER = [
   column('CURRENT-EPOCH', 15),
-  growing('CURRENT-ASSIGNMENT', 20),
+  autoWidthColumn('CURRENT-ASSIGNMENT', 20),
   column('TARGET-EPOCH', 15),
-  growing('TARGET-ASSIGNMENT', 20),
+  autoWidthColumn('TARGET-ASSIGNMENT', 20),
 ]
 
 function verboseOf(
@@ -163,9 +163,9 @@ function verboseOf(
   assignmentEpoch: number | null,
 ): string[] {
   return [
-    String(epoch ?? NOTHING),
+    String(epoch ?? EMPTY_CELL),
     assignmentText(assigned),
-    String(assignmentEpoch ?? NOTHING),
+    String(assignmentEpoch ?? EMPTY_CELL),
     assignmentText(target ?? []),
   ]
 }
@@ -175,24 +175,24 @@ function assignmentText(assigned: readonly TopicPartitions[]): string {
   const topics = assigned
     .filter(({ partitions }) => partitions.length > 0)
     .map(({ topic, partitions }) => `${topic}:${partitions.join(',')}`)
-  return topics.length === 0 ? NOTHING : topics.sort().join(';')
+  return topics.length === 0 ? EMPTY_CELL : topics.sort().join(';')
 }
 
 async function stateText(client: Client, group: Group, isVerbose: boolean): Promise<string> {
   const { brokers } = await client.metadata([])
   const { host, port } = brokers.find(({ nodeId }) => nodeId === group.coordinator)!
-  const epochs = [group.epoch, group.assignmentEpoch].map((epoch) => String(epoch ?? NOTHING))
+  const epochs = [group.epoch, group.assignmentEpoch].map((epoch) => String(epoch ?? EMPTY_CELL))
   const row = [
     group.groupId,
     `${host}:${port}  (${group.coordinator})`,
-    group.assignor === '' ? NOTHING : group.assignor,
+    group.assignor === '' ? EMPTY_CELL : group.assignor,
     group.state,
     ...(isVerbose ? epochs : []),
     String(group.members.length),
   ]
   const columns = [
-    growing('GROUP'),
-    growing('COORDINATOR (ID)', 25),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('COORDINATOR (ID)', 25),
     column('ASSIGNMENT-STRATEGY', 20),
     column('STATE', 20),
     ...(isVerbose ? [column('GROUP-EPOCH', 15), column('TARGET-ASSIGNMENT-EPOCH', 25)] : []),

@@ -11,7 +11,7 @@ import {
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import type { ToolOptions } from './options.ts'
 
 /**
@@ -93,8 +93,8 @@ function offsetsText(groupId: string, offsets: readonly ShareOffset[], isVerbose
     return [groupId, topic, String(partition), ...epoch, shown(startOffset), shown(lag)]
   })
   const columns = [
-    growing('GROUP'),
-    growing('TOPIC'),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('TOPIC'),
     column('PARTITION', 10),
     ...(isVerbose ? [column('LEADER-EPOCH', 13)] : []),
     column('START-OFFSET', 13),
@@ -115,8 +115,8 @@ async function stateText(
   const count = String(group.members.length)
   const coordinator = `${host}:${port}  (${id})`
   const columns = [
-    growing('GROUP'),
-    growing('COORDINATOR (ID)', 25),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('COORDINATOR (ID)', 25),
     column('STATE', 15),
     ...(isVerbose ? [column('GROUP-EPOCH', 12), column('ASSIGNMENT-EPOCH', 17)] : []),
     column('#MEMBERS'),
@@ -138,10 +138,10 @@ function membersText({ groupId, members }: DescribedGroup, isVerbose: boolean): 
       return [groupId, memberId, clientHost, clientId, String(count), ...epochs, places]
     })
   const columns = [
-    growing('GROUP'),
-    growing('CONSUMER-ID'),
-    growing('HOST'),
-    growing('CLIENT-ID'),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('CONSUMER-ID'),
+    autoWidthColumn('HOST'),
+    autoWidthColumn('CLIENT-ID'),
     column('#PARTITIONS', 12),
     ...(isVerbose ? [column('MEMBER-EPOCH', 13)] : []),
     column('ASSIGNMENT'),

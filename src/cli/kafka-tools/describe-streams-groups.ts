@@ -13,7 +13,7 @@ import {
   LATEST,
   topicOffsets,
 } from '../../client/index.ts'
-import { column, growing, tableText, widest } from './columns.ts'
+import { column, autoWidthColumn, tableText, maxTextWidth } from './columns.ts'
 import { BrokerError } from './java-error.ts'
 
 export type DescribedStreams = ResponseOf<typeof StreamsGroupDescribe>['groups'][number]
@@ -29,7 +29,7 @@ export async function describeStreams(client: Client, groupId: string): Promise<
   return group!
 }
 
-interface Shown {
+interface ViewOptions {
   readonly what: 'offsets' | 'members' | 'state'
   readonly isVerbose: boolean
 }
@@ -37,7 +37,7 @@ interface Shown {
 export async function describeStreamsText(
   client: Client,
   groupId: string,
-  { what, isVerbose }: Shown,
+  { what, isVerbose }: ViewOptions,
 ): Promise<string> {
   const group = await describeStreams(client, groupId)
   if (what === 'state') {
@@ -60,8 +60,8 @@ async function stateText(
   const { host, port } = brokers.find(({ nodeId }) => nodeId === id)!
   const coordinator = `${host}:${port} (${id})`
   const columns = [
-    growing('GROUP'),
-    growing('COORDINATOR (ID)', 25),
+    autoWidthColumn('GROUP'),
+    autoWidthColumn('COORDINATOR (ID)', 25),
     column('STATE', 25),
     ...(isVerbose ? [column('GROUP-EPOCH', 15), column('TARGET-ASSIGNMENT-EPOCH', 25)] : []),
     column('#MEMBERS'),
@@ -74,10 +74,14 @@ type Member = DescribedStreams['members'][number]
 
 function membersText(group: DescribedStreams, isVerbose: boolean): string {
   const { groupId, members, assignmentEpoch, topology } = group
-  const lastColumns = [growing('PROCESS'), growing('CLIENT-ID'), column('ASSIGNMENTS')]
+  const lastColumns = [
+    autoWidthColumn('PROCESS'),
+    autoWidthColumn('CLIENT-ID'),
+    column('ASSIGNMENTS'),
+  ]
   if (!isVerbose) {
     return tableText(
-      [growing('GROUP'), growing('MEMBER'), ...lastColumns],
+      [autoWidthColumn('GROUP'), autoWidthColumn('MEMBER'), ...lastColumns],
       members.map((member) => [
         groupId,
         member.memberId,
@@ -87,14 +91,14 @@ function membersText(group: DescribedStreams, isVerbose: boolean): string {
       ]),
     )
   }
-  const memberWidth = widest(members.map(({ memberId }) => memberId))
+  const memberWidth = maxTextWidth(members.map(({ memberId }) => memberId))
   // Apache Kafka's tool prints no separator between the topology epoch column and the member
   // column.
   const epochAndMember = (epoch: string, member: string): string =>
     epoch.padEnd(15) + member.padEnd(memberWidth)
   return tableText(
     [
-      growing('GROUP'),
+      autoWidthColumn('GROUP'),
       column('TARGET-ASSIGNMENT-EPOCH', 25),
       column(epochAndMember('TOPOLOGY-EPOCH', 'MEMBER')),
       column('MEMBER-PROTOCOL', 15),
@@ -151,7 +155,11 @@ async function offsetsText(
     }),
   )
   const sorted = inHashMapOrder(rows, ({ topic, partition }) => partitionHash(topic, partition))
-  const columns = [column('GROUP', widest([groupId])), growing('TOPIC'), column('PARTITION', 10)]
+  const columns = [
+    column('GROUP', maxTextWidth([groupId])),
+    autoWidthColumn('TOPIC'),
+    column('PARTITION', 10),
+  ]
   if (!isVerbose) {
     return tableText(
       [...columns, column('OFFSET-LAG')],

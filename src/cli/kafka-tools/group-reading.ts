@@ -76,7 +76,7 @@ function invalid(name: string, text: string, rule: string): ToolFailure {
   return new ToolFailure(`Invalid value ${text} for configuration ${name}: ${rule}`)
 }
 
-export interface Reading {
+export interface ReadOptions {
   /** Stops the reading when it is aborted. */
   readonly signal: AbortSignal
   /**
@@ -94,7 +94,7 @@ export async function readInGroup(
   context: CommandContext,
   client: Client,
   settings: ConsumerSettings,
-  reading: Reading & { readonly groupId: string; readonly topics: string | Topics },
+  reading: ReadOptions & { readonly groupId: string; readonly topics: string | Topics },
 ): Promise<void> {
   const { groupId, topics } = reading
   const { protocol, assignor, commits } = settings
@@ -132,7 +132,7 @@ export async function readPartition(
   context: CommandContext,
   client: Client,
   settings: ConsumerSettings,
-  reading: Reading & TopicPartition & { readonly from: number | StartingPoint },
+  reading: ReadOptions & TopicPartition & { readonly from: number | StartingPoint },
 ): Promise<void> {
   const { topic, partition, from } = reading
   // Fail early if the partition does not exist, because a consumer would wait for it.
@@ -158,12 +158,12 @@ function optionsOf(
   }
 }
 
-async function read(consumer: Consumer, { signal, take }: Reading): Promise<void> {
+async function read(consumer: Consumer, { signal, take }: ReadOptions): Promise<void> {
   try {
     while (!signal.aborted) {
       const left = await consumer.poll({ timeoutMs: Infinity, signal })
       try {
-        await takeAll(left, take)
+        await processPolled(left, take)
       } finally {
         // Rewind to the first unprocessed record, so that unprocessed records are not committed.
         for (const one of left) consumer.seek(one, one.fromOffset)
@@ -185,7 +185,7 @@ async function read(consumer: Consumer, { signal, take }: Reading): Promise<void
  * `take` stops early, the first remaining entry's `fromOffset` is set to its first unprocessed
  * record.
  */
-async function takeAll(left: PolledPartition[], take: Reading['take']): Promise<void> {
+async function processPolled(left: PolledPartition[], take: ReadOptions['take']): Promise<void> {
   for (let first = left[0]; first !== undefined; first = left[0]) {
     const { records } = first
     const count = records.length === 0 ? 0 : await take(records)

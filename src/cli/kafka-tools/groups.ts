@@ -42,7 +42,7 @@ export async function groups(context: CommandContext, options: ToolOptions): Pro
   return withToolClient(context, servers, async (client) => {
     const groupListings = await listedGroups(client, TYPES, 'all')
     const rows = groupListings
-      .filter((group) => isWanted(options, group))
+      .filter((group) => matchesFilters(options, group))
       .map(({ groupId, groupType, protocolType }) => [groupId, typeOf(groupType), protocolType])
     const width = maxOf(
       rows.flat().map(({ length }) => length),
@@ -55,7 +55,7 @@ export async function groups(context: CommandContext, options: ToolOptions): Pro
   })
 }
 
-function isWanted(options: ToolOptions, { groupType, protocolType }: ListedGroup): boolean {
+function matchesFilters(options: ToolOptions, { groupType, protocolType }: ListedGroup): boolean {
   const type = typeOf(groupType).toLowerCase()
   const protocol = options.one('protocol')
   const wantedType = options.one('group-type')?.toLowerCase()

@@ -43,7 +43,7 @@ export async function leaderElection(
   if (!TYPES.includes(type)) {
     throw new ToolFailure(`Invalid election type ${type}: expected ${TYPES.join(' or ')}`)
   }
-  const wanted = wantedOf(context, options)
+  const wanted = selectedPartitions(context, options)
   const timeoutMs = apiTimeoutMs(context, DEFAULT_TIMEOUT_MS)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {
     const topicPartitions =
@@ -85,7 +85,10 @@ export async function leaderElection(
  * Returns the selected partitions, or null for all partitions. Throws ToolFailure unless they are
  * selected in exactly one way.
  */
-function wantedOf(context: CommandContext, options: ToolOptions): readonly NamedPartition[] | null {
+function selectedPartitions(
+  context: CommandContext,
+  options: ToolOptions,
+): readonly NamedPartition[] | null {
   const places = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const
   if (places.filter((name) => options.has(name)).length !== 1) {
     throw new ToolFailure(

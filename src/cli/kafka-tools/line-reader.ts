@@ -18,10 +18,10 @@ const DEFAULTS = {
   'null.marker': undefined,
 } as const
 
-type Mark = keyof typeof DEFAULTS
+type MarkerProperty = keyof typeof DEFAULTS
 
 /** Pairs of properties that must differ, because a line would otherwise be ambiguous. */
-const DISTINCT: readonly (readonly [Mark, Mark])[] = [
+const DISTINCT_PROPERTIES: readonly (readonly [MarkerProperty, MarkerProperty])[] = [
   ['headers.delimiter', 'headers.separator'],
   ['headers.delimiter', 'headers.key.separator'],
   ['headers.separator', 'headers.key.separator'],
@@ -34,9 +34,9 @@ const DISTINCT: readonly (readonly [Mark, Mark])[] = [
 /** Creates a line reader from the reader properties. Throws if two separators conflict. */
 export function lineReader(properties: ReadonlyMap<string, string>): LineReader {
   const isOn = (name: string): boolean => properties.get(name)?.trim().toLowerCase() === 'true'
-  const mark = <Name extends Mark>(name: Name): string | (typeof DEFAULTS)[Name] =>
+  const mark = <Name extends MarkerProperty>(name: Name): string | (typeof DEFAULTS)[Name] =>
     properties.get(name) ?? DEFAULTS[name]
-  const same = DISTINCT.find(([one, other]) => mark(one) === mark(other))
+  const same = DISTINCT_PROPERTIES.find(([one, other]) => mark(one) === mark(other))
   if (same !== undefined) throw kafkaException(`${same.join(' and ')} may not be equal`)
   const [hasHeaders, hasKey] = [isOn('parse.headers'), isOn('parse.key')]
   const isLenient = isOn('ignore.error')
@@ -125,14 +125,14 @@ function partsBetween(text: string, pattern: JavaPattern): string[] {
   }
 }
 
-const RETURN = 0x0d
+const CARRIAGE_RETURN = 0x0d
 
 /** Splits at carriage returns, because Java treats a lone carriage return as a line ending too. */
 export function splitAtReturns(bytes: Uint8Array): Buffer[] {
   const line = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const lines: Buffer[] = []
   let from = 0
-  for (let at = line.indexOf(RETURN); at >= 0; at = line.indexOf(RETURN, from)) {
+  for (let at = line.indexOf(CARRIAGE_RETURN); at >= 0; at = line.indexOf(CARRIAGE_RETURN, from)) {
     lines.push(line.subarray(from, at))
     from = at + 1
   }

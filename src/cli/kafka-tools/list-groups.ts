@@ -2,7 +2,7 @@
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
-import { column, tableText, widest } from './columns.ts'
+import { column, tableText, maxTextWidth } from './columns.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 
 /**
@@ -61,21 +61,21 @@ export function filterValuesOf(
   })
 }
 
-interface Wanted {
+interface GroupFilter {
   readonly types: readonly string[]
   readonly states: readonly string[] | undefined
 }
 
-export async function listedText(
+export async function groupListText(
   client: Client,
-  { types, states }: Wanted,
+  { types, states }: GroupFilter,
   { withType, withState }: { readonly withType: boolean; readonly withState: boolean },
 ): Promise<string> {
   const groups = (await listedGroups(client, types)).filter(({ groupState }) => {
     return states === undefined || states.includes(groupState)
   })
   const columns = [
-    column('GROUP', widest(groups.map(({ groupId }) => groupId)) + 10),
+    column('GROUP', maxTextWidth(groups.map(({ groupId }) => groupId)) + 10),
     ...(withType ? [column('TYPE', 20)] : []),
     ...(withState ? [column('STATE', 20)] : []),
   ]

@@ -60,7 +60,7 @@ export async function startMoves(
   timeoutMs: number,
 ): Promise<void> {
   const backoff = new Backoff(context.clock, { timeoutMs })
-  for (let left = inOrder(moves); ;) {
+  for (let left = sortMoves(moves); ;) {
     const absent: DirectoryMove[] = []
     for (const move of left) {
       const { topic, partition, broker, path } = move
@@ -107,7 +107,7 @@ export async function statesOf(
     client,
     moves.map(({ broker }) => broker),
   )
-  const found = inOrder(moves).map((move) => ({ move, ...places(move) }))
+  const found = sortMoves(moves).map((move) => ({ move, ...places(move) }))
   return {
     lines: found.map(({ move, current, future }) => lineOf(move, current, future)),
     back: found.flatMap(({ move, current, future }) =>
@@ -142,7 +142,7 @@ function nameOf({ topic, partition, broker }: Replica): string {
   return `${topic}-${partition}-${broker}`
 }
 
-function inOrder(moves: readonly DirectoryMove[]): DirectoryMove[] {
+function sortMoves(moves: readonly DirectoryMove[]): DirectoryMove[] {
   const byTopic = (one: string, other: string): number => (one === other ? 0 : one < other ? -1 : 1)
   return moves.toSorted(
     (a, b) => a.broker - b.broker || byTopic(a.topic, b.topic) || a.partition - b.partition,

@@ -74,7 +74,7 @@ export function commandLineError(message: string): ToolError {
 /** One option as it appears on the command line. A flag has no value. */
 type GivenOption = readonly [name: string, value: string | undefined]
 
-interface GivenWords {
+interface RawArguments {
   /** All arguments, exactly as they were typed. */
   readonly words: readonly string[]
   /** The arguments that are neither options nor option values. */
@@ -83,21 +83,21 @@ interface GivenWords {
 }
 
 export class ToolOptions {
-  readonly #given: ReadonlyMap<string, readonly string[]>
-  readonly typed: GivenWords
+  readonly #values: ReadonlyMap<string, readonly string[]>
+  readonly typed: RawArguments
 
-  constructor(given: ReadonlyMap<string, readonly string[]>, typed: GivenWords) {
-    this.#given = given
+  constructor(given: ReadonlyMap<string, readonly string[]>, typed: RawArguments) {
+    this.#values = given
     this.typed = typed
   }
 
   has(name: string): boolean {
-    return this.#given.has(name)
+    return this.#values.has(name)
   }
 
   /** Returns all values of a repeatable option. */
   all(name: string): readonly string[] {
-    return this.#given.get(name) ?? []
+    return this.#values.get(name) ?? []
   }
 
   /** Returns an option's value. Throws ToolFailure if it was given more than once. */

@@ -155,7 +155,7 @@ function payloadOf(context: CommandContext, options: ToolOptions): Payload {
   return () => Buffer.from(letters.buffer, letters.byteOffset, size)
 }
 
-interface Test {
+interface PerformanceTest {
   readonly topic: string
   readonly count: number
   readonly payload: Payload
@@ -164,7 +164,7 @@ interface Test {
 }
 
 /** The records that have been sent but not yet acknowledged. */
-interface Sending {
+interface InFlightRecords {
   waiting: number
   bytes: number
   failure: Error | undefined
@@ -173,12 +173,12 @@ interface Sending {
 async function sendAll(
   client: Client,
   producer: Producer,
-  { topic, count, payload, rate }: Test,
+  { topic, count, payload, rate }: PerformanceTest,
   latencies: Latencies,
 ): Promise<void> {
   const { clock } = client
   const start = clock.monotonic()
-  const state: Sending = { waiting: 0, bytes: 0, failure: undefined }
+  const state: InFlightRecords = { waiting: 0, bytes: 0, failure: undefined }
   let sent = 0
   while ((sent < count || state.waiting > 0) && state.failure === undefined) {
     const due = rate < 1 ? count : Math.ceil(((clock.monotonic() - start) * rate) / 1000) + 1
@@ -209,22 +209,22 @@ class Latencies {
   readonly #client: Client
   readonly #intervalMs: number
   /** A histogram that maps each latency in milliseconds to its number of records. */
-  readonly #byMs = new Map<number, number>()
-  readonly #all: Span
+  readonly #histogram = new Map<number, number>()
+  readonly #totalSpan: Span
   #span: Span
 
   constructor(context: CommandContext, client: Client, intervalMs: number) {
     this.#context = context
     this.#client = client
     this.#intervalMs = intervalMs
-    this.#all = spanFrom(client.clock.monotonic())
-    this.#span = spanFrom(this.#all.start)
+    this.#totalSpan = spanFrom(client.clock.monotonic())
+    this.#span = spanFrom(this.#totalSpan.start)
   }
 
   add(ms: number, bytes: number): void {
     const roundedMs = Math.min(Math.floor(ms), MAX_LATENCY_MS)
-    this.#byMs.set(roundedMs, (this.#byMs.get(roundedMs) ?? 0) + 1)
-    for (const span of [this.#all, this.#span]) {
+    this.#histogram.set(roundedMs, (this.#histogram.get(roundedMs) ?? 0) + 1)
+    for (const span of [this.#totalSpan, this.#span]) {
       span.count++
       span.bytes += bytes
       span.sum += ms
@@ -246,15 +246,15 @@ class Latencies {
   }
 
   total(): string {
-    const { count, sum, max } = this.#all
-    const times = [...this.#byMs].sort(([one], [other]) => one - other)
+    const { count, sum, max } = this.#totalSpan
+    const times = [...this.#histogram].sort(([one], [other]) => one - other)
     const percentiles = [50, 95, 99, 99.9].map((percent) => {
       let left = (count * percent) / 100
       const found = times.find(([, records]) => (left -= records) <= 0)
       return `${found?.[0] ?? 0} ms ${percent}th`
     })
     return (
-      `${ratesOf(this.#all, this.#client.clock.monotonic(), 6)}, ${(sum / count).toFixed(2)} ms avg ` +
+      `${ratesOf(this.#totalSpan, this.#client.clock.monotonic(), 6)}, ${(sum / count).toFixed(2)} ms avg ` +
       `latency, ${max.toFixed(2)} ms max latency, ${percentiles.join(', ')}.\n`
     )
   }

@@ -70,7 +70,7 @@ export const reassignPartitionsTool = {
 const ACTIONS = { generate, execute, verify, cancel, list }
 type Action = keyof typeof ACTIONS
 
-const NEEDED: Readonly<Record<Action, readonly string[]>> = {
+const REQUIRED_OPTIONS: Readonly<Record<Action, readonly string[]>> = {
   generate: ['broker-list', 'topics-to-move-json-file'],
   execute: ['reassignment-json-file'],
   verify: ['reassignment-json-file'],
@@ -96,7 +96,7 @@ export async function reassignPartitions(
   const list = names.map((name) => `--${name}`).join(', ')
   const action = onlyAction(options, names, `Command must include exactly one action: ${list}`)
   const servers = serversOf(options, 'Please specify --bootstrap-server')
-  const missing = NEEDED[action].find((name) => !options.has(name))
+  const missing = REQUIRED_OPTIONS[action].find((name) => !options.has(name))
   if (missing !== undefined) throw new ToolFailure(`Missing required argument "[${missing}]"`)
   return withToolClient(context, servers, async (client) => {
     await ACTIONS[action]({ client, context, options })
@@ -152,7 +152,10 @@ function nameOf({ topic, partition }: NamedPartition): string {
   return `${topic}-${partition}`
 }
 
-async function replicasNow(client: Client, wanted: readonly string[]): Promise<Map<string, Move>> {
+async function currentAssignments(
+  client: Client,
+  wanted: readonly string[],
+): Promise<Map<string, Move>> {
   const { topics } = await client.metadata([...new Set(wanted)])
   const missing = topics.find(({ errorCode }) => errorCode !== errors.NONE)
   if (missing !== undefined) {
@@ -202,7 +205,7 @@ async function generate({ client, context, options }: Call): Promise<void> {
   const candidates = ids.map((id) => {
     return { id, rack: known.get(id) ?? null, fenced: false, inControlledShutdown: false }
   })
-  const now = [...(await replicasNow(client, wanted)).values()]
+  const now = [...(await currentAssignments(client, wanted)).values()]
   const proposed = [...byTopic(now).values()].flatMap((moves) => {
     const copies = moves[0]!.replicas.length
     const places = placeReplicas(candidates, moves.length, copies, context.random)
@@ -219,7 +222,7 @@ async function execute(call: Call): Promise<void> {
   const { client, context, options } = call
   const moves = movesOf(call)
   const within = directoryMovesOf(call, moves)
-  const now = await replicasNow(
+  const now = await currentAssignments(
     client,
     moves.map(({ topic }) => topic),
   )
@@ -281,7 +284,7 @@ async function alter(
   }
 }
 
-async function running(client: Client) {
+async function ongoingReassignments(client: Client) {
   const response = await client.send(ListPartitionReassignments, { topics: null })
   if (response.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(response.errorCode, response.errorMessage)}`)
@@ -294,7 +297,7 @@ async function running(client: Client) {
 }
 
 async function list({ client, context }: Call): Promise<void> {
-  const found = await running(client)
+  const found = await ongoingReassignments(client)
   if (found.length === 0) {
     context.out('No partition reassignments found.\n')
     return
@@ -310,8 +313,8 @@ async function list({ client, context }: Call): Promise<void> {
 async function verify(call: Call): Promise<void> {
   const { client, context } = call
   const moves = movesOf(call)
-  const active = new Set((await running(client)).map(({ name }) => name))
-  const now = await replicasNow(
+  const active = new Set((await ongoingReassignments(client)).map(({ name }) => name))
+  const now = await currentAssignments(
     client,
     moves.map(({ topic }) => topic),
   )
@@ -331,7 +334,7 @@ async function verify(call: Call): Promise<void> {
 async function cancel(call: Call): Promise<void> {
   const { client, context } = call
   const moves = movesOf(call)
-  const active = new Set((await running(client)).map(({ name }) => name))
+  const active = new Set((await ongoingReassignments(client)).map(({ name }) => name))
   const open = moves.filter((move) => active.has(nameOf(move)))
   if (open.length === 0) context.out('None of the specified partition reassignments are active.\n')
   else {
@@ -376,7 +379,7 @@ async function throttle(
   // During a reassignment, the replica list already includes the new replicas. They are not
   // sources, so exclude them.
   const adding = new Map(
-    (await running(client)).map(({ name, addingReplicas }) => [name, addingReplicas]),
+    (await ongoingReassignments(client)).map(({ name, addingReplicas }) => [name, addingReplicas]),
   )
   const sources = new Map(
     before.map((move) => {

@@ -18,15 +18,17 @@ const DESERIALIZERS: Readonly<Record<string, Deserializer>> = {
   ByteArrayDeserializer: (bytes) => bytes,
   BytesDeserializer: (bytes) => bytes.toString('latin1').replace(/[^ -[\]-~]/g, escapedByte),
   UUIDDeserializer: (bytes) => bytes,
-  LongDeserializer: sized('Long', 8, (bytes) => String(bytes.readBigInt64BE(0))),
-  IntegerDeserializer: sized('Integer', 4, (bytes) => String(bytes.readInt32BE(0))),
-  ShortDeserializer: sized('Short', 2, (bytes) => String(bytes.readInt16BE(0))),
-  DoubleDeserializer: sized('Double', 8, (bytes) => javaNumber(bytes.readDoubleBE(0))),
-  FloatDeserializer: sized('Float', 4, (bytes) => javaNumber(shortest(bytes.readFloatBE(0)))),
-  BooleanDeserializer: sized('Boolean', 1, (bytes) => String(bytes[0] === 1)),
+  LongDeserializer: withSizeCheck('Long', 8, (bytes) => String(bytes.readBigInt64BE(0))),
+  IntegerDeserializer: withSizeCheck('Integer', 4, (bytes) => String(bytes.readInt32BE(0))),
+  ShortDeserializer: withSizeCheck('Short', 2, (bytes) => String(bytes.readInt16BE(0))),
+  DoubleDeserializer: withSizeCheck('Double', 8, (bytes) => javaNumber(bytes.readDoubleBE(0))),
+  FloatDeserializer: withSizeCheck('Float', 4, (bytes) =>
+    javaNumber(shortestDecimal(bytes.readFloatBE(0))),
+  ),
+  BooleanDeserializer: withSizeCheck('Boolean', 1, (bytes) => String(bytes[0] === 1)),
 }
 
-function sized(type: string, size: number, read: Deserializer): Deserializer {
+function withSizeCheck(type: string, size: number, read: Deserializer): Deserializer {
   return (bytes) => {
     if (bytes.length === size) return read(bytes)
     throw new ToolError(
@@ -47,7 +49,7 @@ function javaNumber(value: number): string {
 const FLOAT_DIGITS = 9
 
 /** Returns the decimal number with the fewest digits that rounds to the same 32-bit float. */
-function shortest(float: number): number {
+function shortestDecimal(float: number): number {
   for (let digits = 1; digits <= FLOAT_DIGITS; digits++) {
     const near = Number(float.toPrecision(digits))
     if (Math.fround(near) === float) return near
@@ -84,7 +86,7 @@ export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPr
       const pairs = headers.map(({ key, value }) =>
         Buffer.concat([Buffer.from(`${key}:`), headerOf(value)]),
       )
-      return pairs.length === 0 ? 'NO_HEADERS' : Buffer.concat(between(pairs, headerSeparator))
+      return pairs.length === 0 ? 'NO_HEADERS' : Buffer.concat(intersperse(pairs, headerSeparator))
     },
     key: ({ key }) => keyOf(key),
     value: ({ value }) => valueOf(value),
@@ -96,11 +98,11 @@ export function recordPrinter(properties: ReadonlyMap<string, string>): RecordPr
   return (record) => {
     const fields = shown.map((column) => column(record))
     const parts = fields.map((field) => (typeof field === 'string' ? Buffer.from(field) : field))
-    return Buffer.concat(parts.length === 0 ? [] : [...between(parts, separator), lineEnd])
+    return Buffer.concat(parts.length === 0 ? [] : [...intersperse(parts, separator), lineEnd])
   }
 }
 
-function between(parts: readonly Buffer[], separator: Buffer): Buffer[] {
+function intersperse(parts: readonly Buffer[], separator: Buffer): Buffer[] {
   return parts.flatMap((part, i) => (i === 0 ? [part] : [separator, part]))
 }
 

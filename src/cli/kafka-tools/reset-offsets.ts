@@ -12,7 +12,7 @@ import {
   DescribeGroupError,
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { column, growing, tableText, widest } from './columns.ts'
+import { column, autoWidthColumn, tableText, maxTextWidth } from './columns.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { planText, readPlan, type ResetRow } from './reset-plan.ts'
 import { newOffsets, partitionsOf, type Scope, targetIn, type TargetName } from './reset-targets.ts'
@@ -132,8 +132,8 @@ export function partitionsIn(offsets: GroupOffsets): Map<string, number[]> {
 export function tableOf(ids: readonly string[], rows: readonly ResetRow[]): string {
   if (ids.length === 0) return '\n'
   const columns = [
-    column('GROUP', widest(ids)),
-    growing('TOPIC'),
+    column('GROUP', maxTextWidth(ids)),
+    autoWidthColumn('TOPIC'),
     column('PARTITION', 10),
     column('NEW-OFFSET'),
   ]

@@ -3,7 +3,7 @@
 import type { ListedGroup } from '../../client/admin.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { deleteShareGroups, deleteShareOffsets, resetShareOffsets } from './change-share-groups.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import { describeShareGroupsText } from './describe-share-groups.ts'
 import { failureOf } from './group-failure.ts'
 import { listedGroups, filterValuesOf } from './list-groups.ts'
@@ -155,5 +155,5 @@ function listText(
   if (!withState) return groups.map(({ groupId }) => `${groupId}\n`).join('')
   const shown = groups.filter(({ groupState }) => states?.includes(groupState) ?? true)
   const rows = shown.map(({ groupId, groupState }) => [groupId, groupState])
-  return tableText([growing('GROUP'), column('STATE')], rows)
+  return tableText([autoWidthColumn('GROUP'), column('STATE')], rows)
 }

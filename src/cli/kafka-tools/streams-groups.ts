@@ -3,7 +3,7 @@
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { checkStreamsOptions, checkDependentOptions } from './check-streams-options.ts'
-import { column, growing, tableText } from './columns.ts'
+import { column, autoWidthColumn, tableText } from './columns.ts'
 import { deleteOffsets } from './delete-consumer-groups.ts'
 import { deleteStreamsGroups } from './delete-streams-groups.ts'
 import { describeStreamsText } from './describe-streams-groups.ts'
@@ -98,7 +98,7 @@ async function listText(client: Client, options: ToolOptions): Promise<string> {
   const groups = (await listedGroups(client, TYPES))
     .filter(({ groupState }) => states?.includes(groupState) ?? true)
     .map(({ groupId, groupState }) => [groupId, groupState])
-  return tableText([growing('GROUP'), column('STATE')], groups)
+  return tableText([autoWidthColumn('GROUP'), column('STATE')], groups)
 }
 
 async function describe(

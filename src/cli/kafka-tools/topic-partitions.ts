@@ -2,14 +2,14 @@
 // partitions (`orders:0,1`).
 import { ToolFailure } from './options.ts'
 
-export interface TopicWord {
+export interface TopicArgument {
   readonly topic: string
   /** The partitions, or undefined for all of them. */
   readonly partitions: readonly number[] | undefined
 }
 
 /** Parses one topic argument. Throws ToolFailure if it is malformed. */
-export function partitionsNamed(word: string): TopicWord {
+export function partitionsNamed(word: string): TopicArgument {
   if (!word.includes(':')) return { topic: word, partitions: undefined }
   const [topic, list, ...others] = word.split(':')
   if (list === undefined || list === '' || others.length > 0) {

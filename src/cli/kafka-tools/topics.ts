@@ -53,7 +53,7 @@ export const topicsTool = {
 } as const satisfies ToolDeclaration
 
 const ACTIONS = { list, alter, describe, create, delete: remove }
-const NOT_FOR_DELETE = [
+const INVALID_WITH_DELETE = [
   'config',
   'partitions',
   'replication-factor',
@@ -75,7 +75,7 @@ export async function topics(context: CommandContext, options: ToolOptions): Pro
   if (action !== 'list' && action !== 'describe' && !options.has('topic')) {
     throw new ToolFailure('Missing required argument "[topic]"')
   }
-  for (const name of NOT_FOR_DELETE) rejectCombination(options, name, ['delete'])
+  for (const name of INVALID_WITH_DELETE) rejectCombination(options, name, ['delete'])
   return withToolClient(context, servers, async (client) => {
     try {
       await ACTIONS[action](client, options, context.out)
@@ -138,7 +138,7 @@ export function includeList(text: string): (name: string) => boolean {
   }
 }
 
-async function existing(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
+async function requireTopics(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
   const found = await matchingTopics(client, options)
   if (found.length > 0 || !options.has('topic') || options.has('if-exists')) return found
   throw new TopicFailure(`Topic '${options.one('topic')}' does not exist as expected`)
@@ -184,7 +184,7 @@ function assignmentOf(text: string | undefined): { partitionIndex: number; broke
 }
 
 async function alter(client: Client, options: ToolOptions): Promise<void> {
-  const found = await existing(client, options)
+  const found = await requireTopics(client, options)
   const count = countOf(options, 'partitions')
   if (found.length === 0 || count < 0) return
   const outcomes = await increasePartitions(
@@ -196,7 +196,7 @@ async function alter(client: Client, options: ToolOptions): Promise<void> {
 }
 
 async function remove(client: Client, options: ToolOptions): Promise<void> {
-  const names = (await existing(client, options)).map(({ name }) => name!)
+  const names = (await requireTopics(client, options)).map(({ name }) => name!)
   if (names.length === 0) return
   const outcomes = await deleteTopics(client, names)
   for (const { errorCode, errorMessage } of outcomes) throwIfError(errorCode, errorMessage)
@@ -207,7 +207,7 @@ function throwIfError(errorCode: number, message: string | null): void {
 }
 
 async function describe(client: Client, options: ToolOptions, print: Print): Promise<void> {
-  const found = await existing(client, options)
+  const found = await requireTopics(client, options)
   const settings = await changedSettings(client, found)
   const eligible = options.has('topics-with-overrides')
     ? new Map<string, string>()

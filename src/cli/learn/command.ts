@@ -18,7 +18,7 @@ import { type CommandContext, readText } from '../shared/context.ts'
 import { browserOpener } from '../../platform/spawn.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { bookmarksFile, serveBookmarks } from './bookmarks.ts'
-import { withOwnFiles } from './library.ts'
+import { withUserFiles } from './library.ts'
 
 export const learnDeclaration = {
   name: 'learn',
@@ -59,7 +59,7 @@ export async function learn(context: CommandContext, words: readonly string[]): 
   const { options, operands } = parseArguments(learnDeclaration, words)
   const port = options.port === undefined ? undefined : portNumber('--port', options.port)
   const built = JSON.parse(readText(context, builtFile('lessons.json'))) as LibraryFile
-  const library = withOwnFiles(context, built, operands)
+  const library = withUserFiles(context, built, operands)
   const query = options.lesson === undefined ? '' : lessonQuery(library, options.lesson)
   if (options.site !== undefined) return writeSite(context, options.site, library)
   const bookmarks = bookmarksFile(context)

@@ -12,7 +12,7 @@ import {
 import { translate } from '../../addons/lab/translation.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 
-interface OwnFile extends NamedText {
+interface UserFile extends NamedText {
   readonly path: string
 }
 
@@ -20,12 +20,12 @@ interface OwnFile extends NamedText {
  * Adds the files in `paths` to the built-in library and warns about doubtful lines and untranslated
  * steps. Throws StartFailure if a file is unreadable or invalid.
  */
-export function withOwnFiles(
+export function withUserFiles(
   context: CommandContext,
   built: LibraryFile,
   paths: readonly string[],
 ): LibraryFile {
-  const read = (file: string): OwnFile => {
+  const read = (file: string): UserFile => {
     return { path: file, name: path.parse(file).name, text: readText(context, file) }
   }
   const named = [...new Set(paths.map((file) => path.normalize(file)))].map(read)
@@ -60,7 +60,7 @@ export function withOwnFiles(
 }
 
 /** Returns the translations next to a lesson, such as mine.de.md and mine.fr.md for mine.md. */
-function translationFiles({ fs }: CommandContext, file: OwnFile): string[] {
+function translationFiles({ fs }: CommandContext, file: UserFile): string[] {
   const folder = path.dirname(file.path)
   try {
     return fs

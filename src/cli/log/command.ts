@@ -128,7 +128,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   const partition = numberOf('--partition', options.partition)
   checkActionOptions(context, logDeclaration, { action, options, destroysData: options.cut })
   const place = resolveLogPath(context.fs, path, { topic: options.topic, partition })
-  const isLive = await isHeld(context, place.dataDirectory)
+  const isLive = await isLocked(context, place.dataDirectory)
   if (isLive) {
     context.error(
       `samsa: A running broker is using ${place.dataDirectory}. Data that it is still ` +
@@ -142,7 +142,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
  * Whether a broker holds the directory's lock. If the lock cannot be checked, the directory is read
  * anyway.
  */
-function isHeld(context: CommandContext, directory: string): Promise<boolean> {
+function isLocked(context: CommandContext, directory: string): Promise<boolean> {
   return context.fs.isHeld(directory).catch(() => false)
 }
 

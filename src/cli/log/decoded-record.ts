@@ -58,7 +58,9 @@ export function decodeContent(
   const table = ownValue(TABLES, topic)
   if (table === undefined && topic !== METADATA_TOPIC) return undefined
   try {
-    return table === undefined ? metadata(record) : coordinator(table, record)
+    return table === undefined
+      ? decodeMetadataContent(record)
+      : decodeCoordinatorContent(table, record)
   } catch (error) {
     if (!(error instanceof MalformedFrame)) throw error
     return { name: 'unreadable', value: error.message }
@@ -92,12 +94,15 @@ const CONTROL_MESSAGES: ReadonlyMap<number, Message> = new Map<number, Message>(
   [CONTROL_TYPES.kraftVoters, control.VotersRecord],
 ])
 
-function metadata({ value }: DecodedRecord): DecodedContent {
+function decodeMetadataContent({ value }: DecodedRecord): DecodedContent {
   if (value === null) return { name: 'no value', value: null }
   return decodeMetadata(metadataRecords, value)
 }
 
-function coordinator(table: CoordinatorRecords, { key, value }: DecodedRecord): DecodedContent {
+function decodeCoordinatorContent(
+  table: CoordinatorRecords,
+  { key, value }: DecodedRecord,
+): DecodedContent {
   if (key === null) return { name: 'no key', value }
   const decoded = decodeRecord(table, key, value)
   if (!('key' in decoded)) return { name: `unknown type ${decoded.type}`, value }
@@ -119,13 +124,13 @@ function withMembers(value: unknown): unknown {
     ...group,
     members: group.members.map((member) => ({
       ...member,
-      subscription: opened(ConsumerProtocolSubscription, member.subscription),
-      assignment: opened(ConsumerProtocolAssignment, member.assignment),
+      subscription: tryDecodeMessage(ConsumerProtocolSubscription, member.subscription),
+      assignment: tryDecodeMessage(ConsumerProtocolAssignment, member.assignment),
     })),
   }
 }
 
-function opened(message: Message, bytes: Uint8Array): unknown {
+function tryDecodeMessage(message: Message, bytes: Uint8Array): unknown {
   try {
     return bytes.length === 0 ? null : decodeForward(message, bytes)
   } catch (error) {

@@ -13,7 +13,7 @@ import type { LogRequest } from './command.ts'
 import { dumpOther } from './other-files.ts'
 import { overview } from './overview.ts'
 import { directoriesOf, topicOf } from './place.ts'
-import { LinePrinter, json, jsonBytes, rangeOf, right, shownBytes } from './print.ts'
+import { LinePrinter, json, jsonBytes, rangeOf, alignRight, displayBytes } from './print.ts'
 import { timeOf } from './time.ts'
 
 const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
@@ -131,7 +131,7 @@ class BatchDump {
 
   #recordLine(batch: BatchView, record: DecodedRecord): string {
     const { offset, timestamp, key, value, headers } = record
-    const place = `      | ${right(offset, 8)}  ${timeOf(timestamp)}`
+    const place = `      | ${alignRight(offset, 8)}  ${timeOf(timestamp)}`
     const meaning = batch.isControl
       ? decodeControlRecord(record)
       : decodeContent(this.#file.topic, record)
@@ -140,8 +140,8 @@ class BatchDump {
       const of = meaning.key === undefined ? '' : ` ${json(meaning.key)} =`
       return `${place}  ${meaning.name}${version}${of} ${json(meaning.value)}`
     }
-    const shown = headers.map((header) => `  ${header.key}: ${shownBytes(header.value)}`)
-    return `${place}  ${shownBytes(key)} = ${shownBytes(value)}${shown.join('')}`
+    const shown = headers.map((header) => `  ${header.key}: ${displayBytes(header.value)}`)
+    return `${place}  ${displayBytes(key)} = ${displayBytes(value)}${shown.join('')}`
   }
 
   #recordJson(batch: BatchView, record: DecodedRecord): string {
@@ -168,12 +168,12 @@ const HEADINGS =
 function batchLine(batch: BatchView, position: number, marker: string | undefined): string {
   const { baseOffset, lastOffset, recordCount, sizeInBytes, partitionLeaderEpoch: epoch } = batch
   const columns = [
-    right(rangeOf(baseOffset, lastOffset), 16),
-    right(position, 10),
-    right(sizeInBytes, 8),
-    right(recordCount, 7),
+    alignRight(rangeOf(baseOffset, lastOffset), 16),
+    alignRight(position, 10),
+    alignRight(sizeInBytes, 8),
+    alignRight(recordCount, 7),
     timeOf(batch.maxTimestamp),
-    right(epoch, 5),
+    alignRight(epoch, 5),
     (COMPRESSION_TYPES[batch.codec] ?? '?').padEnd(6),
   ]
   if (batch.hasProducerId) {

@@ -11,7 +11,7 @@ import * as names from '../../../storage/segment/segment-file.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { LogRequest } from './command.ts'
 import { directoriesOf } from './place.ts'
-import { LinePrinter, json, rangeOf, right } from './print.ts'
+import { LinePrinter, json, rangeOf, alignRight } from './print.ts'
 import { timeOf } from './time.ts'
 
 const KINDS: readonly (readonly [string, IndexEntry['kind']])[] = [
@@ -90,23 +90,23 @@ const HEADINGS: Readonly<Record<IndexEntry['kind'], string>> = {
 }
 
 function entryLine(number: number, entry: IndexEntry, fault: string | undefined): string {
-  const place = `${right(number, 8)}  ${right(entry.byte, 8)}`
+  const place = `${alignRight(number, 8)}  ${alignRight(entry.byte, 8)}`
   const { batch } = entry
   const range = batch === undefined ? '' : rangeOf(batch.baseOffset, batch.lastOffset)
   const found = batch === undefined ? '' : `${range} at byte ${batch.position}`
   const leads = fault === undefined ? found : `WRONG: ${fault}`
   switch (entry.kind) {
     case 'offset':
-      return `${place}  ${right(entry.offset, 12)}  ${right(entry.position, 10)}  ${leads}`
+      return `${place}  ${alignRight(entry.offset, 12)}  ${alignRight(entry.position, 10)}  ${leads}`
     case 'time':
-      return `${place}  ${timeOf(entry.timestamp)}  ${right(entry.offset, 12)}  ${leads}`
+      return `${place}  ${timeOf(entry.timestamp)}  ${alignRight(entry.offset, 12)}  ${leads}`
     case 'transaction':
       return [
         place,
-        right(entry.producerId, 12),
-        right(entry.firstOffset, 12),
-        right(entry.lastOffset, 12),
-        right(entry.lastStableOffset, 18),
+        alignRight(entry.producerId, 12),
+        alignRight(entry.firstOffset, 12),
+        alignRight(entry.lastOffset, 12),
+        alignRight(entry.lastStableOffset, 18),
         leads,
       ].join('  ')
   }

@@ -11,7 +11,7 @@ import { SNAPSHOT_SUFFIX } from '../../../storage/segment/segment-file.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { LogRequest } from './command.ts'
 import { indexKindOf, printIndexFile } from './indexes.ts'
-import { type LinePrinter, json, right } from './print.ts'
+import { type LinePrinter, json, alignRight } from './print.ts'
 import { timeOf } from './time.ts'
 
 /** The files handled here are small. A larger file does not belong in a log directory. */
@@ -62,11 +62,11 @@ const SNAPSHOT_HEADINGS =
 function producerLine(entry: ProducerEntry): string {
   const batch = entry.batches.at(-1)
   return [
-    right(`${entry.producerId}/${entry.epoch}`, 16),
-    right(batch?.lastSequence ?? 'none', 13),
-    right(batch?.lastOffset ?? 'none', 11),
+    alignRight(`${entry.producerId}/${entry.epoch}`, 16),
+    alignRight(batch?.lastSequence ?? 'none', 13),
+    alignRight(batch?.lastOffset ?? 'none', 11),
     timeOf(entry.lastTimestamp),
-    right(entry.coordinatorEpoch, 17),
+    alignRight(entry.coordinatorEpoch, 17),
     entry.currentTxnFirstOffset === undefined ? '' : `from ${entry.currentTxnFirstOffset}`,
   ]
     .join('  ')
@@ -91,7 +91,9 @@ function producerJson(entry: ProducerEntry): string {
 /** Prints the text unchanged, each line preceded by its byte position. */
 function printText(bytes: Buffer, printer: LinePrinter, isJson: boolean): number {
   for (const { text, position } of linesOf(bytes)) {
-    printer.line(isJson ? json({ kind: 'line', position, text }) : `${right(position, 8)}  ${text}`)
+    printer.line(
+      isJson ? json({ kind: 'line', position, text }) : `${alignRight(position, 8)}  ${text}`,
+    )
   }
   return 0
 }

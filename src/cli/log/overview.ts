@@ -9,7 +9,7 @@ import { partitionFiles } from '../../../storage/inspect/partition-files.ts'
 import { readEntries } from '../../../storage/inspect/index-entries.ts'
 import * as names from '../../../storage/segment/segment-file.ts'
 import type { LogRequest } from './command.ts'
-import { LinePrinter, json, right } from './print.ts'
+import { LinePrinter, json, alignRight } from './print.ts'
 
 const SCAN_WINDOW_BYTES = 64 * 1024
 
@@ -39,8 +39,8 @@ export async function overview({ context, place, options, max }: LogRequest): Pr
 }
 
 function lineOf({ partition, segments, bytes, startOffset, endOffset }: Overview): string {
-  const numbers = [right(startOffset, 12), right(endOffset, 12)].join('  ')
-  return `  ${right(segments, 8)}  ${right(size(bytes), 10)}  ${numbers}  ${partition}`
+  const numbers = [alignRight(startOffset, 12), alignRight(endOffset, 12)].join('  ')
+  return `  ${alignRight(segments, 8)}  ${alignRight(size(bytes), 10)}  ${numbers}  ${partition}`
 }
 
 function overviewOf(fs: FileSystem, dataDirectory: string, partition: string): Overview {

@@ -20,7 +20,7 @@ export interface LogPath {
   readonly isChosen: boolean
 }
 
-export interface Choice {
+export interface PartitionFilter {
   readonly topic: string | undefined
   readonly partition: number | undefined
 }
@@ -29,7 +29,7 @@ export interface Choice {
  * Determines what the path refers to. Throws StartFailure if it is missing, unreadable or holds no
  * logs.
  */
-export function resolveLogPath(fs: FileSystem, given: string, choice: Choice): LogPath {
+export function resolveLogPath(fs: FileSystem, given: string, choice: PartitionFilter): LogPath {
   const path = withoutTrailingSeparators(given)
   const isChosen = choice.topic !== undefined || choice.partition !== undefined
   try {
@@ -71,14 +71,14 @@ function rejectIfNoLogs(fs: FileSystem, path: string): void {
       `${path} is not a data directory, but contains some. Pass one of: ${inside.join(', ')}.`,
     )
   }
-  const isPartition = topicOf(path) !== undefined || names.some((name) => OF_A_LOG.test(name))
+  const isPartition = topicOf(path) !== undefined || names.some((name) => LOG_FILE_NAME.test(name))
   if (isPartition || isDataDirectory(fs, path)) return
   throw usageFailure(
     `${path} contains no logs. Expected a data directory or a partition directory.`,
   )
 }
 
-const OF_A_LOG = /^\d{20}[.-]|^partition\.metadata$/
+const LOG_FILE_NAME = /^\d{20}[.-]|^partition\.metadata$/
 
 function hasMetaProperties(fs: FileSystem, path: string): boolean {
   try {
@@ -109,7 +109,11 @@ function partOf(path: string, kind: 'partition' | 'file'): LogPath {
 }
 
 /** Returns the selected partitions, sorted by topic and partition number. */
-function partitionsOf(fs: FileSystem, path: string, { topic, partition }: Choice): string[] {
+function partitionsOf(
+  fs: FileSystem,
+  path: string,
+  { topic, partition }: PartitionFilter,
+): string[] {
   return fs
     .readdir(path)
     .flatMap((name) => {
@@ -123,7 +127,7 @@ function partitionsOf(fs: FileSystem, path: string, { topic, partition }: Choice
     .map(({ name }) => name)
 }
 
-function describe({ topic, partition }: Choice): string {
+function describe({ topic, partition }: PartitionFilter): string {
   const number = partition === undefined ? '' : `${partition} `
   return topic === undefined ? String(partition) : `${number}of topic ${topic}`
 }

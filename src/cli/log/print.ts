@@ -47,7 +47,7 @@ export class LinePrinter {
 }
 
 /** Right-aligns a value in `width` columns. A longer value is not truncated. */
-export function right(value: string | number, width: number): string {
+export function alignRight(value: string | number, width: number): string {
   return String(value).padStart(width)
 }
 
@@ -55,7 +55,7 @@ export function right(value: string | number, width: number): string {
  * Formats bytes as a JSON string if they are valid UTF-8, and as hexadecimal otherwise. Long values
  * are truncated.
  */
-export function shownBytes(bytes: Uint8Array | null): string {
+export function displayBytes(bytes: Uint8Array | null): string {
   if (bytes === null) return 'null'
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const text = buffer.toString('utf8')

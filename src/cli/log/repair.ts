@@ -34,7 +34,7 @@ export async function repair(request: LogRequest): Promise<number> {
         'data directory that contains one.',
     )
   }
-  const lock = options.cut ? await locked(request) : undefined
+  const lock = options.cut ? await acquireLock(request) : undefined
   try {
     const printer = new LinePrinter(context)
     let damaged = 0
@@ -58,7 +58,7 @@ export async function repair(request: LogRequest): Promise<number> {
   }
 }
 
-async function locked({ context, place }: LogRequest): Promise<DirectoryLock> {
+async function acquireLock({ context, place }: LogRequest): Promise<DirectoryLock> {
   const lock = await context.fs.lock(place.dataDirectory)
   if (lock !== undefined) return lock
   throw new StartFailure(
@@ -119,7 +119,7 @@ function truncate(request: LogRequest, directory: string): void {
       const path = join(place.dataDirectory, name)
       const rows = readOffsetCheckpoint(fs, path)
       if (rows === 'garbled') continue
-      const isOurs = isOf(directory)
+      const isOurs = partitionMatcher(directory)
       writeOffsetCheckpoint(
         fs,
         path,
@@ -158,10 +158,12 @@ function checkpointed(
   directory: string,
 ): number | undefined {
   const rows = readOffsetCheckpoint(context.fs, join(place.dataDirectory, name))
-  return rows === 'garbled' ? undefined : rows.find(isOf(directory))?.offset
+  return rows === 'garbled' ? undefined : rows.find(partitionMatcher(directory))?.offset
 }
 
-function isOf(directory: string): (row: { topic: string; partition: number }) => boolean {
+function partitionMatcher(
+  directory: string,
+): (row: { topic: string; partition: number }) => boolean {
   const found = parsePartitionDirectory(nameOf(directory))
   return ({ topic, partition }) => topic === found?.topic && partition === found.partition
 }

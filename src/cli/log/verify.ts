@@ -44,13 +44,13 @@ export async function verify(request: LogRequest): Promise<number> {
   return sum.isSound ? 0 : 1
 }
 
-interface Found {
+interface VerifyResult {
   readonly findings: readonly FileFinding[]
   /** The result for a partition. It is absent for findings about the directory itself. */
   readonly verdict?: PartitionVerdict
 }
 
-function* partsOf(request: LogRequest): Generator<Found> {
+function* partsOf(request: LogRequest): Generator<VerifyResult> {
   const { context, place, options, isLive } = request
   const deep = { codecs: new Codecs(), maxDecompressedBytes: MAX_DECOMPRESSED_BYTES }
   const isSegmentsOnly = options['segments-only']

@@ -25,7 +25,7 @@ import { ProgressLines } from './progress.ts'
 import { type OwnBroker, ownBroker } from '../start/own-broker.ts'
 import { portToken } from '../shared/port-token.ts'
 import { telemetryOf } from '../shared/servers/console.ts'
-import { consoleOf, forClients, logOf, type RunningBroker } from '../start/command.ts'
+import { consoleOf, clientAddressOf, logOf, type RunningBroker } from '../start/command.ts'
 
 export { mirrorDeclaration }
 
@@ -135,8 +135,8 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
   let console: ConsolePort | undefined
   try {
     if (broker.dataDirectory !== null) run.files.guard(broker.dataDirectory, META_PROPERTIES)
-    await claim(run, target, clusterId)
-    const bootstrap = [forClients(config, broker)]
+    await markAsMirror(run, target, clusterId)
+    const bootstrap = [clientAddressOf(config, broker)]
     const { clock } = context
     local = await connectClient({ network: here.network, clock, bootstrap, clientId: CLIENT_ID })
     const token = portToken(config, context.random)
@@ -157,7 +157,7 @@ async function withBroker(run: Run, localBroker: LocalBroker, clusterId: string)
  * Marks the data directory as a mirror of this cluster. Rejects a directory that has topics but is
  * not a mirror.
  */
-async function claim(run: Run, target: MirrorTarget, clusterId: string): Promise<void> {
+async function markAsMirror(run: Run, target: MirrorTarget, clusterId: string): Promise<void> {
   const { context, config, memory } = run
   if (memory.clusterId === undefined && target.topicNames().length > 0) {
     throw new StartFailure(

@@ -95,10 +95,10 @@ export const mirrorDeclaration = {
 
 export type MirrorArguments = Arguments<typeof mirrorDeclaration>['options']
 
-const MS_OF = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
-const BYTES_OF = { b: 1, kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30, tb: 2 ** 40 }
-const TIME = { units: new Map(Object.entries(MS_OF)), examples: '10s, 30m, 12h or 7d' }
-const SIZE = { units: new Map(Object.entries(BYTES_OF)), examples: '500KB, 100MB or 2GB' }
+const MS_PER_UNIT = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
+const BYTES_PER_UNIT = { b: 1, kb: 2 ** 10, mb: 2 ** 20, gb: 2 ** 30, tb: 2 ** 40 }
+const TIME = { units: new Map(Object.entries(MS_PER_UNIT)), examples: '10s, 30m, 12h or 7d' }
+const SIZE = { units: new Map(Object.entries(BYTES_PER_UNIT)), examples: '500KB, 100MB or 2GB' }
 
 /**
  * Validates the options and returns the mirror's settings. Throws StartFailure with exit code 2.

@@ -14,21 +14,21 @@ export class ProgressLines {
   readonly #clock: Clock
   readonly #log: Logger
   readonly #isJson: boolean
-  #last: { readonly at: number; readonly bytes: number; readonly hasArrived: boolean }
-  #waiting: { readonly since: number; isReported: boolean } | undefined
+  #lastReport: { readonly at: number; readonly bytes: number; readonly hasArrived: boolean }
+  #stall: { readonly since: number; isReported: boolean } | undefined
 
   constructor(clock: Clock, log: Logger, isJson: boolean) {
     this.#clock = clock
     this.#log = log
     this.#isJson = isJson
-    this.#last = { at: clock.monotonic(), bytes: 0, hasArrived: false }
+    this.#lastReport = { at: clock.monotonic(), bytes: 0, hasArrived: false }
   }
 
   progressed(progress: Progress): void {
     const { records, bytes, lag, hasInitialData: hasArrived } = progress
     const now = this.#clock.monotonic()
     this.#reportStall(progress, now)
-    const last = this.#last
+    const last = this.#lastReport
     const isDue = now - last.at >= (hasArrived ? FOLLOWING_MS : COPYING_MS) && bytes > last.bytes
     if (hasArrived && !last.hasArrived) this.sum('Caught up', progress)
     else if (isDue) {
@@ -38,7 +38,7 @@ export class ProgressLines {
       if (hasArrived) this.#report('Following', `${what}, ${formatCount(lag)} behind`, progress)
       else this.#report('Copying', `${percent}%, ${what}, ${rate}/s`, progress)
     } else return
-    this.#last = { at: now, bytes, hasArrived }
+    this.#lastReport = { at: now, bytes, hasArrived }
   }
 
   sum(event: string, progress: Progress): void {
@@ -49,13 +49,13 @@ export class ProgressLines {
 
   #reportStall({ waitsFor }: Progress, now: number): void {
     if (waitsFor === undefined) {
-      if (this.#waiting?.isReported === true) this.#log.info('Mirroring resumed')
-      this.#waiting = undefined
+      if (this.#stall?.isReported === true) this.#log.info('Mirroring resumed')
+      this.#stall = undefined
       return
     }
-    this.#waiting ??= { since: now, isReported: false }
-    if (this.#waiting.isReported || now - this.#waiting.since < WAITING_MS) return
-    this.#waiting.isReported = true
+    this.#stall ??= { since: now, isReported: false }
+    if (this.#stall.isReported || now - this.#stall.since < WAITING_MS) return
+    this.#stall.isReported = true
     this.#log.warn(`Mirroring is stalled: ${waitsFor}`)
   }
 

@@ -52,20 +52,22 @@ export function certificateAdvice(files: TlsFiles): string {
 
 function identityOf(pem: string): TlsSettings {
   if (/BEGIN ENCRYPTED|DEK-Info/.test(pem))
-    throw unusable("the private key is encrypted. Decrypt it with 'openssl pkey'")
+    throw certificateFailure("the private key is encrypted. Decrypt it with 'openssl pkey'")
   try {
     const [entry] = readPem(pem, null).keys
-    if (entry === undefined) throw unusable('no private key in PEM format was found')
-    if (entry.chain.length === 0) throw unusable('no certificate in PEM format was found')
+    if (entry === undefined) throw certificateFailure('no private key in PEM format was found')
+    if (entry.chain.length === 0) throw certificateFailure('no certificate in PEM format was found')
     const identity = { ...entry, trusted: undefined }
     const error = secureContextError(identity)
     if (error === undefined) return identity
-    throw unusable(error.includes('mismatch') ? 'the key does not match the certificate' : error)
+    throw certificateFailure(
+      error.includes('mismatch') ? 'the key does not match the certificate' : error,
+    )
   } catch (error) {
-    throw error instanceof StoreError ? unusable(error.message) : error
+    throw error instanceof StoreError ? certificateFailure(error.message) : error
   }
 }
 
-function unusable(reason: string): StartFailure {
+function certificateFailure(reason: string): StartFailure {
   return usageFailure(`Cannot use --cert-file and --key-file: ${reason}.`)
 }

@@ -7,12 +7,12 @@ import tty from 'node:tty'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Environment } from '../../config/environment.ts'
 import { StartFailure } from '../../config/start-failure.ts'
-import { endWithThisProcess } from '../../platform/orphan-guard.ts'
+import { terminateOnParentExit } from '../../platform/orphan-guard.ts'
 import { forwardSignals } from '../../platform/signals.ts'
 import { commandSpawner } from '../../platform/spawn.ts'
 import { whenNpmExits } from './process-life.ts'
 import {
-  endProcessTree,
+  terminateProcessTree,
   interruptProcessTree,
   signalProcessTree,
 } from '../../platform/process-tree.ts'
@@ -50,7 +50,7 @@ export async function runProgram(
     stopWatchingNpm()
     throw isError(error) ? failure(error) : error
   }
-  if (endsWithParent) endWithThisProcess(child, platform)
+  if (endsWithParent) terminateOnParentExit(child, platform)
   const reportWait = (): void => {
     process.stderr.write(
       `samsa: Waiting for ${words[0]} to exit. Repeat the signal to send it to all of its processes.\n`,
@@ -67,7 +67,7 @@ export async function runProgram(
   })
   let ending: Promise<void> | undefined
   const end = (): void => {
-    ending = endProcessTree(child)
+    ending = terminateProcessTree(child)
   }
   stop?.addEventListener('abort', end)
   try {

@@ -7,14 +7,14 @@ import { responseTo } from './ipc-queries.ts'
 import type { ConsolePortOptions } from './console-port.ts'
 
 /** The environment variable that tells a console to receive its connections from its parent. */
-export const HANDED_SOCKETS = 'CONSOLE_GETS_SOCKETS'
+export const IPC_SOCKETS_VARIABLE = 'CONSOLE_GETS_SOCKETS'
 
 /** The environment variable in which the parent process passes the console's password. */
 export const PAGE_TOKEN = 'CONSOLE_TOKEN'
 
 /** The IPC message that accompanies a socket. */
 export const CONNECTION = 'connection'
-export type HandedSocket = typeof CONNECTION
+export type SocketMessage = typeof CONNECTION
 
 /**
  * The message with which the console reports that it is idle. `taken` is the number of connections
@@ -36,7 +36,7 @@ export function startConsole(options: ConsolePortOptions, ended: () => void): Co
   if (registry !== undefined) words.push('--schema-registry', registry)
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    env: { ...process.env, [HANDED_SOCKETS]: '1', [PAGE_TOKEN]: token },
+    env: { ...process.env, [IPC_SOCKETS_VARIABLE]: '1', [PAGE_TOKEN]: token },
   })
   let given = 0
   const end = (): void => {

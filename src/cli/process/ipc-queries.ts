@@ -22,8 +22,8 @@ const TIMEOUT_MS = 3000
 
 export class IpcClient {
   readonly #send: (message: object) => void
-  readonly #waiting = new Map<number, (response: unknown) => void>()
-  #next = 0
+  readonly #pendingQueries = new Map<number, (response: unknown) => void>()
+  #nextId = 0
 
   constructor(send: (message: object) => void) {
     this.#send = send
@@ -31,15 +31,15 @@ export class IpcClient {
 
   /** Sends a query. Resolves with the response, or with undefined on timeout. */
   query(query: Query): Promise<unknown> {
-    const id = this.#next++
+    const id = this.#nextId++
     return new Promise((resolve) => {
       const late = setTimeout(() => settle(undefined), TIMEOUT_MS)
       const settle = (response: unknown): void => {
         clearTimeout(late)
-        this.#waiting.delete(id)
+        this.#pendingQueries.delete(id)
         resolve(response)
       }
-      this.#waiting.set(id, settle)
+      this.#pendingQueries.set(id, settle)
       const message: IpcRequest = { queryId: id, query }
       this.#send(message)
     })
@@ -49,7 +49,7 @@ export class IpcClient {
   onMessage(message: unknown): void {
     if (typeof message !== 'object' || message === null || !('respondsTo' in message)) return
     const { respondsTo, result } = message as IpcResponse
-    this.#waiting.get(respondsTo)?.(result)
+    this.#pendingQueries.get(respondsTo)?.(result)
   }
 }
 

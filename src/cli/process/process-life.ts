@@ -29,7 +29,7 @@ export function watchOutput(): void {
  * stream's error event comes first. Waiting for `drain` would miss both a short buffered write and
  * a failure, and a consumer would commit records that it has not printed.
  */
-export function flushed(output: Writable): Promise<void> {
+export function waitForFlush(output: Writable): Promise<void> {
   if (output.writableLength === 0 && output.errored === null) return Promise.resolve()
   return new Promise((resolve) => {
     output.write('', () => resolve())
@@ -47,7 +47,7 @@ export function logLine(text: string): void {
  * again if neither standard output nor standard error is a terminal.
  */
 export function outliveTerminal(): void {
-  if (!isOfTerminal()) process.on('SIGHUP', () => undefined)
+  if (!hasTerminal()) process.on('SIGHUP', () => undefined)
 }
 
 /** Ignores Ctrl-C, unless a user started this process with a terminal as its standard input. */
@@ -86,7 +86,7 @@ export function notifyLauncher(responses?: (query: Query) => Promise<unknown>): 
 export function stopSignal(): Promise<string> {
   return new Promise((resolve) => {
     for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => resolve(signal))
-    if (isOfTerminal()) process.on('SIGHUP', () => resolve('SIGHUP'))
+    if (hasTerminal()) process.on('SIGHUP', () => resolve('SIGHUP'))
     whenNpmExits(() => resolve('npm exited'))
     if (process.env[CLUSTER_NODE_VARIABLE] !== undefined) {
       process.once('disconnect', () => resolve(CLUSTER_SHUTDOWN))
@@ -146,6 +146,6 @@ export function whenNpmExits(onExit: () => void): () => void {
   }
 }
 
-function isOfTerminal(): boolean {
+function hasTerminal(): boolean {
   return tty.isatty(1) || tty.isatty(2)
 }

@@ -11,7 +11,7 @@ import { isAlive } from '../../platform/signals.ts'
 /** Past this limit, the service that connected least recently is forgotten. */
 const MAX_SERVICES = 1000
 
-interface Known {
+interface KnownService {
   readonly service: FlowService
   readonly program: string
   args: string
@@ -19,7 +19,7 @@ interface Known {
 }
 
 export function localServices(): ServiceLookup {
-  const known = new Set<Known>()
+  const known = new Set<KnownService>()
   let count = 0
 
   function serviceOf(holder: Holder | undefined): FlowService | undefined {

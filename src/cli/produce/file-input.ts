@@ -1,7 +1,11 @@
 // `samsa produce --format` reads standard input with the reader of record files.
 import type { Alarm } from '../../../base/clock.ts'
 import { printableLines } from '../../../base/printable.ts'
-import { before1970, ImportFormatError, withoutLine } from '../../addons/record-files/fields.ts'
+import {
+  negativeTimeMessage,
+  ImportFormatError,
+  withoutLine,
+} from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { MAX_UNCHECKED_VALUES } from '../../addons/record-files/values.ts'
 import type { FileRecord } from '../../addons/record-files/file-record.ts'
@@ -65,11 +69,11 @@ export async function* fileRecords(
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
       if (state === 'interrupted') {
-        yield { line: error.line ?? 1, record: new Error(explained(error)) }
+        yield { line: error.line ?? 1, record: new Error(importErrorText(error)) }
         return
       }
       const place = error.line === undefined ? 'the input' : `the input from line ${error.line} on`
-      throw new StartFailure(`Cannot read ${place}. ${explained(error)}`)
+      throw new StartFailure(`Cannot read ${place}. ${importErrorText(error)}`)
     }
   }
   const warnIfWaiting = (): void => {
@@ -95,9 +99,9 @@ function convert(
   nowMs: number,
   writers: SchemaWriters | undefined,
 ): ProducerRecord | Error {
-  if (entry instanceof ImportFormatError) return new Error(explained(entry))
+  if (entry instanceof ImportFormatError) return new Error(importErrorText(entry))
   const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
-  if (timestamp < 0) return new Error(`${before1970('The relative time')}.`)
+  if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
   return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
 }
 
@@ -112,6 +116,6 @@ function waitingNotice({ format }: RecordForm): string {
   )
 }
 
-function explained({ message, fix }: ImportFormatError): string {
+function importErrorText({ message, fix }: ImportFormatError): string {
   return withoutLine(message) + optionsAdvice(fix)
 }

@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { membersOf } from '../../../base/exact-json.ts'
-import { before1970 } from '../../addons/record-files/fields.ts'
+import { negativeTimeMessage } from '../../addons/record-files/fields.ts'
 import type { RecordForm } from '../../addons/record-files/form.ts'
 import { SCHEMA_HEADERS } from '../../addons/registry/serde/wire.ts'
 import { encodeJson, type FileRecord } from '../../addons/record-files/file-record.ts'
@@ -47,7 +47,7 @@ export function jsonRecord(
       `Invalid value ${JSON.stringify(given)} in "timestamp": expected ${TIME_FORMS}.`,
     )
   }
-  if (typeof given === 'string' && timestamp < 0) return new Error(`${before1970(given)}.`)
+  if (typeof given === 'string' && timestamp < 0) return new Error(`${negativeTimeMessage(given)}.`)
   return encodedRecord(record, { timestamp, writers, isText: false })
 }
 

@@ -72,7 +72,7 @@ export class Sender {
   #deliveryTimer: Alarm | undefined
   /** The latest retriable error, and the kinds of errors that were reported during this outage. */
   #lastError: Error | undefined
-  readonly #reported = new Set<number | 'connection'>()
+  readonly #reportedErrors = new Set<number | 'connection'>()
   /** The fatal error, and the first line that was not sent because of it. */
   #failure: Error | undefined
   #lostFrom = Infinity
@@ -106,7 +106,7 @@ export class Sender {
     let pending = 0
     let wake: (() => void) | undefined
     const settled = (): Promise<void> | undefined =>
-      pending === 0 ? undefined : this.#watch(new Promise((resolve) => (wake = resolve)))
+      pending === 0 ? undefined : this.#warnIfStalled(new Promise((resolve) => (wake = resolve)))
     const deliveredOf = (line: number, kept: KeptFields) => (error: Error | null) => {
       this.#onResult(line, kept, error)
       if (--pending === 0) wake?.()
@@ -155,7 +155,7 @@ export class Sender {
    * Waits for `settled`, and reports once if nothing happens. A leader that cannot replicate, or a
    * paused broker, causes no error until the request times out.
    */
-  async #watch(settled: Promise<void>): Promise<void> {
+  async #warnIfStalled(settled: Promise<void>): Promise<void> {
     const { clock } = this.#context
     let alarm: Alarm | undefined
     const check = (before: number): void => {
@@ -236,25 +236,25 @@ export class Sender {
     // Give up on an unreachable broker only if no advertised address has worked yet, which suggests
     // a misconfiguration. Otherwise the broker is probably just down.
     const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
-    if (isUnreachable && !this.#client.hasReachedAdvertised) this.#giveUp(error)
+    if (isUnreachable && !this.#client.hasReachedAdvertised) this.#abort(error)
     // The first error of an outage is often not the one that lasts, such as NOT_ENOUGH_REPLICAS.
     const kind = error instanceof KafkaError ? error.errorCode : 'connection'
-    if (this.#reported.has(kind) || this.#failure !== undefined) return
-    this.#reported.add(kind)
+    if (this.#reportedErrors.has(kind) || this.#failure !== undefined) return
+    this.#reportedErrors.add(kind)
     this.#context.error(`samsa: ${error.message}; retrying\n`)
     const { clock } = this.#context
     this.#deliveryTimer ??= clock.at(clock.monotonic() + DELIVERY_TIMEOUT_MS, () =>
-      this.#giveUp(this.#lastError instanceof KafkaError ? this.#lastError : error),
+      this.#abort(this.#lastError instanceof KafkaError ? this.#lastError : error),
     )
   }
 
   #endOutage(): void {
     this.#deliveryTimer?.cancel()
     this.#deliveryTimer = undefined
-    this.#reported.clear()
+    this.#reportedErrors.clear()
   }
 
-  #giveUp(error: Error): void {
+  #abort(error: Error): void {
     this.#failure ??= error
     this.#producer.close()
   }

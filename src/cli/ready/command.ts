@@ -64,7 +64,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   const minBrokers = brokerCountOf(options.brokers ?? '1')
   const requested: Expectations =
     options['bootstrap-server'] === undefined
-      ? await configured(context, operands[0], options)
+      ? await configuredExpectations(context, operands[0], options)
       : {
           servers: options['bootstrap-server'],
           context: withCommandConfig(context, options['command-config']),
@@ -117,7 +117,7 @@ interface Expectations {
 }
 
 /** Finds the local broker's address from the properties file, the options and the environment. */
-async function configured(
+async function configuredExpectations(
   context: CommandContext,
   file: string | undefined,
   { port: portOption, set, override }: Arguments<typeof readyDeclaration>['options'],

@@ -14,7 +14,7 @@ import { clusterLogins } from '../shared/servers/cluster-logins.ts'
 import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { localUrl, sessionKeys, taken } from '../shared/servers/rest-ports.ts'
+import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
 import { type ProxySettings, proxySettings } from './settings.ts'
 import {
   listeningTls,
@@ -80,7 +80,7 @@ export async function restProxy(
       const tls = scheme === 'https' ? listeningTls(context, settings, log) : undefined
       const serverOptions = { network, clock, log, address, ownName: settings.hostName }
       const opening = openProxyPort({ ...serverOptions, guard: { identify, tls } })
-      const port = await taken(opening, `the REST proxy on port ${address.port}`, '--port')
+      const port = await awaitPortOpen(opening, `the REST proxy on port ${address.port}`, '--port')
       ports.push(port)
       port.serve((request) => proxy.serve(request, scheme))
       urls.push(localUrl(scheme, { ...address, port: port.listening.address.port }))

@@ -24,7 +24,7 @@ export interface ProxySettings extends ServerSettings {
 }
 
 const DEFAULT_PORT = 8082
-const OF_CLIENT = /^client\.((security|sasl|ssl)\..*)$/
+const CLIENT_SECURITY_KEY = /^client\.((security|sasl|ssl)\..*)$/
 /**
  * Keys that are ignored without a warning: JVM options, and the variables that Kubernetes sets for
  * a service of this name.
@@ -60,7 +60,7 @@ export function proxySettings(
   const method = choice(['NONE', 'BASIC'], 'authentication.method')
   return {
     servers: words.servers ?? servers,
-    client: section(OF_CLIENT),
+    client: section(CLIENT_SECURITY_KEY),
     listeners: listenersOf(context, keys, words.port, DEFAULT_PORT),
     tls: section(/^(ssl\..*)$/),
     hostName: take('host.name'),

@@ -20,7 +20,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import type { ServedContainers, Testcontainers } from './testcontainers.ts'
 import { version } from '../shared/version.ts'
-import { brokerForEach } from './broker-for-each.ts'
+import { brokerPerWorker } from './broker-for-each.ts'
 import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../shared/enclosing-run.ts'
 import { frameworkVariables } from './framework-variables.ts'
 import { loginVariables } from './login-variables.ts'
@@ -155,7 +155,7 @@ async function controlTarget(
   if (programs === undefined) {
     return { clusters: new Clusters(createKafkaOn(startOnGivenPort, options), options) }
   }
-  return brokerForEach(options, {
+  return brokerPerWorker(options, {
     programs,
     network: await context.network(),
     print: (message) => context.error(`samsa: ${withProgramName(message, context.program)}\n`),

@@ -6,7 +6,7 @@ import type { ControlTarget } from '../../testing/control-port/control-port.ts'
 import { sharedPorts } from '../../net/shared-port.ts'
 import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
 import { createKafkaOn, type StartKafkaOptions } from '../../testing/setup/start-kafka.ts'
-import type { Started } from '../../testing/brokers/started.ts'
+import type { StartedCluster } from '../../testing/brokers/started.ts'
 import { topicsOf } from '../../testing/reset/topics-of.ts'
 import type { Programs } from '../../platform/programs.ts'
 import { Workers } from './workers.ts'
@@ -18,11 +18,11 @@ interface WorkerEnvironment {
   readonly print: (message: string) => void
 }
 
-export function brokerForEach(
+export function brokerPerWorker(
   options: StartKafkaOptions,
   { programs, network, print }: WorkerEnvironment,
 ): ControlTarget {
-  let started: Started | undefined
+  let started: StartedCluster | undefined
   const kafka = createKafkaOn(async (checked) => {
     started = await startOnGivenPort(checked, sharedPorts(network, workers))
     return started

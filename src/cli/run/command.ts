@@ -136,12 +136,12 @@ interface Progress {
   interruption?: number | undefined
 }
 
-type Ending = Pick<RunReport, 'outcome' | 'error'> & { readonly exitCode: number }
+type RunOutcome = Pick<RunReport, 'outcome' | 'error'> & { readonly exitCode: number }
 
 export async function run(context: CommandContext, words: readonly string[]): Promise<number> {
   const request = await parseRun(context, words)
   const progress: Progress = { rounds: [] }
-  const report = (ending?: Ending): void => {
+  const report = (ending?: RunOutcome): void => {
     if (request.reportFile === undefined) return
     const whole: RunReport = {
       version: version(),
@@ -270,7 +270,7 @@ async function runRounds(
 }
 
 /** Prints the results and decides the exit code. */
-function conclude(context: CommandContext, request: Run, progress: Progress): Ending {
+function conclude(context: CommandContext, request: Run, progress: Progress): RunOutcome {
   const { failsOnFindings, isStrict, given, kafkaOptions, testcontainers } = request
   const { rounds, chaos, interruption } = progress
   const { exitCode, findings, warnings = [], isUnused } = progress.calm!

@@ -8,7 +8,7 @@ import {
   type ExecResult,
   EXIT_NOT_ALLOWED,
   EXIT_NOT_FOUND,
-  rejected,
+  rejectedResult,
   ZOOKEEPER_PORT,
 } from '../../docker-api/exec.ts'
 import { USE_REAL_REDPANDA } from '../../docker-api/redpanda/start-command.ts'
@@ -49,7 +49,7 @@ export async function executeTool(
   const tool = /^kafka-([a-z-]+)(?:\.sh)?$/.exec(program)?.[1] ?? ''
   const network = container.service?.toolNetwork
   if (container.spec.image.kind === 'redpanda') {
-    return rejected(
+    return rejectedResult(
       EXIT_NOT_FOUND,
       `Samsa cannot execute '${program}' in a Redpanda container, which has no rpk or other ` +
         `programs under Samsa. Use a Kafka client. ${USE_REAL_REDPANDA}`,
@@ -57,7 +57,7 @@ export async function executeTool(
   }
   if (network === undefined || ownValue(ALLOWED_OPTIONS, tool) === undefined) {
     const tools = Object.keys(ALLOWED_OPTIONS).map((name) => `kafka-${name}`)
-    return rejected(
+    return rejectedResult(
       EXIT_NOT_FOUND,
       `Samsa cannot execute '${program}' in this container. A running Kafka container has only ` +
         `${tools.join(', ')}. Use a Kafka client instead, or run this test with Docker.`,
@@ -68,7 +68,7 @@ export async function executeTool(
     return await runTool(context, network, [tool, ...allowed])
   } catch (error) {
     if (!(error instanceof ToolFailure)) throw error
-    return rejected(EXIT_NOT_ALLOWED, `Samsa cannot execute ${program}: ${error.message}.`)
+    return rejectedResult(EXIT_NOT_ALLOWED, `Samsa cannot execute ${program}: ${error.message}.`)
   }
 }
 

@@ -32,7 +32,7 @@ export function loginVariables(
   const forget = (): void => folder.remove()
   const properties = `${folder.path}/client.properties`
   // Escape the values, because a line break would end them.
-  const lines = Object.entries(java).map(([key, value]) => `${key}=${escaped(value)}\n`)
+  const lines = Object.entries(java).map(([key, value]) => `${key}=${escapeProperty(value)}\n`)
   machine.writePrivateFile(properties, lines.join(''))
   const variables = { ...Object.fromEntries(found), KAFKA_CLIENT_PROPERTIES: properties }
   const caCertificate = librdkafka['ssl.ca.pem']
@@ -42,6 +42,6 @@ export function loginVariables(
   return { variables: { ...variables, KAFKA_SSL_CA_LOCATION: file }, forget }
 }
 
-function escaped(value: string): string {
+function escapeProperty(value: string): string {
   return value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }

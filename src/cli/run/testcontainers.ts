@@ -57,7 +57,7 @@ export class Testcontainers {
   readonly #overrides: Readonly<Record<string, string>>
   /** Each notice is printed once, however many containers and rounds there are. */
   readonly #notices = new Set<string>()
-  #real: RealEngine | undefined
+  #realEngine: RealEngine | undefined
   #lastRejection: string | undefined
   #hasForwarded = false
   #hasHadClient = false
@@ -86,7 +86,11 @@ export class Testcontainers {
   async prepare(): Promise<void> {
     if (!this.#options.forwards) return
     const notify = (message: string): void => this.#notify(message)
-    this.#real ??= await findEngine(engineCandidates(this.#host()), this.#context.clock, notify)
+    this.#realEngine ??= await findEngine(
+      engineCandidates(this.#host()),
+      this.#context.clock,
+      notify,
+    )
   }
 
   /** Opens a new socket, whose brokers get `hazards`. Rejects with StartFailure. */
@@ -151,7 +155,7 @@ export class Testcontainers {
 
   async #createApi(settings: EngineSettings): Promise<{ api: DockerApi; ofEngine?: Environment }> {
     await this.prepare()
-    const real = this.#real
+    const real = this.#realEngine
     if (real === undefined) return { api: standaloneApi(settings) }
     const { relayImage } = this.#options
     const forwarded = (image: string): void => {

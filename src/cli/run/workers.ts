@@ -92,9 +92,9 @@ export class Workers implements ConnectionRouter {
    * The cluster of each worker, keyed by its pid and start time. undefined stands for the first
    * broker.
    */
-  readonly #homes = new Map<string, Promise<Cluster | undefined>>()
+  readonly #clusterByWorker = new Map<string, Promise<Cluster | undefined>>()
   /** The workers that have their own broker, keyed by the name of its cluster. */
-  readonly #owners = new Map<string, Program>()
+  readonly #workerByCluster = new Map<string, Program>()
   /** The processes behind each connection to the shared port. */
   readonly #connections = new Map<Socket, Promise<readonly Program[]>>()
   /**
@@ -102,7 +102,7 @@ export class Workers implements ConnectionRouter {
    * first connected.
    */
   readonly #runners = new Set<number>()
-  #before: Promise<InitialState> | undefined
+  #initialState: Promise<InitialState> | undefined
   #mustShare = false
   #hasWarned = false
 
@@ -115,8 +115,8 @@ export class Workers implements ConnectionRouter {
     const looking = this.#options.programs.behind(connection)
     this.#connections.set(socket, looking)
     const programs = await looking
-    const home = await this.#homeOf(programs)
-    if (home === undefined) this.#warnOf(programs)
+    const home = await this.#clusterOf(programs)
+    if (home === undefined) this.#warnIfNonWorker(programs)
     if (home === undefined) return undefined
     if (connection.to === this.#options.mqttPort?.())
       return (accepted) => home.acceptAtMqtt(accepted)
@@ -130,38 +130,38 @@ export class Workers implements ConnectionRouter {
 
   /** Returns the broker of the process that opened this connection to the control port. */
   async kafkaOf(connection: Connection): Promise<TestKafka> {
-    const home = await this.#homeOf(await this.#options.programs.behind(connection))
+    const home = await this.#clusterOf(await this.#options.programs.behind(connection))
     return home?.kafka ?? this.#options.clusters.first
   }
 
-  async #homeOf(programs: readonly Program[]): Promise<Cluster | undefined> {
+  async #clusterOf(programs: readonly Program[]): Promise<Cluster | undefined> {
     const worker = workerAmong(programs)
     if (worker === undefined) return undefined
     const id = `${worker.pid} ${worker.startTime}`
-    const known = this.#homes.get(id)
+    const known = this.#clusterByWorker.get(id)
     if (known !== undefined) return known
     for (const { pid } of programs) this.#runners.add(pid)
-    const home = this.#settle(worker)
-    this.#homes.set(id, home)
+    const home = this.#assignCluster(worker)
+    this.#clusterByWorker.set(id, home)
     home.catch((error: unknown) => {
-      this.#homes.delete(id)
+      this.#clusterByWorker.delete(id)
       this.#options.print(isError(error) ? error.message : String(error))
     })
     return home
   }
 
-  async #settle(worker: Program): Promise<Cluster | undefined> {
-    if (this.#before === undefined) {
-      this.#before = this.#options.before()
-      await this.#before
+  async #assignCluster(worker: Program): Promise<Cluster | undefined> {
+    if (this.#initialState === undefined) {
+      this.#initialState = this.#options.before()
+      await this.#initialState
       return undefined
     }
-    const { topics, hasRecords } = await this.#before
-    this.#mustShare ||= hasRecords || (await this.#hasGuest())
+    const { topics, hasRecords } = await this.#initialState
+    this.#mustShare ||= hasRecords || (await this.#hasNonWorker())
     if (this.#mustShare) return undefined
-    await this.#stopLeft()
+    await this.#stopOrphanedClusters()
     const name = `worker-${worker.pid}`
-    this.#owners.set(name, worker)
+    this.#workerByCluster.set(name, worker)
     const cluster = await this.#options.clusters.start(name, this.#options.own)
     for (const [topic, declaration] of Object.entries(topics)) {
       await cluster.kafka.createTopic(topic, declaration)
@@ -170,29 +170,29 @@ export class Workers implements ConnectionRouter {
   }
 
   /** Whether a process is connected that is neither a worker nor the ancestor of one. */
-  async #hasGuest(): Promise<boolean> {
+  async #hasNonWorker(): Promise<boolean> {
     for (const looking of Array.from(this.#connections.values())) {
       const [guest, ...others] = await looking
-      if (guest === undefined || !this.#isGuest([guest, ...others])) continue
+      if (guest === undefined || !this.#isNonWorker([guest, ...others])) continue
       // The process may have exited without its connection being closed yet.
       if (await this.#options.programs.isRunning(guest)) return true
     }
     return false
   }
 
-  #isGuest(programs: readonly Program[]): boolean {
+  #isNonWorker(programs: readonly Program[]): boolean {
     return workerAmong(programs) === undefined && !this.#runners.has(programs[0]?.pid ?? 0)
   }
 
-  async #stopLeft(): Promise<void> {
-    for (const [name, program] of Array.from(this.#owners)) {
+  async #stopOrphanedClusters(): Promise<void> {
+    for (const [name, program] of Array.from(this.#workerByCluster)) {
       if (await this.#options.programs.isRunning(program)) continue
-      if (this.#owners.delete(name)) await this.#options.clusters.stop(name)
+      if (this.#workerByCluster.delete(name)) await this.#options.clusters.stop(name)
     }
   }
 
-  #warnOf(programs: readonly Program[]): void {
-    if (this.#hasWarned || this.#owners.size === 0 || !this.#isGuest(programs)) return
+  #warnIfNonWorker(programs: readonly Program[]): void {
+    if (this.#hasWarned || this.#workerByCluster.size === 0 || !this.#isNonWorker(programs)) return
     this.#hasWarned = true
     const [guest] = programs
     const name = guest === undefined ? 'A program' : `'${guest.command.slice(0, 60)}'`

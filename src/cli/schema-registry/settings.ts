@@ -22,7 +22,7 @@ export interface RegistrySettings extends ServerSettings {
 }
 
 const PREFIX = 'SCHEMA_REGISTRY_'
-const OF_CLIENT = /^kafkastore\.((security|sasl|ssl)\..*)$/
+const CLIENT_SECURITY_KEY = /^kafkastore\.((security|sasl|ssl)\..*)$/
 /**
  * Keys that are ignored without a warning: settings for registry clients, JVM options, and the
  * variables that Kubernetes sets for a service of this name.
@@ -57,7 +57,7 @@ export function registrySettings(
   const method = choice(['NONE', 'BASIC'], 'authentication.method')
   return {
     servers,
-    client: section(OF_CLIENT),
+    client: section(CLIENT_SECURITY_KEY),
     listeners: listenersOf(context, keys, words.port, DEFAULT_PORT),
     tls: section(/^(ssl\..*)$/),
     hostName: take('host.name'),

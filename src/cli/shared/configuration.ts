@@ -38,7 +38,7 @@ export const CONFIGURATION_OPTIONS = {
  * The settings for a broker that is controlled by tests. Fetch sessions are off, so that every
  * Fetch request lists all its partitions, and records age by the clock that the test advances.
  */
-export const CONTROLLED = [
+export const TEST_CONTROL_SETTINGS = [
   'max.incremental.fetch.session.cache.slots=0',
   'samsa.record.age=arrival',
 ]

@@ -3,7 +3,7 @@
 import type { BrokerConfig } from '../../config/load.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { nameOfLevel, NEWEST_RELEASED_LEVEL } from '../../broker/controller/releases.ts'
-import { echoInto, quoted } from '../../platform/shell.ts'
+import { echoInto, quoteForShell } from '../../platform/shell.ts'
 
 /**
  * Replaces `samsa` in the commands in `text` with the way the program was invoked, such as `npx
@@ -39,7 +39,7 @@ export const LEVEL_LINE =
 
 /** Quotes an argument for this platform's shell, if necessary. */
 export function shellWord(text: string): string {
-  return quoted(process.platform, text)
+  return quoteForShell(process.platform, text)
 }
 
 /** Returns the example command that produces a first record. */
@@ -71,27 +71,28 @@ export function localAddress(config: BrokerConfig, bound: readonly BoundListener
     return known?.isController ? [] : [{ listener, known }]
   })
   const best =
-    forClients.find(({ listener, known }) => leadsBack(known, listener.port)) ?? forClients[0]
+    forClients.find(({ listener, known }) => advertisesLocalPort(known, listener.port)) ??
+    forClients[0]
   const listener = best?.listener ?? bound[0]
   if (listener === undefined) return DEFAULT_ADDRESS
   const { host, port } = listener
-  return `${isHere(host) ? 'localhost' : bracketed(host)}:${port}`
+  return `${isLocalHost(host) ? 'localhost' : bracketIpv6(host)}:${port}`
 }
 
 /** Whether the listener advertises an address that leads back to this port from this machine. */
-function leadsBack(known: Listener | undefined, port: number): boolean {
+function advertisesLocalPort(known: Listener | undefined, port: number): boolean {
   const advertised = known?.advertised ?? null
   return (
     advertised === null ||
-    (isHere(advertised.host) && (advertised.port === 0 || advertised.port === port))
+    (isLocalHost(advertised.host) && (advertised.port === 0 || advertised.port === port))
   )
 }
 
-function isHere(host: string): boolean {
+function isLocalHost(host: string): boolean {
   return host === '' || host === 'localhost' || host === '::1' || host.startsWith('127.')
 }
 
 /** Puts an IPv6 address in brackets, so that a port can follow. */
-export function bracketed(host: string): string {
+export function bracketIpv6(host: string): string {
   return host.includes(':') ? `[${host}]` : host
 }

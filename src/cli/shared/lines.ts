@@ -6,12 +6,12 @@ import { StartFailure } from '../../config/start-failure.ts'
 export const MAX_LINE_BYTES = 100_000_000
 
 const NEWLINE = 0x0a
-const RETURN = 0x0d
+const CARRIAGE_RETURN = 0x0d
 
 export class Lines {
   /** The start of a line whose end has not arrived yet. */
-  #rest: Uint8Array[] = []
-  #restBytes = 0
+  #partialLine: Uint8Array[] = []
+  #partialBytes = 0
   #count = 0
 
   /** Returns the lines that `chunk` completes. Throws StartFailure if a line is too long. */
@@ -23,18 +23,18 @@ export class Lines {
       from = end + 1
     }
     this.#grow(chunk.length - from)
-    if (from < chunk.length) this.#rest.push(chunk.slice(from))
+    if (from < chunk.length) this.#partialLine.push(chunk.slice(from))
     return lines
   }
 
   /** Returns the last line if it has no line ending. */
   end(): Uint8Array[] {
-    return this.#rest.length === 0 ? [] : [this.#complete(new Uint8Array())]
+    return this.#partialLine.length === 0 ? [] : [this.#complete(new Uint8Array())]
   }
 
   #grow(bytes: number): void {
-    this.#restBytes += bytes
-    if (this.#restBytes <= MAX_LINE_BYTES) return
+    this.#partialBytes += bytes
+    if (this.#partialBytes <= MAX_LINE_BYTES) return
     throw new StartFailure(
       `Line ${this.#count + 1} is longer than the limit of ${MAX_LINE_BYTES / 1e6} MB, so it and ` +
         'the rest of the input were not sent. Each record must end with a line break.',
@@ -43,10 +43,10 @@ export class Lines {
 
   #complete(last: Uint8Array): Uint8Array {
     this.#grow(last.length)
-    this.#restBytes = 0
+    this.#partialBytes = 0
     this.#count++
-    const line = Buffer.concat([...this.#rest, last])
-    this.#rest = []
-    return line.at(-1) === RETURN ? line.subarray(0, -1) : line
+    const line = Buffer.concat([...this.#partialLine, last])
+    this.#partialLine = []
+    return line.at(-1) === CARRIAGE_RETURN ? line.subarray(0, -1) : line
   }
 }

@@ -2,7 +2,7 @@
 // removes a byte order mark and converts UTF-16. Other bytes pass through unchanged.
 import { isUtf16BigEndian } from '../../config/file-text.ts'
 
-const MARK = Buffer.from([0xef, 0xbb, 0xbf])
+const UTF8_BOM = Buffer.from([0xef, 0xbb, 0xbf])
 
 export async function* utf8Input(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   let first: Buffer | undefined = Buffer.alloc(0)
@@ -15,7 +15,7 @@ export async function* utf8Input(input: AsyncIterable<Uint8Array>): AsyncGenerat
     first = Buffer.concat([first, chunk])
     if (isUndecided(first)) continue
     convert = converterFor(first)
-    yield convert(first.subarray(0, 3).equals(MARK) ? first.subarray(3) : first)
+    yield convert(first.subarray(0, 3).equals(UTF8_BOM) ? first.subarray(3) : first)
     first = undefined
   }
   // The input is too short to hold a byte order mark and any data.
@@ -25,7 +25,7 @@ export async function* utf8Input(input: AsyncIterable<Uint8Array>): AsyncGenerat
 /** Whether more bytes are needed to detect the encoding. A typed line is never delayed. */
 function isUndecided(start: Buffer): boolean {
   if (start.length === 1) return start[0] !== 0x0a
-  return start.length < MARK.length && start.equals(MARK.subarray(0, start.length))
+  return start.length < UTF8_BOM.length && start.equals(UTF8_BOM.subarray(0, start.length))
 }
 
 function converterFor(start: Buffer): (chunk: Uint8Array) => Uint8Array {

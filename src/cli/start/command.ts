@@ -12,14 +12,18 @@ import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
 import { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { CONFIGURATION_OPTIONS, CONTROLLED, loadConfiguration } from '../shared/configuration.ts'
+import {
+  CONFIGURATION_OPTIONS,
+  TEST_CONTROL_SETTINGS,
+  loadConfiguration,
+} from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
 import type { ConsolePort } from '../process/console-port.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import {
   withProgramName,
   bootstrapOption,
-  bracketed,
+  bracketIpv6,
   LEVEL_LINE,
   localAddress,
   produceHello,
@@ -196,7 +200,7 @@ async function runBroker(
   if (memory && dataDir !== undefined && !isDetached) {
     log.warn(`Ignoring --data-dir ${dataDir}, because --memory keeps all data in memory`)
   }
-  remarkOn(config, log)
+  logConfigRemarks(config, log)
   rejectUnsupported(config)
   writeClientFiles(context, log)
   const token = portToken(config, context.random)
@@ -215,20 +219,10 @@ async function runBroker(
   const { telemetry, observer } = watchersOf(context, config, parsed.options, ports)
   const diagnostics = new Diagnostics(environment, observer && telemetry)
   const { inquire, leniencies } = diagnostics
-  const brokerOptions = {
-    config,
-    memory,
-    log,
-    failed,
-    givenUp,
-    telemetry,
-    observer,
-    inquire,
-    leniencies,
-  }
+  const inputs = { config, memory, log, failed, givenUp, telemetry, observer, inquire, leniencies }
   let broker: RunningBroker
   try {
-    broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, brokerOptions)
+    broker = await startWithTimeline(context.clock, ports.startBroker ?? startBroker, inputs)
   } catch (error) {
     await ports.stop()
     if (given === undefined) throw secure?.explained(error) ?? error
@@ -237,7 +231,7 @@ async function runBroker(
   }
   let console: ConsolePort | undefined
   try {
-    await ports.serve(forClients(config, broker))
+    await ports.serve(clientAddressOf(config, broker))
     console = await consoleOf(environment, parsed.options, broker, ports.registry)
   } catch (error) {
     await ports.stop()
@@ -311,7 +305,7 @@ async function loadSeeding(
   return { config: configurationOf(context, seeded, secure?.overrides), secure, log, seeding }
 }
 
-function remarkOn(config: BrokerConfig, log: Logger): void {
+function logConfigRemarks(config: BrokerConfig, log: Logger): void {
   for (const remark of config.debugMessages) log.debug(remark)
   const idle = [...config.explicit.keys()].filter((name) => brokerKey(name)?.used === false)
   if (idle.length > 0) log.debug('Ignoring unsupported settings', { keys: idle.join(' ') })
@@ -391,7 +385,7 @@ export function logOf(
   return log
 }
 
-export function forClients(config: BrokerConfig, { listeners }: RunningBroker): Address {
+export function clientAddressOf(config: BrokerConfig, { listeners }: RunningBroker): Address {
   const found = listeners.find(
     ({ name }) => !config.listeners.some((one) => one.name === name && one.isController),
   )
@@ -404,13 +398,13 @@ function configurationOf(
   secure?: SecureOverrides,
 ): BrokerConfig {
   const set = [...(secure?.set ?? []), ...options.set, ...likeSettings(options.like)]
-  if (options['control-port'] !== undefined) set.unshift(...CONTROLLED)
+  if (options['control-port'] !== undefined) set.unshift(...TEST_CONTROL_SETTINGS)
   if (options['log-level'] !== undefined) set.push(`samsa.log.level=${options['log-level']}`)
   if (options['log-format'] !== undefined) set.push(`samsa.log.format=${options['log-format']}`)
   return loadConfiguration(context, operands[0], { ...options, ...secure, set })
 }
 
-interface Announced {
+interface AnnounceOptions {
   readonly log: Logger
   readonly others: OtherPorts
   /** The console's port. */
@@ -422,7 +416,7 @@ function announce(
   context: CommandContext,
   config: BrokerConfig,
   broker: RunningBroker,
-  { log, others, console, token }: Announced,
+  { log, others, console, token }: AnnounceOptions,
 ): void {
   const { mqtt, control, registry, proxy } = others
   const hasPages = control !== undefined || console !== undefined
@@ -457,7 +451,7 @@ function announce(
   context.log(
     `\n${nameAndVersion()} is ready after ${took} ms.\n` +
       `  listening  ${addresses.join(', ')}\n` +
-      (mqtt === undefined ? '' : `  MQTT       ${shown(mqtt.host)}:${mqtt.port}\n`) +
+      (mqtt === undefined ? '' : `  MQTT       ${formatHost(mqtt.host)}:${mqtt.port}\n`) +
       (registry === undefined ? '' : `  schemas    ${registry}\n`) +
       (proxy === undefined ? '' : `  REST       ${proxy}\n`) +
       (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
@@ -488,7 +482,7 @@ function detailsOf(
     listeners: listenersOf(broker),
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,
-    mqttAddress: mqtt && `${shown(mqtt.host)}:${mqtt.port}`,
+    mqttAddress: mqtt && `${formatHost(mqtt.host)}:${mqtt.port}`,
     schemaRegistryUrl: registry,
     restProxyUrl: proxy,
     controlUrl: control && `http://localhost:${control.port}`,
@@ -497,7 +491,7 @@ function detailsOf(
 }
 
 function listenersOf({ listeners }: RunningBroker): string[] {
-  return listeners.map(({ name, host, port }) => `${shown(host)}:${port} (${name})`)
+  return listeners.map(({ name, host, port }) => `${formatHost(host)}:${port} (${name})`)
 }
 
 /** Formats the data directories for the banner, one per line. */
@@ -515,6 +509,6 @@ function levelLine(config: BrokerConfig, { dataDirectory, firstLevel }: RunningB
   return LEVEL_LINE
 }
 
-function shown(host: string): string {
-  return host === '' ? '*' : bracketed(host)
+function formatHost(host: string): string {
+  return host === '' ? '*' : bracketIpv6(host)
 }

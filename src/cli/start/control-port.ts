@@ -19,7 +19,7 @@ import type { Seeding } from './seed.ts'
 import { FixtureSeed } from '../../testing/reset/seed.ts'
 import { version } from '../shared/version.ts'
 
-export interface Controlled extends ControlPort, OwnBroker {
+export interface ControlEndpoint extends ControlPort, OwnBroker {
   /**
    * Starts serving requests, including queued ones, once the broker is running. `port` is the
    * broker's client port.
@@ -31,12 +31,12 @@ export interface Controlled extends ControlPort, OwnBroker {
  * Opens the control port before the broker starts. If there is a `token`, callers must present it.
  * Rejects with StartFailure.
  */
-export async function openControlled(
+export async function openControlEndpoint(
   address: Address,
   detectors: FlowObserver,
   token?: string,
   seeding?: Seeding,
-): Promise<Controlled> {
+): Promise<ControlEndpoint> {
   const instruments = new TestEnvironment(seeding?.network(), undefined, detectors)
   let broker: RunningBroker
   let parts: BrokerInternals | undefined

@@ -31,7 +31,7 @@ export class Diagnostics {
   readonly inquire: Inquire = async (about, password) => {
     const { config, token } = this.#environment
     const broker = this.#broker
-    if (this.#telemetry === undefined) return { unavailable: whyOff(this.#environment) }
+    if (this.#telemetry === undefined) return { unavailable: disabledReason(this.#environment) }
     const { isSameSecret } = await import('../../../base/same-secret.ts')
     if (token !== undefined && !isSameSecret(password ?? '', token.text)) {
       return { isPasswordRequired: true }
@@ -92,7 +92,7 @@ export class Diagnostics {
   }
 }
 
-function whyOff({ config, context }: PortEnvironment): string {
+function disabledReason({ config, context }: PortEnvironment): string {
   return (
     whyNotWatched(config, context.environment) ??
     'This broker does not watch its clients, because it has no console. Restart it without ' +

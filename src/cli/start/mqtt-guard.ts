@@ -33,7 +33,7 @@ export function mqttGuard(listener: Listener, environment: GuardEnvironment): Gu
     ...loginTime(listener, environment.config),
     permissionsOf: permissionsFrom(environment.parts),
     creatorOf: (principal, host, clientId) => (topic) =>
-      controllerLetsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
+      controllerAllowsCreate(broker(), { principal, host: javaAddress(host), clientId }, topic),
     meterOf: ({ name }, clientId) => broker().quotas.meterMessages({ user: name, clientId }),
     partitionsToCreate: (topic) =>
       broker().metadata.image().topicsByName.has(topic)
@@ -71,7 +71,7 @@ const CONTROLLER_TIMEOUT_MS = 30_000
  * broker's own permissions, and the active controller may have an authorizer even if this broker
  * has none.
  */
-async function controllerLetsCreate(
+async function controllerAllowsCreate(
   { authorizer, metadata }: BrokerInternals,
   client: Client,
   name: string,

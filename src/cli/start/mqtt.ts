@@ -12,7 +12,7 @@ import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/share
 import { messageMaxBytesOf } from '../../testing/brokers/mqtt-settings.ts'
 import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { bracketed } from '../shared/hints.ts'
+import { bracketIpv6 } from '../shared/hints.ts'
 import { guardingListener } from './port-authentication.ts'
 import { mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from '../shared/servers/mqtt-routes.ts'
@@ -63,7 +63,7 @@ export async function takeMqttPort(
         })
   const network = await context.network()
   const accepting = deferred<Accept>()
-  const waiting = waitingRoom(accepting.promise, config, context)
+  const waiting = pendingConnectionQueue(accepting.promise, config, context)
   const tls = guard?.tls && { ...guard.tls, patienceMs: config.get('samsa.login.timeout.ms') }
   const listening = await listenOn(sharedPorts(network, waiting), address, tls)
   let running: RunningMqttPort | undefined
@@ -108,7 +108,7 @@ export async function takeMqttPort(
 }
 
 function urlOf({ host, port }: Address, hasTls: boolean): string {
-  return `${hasTls ? 'mqtts' : 'mqtt'}://${WILDCARDS.includes(host) ? 'localhost' : bracketed(host)}:${port}`
+  return `${hasTls ? 'mqtts' : 'mqtt'}://${WILDCARDS.includes(host) ? 'localhost' : bracketIpv6(host)}:${port}`
 }
 
 /**
@@ -131,7 +131,7 @@ function originOf(text: string): string {
  * Holds devices until the broker has started. Their number is limited, so that they cannot use up
  * the file descriptors that the broker needs.
  */
-function waitingRoom(
+function pendingConnectionQueue(
   served: Promise<Accept>,
   config: BrokerConfig,
   { fs }: CommandContext,

@@ -8,7 +8,7 @@ import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { flowObserverLoader } from './findings.ts'
-import type { Controlled } from './control-port.ts'
+import type { ControlEndpoint } from './control-port.ts'
 import type { RouteOptions } from '../shared/servers/mqtt-routes.ts'
 import type { OwnBroker } from './own-broker.ts'
 import type { PortToken } from '../shared/port-token.ts'
@@ -37,19 +37,19 @@ export interface PortEnvironment {
 
 export class OtherPorts {
   readonly #mqtt: MqttEndpoint | undefined
-  readonly #control: Controlled | undefined
+  readonly #control: ControlEndpoint | undefined
   readonly #registry: RegistryEndpoint | undefined
   readonly #proxy: ProxyEndpoint | undefined
-  readonly #own: OwnBroker | undefined
+  readonly #ownBroker: OwnBroker | undefined
   readonly #seeding: Seeding | undefined
 
-  private constructor({ mqtt, control, registry, proxy, own, seeding }: Taken) {
+  private constructor({ mqtt, control, registry, proxy, own, seeding }: OpenPorts) {
     this.#seeding = seeding
     this.#proxy = proxy
     this.#registry = registry
     this.#mqtt = mqtt
     this.#control = control
-    this.#own = own
+    this.#ownBroker = own
   }
 
   /**
@@ -81,7 +81,7 @@ export class OtherPorts {
 
   /** The function that starts the broker, if these ports need access to its internals. */
   get startBroker(): OwnBroker['startBroker'] | undefined {
-    return (this.#control ?? this.#own)?.startBroker
+    return (this.#control ?? this.#ownBroker)?.startBroker
   }
 
   get mqtt(): Address | undefined {
@@ -125,9 +125,9 @@ export class OtherPorts {
   }
 }
 
-interface Taken {
+interface OpenPorts {
   readonly mqtt: MqttEndpoint | undefined
-  readonly control: Controlled | undefined
+  readonly control: ControlEndpoint | undefined
   readonly registry: RegistryEndpoint | undefined
   readonly proxy: ProxyEndpoint | undefined
   readonly own: OwnBroker | undefined
@@ -180,11 +180,11 @@ async function takeMqtt(
 async function takeControl(
   { context, config, token, seeding }: PortEnvironment,
   port: string | undefined,
-): Promise<Controlled | undefined> {
+): Promise<ControlEndpoint | undefined> {
   if (port === undefined) return undefined
-  const { openControlled } = await import('./control-port.ts')
+  const { openControlEndpoint } = await import('./control-port.ts')
   // Listen on all interfaces in a container, whose loopback cannot be reached from outside.
   const host = config.get('samsa.container') ? '' : '127.0.0.1'
   const address = { host, port: portNumber('--control-port', port) }
-  return openControlled(address, await flowObserverLoader(context)(), token?.text, seeding)
+  return openControlEndpoint(address, await flowObserverLoader(context)(), token?.text, seeding)
 }

@@ -55,7 +55,7 @@ export function listenerAuthentication(
     const tls = hasTls ? { tls: storedTls(context, config, name), rejected } : undefined
     if (protocol === 'SSL') {
       const map = principalMapping(value('ssl.principal.mapping.rules'))
-      return { tls, identify: ({ peerCertificate }) => certified(peerCertificate, map) }
+      return { tls, identify: ({ peerCertificate }) => identifyByCertificate(peerCertificate, map) }
     }
     const path = config.get('samsa.jaas.file')
     const jaasFile = path === null ? undefined : read(path)?.toString('utf8')
@@ -95,7 +95,7 @@ export function listenerAuthentication(
   }
 }
 
-function certified(
+function identifyByCertificate(
   peerCertificate: Uint8Array | undefined,
   map: (name: string) => string,
 ): ReturnType<Guard['identify']> {

@@ -50,11 +50,14 @@ interface FloodWindow {
 export class ProblemLog {
   readonly #options: ProblemLogOptions
   /** The keys of the problems that were printed or counted, least recently listed first. */
-  readonly #handled = new Set<string>()
+  readonly #handledKeys = new Set<string>()
   /** The monotonic time at which each unsettled problem first appeared. */
-  #waiting = new Map<string, number>()
+  #firstSeenAt = new Map<string, number>()
   /** The printed warnings, each with the monotonic time since which it has not been listed. */
-  readonly #open = new Map<string, { readonly problem: Problem; goneAt: number | undefined }>()
+  readonly #openWarnings = new Map<
+    string,
+    { readonly problem: Problem; goneAt: number | undefined }
+  >()
   readonly #windows = new Map<string, FloodWindow>()
 
   constructor(options: ProblemLogOptions) {
@@ -63,9 +66,9 @@ export class ProblemLog {
 
   /** Whether a later `update` may print something even if no request arrives. */
   get hasPending(): boolean {
-    if ([...this.#open.values()].some(({ goneAt }) => goneAt !== undefined)) return true
+    if ([...this.#openWarnings.values()].some(({ goneAt }) => goneAt !== undefined)) return true
     const windows = [...this.#windows.values()]
-    return this.#waiting.size > 0 || windows.some(({ count }) => count > MAX_PRINTED_PER_WINDOW)
+    return this.#firstSeenAt.size > 0 || windows.some(({ count }) => count > MAX_PRINTED_PER_WINDOW)
   }
 
   /** Takes all current problems, and prints the new ones that have lasted long enough. */
@@ -75,37 +78,40 @@ export class ProblemLog {
     const waiting = new Map<string, number>()
     for (const problem of problems) {
       const key = keyOf(problem)
-      if (!this.#handled.delete(key)) {
-        const since = this.#waiting.get(key) ?? now
+      if (!this.#handledKeys.delete(key)) {
+        const since = this.#firstSeenAt.get(key) ?? now
         if (now - since < (SETTLE_MS[problem.kind] ?? 0)) {
           waiting.set(key, since)
           continue
         }
         this.#report(problem, now)
       }
-      this.#handled.add(key)
+      this.#handledKeys.add(key)
       // A warning that turns into a notice, because its client has stopped, is no news.
-      this.#handled.add(keyOf({ ...problem, severity: 'notice' }))
+      this.#handledKeys.add(keyOf({ ...problem, severity: 'notice' }))
     }
-    this.#waiting = waiting
+    this.#firstSeenAt = waiting
     this.#resolve(problems, now)
-    for (const key of this.#handled) {
-      if (this.#handled.size <= MAX_REMEMBERED) break
-      this.#handled.delete(key)
+    for (const key of this.#handledKeys) {
+      if (this.#handledKeys.size <= MAX_REMEMBERED) break
+      this.#handledKeys.delete(key)
     }
   }
 
   #resolve(problems: readonly Problem[], now: number): void {
     const { log, write } = this.#options
     const problemKeys = new Set(problems.map((one) => keyOf({ ...one, severity: 'warning' })))
-    for (const [key, open] of this.#open) {
+    for (const [key, open] of this.#openWarnings) {
       open.goneAt = problemKeys.has(key) ? undefined : (open.goneAt ?? now)
       if (now - (open.goneAt ?? now) < RESOLVED_AFTER_MS) continue
-      this.#open.delete(key)
-      this.#handled.delete(key)
+      this.#openWarnings.delete(key)
+      this.#handledKeys.delete(key)
       const name = problemName(open.problem)
       // Only JSON has the fields that tell warnings with the same name apart.
-      if (write && [...this.#open.values()].some(({ problem }) => problemName(problem) === name))
+      if (
+        write &&
+        [...this.#openWarnings.values()].some(({ problem }) => problemName(problem) === name)
+      )
         continue
       const { kind, clientId, group, topic } = open.problem
       const facts = write === undefined ? { resolved: kind, clientId, group, topic } : {}
@@ -149,7 +155,7 @@ export class ProblemLog {
   #print(problem: Problem): void {
     const { log, write, consoleUrl } = this.#options
     const level = levelOf(problem)
-    if (level === 'warn') this.#open.set(keyOf(problem), { problem, goneAt: undefined })
+    if (level === 'warn') this.#openWarnings.set(keyOf(problem), { problem, goneAt: undefined })
     const linked = withLink(problem, consoleUrl)
     const { message, ...facts } = linked
     if (write === undefined) log[level](message, facts)

@@ -20,7 +20,7 @@ import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { listenerAuthentication, guardingListener } from './port-authentication.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { otherBroker, type OwnBroker } from './own-broker.ts'
-import { localUrl, sessionKeys, taken } from '../shared/servers/rest-ports.ts'
+import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
 import { storedTls } from '../shared/stored-tls.ts'
 
 export interface ProxyEndpoint {
@@ -33,7 +33,7 @@ export interface ProxyEndpoint {
 type AddOnEnvironment = PortEnvironment & { readonly own: OwnBroker }
 
 /** The dependencies that are available once the broker has started. */
-interface Running extends AddOnEnvironment {
+interface RunningEnvironment extends AddOnEnvironment {
   readonly network: Network
   readonly listener: Listener
   readonly forClients: Address
@@ -68,7 +68,7 @@ export async function takeProxyPort(
   const guarding = { context, config, rejected, parts: () => own.parts() }
   const door = listenerAuthentication(listener, guarding, { option: OPTION, who: 'clients' })
   const keyOf = sessionKeys(context)
-  let running: Running
+  let running: RunningEnvironment
   const identify = (caller: Caller): ProxyUser | undefined => {
     const principal = door.identify(caller)
     if (principal === undefined) {
@@ -83,7 +83,7 @@ export async function takeProxyPort(
   const address = { host: listener.host, port: number }
   const guard = { tls: door.tls, identify }
   const opening = openProxyPort({ network, clock, log, address, guard, ownName: network.hostName })
-  const port = await taken(opening, `the REST proxy on port ${number}`, OPTION)
+  const port = await awaitPortOpen(opening, `the REST proxy on port ${number}`, OPTION)
   const scheme = door.tls === undefined ? 'http' : 'https'
   let proxy: RestProxy | undefined
   return {
@@ -105,7 +105,7 @@ export async function takeProxyPort(
  * Returns the caller's connections to Kafka and the registry. The local broker and registry are
  * reached in memory, and see the caller's host.
  */
-function accessOf(running: Running, caller: Caller, principal: Principal): Access {
+function accessOf(running: RunningEnvironment, caller: Caller, principal: Principal): Access {
   const { own, network, forClients, registry } = running
   const { clock } = running.context
   const peer = { host: caller.host, peerCertificate: caller.peerCertificate }
@@ -119,7 +119,7 @@ function accessOf(running: Running, caller: Caller, principal: Principal): Acces
     const other =
       advertised === here
         ? undefined
-        : otherBroker(own.parts()!, listenerOfOthers(running), advertised)
+        : otherBroker(own.parts()!, listenerForOtherBrokers(running), advertised)
     if (other === undefined) toOwn.connect(here, events, connected)
     else toOthers.connect(other, events, connected)
   }
@@ -146,7 +146,7 @@ function hasLogin({ protocol }: Listener): boolean {
  * Returns the listener on which other brokers are reached. Plaintext listeners are interchangeable,
  * and the inter-broker one is known to be reachable from here.
  */
-function listenerOfOthers({ config, listener }: Running): string {
+function listenerForOtherBrokers({ config, listener }: RunningEnvironment): string {
   return listener.protocol === 'PLAINTEXT' ? interBrokerListener(config) : listener.name
 }
 
@@ -154,7 +154,10 @@ function listenerOfOthers({ config, listener }: Running): string {
  * Returns the settings with which a caller authenticates to other brokers by password. This node's
  * certificate is never presented, because it would give the caller the node's permissions.
  */
-function securityOf(running: Running, caller: Caller): Parameters<typeof securedNetwork>[1] {
+function securityOf(
+  running: RunningEnvironment,
+  caller: Caller,
+): Parameters<typeof securedNetwork>[1] {
   const { context, config, listener, own } = running
   const { username: user = '', password = '' } = caller
   const tls = (): ClientTls => ({

@@ -62,7 +62,7 @@ export async function takeRegistryPort(
       parts.certificates?.watch(listener.name, (tls) => port.listening.renew?.(tls))
       const { here, connect } = toOwnCluster(own, config, forClients)
       const toCluster = { connect, listen: network.listen.bind(network) }
-      const host = isWildcard(bound.host) ? hostForOthers(parts, listener, ownName) : bound.host
+      const host = isWildcard(bound.host) ? hostForOtherNodes(parts, listener, ownName) : bound.host
       const started = startRegistry(
         context,
         { network: toCluster, bootstrap: [here], prefersBootstrap: true },
@@ -123,7 +123,7 @@ function guardOf(listener: Listener, { context, config, log, own }: AddOnEnviron
  * Returns the host name at which the registries of other nodes reach this one. A broker in a
  * container often advertises localhost on one listener and its real name on another.
  */
-function hostForOthers(
+function hostForOtherNodes(
   { id, metadata }: BrokerInternals,
   { name }: Listener,
   ownName = 'localhost',

@@ -62,19 +62,19 @@ export async function secureSetup(
   const port = securePort(options)
   const defaultListeners = `PLAINTEXT://localhost:${PLAIN_PORT},${LISTENER}://:${port}`
   const protocols = `listener.security.protocol.map=PLAINTEXT:PLAINTEXT,${LISTENER}:SASL_SSL`
-  const request = loadOwn(load, { defaultListeners, set: [protocols], port: undefined })
+  const request = loadSecureConfig(load, { defaultListeners, set: [protocols], port: undefined })
   const { machine } = context
   if (machine === undefined)
     throw usageFailure('--secure requires access to the local file system.')
   const directory = directoryOf(context, machine, request)
   const hosts = [...new Set([...machine.names(), ...advertisedHosts(request)])]
-  const password = await keepSecrets({ ...context, machine }, directory, hosts)
+  const password = await ensureSecretFiles({ ...context, machine }, directory, hosts)
   const prefix = `listener.name.${LISTENER.toLowerCase()}.`
   const set = [
     protocols,
     `${prefix}ssl.keystore.location=${directory}/broker.pem`,
     `${prefix}sasl.enabled.mechanisms=PLAIN`,
-    `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}=${quoted(password, '"')};`,
+    `${prefix}plain.sasl.jaas.config=${loginModule(password)} user_${USER}=${quoteString(password, '"')};`,
   ]
   const overrides = { defaultListeners, set, port: options.port }
   const config = load(overrides)
@@ -116,7 +116,7 @@ function securePort(options: PortOptions): number {
 }
 
 /** Loads the configuration, and rejects it if it overrides the listeners of --secure. */
-function loadOwn(
+function loadSecureConfig(
   load: (overrides: SecureOverrides) => BrokerConfig,
   overrides: SecureOverrides,
 ): BrokerConfig {
@@ -165,17 +165,17 @@ function advertisedHosts({ listeners }: BrokerConfig): string[] {
 }
 
 function loginModule(password: string): string {
-  return `${LOGIN_MODULE} required username="${USER}" password=${quoted(password, '"')}`
+  return `${LOGIN_MODULE} required username="${USER}" password=${quoteString(password, '"')}`
 }
 
 /** Quotes a string for JAAS and JavaScript. */
-function quoted(text: string, quote: '"' | "'"): string {
+function quoteString(text: string, quote: '"' | "'"): string {
   const escaped = text.replaceAll('\\', '\\\\').replaceAll(quote, `\\${quote}`)
   return quote + escaped.replaceAll('\n', '\\n').replaceAll('\r', '\\r') + quote
 }
 
 /** Creates the files that are missing, empty or outdated, and returns the password. */
-async function keepSecrets(
+async function ensureSecretFiles(
   { fs, machine, random, clock }: CommandContext & { readonly machine: Machine },
   directory: string,
   hosts: readonly string[],
@@ -230,9 +230,9 @@ function instructions(facts: {
     '  librdkafka  security.protocol=SASL_SSL sasl.mechanisms=PLAIN',
     `              sasl.username=${USER} sasl.password=${password}`,
     `              ssl.ca.location=${caFile}`,
-    `  kafkajs     ssl: { ca: [readFileSync(${quoted(caFile, "'")})] },`,
+    `  kafkajs     ssl: { ca: [readFileSync(${quoteString(caFile, "'")})] },`,
     `              sasl: { mechanism: 'plain', username: '${USER}',`,
-    `                password: ${quoted(password, "'")} }`,
+    `                password: ${quoteString(password, "'")} }`,
     '',
   ].join('\n')
 }

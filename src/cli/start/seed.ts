@@ -40,8 +40,8 @@ export class Seeding {
   readonly #isDurable: boolean
   readonly #isForTests: boolean
   /** Lets each held connection proceed. Undefined once clients are no longer held back. */
-  #waiting: Map<Socket, () => void> | undefined = new Map()
-  #own: OwnBroker | undefined
+  #heldConnections: Map<Socket, () => void> | undefined = new Map()
+  #ownBroker: OwnBroker | undefined
 
   private constructor(environment: SeedingEnvironment, seed: Seed, flags: SeedFlags) {
     this.#environment = environment
@@ -106,10 +106,11 @@ export class Seeding {
     const router: ConnectionRouter = {
       arrived: (socket) =>
         new Promise((resolve, reject) => {
-          if (this.#waiting!.size >= MAX_WAITING_CONNECTIONS) reject(new Error('still seeding'))
-          else this.#waiting!.set(socket, () => resolve(undefined))
+          if (this.#heldConnections!.size >= MAX_WAITING_CONNECTIONS)
+            reject(new Error('still seeding'))
+          else this.#heldConnections!.set(socket, () => resolve(undefined))
         }),
-      left: (socket) => this.#waiting?.delete(socket),
+      left: (socket) => this.#heldConnections?.delete(socket),
     }
     return {
       ...(tcp.hostName !== undefined && { hostName: tcp.hostName }),
@@ -120,8 +121,8 @@ export class Seeding {
         const held: typeof accept = (socket) => {
           // Stop holding connections once a second broker has registered, because it must be able
           // to replicate the records that are being seeded.
-          if ((this.#own?.parts()?.metadata.image().brokers.size ?? 0) > 1) this.#release()
-          const isOpen = this.#waiting === undefined
+          if ((this.#ownBroker?.parts()?.metadata.image().brokers.size ?? 0) > 1) this.#release()
+          const isOpen = this.#heldConnections === undefined
           return isOpen ? accept(socket) : new RoutedConnection(socket, accept, router)
         }
         return tcp.listen(address, isController ? accept : held, tls)
@@ -131,7 +132,7 @@ export class Seeding {
 
   /** Call this before the broker starts. */
   attach(own: OwnBroker): void {
-    this.#own = own
+    this.#ownBroker = own
   }
 
   /**
@@ -140,8 +141,8 @@ export class Seeding {
    */
   async run(listener: Address, registry: RestHandler | undefined): Promise<boolean> {
     const { context, config, log } = this.#environment
-    const { here, connect } = toOwnCluster(this.#own!, config, listener)
-    const inner = this.#own!.network
+    const { here, connect } = toOwnCluster(this.#ownBroker!, config, listener)
+    const inner = this.#ownBroker!.network
     const network = { connect, listen: inner.listen.bind(inner) }
     const voters = [
       config.get('controller.quorum.voters'),
@@ -171,13 +172,13 @@ export class Seeding {
 
   /** Closes the connections that are still held back, because seeding did not finish. */
   stop(): void {
-    for (const socket of this.#waiting?.keys() ?? []) socket.destroy()
+    for (const socket of this.#heldConnections?.keys() ?? []) socket.destroy()
   }
 
   /** Hands the held connections to the broker. */
   #release(): void {
-    const waiting = this.#waiting
-    this.#waiting = undefined
+    const waiting = this.#heldConnections
+    this.#heldConnections = undefined
     for (const proceed of waiting?.values() ?? []) proceed()
   }
 }

@@ -34,7 +34,7 @@ import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
-import { featureAndLevel, firstFeatures } from './levels.ts'
+import { featureAndLevel, initialFeatures } from './levels.ts'
 
 export const storageDeclaration = {
   name: 'storage',
@@ -128,7 +128,7 @@ export async function storage(context: CommandContext, words: readonly string[])
     if (Object.hasOwn(storageDeclaration.actions, action)) {
       checkActionOptions(context, storageDeclaration, { action, options })
     }
-    return act(context, action, options)
+    return runAction(context, action, options)
   } catch (error) {
     if (!(error instanceof StartFailure)) throw error
     // Like kafka-storage.sh, exit with 1 on any error.
@@ -136,7 +136,7 @@ export async function storage(context: CommandContext, words: readonly string[])
   }
 }
 
-function act(context: CommandContext, action: string, options: Options): number {
+function runAction(context: CommandContext, action: string, options: Options): number {
   switch (action) {
     case 'random-uuid':
       context.out(`${randomUuid(context.random)}\n`)
@@ -270,7 +270,7 @@ function format(context: CommandContext, options: Options): number {
   const isDynamic = (voter.standalone ?? voter.initialVoters) !== undefined
   const release = options['release-version'] ?? releaseOf(config, options.feature)
   const voters = isDynamic ? 'first' : options['no-initial-controllers'] ? 'unknown' : undefined
-  const features = firstFeatures({ release, features: options.feature, voters })
+  const features = initialFeatures({ release, features: options.feature, voters })
   const metadataVersion = features.get(METADATA_VERSION)!
   const users = usersOf(context, options, metadataVersion)
   const directories = emptyDirectories(context, config, options['ignore-formatted'])

@@ -31,7 +31,11 @@ interface RequestedLevels {
 /**
  * Returns the initial feature levels, by default those of the newest release. Throws StartFailure.
  */
-export function firstFeatures({ release, features, voters }: RequestedLevels): Map<string, number> {
+export function initialFeatures({
+  release,
+  features,
+  voters,
+}: RequestedLevels): Map<string, number> {
   const own = new Map(features.map(featureAndLevel))
   if (release !== undefined && own.has(METADATA_VERSION)) {
     throw usageFailure(

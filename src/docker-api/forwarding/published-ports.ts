@@ -94,7 +94,7 @@ export class PublishedPorts {
 
   async #listen(port: number, localPort: number): Promise<Server> {
     const options = { allowHalfOpen: true, noDelay: true }
-    const server = createServer(options, (client) => this.#join(client, port))
+    const server = createServer(options, (client) => this.#proxyConnection(client, port))
     await once(server.listen(localPort, '127.0.0.1'), 'listening')
     return server.on('error', (error) => this.#report(port, error.message))
   }
@@ -106,7 +106,7 @@ export class PublishedPorts {
     server?.close()
   }
 
-  #join(client: Socket, port: number): void {
+  #proxyConnection(client: Socket, port: number): void {
     if (this.#clients.size >= MAX_CONNECTIONS) {
       client.destroy()
       return this.#report(port, `the limit of ${MAX_CONNECTIONS} connections is reached`)

@@ -4,7 +4,7 @@ import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
 import type { Clock } from '../../../base/clock.ts'
 import { ENGINE_TIMEOUT_MS } from './real-engine.ts'
-import { type Frame, framing, multiplexer, type SendFrame } from './tunnel.ts'
+import { type Frame, createFrameCodec, multiplexer, type SendFrame } from './tunnel.ts'
 
 const MAX_STDERR_LENGTH = 500
 /** Stands for the relay's start among the ports that await a confirmation. */
@@ -18,7 +18,7 @@ export class RelayLink {
   readonly #warn: (problem: string) => void
   /** The host port for each container port. */
   readonly #targets = new Map<number, number>()
-  readonly #waiting = new Map<number, (failure: string) => void>()
+  readonly #pendingConfirmations = new Map<number, (failure: string) => void>()
   #stderr = ''
   #isReady = false
   #failure: string | undefined
@@ -28,7 +28,7 @@ export class RelayLink {
     this.#stream = stream
     this.#clock = clock
     this.#warn = warn
-    const { send, receive } = framing(
+    const { send, receive } = createFrameCodec(
       (bytes) => stream.writable && stream.write(bytes),
       (frame) => this.#handle(frame),
     )
@@ -66,16 +66,16 @@ export class RelayLink {
     this.#failure ??= reason
     this.#stream.destroy()
     this.#connections.close()
-    for (const settle of this.#waiting.values()) settle(reason)
+    for (const settle of this.#pendingConfirmations.values()) settle(reason)
   }
 
   #handle(frame: Frame): void {
     const { type, id, payload } = frame
     if (type === 'ready') {
       this.#isReady = true
-      this.#waiting.get(READY)?.('')
+      this.#pendingConfirmations.get(READY)?.('')
     } else if (type === 'listening') {
-      this.#waiting.get(id)?.(payload.toString())
+      this.#pendingConfirmations.get(id)?.(payload.toString())
     } else if (type === 'full') {
       const { limit } = this.#connections
       this.#warn(`rejected a connection, because ${limit} are open. Close unused clients.`)
@@ -94,9 +94,11 @@ export class RelayLink {
     const timeout = this.#clock.at(this.#clock.monotonic() + ENGINE_TIMEOUT_MS, () => {
       this.#fail(`no response within ${ENGINE_TIMEOUT_MS} ms`)
     })
-    const failure = await new Promise<string>((resolve) => this.#waiting.set(key, resolve))
+    const failure = await new Promise<string>((resolve) =>
+      this.#pendingConfirmations.set(key, resolve),
+    )
     timeout.cancel()
-    this.#waiting.delete(key)
+    this.#pendingConfirmations.delete(key)
     if (failure !== '') throw new Error(failure)
   }
 

@@ -2,12 +2,12 @@
 // connections over its standard streams, so it needs no published port, mount or route to the host.
 import type { Clock } from '../../../base/clock.ts'
 import { RestError } from '../../net/rest/exchange.ts'
-import type { Container, Presence } from '../container.ts'
+import type { Container, NetworkPresence } from '../container.ts'
 import { type Fields, objectIn, parseFields, textIn } from '../json-fields.ts'
 import { inlineProgram } from './inline-program.ts'
 import { bodyOf, jsonRequest, messageIn, type RealEngine } from './real-engine.ts'
 import { RelayLink } from './relay-link.ts'
-import { framing, multiplexer, relayMain } from './tunnel.ts'
+import { createFrameCodec, multiplexer, relayMain } from './tunnel.ts'
 import type { Watchdog } from './watchdog.ts'
 
 export interface RelaySettings {
@@ -25,10 +25,10 @@ export const RELAY_LABEL = 'samsa.relay'
 const DEFAULT_NETWORKS = new Set(['bridge', 'podman', 'none'])
 const PULL_TIMEOUT_MS = 600_000
 
-export class Relay implements Presence {
+export class Relay implements NetworkPresence {
   readonly #settings: RelaySettings
   readonly #container: Container
-  readonly #joined = new Set<string>()
+  readonly #joinedNetworks = new Set<string>()
   #endpoints: Fields = {}
   #id: string | undefined
   #link: RelayLink | undefined
@@ -47,22 +47,25 @@ export class Relay implements Presence {
     const { aliases, spec } = this.#container
     try {
       for (const network of aliases.keys()) {
-        if (DEFAULT_NETWORKS.has(network) || this.#joined.has(network)) continue
+        if (DEFAULT_NETWORKS.has(network) || this.#joinedNetworks.has(network)) continue
         if (this.#id === undefined) await this.#start(network)
-        else await this.#change(network, 'connect', { EndpointConfig: this.#endpoint(network) })
-        this.#joined.add(network)
+        else
+          await this.#postNetworkAction(network, 'connect', {
+            EndpointConfig: this.#endpoint(network),
+          })
+        this.#joinedNetworks.add(network)
       }
-      for (const network of this.#joined) {
+      for (const network of this.#joinedNetworks) {
         if (aliases.has(network)) continue
-        await this.#change(network, 'disconnect', {})
-        this.#joined.delete(network)
+        await this.#postNetworkAction(network, 'disconnect', {})
+        this.#joinedNetworks.delete(network)
       }
       if (this.#id === undefined) return
       const json = parseFields(await real.call('GET', `/containers/${this.#id}/json`), 'response')
       this.#endpoints = objectIn(objectIn(json, 'NetworkSettings'), 'Networks')
     } catch (error) {
       const hint =
-        this.#joined.size > 0
+        this.#joinedNetworks.size > 0
           ? ''
           : ` The relay needs an image with Node.js: pull ${relayImage}, or pass --relay-image.`
       const reason = (error as Error).message.replace(/\.$/, '')
@@ -119,7 +122,7 @@ export class Relay implements Presence {
     return {
       Image: this.#settings.relayImage,
       Entrypoint: ['node'],
-      Cmd: ['-e', inlineProgram(relayMain, ['node:net', framing, multiplexer])],
+      Cmd: ['-e', inlineProgram(relayMain, ['node:net', createFrameCodec, multiplexer])],
       User: '65534:65534',
       Labels: { [RELAY_LABEL]: this.#container.id },
       Healthcheck: { Test: ['NONE'] },
@@ -144,7 +147,7 @@ export class Relay implements Presence {
     return { Aliases: this.#container.namesIn(network) }
   }
 
-  async #change(network: string, action: string, fields: object): Promise<void> {
+  async #postNetworkAction(network: string, action: string, fields: object): Promise<void> {
     const url = `/networks/${encodeURIComponent(network)}/${action}`
     await this.#settings.real.call('POST', url, { Container: this.#id, ...fields })
   }

@@ -33,13 +33,13 @@ export interface RouterSettings {
 }
 
 /** The requests whose body or response Samsa must read. */
-const EXAMINED = [
+const EXAMINED_REQUESTS = [
   /^GET containers\/json$/,
   /^POST (containers|networks|volumes)\/create$/,
   /^POST networks\/.+\/(dis)?connect$/,
 ]
 /** An object with one of these labels outlives the run. */
-const LASTING_LABELS = [
+const PERSISTENT_LABELS = [
   // Reusable containers of the libraries for Java, Node.js and .NET.
   'org.testcontainers.hash',
   'org.testcontainers.container-hash',
@@ -118,7 +118,7 @@ export class Router {
   ): Promise<DockerResponse> {
     const labels = presentLabels(labelsIn(fields))
     return responseOf(
-      LASTING_LABELS.some((label) => labels.includes(label))
+      PERSISTENT_LABELS.some((label) => labels.includes(label))
         ? await this.#send(request)
         : await this.#settings.watchdog.create({ ...creation, request: copyOf(request), labels }),
     )
@@ -181,7 +181,7 @@ export class Router {
 }
 
 function isExamined({ method, path }: RequestHead): boolean {
-  return EXAMINED.some((route) => route.test(`${method} ${path.join('/')}`))
+  return EXAMINED_REQUESTS.some((route) => route.test(`${method} ${path.join('/')}`))
 }
 
 /** Ryuk would remove a volume with this label. Other named volumes are meant to last. */

@@ -22,7 +22,10 @@ type FrameType =
 export type SendFrame = (type: FrameType, id: number, payload?: Buffer | string) => void
 
 /** Encodes frames for `write`, and decodes them for `handle`. `receive` throws if one is invalid. */
-export function framing(write: (bytes: Buffer) => unknown, handle: (frame: Frame) => void) {
+export function createFrameCodec(
+  write: (bytes: Buffer) => unknown,
+  handle: (frame: Frame) => void,
+) {
   const TYPES = 'ready listen listening full open data ack end close'.split(' ') as FrameType[]
   const HEADER_BYTES = 9
   const MAX_PAYLOAD_BYTES = 64 * 1024
@@ -114,7 +117,7 @@ export function multiplexer(send: SendFrame) {
 /** The program in the relay container. It exits when its standard input ends. */
 export function relayMain(
   net: typeof Net,
-  createFraming: typeof framing,
+  createFraming: typeof createFrameCodec,
   createMultiplexer: typeof multiplexer,
 ): void {
   const { send, receive } = createFraming(

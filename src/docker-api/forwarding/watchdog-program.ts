@@ -17,7 +17,7 @@ export interface Creation {
 }
 
 /** `remove` selects the objects that have all labels of any of its lists. */
-export type Order =
+export type WatchdogCommand =
   | { readonly create: Creation }
   | { readonly remove: readonly (readonly string[])[] }
 
@@ -55,7 +55,7 @@ export function watchdogMain(
   }
   const ledger = createLedger(send, report, createChecks(send))
   const obey = async (line: string): Promise<void> => {
-    const order = JSON.parse(line) as Order & { id: number }
+    const order = JSON.parse(line) as WatchdogCommand & { id: number }
     if ('remove' in order) return ledger.remove(order.remove)
     const failed = ({ message }: Error): EngineResponse => ({ status: 0, text: message })
     report({ id: order.id, response: await ledger.create(order.create).catch(failed) })

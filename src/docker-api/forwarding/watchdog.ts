@@ -12,7 +12,7 @@ import {
   type Creation,
   ledgerOf,
   removalChecks,
-  type Order,
+  type WatchdogCommand,
   watchdogMain,
   type WatchdogMessage,
 } from './watchdog-program.ts'
@@ -27,7 +27,7 @@ export class Watchdog {
   readonly #engine: RealEngine
   readonly #input: Writable
   readonly #exited: Promise<void>
-  readonly #pending = new Map<number, (response?: EngineResponse) => void>()
+  readonly #pendingRequests = new Map<number, (response?: EngineResponse) => void>()
   #creations = 0
 
   constructor(engine: RealEngine, notify: (message: string) => void) {
@@ -46,7 +46,7 @@ export class Watchdog {
     this.#input = child.stdin.on('error', () => undefined)
     createInterface({ input: child.stdout }).on('line', (line) => {
       const message = JSON.parse(line) as WatchdogMessage
-      if ('id' in message) return this.#pending.get(message.id)?.(message.response)
+      if ('id' in message) return this.#pendingRequests.get(message.id)?.(message.response)
       const object = message.leftOver.replace(/^\/(\w+)s\//, '$1 ')
       notify(`Cannot remove the ${object}: ${messageIn(message.response.text)}`)
     })
@@ -54,7 +54,7 @@ export class Watchdog {
       (exitCode) => {
         this.#input.destroy()
         if (exitCode !== 0) notify(EXITED)
-        for (const settle of this.#pending.values()) settle()
+        for (const settle of this.#pendingRequests.values()) settle()
       },
     )
   }
@@ -68,10 +68,10 @@ export class Watchdog {
       throw new RestError(429, `One run can create at most ${limit}. Split the tests.`)
     }
     const response = await new Promise<EngineResponse | undefined>((resolve) => {
-      this.#pending.set(id, resolve)
+      this.#pendingRequests.set(id, resolve)
       this.#send({ id, create })
     })
-    this.#pending.delete(id)
+    this.#pendingRequests.delete(id)
     if (response === undefined) throw new RestError(503, EXITED)
     if (response.status === 0) throw this.#engine.unreachable(new Error(response.text))
     return response
@@ -88,7 +88,7 @@ export class Watchdog {
     return this.#exited
   }
 
-  #send(order: Order & { readonly id?: number }): void {
+  #send(order: WatchdogCommand & { readonly id?: number }): void {
     if (this.#input.writable) this.#input.write(`${JSON.stringify(order)}\n`)
   }
 }

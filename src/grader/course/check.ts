@@ -8,7 +8,7 @@ import type { TrialOptions } from '../trial.ts'
 import { Cluster } from './cluster.ts'
 import { replicaLogs } from './log-files.ts'
 import { Orders } from './orders.ts'
-import { plain } from './rule.ts'
+import { noHint } from './rule.ts'
 import { Run } from './run.ts'
 import { STRESS, STRESS_FILES } from './scenarios/stress.ts'
 import type { Stage } from './stages.ts'
@@ -54,7 +54,7 @@ export function checkStages(
         if (scenario !== (options.scenario ?? scenario)) continue
         options.report(`${isGrading ? `${stage.name} ` : ''}${i + 1}/${titles.length} ${scenario}`)
         const playedAt = context.clock.monotonic()
-        const outcome = await play(
+        const outcome = await runScenario(
           new Run(context, options.timeoutMs, signal),
           stage,
           scenario,
@@ -88,7 +88,7 @@ export function checkStages(
   })
 }
 
-async function play(
+async function runScenario(
   run: Run,
   stage: Stage,
   scenario: string,
@@ -157,13 +157,13 @@ function checkFloods(
 ): void {
   const [maxLines, maxTraffic] = [factor * MAX_OUTPUT_LINES, factor * MAX_LINK_TRAFFIC]
   if (lineCount > maxLines) {
-    throw plain.failure('flooded', `The broker printed more than ${maxLines} lines.`)
+    throw noHint.failure('flooded', `The broker printed more than ${maxLines} lines.`)
   }
   const link = links.find(
     ({ traffic }) => traffic > maxTraffic + IDLE_LINK_TRAFFIC_PER_MS * elapsedMs,
   )
   if (link === undefined) return
-  throw plain.failure(
+  throw noHint.failure(
     'flooded',
     `Node ${link.from} exchanged more than ${maxTraffic} messages with node ${link.to}.`,
   )

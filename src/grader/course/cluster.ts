@@ -11,7 +11,7 @@ import { Instance } from '../instance.ts'
 import { Connection } from './connection.ts'
 import { Link } from './link.ts'
 import { freePorts, HOST, isListening, type Reservation, reservePorts } from './ports.ts'
-import { plain, Rule } from './rule.ts'
+import { noHint, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 
 export const TOPIC = 'orders'
@@ -63,7 +63,7 @@ export class Cluster {
   /** The number of records that a stress scenario has created for each partition, by name. */
   readonly recordCounts = new Map<string, number>()
   readonly directory = mkdtempSync(path.join(tmpdir(), 'samsa-broker-'))
-  readonly #running = new Map<number, Instance>()
+  readonly #instances = new Map<number, Instance>()
   readonly #readLayouts = new Set<string>()
   #connections: Connection[] = []
   #reservation: Reservation = { ports: [] }
@@ -99,7 +99,7 @@ export class Cluster {
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.#running.values()].map((instance) => instance.kill()))
+    await Promise.all([...this.#instances.values()].map((instance) => instance.kill()))
     for (const one of [...this.#connections, ...this.links]) one.close()
     this.#reservation.release?.()
     makeRemovable(this.directory)
@@ -122,7 +122,7 @@ export class Cluster {
   }
 
   isRunning(id: number): boolean {
-    return this.#running.has(id)
+    return this.#instances.has(id)
   }
 
   isCut(id: number): boolean {
@@ -168,8 +168,8 @@ export class Cluster {
   async kill(id: number): Promise<void> {
     this.run.note(`Samsa killed node ${id}`)
     this.killCount++
-    const instance = this.#running.get(id)
-    this.#running.delete(id)
+    const instance = this.#instances.get(id)
+    this.#instances.delete(id)
     await instance?.kill()
     // If the command was only a launcher, the broker itself can take a moment longer to end.
     const isGone = async () => !(await isListening(this.portOf(id)))
@@ -178,7 +178,7 @@ export class Cluster {
         `Node ${id} still listens on ${HOST}:${this.portOf(id)} after Samsa killed its command. ` +
         'Stop that process yourself.'
       const hint = 'Start the broker without a daemon, or let it exit when standard input ends.'
-      throw plain.failure('hung', message, { hint })
+      throw noHint.failure('hung', message, { hint })
     }
     for (const link of this.#linksOf(id)) link.disconnect()
   }
@@ -265,7 +265,7 @@ export class Cluster {
     mkdirSync(environment.DATA_DIR, { recursive: true })
     const instance = new Instance(id)
     await instance.start({ command, environment, print: (line) => print(`[${id}] ${line}`) })
-    this.#running.set(id, instance)
+    this.#instances.set(id, instance)
     this.#sendState(id)
   }
 
@@ -279,7 +279,7 @@ export class Cluster {
         peerPort: nodeId === id ? port : this.link(id, nodeId).port,
       }
     })
-    this.#running.get(id)?.writeLines([JSON.stringify({ brokers, partitions: this.partitions })])
+    this.#instances.get(id)?.writeLines([JSON.stringify({ brokers, partitions: this.partitions })])
   }
 
   async #untilListening(id: number): Promise<void> {
@@ -289,7 +289,7 @@ export class Cluster {
     const hint =
       'Check that the command starts your broker. Take the port from the variable PORT. ' +
       'Do not wait for the end of standard input.'
-    throw plain.failure('never-connected', message, this.killCount === 0 ? { hint } : {})
+    throw noHint.failure('never-connected', message, this.killCount === 0 ? { hint } : {})
   }
 
   async #untilAllApplied(ids: readonly number[]): Promise<void> {
@@ -310,16 +310,16 @@ export class Cluster {
   }
 
   async #checkExits(): Promise<void> {
-    for (const [id, instance] of this.#running) {
+    for (const [id, instance] of this.#instances) {
       const { exit } = instance
       if (exit === undefined) continue
       await this.run.context.pause(LAST_OUTPUT_MS)
       await instance.kill()
-      this.#running.delete(id)
+      this.#instances.delete(id)
       const how = typeof exit === 'number' ? `exited with code ${exit}` : `was ended by ${exit}`
       const hint = 'A broker must keep running. Look for the cause in its output.'
       const reason = exit === 0 ? 'exited' : 'crashed'
-      throw plain.failure(reason, `Node ${id} ${how}.`, { hint })
+      throw noHint.failure(reason, `Node ${id} ${how}.`, { hint })
     }
   }
 }

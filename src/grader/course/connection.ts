@@ -7,7 +7,7 @@ import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/mes
 import { LENGTH_BYTES } from '../../../protocol/wire/frame.ts'
 import { malformation } from './malformed.ts'
 import { HOST } from './ports.ts'
-import { plain } from './rule.ts'
+import { noHint } from './rule.ts'
 import type { Run } from './run.ts'
 import { versionOf } from './versions.ts'
 
@@ -19,13 +19,13 @@ const FRAME_HINT =
   'bytes. The correlation ID of the request comes next.'
 
 /** A request whose response may not have arrived yet. */
-export interface Pending<T> {
+export interface PendingResponse<T> {
   readonly hasResponse: () => boolean
   /** Rejects with CheckFailure after the timeout. */
   readonly response: () => Promise<T>
 }
 
-interface Expected {
+interface ExpectedResponse {
   readonly api: Api
   readonly version: number
   readonly correlationId: number
@@ -40,8 +40,8 @@ export class Connection {
   readonly #run: Run
   readonly #nodeId: number
   readonly #socket: Socket
-  readonly #expected: Expected[] = []
-  #received = Buffer.alloc(0)
+  readonly #expectedResponses: ExpectedResponse[] = []
+  #receiveBuffer = Buffer.alloc(0)
   #correlationId = 70_000
   /** A layout that this run has read before is right, and a hint about it would mislead. */
   readonly #readLayouts: Set<string>
@@ -56,7 +56,11 @@ export class Connection {
       .on('close', () => this.close())
   }
 
-  send<A extends Api>(api: A, body: RequestDraft<A>, version?: number): Pending<ResponseOf<A>> {
+  send<A extends Api>(
+    api: A,
+    body: RequestDraft<A>,
+    version?: number,
+  ): PendingResponse<ResponseOf<A>> {
     this.write(this.encode(api, body, version))
     return this.expect(api, version)
   }
@@ -68,7 +72,7 @@ export class Connection {
     isExcused: () => boolean,
   ): Promise<ResponseOf<A> | undefined> {
     const pending = this.send(api, body)
-    await this.#untilSettled(this.#expected.at(-1)!)
+    await this.#untilSettled(this.#expectedResponses.at(-1)!)
     if (!pending.hasResponse() && this.isClosed && isExcused()) return undefined
     return pending.response()
   }
@@ -79,9 +83,9 @@ export class Connection {
   }
 
   /** Expects a response to the request that was encoded last. */
-  expect<A extends Api>(api: A, version = versionOf(api)): Pending<ResponseOf<A>> {
-    const expected: Expected = { api, version, correlationId: this.#correlationId }
-    this.#expected.push(expected)
+  expect<A extends Api>(api: A, version = versionOf(api)): PendingResponse<ResponseOf<A>> {
+    const expected: ExpectedResponse = { api, version, correlationId: this.#correlationId }
+    this.#expectedResponses.push(expected)
     return {
       hasResponse: () => expected.frame !== undefined,
       response: async () => decodeResponse(api, version, await this.#frameOf(expected)).response,
@@ -102,7 +106,7 @@ export class Connection {
   close(): void {
     this.isClosed = true
     this.#socket.destroy()
-    for (const { wake } of this.#expected) wake?.()
+    for (const { wake } of this.#expectedResponses) wake?.()
   }
 
   /** Closes the connection with a TCP reset, as the system does for a client that crashed. */
@@ -110,57 +114,60 @@ export class Connection {
     if (!this.isClosed) this.#socket.resetAndDestroy()
   }
 
-  async #untilSettled(expected: Expected): Promise<void> {
+  async #untilSettled(expected: ExpectedResponse): Promise<void> {
     if (expected.frame !== undefined || expected.wake !== undefined || this.isClosed) return
     await this.#run.untilQuiet(new Promise((resolve) => (expected.wake = resolve)))
   }
 
-  async #frameOf(expected: Expected): Promise<Buffer> {
+  async #frameOf(expected: ExpectedResponse): Promise<Buffer> {
     const run = this.#run
     await this.#untilSettled(expected)
     if (expected.frame !== undefined) return expected.frame
     // A crash closes the connection before its exit and its output are reported.
     await run.pause()
     const [node, request] = [`Node ${this.#nodeId}`, expected.api.name]
-    if (this.#received.length >= LENGTH_BYTES) {
+    if (this.#receiveBuffer.length >= LENGTH_BYTES) {
       const message =
         `${node} sent an incomplete ${nameOf(expected)} response. Its length at byte 0 is ` +
-        `${this.#received.readInt32BE()}, but ${this.#received.length - LENGTH_BYTES} bytes followed.`
-      throw plain.failure('malformed', message, { hint: this.#frameHint })
+        `${this.#receiveBuffer.readInt32BE()}, but ${this.#receiveBuffer.length - LENGTH_BYTES} bytes followed.`
+      throw noHint.failure('malformed', message, { hint: this.#frameHint })
     }
     if (this.isClosed) {
-      throw plain.failure(
+      throw noHint.failure(
         'disconnected',
         `${node} closed the connection instead of responding to ${request}.`,
       )
     }
     const seconds = run.timeoutMs / 1000
-    throw plain.failure('hung', `${node} did not respond to ${request} within ${seconds} seconds.`)
+    throw noHint.failure('hung', `${node} did not respond to ${request} within ${seconds} seconds.`)
   }
 
   #receive(chunk: Buffer): void {
-    this.#received = Buffer.concat([this.#received, chunk])
-    while (!this.isClosed && this.#received.length >= LENGTH_BYTES) {
-      const [expected] = this.#expected
-      const length = this.#received.readInt32BE()
+    this.#receiveBuffer = Buffer.concat([this.#receiveBuffer, chunk])
+    while (!this.isClosed && this.#receiveBuffer.length >= LENGTH_BYTES) {
+      const [expected] = this.#expectedResponses
+      const length = this.#receiveBuffer.readInt32BE()
       if (expected === undefined) {
         return this.#fail('wrong-response', 'sent bytes although no request needed a response.')
       }
       if (length < HEADER_BYTES || length > MAX_RESPONSE_BYTES) {
-        const hex = this.#received.toString('hex', 0, LENGTH_BYTES)
+        const hex = this.#receiveBuffer.toString('hex', 0, LENGTH_BYTES)
         const text = `sent a ${nameOf(expected)} response whose length at byte 0 is ${length}`
         return this.#fail('malformed', `${text} (0x${hex}).`, this.#frameHint)
       }
       const end = LENGTH_BYTES + length
-      if (this.#received.length < end) return
-      this.#accept(this.#expected.shift()!, this.#received.subarray(LENGTH_BYTES, end))
+      if (this.#receiveBuffer.length < end) return
+      this.#accept(
+        this.#expectedResponses.shift()!,
+        this.#receiveBuffer.subarray(LENGTH_BYTES, end),
+      )
       this.#run.noteProgress()
       expected.wake?.()
-      this.#received = this.#received.subarray(end)
+      this.#receiveBuffer = this.#receiveBuffer.subarray(end)
     }
   }
 
-  #accept(expected: Expected, frame: Buffer): void {
+  #accept(expected: ExpectedResponse, frame: Buffer): void {
     const { api, version, correlationId } = expected
     if (frame.readInt32BE() !== correlationId) {
       return this.#fail(
@@ -197,6 +204,6 @@ export function layoutHint(api: Api, version: number): string {
   return `Compare your fields with the output of: samsa protocol ${api.name} ${version}`
 }
 
-function nameOf({ api, version }: Expected): string {
+function nameOf({ api, version }: ExpectedResponse): string {
   return `${api.name} v${version}`
 }

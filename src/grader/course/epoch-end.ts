@@ -1,7 +1,7 @@
 // Asks a node with OffsetForLeaderEpoch where an epoch ends in its log.
 import { OffsetForLeaderEpoch } from '../../../protocol/api/index.ts'
 import { type Cluster, TOPIC } from './cluster.ts'
-import { plain, Rule } from './rule.ts'
+import { noHint, Rule } from './rule.ts'
 
 const LOOKUP = new Rule(
   'OffsetForLeaderEpoch returns the newest epoch now in the log that is not above the requested ' +
@@ -25,7 +25,7 @@ export async function epochEnd(cluster: Cluster, query: EpochQuery, nodeId = clu
   const topics = [{ topic, partitions: [{ partition, leaderEpoch, currentLeaderEpoch }] }]
   const response = await cluster.call(nodeId, OffsetForLeaderEpoch, { topics })
   const results = response.topics.flatMap(({ partitions }) => partitions)
-  plain.expect('The number of partitions in an OffsetForLeaderEpoch response', results.length, 1)
+  noHint.expect('The number of partitions in an OffsetForLeaderEpoch response', results.length, 1)
   return results[0]!
 }
 
@@ -37,6 +37,6 @@ export async function expectEpochEnd(
 ): Promise<void> {
   const what = `OffsetForLeaderEpoch for epoch ${query.leaderEpoch} on node ${cluster.state.leader}`
   const { errorCode, leaderEpoch, endOffset } = await epochEnd(cluster, query)
-  plain.expectError(what, { errorCode }, 'NONE')
+  noHint.expectError(what, { errorCode }, 'NONE')
   LOOKUP.expect(what, { leaderEpoch, endOffset }, expected)
 }

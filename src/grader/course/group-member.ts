@@ -3,9 +3,9 @@ import * as api from '../../../protocol/api/index.ts'
 import { type ErrorName, errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { type Cluster, TOPIC } from './cluster.ts'
-import type { Pending } from './connection.ts'
+import type { PendingResponse } from './connection.ts'
 import { LONG_MS } from './orders.ts'
-import { plain } from './rule.ts'
+import { noHint } from './rule.ts'
 import type { Run } from './run.ts'
 
 type Joined = ResponseOf<typeof api.JoinGroup>
@@ -34,7 +34,7 @@ export class GroupMember {
   }
 
   /** The metadata of each protocol names the member and the protocol, as in "A/range". */
-  sendJoin(expected: ErrorName = 'NONE', names = this.#options.protocols): Pending<Joined> {
+  sendJoin(expected: ErrorName = 'NONE', names = this.#options.protocols): PendingResponse<Joined> {
     const { groupId } = this.#options
     const protocols = names.map((name) => ({ name, metadata: Buffer.from(`${this.name}/${name}`) }))
     const request = {
@@ -49,7 +49,7 @@ export class GroupMember {
     const response = async () => {
       const joined = await pending.response()
       connection.close()
-      plain.expectError(`The JoinGroup of ${this.name}`, joined, expected)
+      noHint.expectError(`The JoinGroup of ${this.name}`, joined, expected)
       if (expected === 'NONE') this.#adopt(joined)
       return joined
     }
@@ -60,7 +60,10 @@ export class GroupMember {
    * Assigns each of `members` a text that names it and the generation, and expects the same. A
    * leader that assigns only to others expects empty bytes.
    */
-  sendSync(members: readonly GroupMember[] = [], expected: ErrorName = 'NONE'): Pending<void> {
+  sendSync(
+    members: readonly GroupMember[] = [],
+    expected: ErrorName = 'NONE',
+  ): PendingResponse<void> {
     const shareOf = ({ name }: GroupMember) => `${name} in generation ${this.generationId}`
     const assignments = members.map((one) => ({
       memberId: one.memberId,
@@ -70,11 +73,11 @@ export class GroupMember {
     this.#run.note(`${this.name} sent SyncGroup${members.length > 0 ? ' with assignments' : ''}`)
     const response = async () => {
       const synced = await pending.response()
-      plain.expectError(`The SyncGroup of ${this.name}`, synced, expected)
+      noHint.expectError(`The SyncGroup of ${this.name}`, synced, expected)
       if (expected !== 'NONE') return
       const assignment = Buffer.from(synced.assignment).toString()
       const isLeftOut = members.length > 0 && !members.includes(this)
-      plain.expect(`The assignment of ${this.name}`, assignment, isLeftOut ? '' : shareOf(this))
+      noHint.expect(`The assignment of ${this.name}`, assignment, isLeftOut ? '' : shareOf(this))
     }
     return { ...pending, response }
   }
@@ -84,7 +87,7 @@ export class GroupMember {
   }
 
   async expectHeartbeat(expected: ErrorName): Promise<void> {
-    plain.expectError(`The Heartbeat of ${this.name}`, await this.heartbeat(), expected)
+    noHint.expectError(`The Heartbeat of ${this.name}`, await this.heartbeat(), expected)
   }
 
   async heartbeatUntilRebalance(): Promise<void> {
@@ -100,7 +103,7 @@ export class GroupMember {
   async leave(expected: ErrorName = 'NONE'): Promise<void> {
     this.#run.note(`${this.name} sent LeaveGroup`)
     const response = await this.#cluster.call(1, api.LeaveGroup, this.#identity)
-    plain.expectError(`The LeaveGroup of ${this.name}`, response, expected)
+    noHint.expectError(`The LeaveGroup of ${this.name}`, response, expected)
   }
 
   /** Commits one offset for each partition, from partition 0 on. */
@@ -129,7 +132,7 @@ export class GroupMember {
     const { topics } = await this.#cluster.call(1, api.OffsetFetch, request)
     const results = this.#resultsOf('OffsetFetch', topics, offsets.length, 'NONE')
     const actual = results.map(({ committedOffset }) => committedOffset)
-    plain.expect(`The committed offsets of ${groupId}, by partition`, actual, offsets)
+    noHint.expect(`The committed offsets of ${groupId}, by partition`, actual, offsets)
   }
 
   get #identity(): { groupId: string; memberId: string; generationId: number } {
@@ -139,11 +142,11 @@ export class GroupMember {
 
   #adopt({ memberId, generationId }: Joined): void {
     const run = this.#run
-    if (memberId === '') throw plain.failure('wrong-response', `${this.name} got no member ID.`)
-    plain.expect(`The member ID of ${this.name}`, memberId, this.memberId || memberId)
+    if (memberId === '') throw noHint.failure('wrong-response', `${this.name} got no member ID.`)
+    noHint.expect(`The member ID of ${this.name}`, memberId, this.memberId || memberId)
     if (generationId <= Math.max(0, this.generationId)) {
       const hint = 'The first generation is 1, and each completed rebalance increases it.'
-      throw plain.failure('wrong-response', `${this.name} got generation ${generationId}.`, {
+      throw noHint.failure('wrong-response', `${this.name} got generation ${generationId}.`, {
         hint,
       })
     }
@@ -164,8 +167,8 @@ export class GroupMember {
       .sort((a, b) => a.partitionIndex - b.partitionIndex)
     const indexes = results.map(({ partitionIndex }) => partitionIndex)
     const all = Array.from({ length: count }, (_, i) => i)
-    plain.expect(`The partitions of ${TOPIC} in the response to the ${what}`, indexes, all)
-    for (const result of results) plain.expectError(`The ${what}`, result, expected)
+    noHint.expect(`The partitions of ${TOPIC} in the response to the ${what}`, indexes, all)
+    for (const result of results) noHint.expectError(`The ${what}`, result, expected)
     return results
   }
 }

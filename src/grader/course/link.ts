@@ -40,9 +40,9 @@ export class Link {
   readonly #recordCounts: ReadonlyMap<string, number>
   readonly #server = createServer({ noDelay: true })
   readonly #sockets = new Set<Socket>()
-  readonly #held: (() => void)[] = []
+  readonly #heldMessages: (() => void)[] = []
   #leaderEpoch = 0
-  #holds: ((message: PeerMessage) => boolean) | undefined
+  #shouldHold: ((message: PeerMessage) => boolean) | undefined
 
   constructor(run: Run, from: number, to: number, recordCounts: ReadonlyMap<string, number>) {
     this.#run = run
@@ -69,11 +69,11 @@ export class Link {
   }
 
   get isCut(): boolean {
-    return this.#holds !== undefined
+    return this.#shouldHold !== undefined
   }
 
   get isHoldingMessage(): boolean {
-    return this.#held.length > 0
+    return this.#heldMessages.length > 0
   }
 
   startEpoch(leaderEpoch: number): void {
@@ -84,19 +84,19 @@ export class Link {
 
   /** Holds the selected messages, and those that follow them on their connection. */
   hold(selects: (message: PeerMessage) => boolean = () => true): void {
-    this.#holds = selects
+    this.#shouldHold = selects
   }
 
   /** Delivers the held messages, and holds no more. */
   release(): void {
-    this.#holds = undefined
-    for (const resume of this.#held.splice(0)) resume()
+    this.#shouldHold = undefined
+    for (const resume of this.#heldMessages.splice(0)) resume()
   }
 
   /** Closes the connections, which loses the held messages. */
   disconnect(): void {
     for (const socket of this.#sockets) socket.destroy()
-    for (const resume of this.#held.splice(0)) resume()
+    for (const resume of this.#heldMessages.splice(0)) resume()
     this.fetchOffset = undefined
   }
 
@@ -111,7 +111,8 @@ export class Link {
       for await (const frame of readFrames(source, MAX_FRAME_BYTES)) {
         this.traffic++
         const message = read(frame)
-        if (this.#holds?.(message)) await new Promise<void>((resume) => this.#held.push(resume))
+        if (this.#shouldHold?.(message))
+          await new Promise<void>((resume) => this.#heldMessages.push(resume))
         if (target.destroyed) break
         this.fetchOffset = message.fetchOffset ?? this.fetchOffset
         this.#recordReceipts(message)

@@ -5,9 +5,9 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { buildBatch, checkBatch } from '../../../protocol/records/index.ts'
 import type { RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import { type Cluster, TOPIC } from './cluster.ts'
-import type { Pending } from './connection.ts'
+import type { PendingResponse } from './connection.ts'
 import { logDirOf, recordsIn, type StoredRecord, storedRecords } from './log-files.ts'
-import { plain, Rule } from './rule.ts'
+import { noHint, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 import { FOLLOWER_FETCH_VERSION } from './versions.ts'
 
@@ -34,8 +34,10 @@ interface FetchOptions {
   readonly currentLeaderEpoch?: number
 }
 
-export type Written = ResponseOf<typeof Produce>['responses'][number]['partitionResponses'][number]
-export type Fetched = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
+export type ProduceResult = ResponseOf<
+  typeof Produce
+>['responses'][number]['partitionResponses'][number]
+export type FetchResult = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 
 export function batchOf(letters: string, key: Uint8Array | null = null): Uint8Array {
   const records = letters
@@ -50,7 +52,7 @@ export function formatRecords(records: readonly StoredRecord[] | Uint8Array | nu
   return list.map(({ offset, value }) => `${offset}:${value}`).join(' ')
 }
 
-function numbered(letters: string): string {
+function formatWithOffsets(letters: string): string {
   return formatRecords(
     letters.split('').map((value, offset) => ({ offset, value, leaderEpoch: -1 })),
   )
@@ -60,7 +62,7 @@ export class Orders {
   readonly #cluster: Cluster
   readonly #run: Run
   readonly #partition: number
-  readonly #acknowledged: { value: string; offset: number; nodeId: number }[] = []
+  readonly #ackedWrites: { value: string; offset: number; nodeId: number }[] = []
 
   constructor(cluster: Cluster, partition = 0) {
     this.#cluster = cluster
@@ -75,7 +77,7 @@ export class Orders {
   }
 
   /** Sends the letters in one batch. */
-  send(nodeId: number, letters: string, options?: WriteOptions): Pending<Written> {
+  send(nodeId: number, letters: string, options?: WriteOptions): PendingResponse<ProduceResult> {
     const { events } = this.#run
     const request = this.produceRequest(letters, options)
     const pending = this.#cluster.connect(nodeId).send(Produce, request)
@@ -84,7 +86,7 @@ export class Orders {
     const sentAt = events.push(`A producer sent ${what} to node ${nodeId}`)
     const response = async () => {
       const { responses } = await pending.response()
-      const result = this.#only(
+      const result = this.#singleResult(
         'Produce',
         responses.flatMap(({ name, partitionResponses }) =>
           partitionResponses.map((one) => [name, one.index, one] as const),
@@ -98,7 +100,7 @@ export class Orders {
       }
       events.push(`Node ${nodeId} acknowledged ${what} at offset ${baseOffset}`)
       for (const [i, value] of request.acks === ACKS_ALL ? letters.split('').entries() : []) {
-        this.#acknowledged.push({ value, offset: baseOffset + i, nodeId })
+        this.#ackedWrites.push({ value, offset: baseOffset + i, nodeId })
       }
       return result
     }
@@ -110,7 +112,7 @@ export class Orders {
     const offsets: number[] = []
     for (const letters of words.split(' ')) {
       const result = await this.send(nodeId, letters, options).response()
-      plain.expectError(`The write of ${this.#name(letters)}`, result, 'NONE')
+      noHint.expectError(`The write of ${this.#name(letters)}`, result, 'NONE')
       offsets.push(result.baseOffset)
     }
     return offsets
@@ -133,14 +135,18 @@ export class Orders {
   }
 
   /** With `replicaId`, the request is that of a follower. */
-  sendFetch(nodeId: number, offset: number, options: FetchOptions = {}): Pending<Fetched> {
+  sendFetch(
+    nodeId: number,
+    offset: number,
+    options: FetchOptions = {},
+  ): PendingResponse<FetchResult> {
     const connection = this.#cluster.connect(nodeId)
     const version = options.replicaId === undefined ? undefined : FOLLOWER_FETCH_VERSION
     const pending = connection.send(Fetch, this.fetchRequest(offset, options), version)
     const response = async () => {
       const { responses } = await pending.response()
       connection.close()
-      const result = this.#only(
+      const result = this.#singleResult(
         'Fetch',
         responses.flatMap(({ topic, partitions }) =>
           partitions.map((one) => [topic, one.partitionIndex, one] as const),
@@ -152,7 +158,7 @@ export class Orders {
     return { ...pending, response }
   }
 
-  fetch(nodeId: number, offset: number, options?: FetchOptions): Promise<Fetched> {
+  fetch(nodeId: number, offset: number, options?: FetchOptions): Promise<FetchResult> {
     return this.sendFetch(nodeId, offset, options).response()
   }
 
@@ -163,7 +169,7 @@ export class Orders {
     const partitions = [{ partitionIndex: this.#partition, timestamp }]
     const request = { replicaId: -1, topics: [{ name: TOPIC, partitions }] }
     const { topics } = await this.#cluster.call(nodeId, ListOffsets, request)
-    return this.#only(
+    return this.#singleResult(
       'ListOffsets',
       topics.flatMap(({ name, partitions }) =>
         partitions.map((one) => [name, one.partitionIndex, one] as const),
@@ -177,7 +183,7 @@ export class Orders {
     while (all.length <= limit) {
       const offset = (all.at(-1)?.offset ?? -1) + 1
       const result = await this.fetch(nodeId, offset)
-      plain.expectError(`A Fetch from offset ${offset}`, result, 'NONE')
+      noHint.expectError(`A Fetch from offset ${offset}`, result, 'NONE')
       if (result.records!.length === 0) break
       all = all.concat(recordsIn(result.records!))
     }
@@ -188,18 +194,23 @@ export class Orders {
     const records = await this.consume(nodeId, letters.length)
     this.#checkAcknowledged(records, `a consumer of node ${nodeId} reads`)
     const what = `The records that a consumer reads from node ${nodeId}`
-    plain.expect(what, formatRecords(records), numbered(letters))
+    noHint.expect(what, formatRecords(records), formatWithOffsets(letters))
   }
 
   /** Waits until the files of the nodes have exactly these records. */
   async expectStored(nodeIds: readonly number[], letters: string): Promise<void> {
-    const expected = numbered(letters)
+    const expected = formatWithOffsets(letters)
     for (const id of nodeIds) {
       if (await this.#run.until(() => formatRecords(this.stored(id)) === expected)) continue
       this.expectNoLoss()
       const actual = formatRecords(this.stored(id))
       const reason = expected.startsWith(actual) ? 'not-replicated' : 'diverged'
-      plain.expect(`The log of ${TOPIC}-${this.#partition} on node ${id}`, actual, expected, reason)
+      noHint.expect(
+        `The log of ${TOPIC}-${this.#partition} on node ${id}`,
+        actual,
+        expected,
+        reason,
+      )
     }
   }
 
@@ -214,10 +225,10 @@ export class Orders {
   }
 
   #checkAcknowledged(records: readonly StoredRecord[], subject: string): void {
-    for (const { value, offset, nodeId } of this.#acknowledged) {
+    for (const { value, offset, nodeId } of this.#ackedWrites) {
       const found = records.find((record) => record.offset === offset)
       if (found?.value === value) continue
-      throw plain.failure(
+      throw noHint.failure(
         'lost',
         `Record "${value}" is lost. Node ${nodeId} acknowledged it at offset ${offset}, but ` +
           `${subject} ${found ? `"${found.value}"` : 'nothing'} at that offset.`,
@@ -230,17 +241,17 @@ export class Orders {
     const subject = `Node ${nodeId} responded to a Fetch from offset ${offset} with`
     if (records === null) {
       const hint = 'Send zero bytes if there are no records, because some clients reject null.'
-      throw plain.failure('wrong-response', `${subject} null records.`, { hint })
+      throw noHint.failure('wrong-response', `${subject} null records.`, { hint })
     }
     const fault = records.length > 0 ? checkBatch(records, 0, records.length) : undefined
     if (fault !== undefined) {
-      throw plain.failure('malformed', `${subject} an invalid first batch. ${fault.reason}`)
+      throw noHint.failure('malformed', `${subject} an invalid first batch. ${fault.reason}`)
     }
   }
 
-  #only<T>(api: string, results: readonly (readonly [string, number, T])[]): T {
+  #singleResult<T>(api: string, results: readonly (readonly [string, number, T])[]): T {
     const names = results.map(([topic, index]) => `${topic}-${index}`)
-    plain.expect(`The partitions in a ${api} response`, names, [`${TOPIC}-${this.#partition}`])
+    noHint.expect(`The partitions in a ${api} response`, names, [`${TOPIC}-${this.#partition}`])
     return results[0]![2]
   }
 

@@ -25,7 +25,10 @@ export class Rule {
     reason: Reason = 'wrong-response',
   ): void {
     if (isDeepStrictEqual(actual, expected)) return
-    throw this.failure(reason, `${what}: expected ${quoted(expected)}, but got ${quoted(actual)}.`)
+    throw this.failure(
+      reason,
+      `${what}: expected ${formatValue(expected)}, but got ${formatValue(actual)}.`,
+    )
   }
 
   expectError(what: string, { errorCode }: { readonly errorCode: number }, name: ErrorName): void {
@@ -48,9 +51,9 @@ export class Rule {
 }
 
 /** Asserts without a hint, if a failure can have several causes. */
-export const plain = new Rule('')
+export const noHint = new Rule('')
 
-function quoted(value: unknown): string {
+function formatValue(value: unknown): string {
   const text = (JSON.stringify(value) ?? 'nothing').replaceAll('","', '", "')
   return text.length > MAX_QUOTED_CHARACTERS ? `${text.slice(0, MAX_QUOTED_CHARACTERS)}...` : text
 }

@@ -2,7 +2,7 @@
 import type { GraderContext } from '../context.ts'
 import { CheckFailure, type Failure, type Reason } from '../failure.ts'
 import { Interrupted } from '../trial.ts'
-import { plain } from './rule.ts'
+import { noHint } from './rule.ts'
 
 const TICK_MS = 5
 /** How often the waits for a response look for a crash or a timeout. */
@@ -18,7 +18,7 @@ export class Run {
   readonly #signal: AbortSignal
   #failure: CheckFailure | undefined
   /** The first error of concurrent tasks. It ends every later wait. */
-  #ended: { readonly error: unknown } | undefined
+  #firstTaskError: { readonly error: unknown } | undefined
   #watchTick: Promise<void> | undefined
   #quietTicks = 0
 
@@ -38,7 +38,7 @@ export class Run {
 
   /** Makes the current or next wait fail. Event handlers call this, because they cannot throw. */
   fail(reason: Reason, message: string, more?: Partial<Failure>): void {
-    this.#failure ??= plain.failure(reason, message, more)
+    this.#failure ??= noHint.failure(reason, message, more)
   }
 
   /** Restarts the timeout of `untilQuiet`: a broker that serves other requests is only busy. */
@@ -69,9 +69,9 @@ export class Run {
    */
   async together(tasks: readonly Promise<unknown>[]): Promise<void> {
     await Promise.all(
-      tasks.map((task) => task.catch((error: unknown) => (this.#ended ??= { error }))),
+      tasks.map((task) => task.catch((error: unknown) => (this.#firstTaskError ??= { error }))),
     )
-    if (this.#ended !== undefined) throw this.#ended.error
+    if (this.#firstTaskError !== undefined) throw this.#firstTaskError.error
   }
 
   /** Repeats an assertion until it holds, and throws its failure after the timeout. */
@@ -111,7 +111,7 @@ export class Run {
    */
   async waitFor(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
     if (await this.until(isDone)) return
-    throw plain.failure('hung', `Samsa waited ${this.timeoutMs / 1000} seconds for ${what}.`)
+    throw noHint.failure('hung', `Samsa waited ${this.timeoutMs / 1000} seconds for ${what}.`)
   }
 
   /** Gives the broker time to do something that it must not do. A slow broker cannot fail by it. */
@@ -121,7 +121,7 @@ export class Run {
 
   async #monitor(): Promise<void> {
     if (this.#signal.aborted) throw new Interrupted()
-    if (this.#ended !== undefined) throw this.#ended.error
+    if (this.#firstTaskError !== undefined) throw this.#firstTaskError.error
     for (const monitor of this.monitors) await monitor()
     const failure = this.#failure
     this.#failure = undefined

@@ -4,7 +4,7 @@ import path from 'node:path'
 import { type BatchView, intactBatches } from '../../../protocol/records/batch.ts'
 import type { Cluster } from './cluster.ts'
 import { namesIn, readIn, segmentNames } from './log-files.ts'
-import { plain, Rule } from './rule.ts'
+import { noHint, Rule } from './rule.ts'
 
 export const ENTRY_BYTES = 8
 export const ROLLING = new Rule(
@@ -21,7 +21,7 @@ export function checkSegments(
   cluster: Cluster,
   nodeId: number,
   log: string,
-  { rule = plain, indexRule = rule }: { rule?: Rule; indexRule?: Rule } = {},
+  { rule = noHint, indexRule = rule }: { rule?: Rule; indexRule?: Rule } = {},
 ): BatchView[][] {
   const directory = path.join(cluster.dataDirOf(nodeId), log)
   const wrong = (name: string, problem: string) =>

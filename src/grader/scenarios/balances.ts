@@ -2,7 +2,14 @@
 // quickly that a wrong balance shows which payment was counted twice or left out.
 import { type Failure, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output } from '../ledger.ts'
-import { aboutInput, aboutOutput, described, idsOf, type Input, type NewInput } from '../input.ts'
+import {
+  inputFailureFields,
+  outputFailureFields,
+  describeInput,
+  idsOf,
+  type Input,
+  type NewInput,
+} from '../input.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { Trial } from '../trial.ts'
 
@@ -150,7 +157,7 @@ function judgeBalance(
   const own = inputs.filter(({ key }) => key === output.key)
   if (own.length === 0 || account !== output.key || typeof balance !== 'number') {
     return {
-      ...aboutOutput(output),
+      ...outputFailureFields(output),
       reason: 'wrong-output',
       message:
         `The record at ${placeName(output)} has ${contentOf(output)}. Expected an account as ` +
@@ -172,7 +179,7 @@ function judgeBalance(
   }
   const shown = totals.length > MAX_SHOWN_BALANCES ? `${total} in total` : totals.join(', then ')
   return {
-    ...aboutOutput(output),
+    ...outputFailureFields(output),
     reason: 'wrong-output',
     message: `${start}. Its payments, each counted once, give ${shown}.`,
     hint: 'Add each payment exactly once, including those that an earlier instance has seen.',
@@ -190,9 +197,9 @@ function explain(
   if (doubled !== undefined) {
     const isOld = doubled.results.some((result) => result.instance !== instance)
     return {
-      ...aboutInput(doubled),
+      ...inputFailureFields(doubled),
       reason: 'duplicated',
-      message: `It counted ${described(doubled)}, with the amount ${excess}, twice.`,
+      message: `It counted ${describeInput(doubled)}, with the amount ${excess}, twice.`,
       hint: isOld
         ? 'An earlier instance had counted this payment. How can the next one know that?'
         : 'A copy has a new offset, and can come at any later time. What identifies a payment?',
@@ -207,7 +214,7 @@ function explain(
   if (missing.results.length === 0) return loss(missing)
   const ids = forgotten < 0 ? [missing] : earlier.slice(0, forgotten + 1)
   return {
-    ...aboutInput(missing),
+    ...inputFailureFields(missing),
     reason: 'lost',
     message: `It left out ${idsOf(ids)}, which an earlier balance included.`,
     hint:

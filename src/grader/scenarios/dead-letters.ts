@@ -2,7 +2,13 @@
 // letter is on its way, and again while an invoice is.
 import { type Failure, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output } from '../ledger.ts'
-import { aboutInput, aboutOutput, described, type Input, type NewInput } from '../input.ts'
+import {
+  inputFailureFields,
+  outputFailureFields,
+  describeInput,
+  type Input,
+  type NewInput,
+} from '../input.ts'
 import { Pipeline } from '../pipeline.ts'
 import type { Trial } from '../trial.ts'
 import { INVOICING, judgeInvoice, ORDER_PARTITIONS, Orders } from './orders.ts'
@@ -87,7 +93,7 @@ function judge(
     const problem = problemOf(output, input, defect)
     if (problem === undefined) return [input!]
     return {
-      ...aboutOutput(output),
+      ...outputFailureFields(output),
       id: input?.id,
       reason: 'wrong-output',
       message: `The dead letter at ${placeName(output)} has ${contentOf(output)}. ${problem}`,
@@ -110,9 +116,9 @@ function judge(
 
 function invoicedAnyway(input: Input, defect: string, output: Output): Failure {
   return {
-    ...aboutInput(input),
+    ...inputFailureFields(input),
     reason: 'wrong-output',
-    message: `${described(input)} ${defect}, but it got an invoice with ${contentOf(output)}.`,
+    message: `${describeInput(input)} ${defect}, but it got an invoice with ${contentOf(output)}.`,
     hint: 'Valid JSON is not always a valid order.',
   }
 }
@@ -121,9 +127,9 @@ function problemOf(output: Output, input?: Input, defect?: string): string | und
   if (input === undefined) return 'Expected the key of the invalid record.'
   if (defect === undefined) return `${input.id} is a valid order, so it needs an invoice instead.`
   if (input.value === null) {
-    if (output.value !== null) return `Expected a null value, as in ${described(input)}.`
+    if (output.value !== null) return `Expected a null value, as in ${describeInput(input)}.`
   } else if (output.value?.equals(input.value) !== true) {
-    return `Expected exactly the bytes of ${described(input)}, whose value ${defect}.`
+    return `Expected exactly the bytes of ${describeInput(input)}, whose value ${defect}.`
   }
   return output.headers.get('error') ? undefined : 'Expected a header named error with some text.'
 }

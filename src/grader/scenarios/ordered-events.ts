@@ -3,7 +3,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { CheckFailure, type Failure, partitionName, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output, type SentRecord } from '../ledger.ts'
-import { aboutOutput } from '../input.ts'
+import { outputFailureFields } from '../input.ts'
 import { NO_ACKS_HINT } from '../loss.ts'
 import type { Trial } from '../trial.ts'
 
@@ -124,7 +124,7 @@ function judgeEvent(
   const event = events[index]
   if (event === undefined) {
     return {
-      ...aboutOutput(output),
+      ...outputFailureFields(output),
       reason: 'wrong-output',
       message: `The record at ${placeName(output)} has ${contentOf(output)}, which is no input line.`,
       hint: 'The value must be the JSON object of one line, with all of its fields.',
@@ -133,7 +133,7 @@ function judgeEvent(
   const { id, customer } = event
   if (published.has(id)) return undefined
   published.set(id, output)
-  const about = { ...aboutOutput(output), id }
+  const about = { ...outputFailureFields(output), id }
   const own = events.filter((other) => other.customer === customer && published.has(other.id))
   const apart = own.find((other) => published.get(other.id)!.partition !== output.partition)
   if (apart !== undefined || output.key === null) {

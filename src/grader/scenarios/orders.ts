@@ -1,7 +1,13 @@
 // The orders and invoices that four of the exercises share.
 import { type Failure, placeName } from '../failure.ts'
 import { contentOf, fieldsOf, type Output } from '../ledger.ts'
-import { aboutInput, aboutOutput, described, type Input, type NewInput } from '../input.ts'
+import {
+  inputFailureFields,
+  outputFailureFields,
+  describeInput,
+  type Input,
+  type NewInput,
+} from '../input.ts'
 import type { PipelineRules } from '../pipeline.ts'
 
 export const ORDER_PARTITIONS = 4
@@ -44,7 +50,7 @@ export class Orders {
 export function judgeInvoice(output: Output, inputs: readonly Input[]): readonly Input[] | Failure {
   const input = inputs.find(({ key }) => key === output.key)
   const start = `The invoice at ${placeName(output)} has ${contentOf(output)}.`
-  const wrong = { ...aboutOutput(output), reason: 'wrong-output', id: input?.id } as const
+  const wrong = { ...outputFailureFields(output), reason: 'wrong-output', id: input?.id } as const
   const hint = 'Compare the record with the format in the task.'
   if (input === undefined) {
     return { ...wrong, message: `${start} Expected the ID of an order as its key.`, hint }
@@ -61,6 +67,6 @@ export function duplicate(input: Input, cause: string, hint: string): Failure {
   const [first, second] = input.results.map(
     (output) => `by instance ${output.instance.number} (${placeName(output)})`,
   )
-  const message = `${described(input)} was invoiced twice: ${first} and ${second}. ${cause}`
-  return { ...aboutInput(input), reason: 'duplicated', message: message.trim(), hint }
+  const message = `${describeInput(input)} was invoiced twice: ${first} and ${second}. ${cause}`
+  return { ...inputFailureFields(input), reason: 'duplicated', message: message.trim(), hint }
 }

@@ -106,19 +106,19 @@ export class CompactedHistory implements CommittedLog {
     while (next < copy.highWatermark) {
       const bytes = bytesOf(copy.read(next))
       // The remaining records below the high watermark have all been compacted away.
-      if (bytes.length === 0) return this.#seen(copy.highWatermark)
+      if (bytes.length === 0) return this.#advanceEnd(copy.highWatermark)
       for (const batch of batchesIn(bytes)) {
-        if (batch.baseOffset >= copy.highWatermark) return this.#seen(next)
+        if (batch.baseOffset >= copy.highWatermark) return this.#advanceEnd(next)
         for (const { offset, key, value } of recordsIn(bytesOfBatch(batch))) {
           this.#recordOrCompare(offset, `${String(key)}=${String(value)}`, copy.node)
         }
         next = batch.nextOffset
       }
     }
-    return this.#seen(next)
+    return this.#advanceEnd(next)
   }
 
-  #seen(end: number): number {
+  #advanceEnd(end: number): number {
     this.end = Math.max(this.end, end)
     return end
   }

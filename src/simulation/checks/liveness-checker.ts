@@ -11,14 +11,14 @@ const SETTLED_MS = 1000
  * The time allowed for a leader that is the only in-sync replica to commit its records. It only has
  * to wait for a pending fsync.
  */
-const ALONE_MS = 1000
+const SOLE_ISR_COMMIT_MS = 1000
 /**
  * The time allowed for recovery. It exceeds the simulation's replica.lag.time.max.ms,
  * broker.session.timeout.ms and election time.
  */
 const MAX_RECOVERY_MS = 20_000
 
-interface Serving {
+interface UnfencedState {
   readonly controller: number
   readonly since: number
 }
@@ -27,12 +27,12 @@ export class LivenessChecker {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
   /** The time at which each unmet expectation was first observed. */
-  readonly #stuck = new Map<string, number>()
+  readonly #unmetSince = new Map<string, number>()
   /**
    * For each unfenced broker, the active controller and the time at which the broker was first seen
    * unfenced under that controller.
    */
-  readonly #serving = new Map<number, Serving>()
+  readonly #unfencedBrokers = new Map<number, UnfencedState>()
 
   constructor(cluster: Cluster, nodes: readonly number[]) {
     this.#cluster = cluster
@@ -93,14 +93,14 @@ export class LivenessChecker {
    * the cluster is healthy.
    */
   #checkBroker(id: number, controller: number | undefined): void {
-    const before = this.#serving.get(id)
+    const before = this.#unfencedBrokers.get(id)
     const isServing = this.#cluster.metadata?.brokers.get(id)?.fenced === false
     if (isServing && controller !== undefined) {
       if (before?.controller === controller) return
-      this.#serving.set(id, { controller, since: this.#cluster.clock.monotonic() })
+      this.#unfencedBrokers.set(id, { controller, since: this.#cluster.clock.monotonic() })
       return
     }
-    this.#serving.delete(id)
+    this.#unfencedBrokers.delete(id)
     if (before === undefined || controller !== before.controller) return
     // A fencing decision made before an election may be committed after it.
     if (this.#cluster.clock.monotonic() - before.since < SETTLED_MS) return
@@ -135,17 +135,17 @@ export class LivenessChecker {
     const what =
       `${name}: node ${leader} is the only in-sync replica, but its high watermark is stuck ` +
       `at ${ends}`
-    this.#expect(isLevel, `high watermark of ${topicId}-${index}`, ALONE_MS, what)
+    this.#expect(isLevel, `high watermark of ${topicId}-${index}`, SOLE_ISR_COMMIT_MS, what)
   }
 
   #expect(isFine: boolean, key: string, maxMs: number, violation: string): void {
     if (isFine) {
-      this.#stuck.delete(key)
+      this.#unmetSince.delete(key)
       return
     }
     const now = this.#cluster.clock.monotonic()
-    const since = this.#stuck.get(key) ?? now
-    this.#stuck.set(key, since)
+    const since = this.#unmetSince.get(key) ?? now
+    this.#unmetSince.set(key, since)
     if (now - since > maxMs) throw new Error(`${violation} (after ${maxMs / 1000} s)`)
   }
 }

@@ -17,7 +17,7 @@ export function coordinatorIn({ metadata }: Cluster, group: string): number | un
 export class OwnershipTracker {
   readonly #ownsUntil: (name: string) => number
   /** The assignment of each member, including members that have crashed. */
-  readonly #places = new Map<string, readonly string[]>()
+  readonly #assignments = new Map<string, readonly string[]>()
 
   /**
    * `ownsUntil` returns the time until which the group must not reassign a member's partitions or
@@ -32,10 +32,10 @@ export class OwnershipTracker {
    * assigned partition or task.
    */
   change(name: string, places: readonly string[], now: number): string | undefined {
-    const before = this.#places.get(name) ?? []
-    this.#places.set(name, places)
+    const before = this.#assignments.get(name) ?? []
+    this.#assignments.set(name, places)
     for (const place of places.filter((each) => !before.includes(each))) {
-      for (const [other, held] of this.#places) {
+      for (const [other, held] of this.#assignments) {
         if (other === name || !held.includes(place) || this.#ownsUntil(other) <= now) continue
         return `${name} was assigned ${place}, which ${other} still owns`
       }

@@ -42,27 +42,27 @@ export class QuorumChecker {
   changes = 0
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
-  readonly #voting: VotingNodes
+  readonly #votingNodes: VotingNodes
   /** The last observed state, keyed by node id and directory id. */
-  readonly #seen = new Map<string, VoterObservation>()
+  readonly #observations = new Map<string, VoterObservation>()
   /**
    * Nodes that may have made unobserved changes, because they are starting or stopping, or died
    * while doing so.
    */
-  readonly #unclear = new Set<number>()
+  readonly #unobservedNodes = new Set<number>()
   /** The latest committed voter set. */
-  #committed: VotersAt | undefined
-  #isServedAt = 0
+  #committedVoters: VotersAt | undefined
+  #lastServedAt = 0
 
   constructor(cluster: Cluster, nodes: readonly number[], voting: VotingNodes) {
     this.#cluster = cluster
     this.#nodes = nodes
-    this.#voting = voting
+    this.#votingNodes = voting
   }
 
   /** The latest committed voters. The list is empty until the log contains a voter set. */
   get voters(): readonly Voter[] {
-    return this.#committed?.voters ?? []
+    return this.#committedVoters?.voters ?? []
   }
 
   /** Checks the invariants. Call it after each event. */
@@ -79,12 +79,14 @@ export class QuorumChecker {
    * Returns whether every voter set that may still take effect has a majority without this node.
    * The node is counted as a member of each set, because it may be about to be added.
    */
-  mayMiss(id: number): boolean {
-    const sets = this.#openSets()
+  hasMajorityWithout(id: number): boolean {
+    const sets = this.#activeVoterSets()
     return (
       sets.length > 0 &&
       sets.every((voters) => {
-        const others = voters.filter((voter) => voter.voterId !== id && this.#voting.isThere(voter))
+        const others = voters.filter(
+          (voter) => voter.voterId !== id && this.#votingNodes.isThere(voter),
+        )
         const seats = voters.length + (containsVoter(voters, id) ? 0 : 1)
         return others.length > seats / 2
       })
@@ -98,23 +100,23 @@ export class QuorumChecker {
   isSettled(ids: readonly number[]): boolean {
     const { voters } = this
     const isAsWanted = voters.length === ids.length && ids.every((id) => containsVoter(voters, id))
-    return isAsWanted && voters.every((voter) => this.#voting.isThere(voter))
+    return isAsWanted && voters.every((voter) => this.#votingNodes.isThere(voter))
   }
 
   /**
    * Returns the latest voter set in each node's log, except for sets that a committed set has
    * superseded.
    */
-  #openSets(): (readonly Voter[])[] {
-    const committedAt = this.#committed?.offset ?? -1
-    const current = this.#nodes.flatMap((id) => this.#seenOf(id) ?? [])
+  #activeVoterSets(): (readonly Voter[])[] {
+    const committedAt = this.#committedVoters?.offset ?? -1
+    const current = this.#nodes.flatMap((id) => this.#observationOf(id) ?? [])
     return current.flatMap(({ voters: { offset, voters } }) =>
       voters === undefined || offset < committedAt ? [] : [voters],
     )
   }
 
-  #seenOf(id: number): VoterObservation | undefined {
-    return this.#seen.get(`${id}/${this.#voting.voter(id).voterDirectoryId}`)
+  #observationOf(id: number): VoterObservation | undefined {
+    return this.#observations.get(`${id}/${this.#votingNodes.voter(id).voterDirectoryId}`)
   }
 
   /** Returns the change in a node's quorum state, or undefined if nothing has changed. */
@@ -122,18 +124,18 @@ export class QuorumChecker {
     const driver = this.#driverOf(id)
     if (driver === undefined) {
       const hadTime = this.#cluster.node(id) !== undefined || this.#cluster.hasStopped(id)
-      if (hadTime) this.#unclear.add(id)
+      if (hadTime) this.#unobservedNodes.add(id)
       return undefined
     }
-    const wasUnclear = this.#unclear.delete(id)
+    const wasUnclear = this.#unobservedNodes.delete(id)
     const { quorum } = driver
     const directoryId = driver.rules.directoryId!
     const key = `${id}/${directoryId}`
-    const before = this.#seen.get(key)
+    const before = this.#observations.get(key)
     const voters = driver.voters.latest()
     if (before?.quorum === quorum && before.voters === voters) return undefined
     const now = { id, directoryId, quorum, voters }
-    this.#seen.set(key, now)
+    this.#observations.set(key, now)
     return { before, now, wasUnclear }
   }
 
@@ -156,11 +158,11 @@ export class QuorumChecker {
     if (highWatermark <= Math.max(committed, startOffset)) return
     this.#checkMajority(isSame ? before.voters : voters, now)
     if (voters.voters === undefined || highWatermark <= voters.offset) return
-    if (voters.offset > (this.#committed?.offset ?? -Infinity)) {
-      if (!isSameSet(this.#committed?.voters, voters.voters)) this.changes++
-      this.#committed = voters
+    if (voters.offset > (this.#committedVoters?.offset ?? -Infinity)) {
+      if (!isSameSet(this.#committedVoters?.voters, voters.voters)) this.changes++
+      this.#committedVoters = voters
     }
-    const isVoter = voters.voters.some((voter) => isOf(voter, now))
+    const isVoter = voters.voters.some((voter) => isSameVoter(voter, now))
     if (!isVoter)
       throw new Error(
         `metadata quorum: node ${now.id} is still the leader although it is not a voter`,
@@ -189,11 +191,11 @@ export class QuorumChecker {
 
   #isElected({ id, quorum: { epoch } }: VoterObservation, voters: readonly Voter[]): boolean {
     const given = voters.filter(({ voterId, voterDirectoryId }) => {
-      const quorum = this.#seen.get(`${voterId}/${voterDirectoryId}`)?.quorum
+      const quorum = this.#observations.get(`${voterId}/${voterDirectoryId}`)?.quorum
       // A voter in a later epoch no longer remembers its vote in this one, so assume that it was
       // granted.
       const isGiven = quorum !== undefined && (quorum.votedId === id || quorum.epoch > epoch)
-      return isGiven || this.#unclear.has(voterId)
+      return isGiven || this.#unobservedNodes.has(voterId)
     })
     return given.length > voters.length / 2
   }
@@ -222,15 +224,15 @@ export class QuorumChecker {
     const isHeld = [before, ...later].some((set) => {
       if (set.voters === undefined) return true
       const having = set.voters.filter(({ voterId, voterDirectoryId }) => {
-        const seen = this.#seen.get(`${voterId}/${voterDirectoryId}`)
+        const seen = this.#observations.get(`${voterId}/${voterDirectoryId}`)
         const isThere = seen !== undefined && seen.quorum.syncedOffset >= highWatermark
-        return isThere || this.#unclear.has(voterId)
+        return isThere || this.#unobservedNodes.has(voterId)
       })
       return having.length > set.voters.length / 2
     })
     if (isHeld) return
     const ends = this.#nodes.map(
-      (one) => `node ${one} has synced up to ${this.#seenOf(one)?.quorum.syncedOffset}`,
+      (one) => `node ${one} has synced up to ${this.#observationOf(one)?.quorum.syncedOffset}`,
     )
     const sets = [before, voters].map((set) => set.voters?.map(({ voterId }) => voterId).join())
     const held = `${ends.join(', ')} (voters ${sets.join(' then ')})`
@@ -250,18 +252,18 @@ export class QuorumChecker {
       return quorum !== undefined && quorum.highWatermark > startOf(quorum)
     })
     if (isServed) {
-      this.#isServedAt = now
+      this.#lastServedAt = now
       return
     }
     const healthy = this.#nodes.filter((id) => this.#cluster.wellSince(id) < Infinity)
     const isConnected = healthy.every((a) => healthy.every((b) => !wires.isCut(a, b)))
-    const sets = isConnected ? this.#openSets() : []
+    const sets = isConnected ? this.#activeVoterSets() : []
     const isMajority = (voters: readonly Voter[]): boolean =>
-      voters.filter((voter) => healthy.includes(voter.voterId) && this.#voting.isThere(voter))
+      voters.filter((voter) => healthy.includes(voter.voterId) && this.#votingNodes.isThere(voter))
         .length >
       voters.length / 2
-    if (sets.length === 0 || !sets.every(isMajority)) this.#isServedAt = now
-    if (now - this.#isServedAt <= MAX_RECOVERY_MS) return
+    if (sets.length === 0 || !sets.every(isMajority)) this.#lastServedAt = now
+    if (now - this.#lastServedAt <= MAX_RECOVERY_MS) return
     throw new Error(
       'metadata quorum: a healthy majority of the voters elected no leader within ' +
         `${MAX_RECOVERY_MS / 1000} s`,
@@ -282,7 +284,7 @@ function violationOf(last: VotersAt, next: VotersAt, quorum: Quorum): string | u
   if (quorum.highWatermark <= last.offset) return 'before the previous change was committed'
   const [larger, smaller] = former.length > voters.length ? [former, voters] : [voters, former]
   const isOneApart =
-    larger.length - smaller.length === 1 && smaller.every((one) => isAmong(larger, one))
+    larger.length - smaller.length === 1 && smaller.every((one) => includesVoter(larger, one))
   return isOneApart ? undefined : 'by more than one voter'
 }
 
@@ -293,7 +295,7 @@ function startOf({ role }: Quorum): number {
   return role.name === 'leader' ? role.startOffset : Infinity
 }
 
-function isOf(
+function isSameVoter(
   { voterId, voterDirectoryId }: Voter,
   { id, directoryId }: VoterObservation,
 ): boolean {
@@ -304,10 +306,10 @@ function containsVoter(voters: readonly Voter[], id: number): boolean {
   return voters.some(({ voterId }) => voterId === id)
 }
 
-function isAmong(voters: readonly Voter[], { voterId, voterDirectoryId }: Voter): boolean {
+function includesVoter(voters: readonly Voter[], { voterId, voterDirectoryId }: Voter): boolean {
   return voters.some((one) => one.voterId === voterId && one.voterDirectoryId === voterDirectoryId)
 }
 
 function isSameSet(one: readonly Voter[] | undefined, other: readonly Voter[]): boolean {
-  return one?.length === other.length && other.every((voter) => isAmong(one, voter))
+  return one?.length === other.length && other.every((voter) => includesVoter(one, voter))
 }

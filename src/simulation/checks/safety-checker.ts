@@ -28,7 +28,7 @@ interface ReplicaObservation {
   isDamaged: boolean
 }
 
-interface NamedCopy extends ReplicaLog {
+interface NamedReplicaLog extends ReplicaLog {
   readonly key: string
   readonly name: string
   /** Whether this is a compacted user topic, which each replica compacts independently. */
@@ -44,7 +44,7 @@ interface SeenSnapshot {
 export class SafetyChecker {
   readonly #cluster: Cluster
   readonly #nodes: readonly number[]
-  readonly #note: (line: string) => void
+  readonly #addToTimeline: (line: string) => void
   /**
    * The committed history of each log. Partitions are keyed by topic id and index, because a
    * recreated topic has the same name.
@@ -55,13 +55,13 @@ export class SafetyChecker {
    * The last observed state of each replica. The key is the in-memory object, so a restart starts
    * afresh.
    */
-  readonly #seen = new WeakMap<object, ReplicaObservation>()
+  readonly #observations = new WeakMap<object, ReplicaObservation>()
   readonly #snapshots = new WeakMap<object, SeenSnapshot>()
 
   constructor(cluster: Cluster, nodes: readonly number[], note: (line: string) => void) {
     this.#cluster = cluster
     this.#nodes = nodes
-    this.#note = note
+    this.#addToTimeline = note
   }
 
   /**
@@ -73,7 +73,7 @@ export class SafetyChecker {
     const parts = this.#cluster.node(id)?.parts
     if (parts === undefined || file?.endsWith('.log') !== true) return
     for (const partition of parts.partitions.opened()) {
-      if (partition.name === name) this.#seenOf(partition).isDamaged = true
+      if (partition.name === name) this.#observationOf(partition).isDamaged = true
     }
   }
 
@@ -167,7 +167,7 @@ export class SafetyChecker {
   #checkReplica(id: number, partition: Partition): void {
     const { name, state, log, highWatermark, leaderEpoch } = partition
     if (state === 'deleted') return
-    const seen = this.#seenOf(partition)
+    const seen = this.#observationOf(partition)
     if (state === 'failed' || log.state !== 'open') return
     if (seen.isDamaged)
       throw new Error(`${name}: node ${id} still serves the partition after a failed write or sync`)
@@ -187,8 +187,8 @@ export class SafetyChecker {
     })
   }
 
-  #compare(of: object, copy: NamedCopy): void {
-    const seen = this.#seenOf(of)
+  #compare(of: object, copy: NamedReplicaLog): void {
+    const seen = this.#observationOf(of)
     const { key, name, node, highWatermark } = copy
     if (highWatermark < seen.highWatermark) {
       const goes = `decreased from ${seen.highWatermark} to ${highWatermark}`
@@ -204,11 +204,11 @@ export class SafetyChecker {
     seen.comparedUpTo = history.compare(copy, seen.comparedUpTo)
   }
 
-  #seenOf(of: object): ReplicaObservation {
-    let seen = this.#seen.get(of)
+  #observationOf(of: object): ReplicaObservation {
+    let seen = this.#observations.get(of)
     if (seen === undefined) {
       seen = { highWatermark: 0, comparedUpTo: 0, isDamaged: false }
-      this.#seen.set(of, seen)
+      this.#observations.set(of, seen)
     }
     return seen
   }
@@ -219,7 +219,7 @@ export class SafetyChecker {
     if (before === id) return
     if (before !== undefined) throw new Error(`${key}: nodes ${before} and ${id} are both leaders`)
     this.#leaders.set(key, id)
-    this.#note(`node ${id} leads ${key}`)
+    this.#addToTimeline(`node ${id} leads ${key}`)
   }
 }
 

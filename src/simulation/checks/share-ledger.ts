@@ -77,7 +77,7 @@ export interface WrittenState {
 /** The delivery states `acknowledged` and `archived`. */
 const DONE: ReadonlySet<number> = new Set([2, 4])
 /** A running broker notices a closed connection within this time. */
-const NOTICED_MS = 10_000
+const CLOSE_DETECTION_MS = 10_000
 
 /**
  * One period of leadership of a partition. It also ends when the leader's last share session
@@ -114,20 +114,20 @@ interface RecordState {
 export class ShareLedger {
   readonly #options: ShareLedgerOptions
   /** The state of each record, keyed by partition and offset. */
-  readonly #seen = new Map<string, RecordState>()
-  readonly #pending = new Map<TrackedFetch, UnconfirmedRange>()
+  readonly #recordStates = new Map<string, RecordState>()
+  readonly #unconfirmedRanges = new Map<TrackedFetch, UnconfirmedRange>()
   /**
-   * The highest persisted start offset of each partition. `#firsts` holds the lowest delivered
+   * The highest persisted start offset of each partition. `#firstDeliveredOffsets` holds the lowest delivered
    * offset of each partition.
    */
-  readonly #starts = new Map<number, number>()
-  readonly #firsts = new Map<number, number>()
-  readonly #stays = new Set<TrackedSession>()
+  readonly #startOffsets = new Map<number, number>()
+  readonly #firstDeliveredOffsets = new Map<number, number>()
+  readonly #sessions = new Set<TrackedSession>()
   /**
    * For each broker, the number of times that its count of established share sessions has dropped
    * to zero.
    */
-  readonly #lives = new Map<number, number>()
+  readonly #sessionGenerations = new Map<number, number>()
 
   constructor(options: ShareLedgerOptions) {
     this.#options = options
@@ -135,7 +135,7 @@ export class ShareLedger {
 
   begin(node: number): TrackedSession {
     const stay: TrackedSession = { node, state: 'beginning' }
-    this.#stays.add(stay)
+    this.#sessions.add(stay)
     return stay
   }
 
@@ -143,35 +143,42 @@ export class ShareLedger {
   end(stay: TrackedSession): void {
     const { node, state } = stay
     stay.state = 'over'
-    this.#stays.delete(stay)
-    for (const [query, reach] of this.#pending) {
+    this.#sessions.delete(stay)
+    for (const [query, reach] of this.#unconfirmedRanges) {
       if (query.stay === stay) reach.givenUpAt = Math.min(reach.givenUpAt, this.#now())
     }
-    const others = [...this.#stays].filter((one) => one.node === node && one.state === 'heard')
+    const others = [...this.#sessions].filter((one) => one.node === node && one.state === 'heard')
     if (state !== 'heard' || others.length > 0) return
-    this.#lives.set(node, (this.#lives.get(node) ?? 0) + 1)
+    this.#sessionGenerations.set(node, (this.#sessionGenerations.get(node) ?? 0) + 1)
   }
 
   trackFetch(stay: TrackedSession, partitions: readonly number[]): TrackedFetch {
     this.#boundUnconfirmedRanges()
     const reigns = new Map(partitions.map((index) => [index, this.#leadership(stay.node, index)]))
     const query = { stay, sentAt: this.#now(), reigns }
-    const from = new Map(partitions.map((index) => [index, this.#starts.get(index) ?? 0]))
+    const from = new Map(partitions.map((index) => [index, this.#startOffsets.get(index) ?? 0]))
     const process = this.#options.cluster.node(stay.node)
-    this.#pending.set(query, { from, until: undefined, process, givenUpAt: Infinity })
+    this.#unconfirmedRanges.set(query, { from, until: undefined, process, givenUpAt: Infinity })
     return query
   }
 
   delivered(query: TrackedFetch, deliveries: readonly Delivery[]): void {
     const { stay, sentAt, reigns } = query
     if (stay.state === 'beginning') stay.state = 'heard'
-    this.#pending.delete(query)
+    this.#unconfirmedRanges.delete(query)
     for (const delivery of deliveries) {
       const { partition, offset } = delivery
-      this.#firsts.set(partition, Math.min(offset, this.#firsts.get(partition) ?? Infinity))
+      this.#firstDeliveredOffsets.set(
+        partition,
+        Math.min(offset, this.#firstDeliveredOffsets.get(partition) ?? Infinity),
+      )
       const now = this.#leadership(stay.node, partition)
       const reign = isSame(reigns.get(partition), now) ? now : undefined
-      const violation = this.#take(delivery, { stay, until: sentAt + this.#options.lockMs }, reign)
+      const violation = this.#recordDelivery(
+        delivery,
+        { stay, until: sentAt + this.#options.lockMs },
+        reign,
+      )
       if (violation === undefined) continue
       const place = `${this.#options.topic}-${partition}`
       this.#options.broken(`${place}: record ${offset} ${violation}`)
@@ -205,7 +212,7 @@ export class ShareLedger {
 
   /** Records the persisted state that the share coordinator reported for a partition. */
   written(partition: number, { startOffset, stateBatches }: WrittenState): void {
-    this.#starts.set(partition, Math.max(startOffset, this.#starts.get(partition) ?? 0))
+    this.#startOffsets.set(partition, Math.max(startOffset, this.#startOffsets.get(partition) ?? 0))
     for (const { firstOffset, lastOffset, deliveryState } of stateBatches) {
       for (let offset = firstOffset; offset <= lastOffset; offset++) {
         this.#recordOf({ partition, offset }).isWritten = DONE.has(deliveryState)
@@ -216,7 +223,7 @@ export class ShareLedger {
   /** Returns the records of a partition that the group is expected to receive. */
   due(partition: number, records: readonly StoredRecord[]): readonly StoredRecord[] {
     const { onlyCommitted, beginsAtEnd } = this.#options
-    const first = beginsAtEnd ? (this.#firsts.get(partition) ?? Infinity) : 0
+    const first = beginsAtEnd ? (this.#firstDeliveredOffsets.get(partition) ?? Infinity) : 0
     return records.filter(
       ({ offset, isAborted }) => offset >= first && !(isAborted && onlyCommitted),
     )
@@ -229,13 +236,16 @@ export class ShareLedger {
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     const { deliveryCountLimit, topic } = this.#options
     for (const [partition, records] of partitions.entries()) {
-      const start = this.#starts.get(partition) ?? 0
+      const start = this.#startOffsets.get(partition) ?? 0
       for (const { offset, value } of this.due(partition, records)) {
         const { isDecided, isWritten, deliveries } = this.#recordOf({ partition, offset })
         const name = `${value} (${topic}-${partition}, offset ${offset})`
         if (offset >= start && !isWritten)
           return `${name} is not finished and is not being delivered`
-        if (isDecided || deliveries + this.#unseen(partition, offset) >= deliveryCountLimit)
+        if (
+          isDecided ||
+          deliveries + this.#maxLostDeliveries(partition, offset) >= deliveryCountLimit
+        )
           continue
         return `${name} was never accepted or rejected, and was delivered only ${deliveries} times`
       }
@@ -247,8 +257,8 @@ export class ShareLedger {
    * Returns an upper bound for the deliveries of a record that no member saw because the response
    * was lost.
    */
-  #unseen(partition: number, offset: number): number {
-    return [...this.#pending.values()].filter(({ from, until, givenUpAt }) => {
+  #maxLostDeliveries(partition: number, offset: number): number {
+    return [...this.#unconfirmedRanges.values()].filter(({ from, until, givenUpAt }) => {
       const isBehind = offset >= (until?.get(partition) ?? Infinity)
       return givenUpAt < Infinity && offset >= (from.get(partition) ?? Infinity) && !isBehind
     }).length
@@ -256,11 +266,11 @@ export class ShareLedger {
 
   #boundUnconfirmedRanges(): void {
     const { cluster } = this.#options
-    for (const [{ stay }, reach] of this.#pending) {
+    for (const [{ stay }, reach] of this.#unconfirmedRanges) {
       if (reach.until !== undefined) continue
       const quietSince = Math.max(reach.givenUpAt, cluster.wellSince(stay.node))
       const isGone = cluster.node(stay.node) !== reach.process
-      if (!isGone && this.#now() - quietSince < NOTICED_MS) continue
+      if (!isGone && this.#now() - quietSince < CLOSE_DETECTION_MS) continue
       const ends = new Map(Array.from(reach.from.keys(), (index) => [index, this.#endOf(index)]))
       if (![...ends.values()].includes(Infinity)) reach.until = ends
     }
@@ -280,7 +290,11 @@ export class ShareLedger {
    * Records a delivery and returns the violation, if any. During a leader change, both leaders may
    * deliver the same record.
    */
-  #take(delivery: Delivery, hold: RecordLock, reign: Leadership | undefined): string | undefined {
+  #recordDelivery(
+    delivery: Delivery,
+    hold: RecordLock,
+    reign: Leadership | undefined,
+  ): string | undefined {
     const { count } = delivery
     const { deliveryCountLimit, lockMs } = this.#options
     const seen = this.#recordOf(delivery)
@@ -305,7 +319,7 @@ export class ShareLedger {
 
   #recordOf({ partition, offset }: Pick<Delivery, 'partition' | 'offset'>): RecordState {
     const key = `${partition}:${offset}`
-    const known = this.#seen.get(key)
+    const known = this.#recordStates.get(key)
     if (known !== undefined) return known
     const seen: RecordState = {
       deliveries: 0,
@@ -316,7 +330,7 @@ export class ShareLedger {
       counts: [],
       hold: undefined,
     }
-    this.#seen.set(key, seen)
+    this.#recordStates.set(key, seen)
     return seen
   }
 
@@ -330,7 +344,7 @@ export class ShareLedger {
     const known = cluster.metadata?.topicsByName.get(topic)?.partitions[index]
     if (held === undefined || known?.leader !== node) return undefined
     const { leaderEpoch } = held
-    const life = this.#lives.get(node) ?? 0
+    const life = this.#sessionGenerations.get(node) ?? 0
     return leaderEpoch === known.leaderEpoch ? { held, leaderEpoch, life } : undefined
   }
 

@@ -34,30 +34,30 @@ const PARTITIONS = 2
 export class SimulatedAdministrator {
   readonly #client: SimulatedClient
   readonly #options: AdministratorOptions
-  #isLast = false
+  #isFinishing = false
   #count = 0
 
   constructor(client: SimulatedClient, options: AdministratorOptions) {
     this.#client = client
     this.#options = options
-    this.#later()
+    this.#scheduleNext()
   }
 
   /** Stops the random changes and reassigns partitions until each has three replicas. */
   finish(): void {
-    this.#isLast = true
+    this.#isFinishing = true
   }
 
-  #later(): void {
+  #scheduleNext(): void {
     const random = randomOf(this.#options.seed, `move ${++this.#count}`)
-    const ms = this.#isLast ? 500 : randomBelow(random, MAX_PAUSE_MS)
-    this.#client.later(() => this.#act(random), ms)
+    const ms = this.#isFinishing ? 500 : randomBelow(random, MAX_PAUSE_MS)
+    this.#client.later(() => this.#runAction(random), ms)
   }
 
-  #act(random: Random): void {
-    this.#later()
+  #runAction(random: Random): void {
+    this.#scheduleNext()
     const { nodes, partition, mayMove } = this.#options
-    if (this.#isLast) return this.#restoreReplicas()
+    if (this.#isFinishing) return this.#restoreReplicas()
     const topic = TOPICS[randomBelow(random, TOPICS.length)]!
     const index = randomBelow(random, PARTITIONS)
     const kind = randomBelow(random, 10)

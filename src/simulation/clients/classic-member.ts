@@ -27,7 +27,7 @@ export interface ClassicMemberOptions {
   readonly partitionCount: () => number
 }
 
-type Joined = ResponseOf<typeof JoinGroup>
+type JoinResponse = ResponseOf<typeof JoinGroup>
 
 /** The first consumer protocol version whose subscription includes the owned partitions. */
 const EMBEDDED_VERSION = 1
@@ -38,17 +38,17 @@ export class ClassicMember {
   readonly #options: ClassicMemberOptions
   #memberId = ''
   #generationId = -1
-  #hasToJoin = true
+  #needsRejoin = true
   /**
    * The partition count at the last assignment. It is set only on the group leader, which is the
    * member that rejoins when the topic grows.
    */
-  #sharedCount: number | undefined
+  #partitionCountAtAssign: number | undefined
 
   constructor(session: MemberSession, options: ClassicMemberOptions) {
     this.session = session
     this.#options = options
-    void session.live(() => (this.#hasToJoin ? this.#join() : this.#sendHeartbeat()))
+    void session.live(() => (this.#needsRejoin ? this.#join() : this.#sendHeartbeat()))
   }
 
   /**
@@ -63,17 +63,17 @@ export class ClassicMember {
   }
 
   async #sendHeartbeat(): Promise<void> {
-    const { errorCode } = await this.session.request(Heartbeat, this.#self())
-    if (errorCode !== errors.NONE) return this.#failed(errorCode)
+    const { errorCode } = await this.session.request(Heartbeat, this.#memberFields())
+    if (errorCode !== errors.NONE) return this.#onError(errorCode)
     this.session.renew()
     const count = this.#options.partitionCount()
-    this.#hasToJoin = (this.#sharedCount ?? count) !== count
-    if (!this.#hasToJoin) await this.session.rest(HEARTBEAT_MS)
+    this.#needsRejoin = (this.#partitionCountAtAssign ?? count) !== count
+    if (!this.#needsRejoin) await this.session.rest(HEARTBEAT_MS)
   }
 
   async #join(): Promise<void> {
     const { groupId, topic, instanceId, isEager } = this.#options
-    if (isEager) await this.#giveUp([])
+    if (isEager) await this.#revokeAllExcept([])
     const ownedPartitions = [{ topic, partitions: this.session.owned }]
     const subscription = { topics: [topic], ownedPartitions }
     const metadata = encodeVersioned(ConsumerProtocolSubscription, EMBEDDED_VERSION, subscription)
@@ -89,42 +89,43 @@ export class ClassicMember {
     const joined = await this.session.request(JoinGroup, draft, REBALANCE_TIMEOUT_MS + 5000)
     const { errorCode } = joined
     const isNamed = errorCode === errors.NONE || errorCode === errors.MEMBER_ID_REQUIRED
-    if (!isNamed) return this.#failed(errorCode)
+    if (!isNamed) return this.#onError(errorCode)
     this.#memberId = joined.memberId
     if (errorCode === errors.NONE) await this.#sync(joined)
   }
 
-  async #sync(joined: Joined): Promise<void> {
+  async #sync(joined: JoinResponse): Promise<void> {
     const { topic, partitionCount } = this.#options
     const isLeader = joined.leader === this.#memberId
     const count = partitionCount()
     this.#generationId = joined.generationId
-    this.#sharedCount = isLeader ? count : undefined
-    const assignments = isLeader && !joined.skipAssignment ? share(joined, topic, count) : []
+    this.#partitionCountAtAssign = isLeader ? count : undefined
+    const assignments =
+      isLeader && !joined.skipAssignment ? assignRoundRobin(joined, topic, count) : []
     const { protocolType, protocolName } = joined
-    const draft = { ...this.#self(), protocolType, protocolName, assignments }
+    const draft = { ...this.#memberFields(), protocolType, protocolName, assignments }
     const { errorCode, assignment } = await this.session.request(
       SyncGroup,
       draft,
       REBALANCE_TIMEOUT_MS,
     )
-    if (errorCode !== errors.NONE) return this.#failed(errorCode)
+    if (errorCode !== errors.NONE) return this.#onError(errorCode)
     const wanted = partitionsIn(assignment)
     const kept = this.session.owned.filter((partition) => wanted.includes(partition))
-    this.#hasToJoin = kept.length < this.session.owned.length
-    await this.#giveUp(kept)
+    this.#needsRejoin = kept.length < this.session.owned.length
+    await this.#revokeAllExcept(kept)
     this.session.renew(wanted)
-    if (!this.#hasToJoin) await this.session.rest(HEARTBEAT_MS)
+    if (!this.#needsRejoin) await this.session.rest(HEARTBEAT_MS)
   }
 
-  async #giveUp(kept: readonly number[]): Promise<void> {
+  async #revokeAllExcept(kept: readonly number[]): Promise<void> {
     if (kept.length === this.session.owned.length) return
     await this.session.rest(this.#options.revokeMs)
     this.session.own(kept)
   }
 
-  async #failed(errorCode: number): Promise<void> {
-    this.#hasToJoin = true
+  async #onError(errorCode: number): Promise<void> {
+    this.#needsRejoin = true
     if (errorCode === errors.REBALANCE_IN_PROGRESS) return this.session.rest(BACKOFF_MS)
     this.session.rejected(errorCode)
     if (errorCode !== errors.ILLEGAL_GENERATION) this.#memberId = ''
@@ -134,7 +135,7 @@ export class ClassicMember {
     return this.session.rest(isFatal ? HEARTBEAT_MS : BACKOFF_MS)
   }
 
-  #self() {
+  #memberFields() {
     const { groupId, instanceId: groupInstanceId } = this.#options
     return { groupId, groupInstanceId, memberId: this.#memberId, generationId: this.#generationId }
   }
@@ -144,7 +145,7 @@ export class ClassicMember {
  * Assigns partitions round-robin. A partition that another member still owns stays unassigned in
  * this generation.
  */
-function share({ members }: Joined, topic: string, count: number) {
+function assignRoundRobin({ members }: JoinResponse, topic: string, count: number) {
   const owners = members
     .map(({ memberId, metadata }) => {
       const { ownedPartitions } = decodeForward(ConsumerProtocolSubscription, metadata)

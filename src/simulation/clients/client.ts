@@ -27,7 +27,7 @@ export class SimulatedClient {
   #leaders: readonly number[] = []
   /** Callbacks that are waiting for the pending metadata request. */
   #metadataWaiters: (() => void)[] = []
-  #turn: number
+  #nodeCursor: number
 
   /** `id` must differ from all node ids. */
   constructor(cluster: Cluster, id: number, topic: string, nodes: readonly number[]) {
@@ -35,7 +35,7 @@ export class SimulatedClient {
     this.id = id
     this.topic = topic
     this.#nodes = nodes
-    this.#turn = id
+    this.#nodeCursor = id
     this.#deadlines = new Deadlines(cluster.clock)
     this.#network = new NodeNetwork(cluster.wires, id, cluster.clock)
   }
@@ -61,7 +61,7 @@ export class SimulatedClient {
 
   /** Returns a broker id, rotating through all brokers. */
   anyNode(): number {
-    return this.#nodes[this.#turn++ % this.#nodes.length]!
+    return this.#nodes[this.#nodeCursor++ % this.#nodes.length]!
   }
 
   /** Returns the partition's cached leader, or -1 if it is unknown. */

@@ -17,10 +17,10 @@ export class SimulatedCommitter {
    * Offsets whose commit outcome is unknown. As in Apache Kafka, a delayed commit may overwrite a
    * newer one in a group without members.
    */
-  readonly #unknown = new Set<number>()
+  readonly #unconfirmedOffsets = new Set<number>()
   #isBusy = false
   /** Set when commits have stopped and only the final read remains. */
-  #isLast = false
+  #isFinishing = false
   /** The committed offset that the coordinator returned in the final read. */
   found: number | undefined
 
@@ -30,7 +30,7 @@ export class SimulatedCommitter {
   }
 
   commit(): void {
-    if (this.#isBusy || this.#isLast) return
+    if (this.#isBusy || this.#isFinishing) return
     this.#isBusy = true
     this.#find(() => this.#commit())
   }
@@ -39,7 +39,7 @@ export class SimulatedCommitter {
    * Stops committing and fetches the committed offset, retrying until the coordinator returns it.
    */
   finish(): void {
-    this.#isLast = true
+    this.#isFinishing = true
     if (!this.#isBusy) this.#find(() => this.#read())
   }
 
@@ -49,7 +49,7 @@ export class SimulatedCommitter {
    */
   complaint(): string | undefined {
     const { found, acknowledged } = this
-    if (found === acknowledged || this.#unknown.has(found ?? -1)) return undefined
+    if (found === acknowledged || this.#unconfirmedOffsets.has(found ?? -1)) return undefined
     return (
       `${this.group} has the committed offset ${found}, but the last acknowledged offset is ` +
       `${acknowledged}`
@@ -84,10 +84,10 @@ export class SimulatedCommitter {
       if (errorCode === errors.NONE) this.acknowledged = committedOffset
       else {
         // A commit may still take effect after an error, even after NOT_COORDINATOR.
-        this.#unknown.add(committedOffset)
+        this.#unconfirmedOffsets.add(committedOffset)
         this.#coordinator = -1
       }
-      if (this.#isLast) this.finish()
+      if (this.#isFinishing) this.finish()
     })
   }
 

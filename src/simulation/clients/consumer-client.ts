@@ -4,9 +4,9 @@ import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { Consumer } from '../../client/consumer.ts'
 import { committedOffsets } from '../../client/group-offsets.ts'
-import { nameOf, type TopicPartition } from '../../client/topic-partition.ts'
+import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { codecs } from './batches.ts'
-import { shownText } from '../shown-text.ts'
+import { displayText } from '../shown-text.ts'
 
 /** Hooks for the application's processing of records. */
 export interface Work {
@@ -106,7 +106,7 @@ export class LabConsumer {
       },
     })
     this.#consumer.subscribe([topic], {
-      revoked: (partitions) => this.#giveUp(partitions),
+      revoked: (partitions) => this.#revoke(partitions),
       assigned: (partitions) => this.#startPartitions(partitions),
     })
     void this.#run()
@@ -123,7 +123,7 @@ export class LabConsumer {
   /** Leaves the group explicitly, so that other members take over immediately. */
   async leave(): Promise<void> {
     this.#isLeaving = true
-    this.#change({ state: 'left', reads: {} })
+    this.#updateState({ state: 'left', reads: {} })
     await this.#consumer.close()
     await this.#options.client.close()
   }
@@ -170,11 +170,11 @@ export class LabConsumer {
     }
   }
 
-  async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
-    const names = partitions.map(nameOf)
+  async #revoke(partitions: readonly TopicPartition[]): Promise<void> {
+    const names = partitions.map(formatTopicPartition)
     // In the consumer protocol, a member continues to read the partitions that are not revoked.
     const kept = Object.entries(this.#now.reads).filter(([name]) => !names.includes(name))
-    this.#change({
+    this.#updateState({
       reads: Object.fromEntries(kept),
       ...(kept.length === 0 && { state: 'joining' }),
     })
@@ -188,10 +188,10 @@ export class LabConsumer {
     for (const one of added) consumer.seek(one, known?.get(one.partition) ?? startsAt)
     const all = consumer.assignment().sort((one, other) => one.partition - other.partition)
     const reads: Record<string, number> = {}
-    for (const one of all) reads[nameOf(one)] = await consumer.position(one)
+    for (const one of all) reads[formatTopicPartition(one)] = await consumer.position(one)
     await work?.begin?.(all.map(({ partition }) => partition))
     // Another rebalance may have started in the meantime.
-    if (consumer.isSettled()) this.#change({ state: 'reading', reads })
+    if (consumer.isSettled()) this.#updateState({ state: 'reading', reads })
   }
 
   async #poll(): Promise<void> {
@@ -204,30 +204,30 @@ export class LabConsumer {
     if (records.length === 0) return
     if (polls !== undefined) {
       await polls.take(records)
-      this.#change({ reads: this.#positionsAfter(records) })
+      this.#updateState({ reads: this.#positionsAfter(records) })
       return
     }
-    for (const record of records) await this.#take(record)
+    for (const record of records) await this.#processRecord(record)
     if (commits === 'never') return
     await this.commit(new Map(records.map(({ partition, offset }) => [partition, offset + 1])))
   }
 
-  async #take(record: ConsumedRecord): Promise<void> {
+  async #processRecord(record: ConsumedRecord): Promise<void> {
     const { client, workMs, work } = this.#options
-    this.#change({ state: 'working' })
+    this.#updateState({ state: 'working' })
     await client.sleep(workMs)
     await work?.take(record)
     const seen = [
       ...this.#now.seen,
-      record.value === null ? 'a deletion' : shownText(record.value),
+      record.value === null ? 'a deletion' : displayText(record.value),
     ].slice(-MAX_SEEN)
-    this.#change({ state: 'reading', reads: this.#positionsAfter([record]), seen })
+    this.#updateState({ state: 'reading', reads: this.#positionsAfter([record]), seen })
   }
 
   #positionsAfter(records: readonly ConsumedRecord[]): Record<string, number> {
     const reads = { ...this.#now.reads }
     for (const { partition, offset } of records) {
-      const name = nameOf({ topic: this.#options.topic, partition })
+      const name = formatTopicPartition({ topic: this.#options.topic, partition })
       if (name in reads) reads[name] = offset + 1
     }
     return reads
@@ -237,7 +237,7 @@ export class LabConsumer {
    * Updates the state and reports it. After the consumer has left, updates from a record that was
    * still being processed are ignored.
    */
-  #change(what: Partial<ConsumerState>): void {
+  #updateState(what: Partial<ConsumerState>): void {
     if (this.#isLeaving && what.state !== 'left') return
     this.#now = { ...this.#now, ...what }
     this.#options.changed(this.#now)

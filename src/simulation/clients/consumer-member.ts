@@ -40,7 +40,7 @@ export class ConsumerMember {
   async #sendHeartbeat(): Promise<void> {
     const { groupId, memberId, instanceId, revokeMs } = this.#options
     const { session } = this
-    const fullHeartbeat = this.#needsFullHeartbeat ? this.#everything() : {}
+    const fullHeartbeat = this.#needsFullHeartbeat ? this.#fullHeartbeatFields() : {}
     const draft = { groupId, memberId, instanceId, memberEpoch: this.#epoch, ...fullHeartbeat }
     // If no response arrives, the flag stays set and the next heartbeat sends the full state.
     this.#needsFullHeartbeat = true
@@ -62,7 +62,7 @@ export class ConsumerMember {
     if (!this.#needsFullHeartbeat) await session.rest(HEARTBEAT_MS)
   }
 
-  #everything() {
+  #fullHeartbeatFields() {
     const { topic, topicId } = this.#options
     const partitions = this.session.owned
     return {

@@ -22,9 +22,9 @@ export class DirectoryMover {
   readonly #client: SimulatedClient
   readonly #cluster: Cluster
   readonly #seed: number
-  readonly #note: (line: string) => void
+  readonly #addToTimeline: (line: string) => void
   #count = 0
-  #isOver = false
+  #isFinished = false
 
   constructor(
     client: SimulatedClient,
@@ -37,24 +37,24 @@ export class DirectoryMover {
     this.#client = client
     this.#cluster = environment.cluster
     this.#seed = environment.seed
-    this.#note = environment.note
-    this.#next()
+    this.#addToTimeline = environment.note
+    this.#scheduleNext()
   }
 
   finish(): void {
-    this.#isOver = true
+    this.#isFinished = true
   }
 
   get unsettled(): string | undefined {
     return unsettledReplica(this.#cluster)
   }
 
-  #next(): void {
+  #scheduleNext(): void {
     const random = randomOf(this.#seed, `move between directories ${++this.#count}`)
     this.#client.later(
       () => {
-        if (this.#isOver) return
-        this.#next()
+        if (this.#isFinished) return
+        this.#scheduleNext()
         const all = [...(this.#cluster.metadata?.topicsById.values() ?? [])]
         const topic = all[randomBelow(random, all.length)]
         const partition = topic?.partitions[randomBelow(random, topic.partitions.length)]
@@ -62,7 +62,9 @@ export class DirectoryMover {
         const { index, replicas } = partition
         const node = replicas[randomBelow(random, replicas.length)]!
         const path = LOG_DIRECTORIES[randomBelow(random, LOG_DIRECTORIES.length)]!
-        this.#note(`a move of ${topic.name}-${index} to ${path} on node ${node} is requested`)
+        this.#addToTimeline(
+          `a move of ${topic.name}-${index} to ${path} on node ${node} is requested`,
+        )
         const draft = () => ({
           dirs: [{ path, topics: [{ name: topic.name, partitions: [index] }] }],
         })

@@ -33,7 +33,7 @@ export interface MemberPoolOptions<Member extends PoolMember> extends GroupEnvir
   readonly join: (name: string, process: ClientProcess) => Member
 }
 
-interface Present<Member> {
+interface ActiveMember<Member> {
   readonly name: string
   readonly member: Member
   readonly process: ClientProcess
@@ -41,7 +41,7 @@ interface Present<Member> {
 
 export class MemberPool<Member extends PoolMember> {
   readonly #options: MemberPoolOptions<Member>
-  #present: Present<Member>[] = []
+  #activeMembers: ActiveMember<Member>[] = []
   #count = 0
 
   constructor(options: MemberPoolOptions<Member>) {
@@ -49,15 +49,16 @@ export class MemberPool<Member extends PoolMember> {
   }
 
   get members(): readonly Member[] {
-    return this.#present.map(({ member }) => member)
+    return this.#activeMembers.map(({ member }) => member)
   }
 
   /** Makes one member join, leave or crash. */
   act(): void {
     const { random, note } = this.#options
-    const isFull = this.#present.length >= MAX_MEMBERS
-    if (this.#present.length === 0 || (!isFull && randomBelow(random, 2) === 0)) return this.add()
-    const [gone] = this.#present.splice(randomBelow(random, this.#present.length), 1)
+    const isFull = this.#activeMembers.length >= MAX_MEMBERS
+    if (this.#activeMembers.length === 0 || (!isFull && randomBelow(random, 2) === 0))
+      return this.add()
+    const [gone] = this.#activeMembers.splice(randomBelow(random, this.#activeMembers.length), 1)
     const { name, member, process } = gone!
     if (randomBelow(random, 2) === 0) {
       note(`${name} leaves its group`)
@@ -71,7 +72,7 @@ export class MemberPool<Member extends PoolMember> {
 
   /** Ensures that the group has at least one member. */
   finish(): void {
-    if (this.#present.length === 0) this.add()
+    if (this.#activeMembers.length === 0) this.add()
   }
 
   /** Makes another member join. */
@@ -80,7 +81,7 @@ export class MemberPool<Member extends PoolMember> {
     const id = firstId + this.#count++
     const name = `${kind} ${id}`
     const process = startClient(cluster, { id, name, nodes })
-    this.#present.push({ name, member: join(name, process), process })
+    this.#activeMembers.push({ name, member: join(name, process), process })
     note(`${name} joins its group`)
   }
 }

@@ -39,14 +39,14 @@ export interface MemberSessionOptions {
 
 export class MemberSession {
   readonly #options: MemberSessionOptions
-  #owned: readonly number[] = []
+  #ownedPartitions: readonly number[] = []
   #ownsUntil = 0
   #connection: { readonly node: number; readonly link: Link } | undefined
   /**
    * When the last request that got a response was sent, and whether the response came from the
    * current coordinator.
    */
-  #last = { sentAt: 0, isBinding: false }
+  #lastResponse = { sentAt: 0, isBinding: false }
   #wake: () => void = () => undefined
   #isGone = false
 
@@ -55,7 +55,7 @@ export class MemberSession {
   }
 
   get owned(): readonly number[] {
-    return this.#owned
+    return this.#ownedPartitions
   }
 
   get ownsUntil(): number {
@@ -89,9 +89,10 @@ export class MemberSession {
     const { node, link } = this.#connection ?? (await this.#connect())
     const sentAt = client.clock.monotonic()
     const response = (await link.call({ api, draft, timeoutMs })) as Read<R> & { errorCode: number }
-    this.#stopIfGone()
-    if (MOVED.has(response.errorCode)) throw new KafkaError(response.errorCode, groupId)
-    this.#last = { sentAt, isBinding: node === coordinator() }
+    this.#throwIfGone()
+    if (COORDINATOR_ERRORS.has(response.errorCode))
+      throw new KafkaError(response.errorCode, groupId)
+    this.#lastResponse = { sentAt, isBinding: node === coordinator() }
     return response
   }
 
@@ -99,18 +100,20 @@ export class MemberSession {
    * Called after a successful response. Sets the member's partitions, and extends `ownsUntil` if
    * the response came from the current coordinator.
    */
-  renew(owned = this.#owned): void {
-    const { sentAt, isBinding } = this.#last
+  renew(owned = this.#ownedPartitions): void {
+    const { sentAt, isBinding } = this.#lastResponse
     if (isBinding) this.#ownsUntil = sentAt + SESSION_TIMEOUT_MS
     // The current coordinator does not guarantee partitions that a former coordinator assigned.
-    else if (owned.some((partition) => !this.#owned.includes(partition))) this.#ownsUntil = 0
+    else if (owned.some((partition) => !this.#ownedPartitions.includes(partition)))
+      this.#ownsUntil = 0
     this.own(owned)
   }
 
   own(owned: readonly number[]): void {
     const { name, note, changed } = this.#options
-    if (owned.join() !== this.#owned.join()) note(`${name} owns partitions [${owned.join()}]`)
-    this.#owned = owned
+    if (owned.join() !== this.#ownedPartitions.join())
+      note(`${name} owns partitions [${owned.join()}]`)
+    this.#ownedPartitions = owned
     changed()
   }
 
@@ -118,8 +121,8 @@ export class MemberSession {
   rejected(errorCode: number): void {
     const { name, client, note, broken } = this.#options
     note(`${name} receives ${errorName(errorCode)}`)
-    const isAlive = this.#last.isBinding && client.clock.monotonic() < this.#ownsUntil
-    if (isAlive && EXPELLED.has(errorCode))
+    const isAlive = this.#lastResponse.isBinding && client.clock.monotonic() < this.#ownsUntil
+    if (isAlive && UNKNOWN_MEMBER_ERRORS.has(errorCode))
       broken(`${name} was removed from the group before its session expired`)
     this.#ownsUntil = 0
     this.own([])
@@ -134,7 +137,7 @@ export class MemberSession {
       this.#wake = resolve
       clock.at(clock.monotonic() + ms, resolve)
     })
-    this.#stopIfGone()
+    this.#throwIfGone()
   }
 
   /** Closes the connection to the coordinator and continues immediately on a new one. */
@@ -162,7 +165,7 @@ export class MemberSession {
     this.own([])
   }
 
-  #stopIfGone(): void {
+  #throwIfGone(): void {
     if (this.#isGone) throw new Error('the member has left the group or crashed')
   }
 
@@ -170,7 +173,7 @@ export class MemberSession {
     const { client, groupId, unconnectedMs } = this.#options
     const node = await coordinatorOf(client, groupId)
     const link = await client.link(node)
-    this.#stopIfGone()
+    this.#throwIfGone()
     link.peer.whenClosed(() => {
       this.#ownsUntil = Math.min(this.#ownsUntil, client.clock.monotonic() + unconnectedMs)
     })
@@ -179,10 +182,13 @@ export class MemberSession {
   }
 }
 
-const MOVED: ReadonlySet<number> = new Set([
+const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   errors.COORDINATOR_LOAD_IN_PROGRESS,
   errors.COORDINATOR_NOT_AVAILABLE,
   errors.NOT_COORDINATOR,
 ])
 
-const EXPELLED: ReadonlySet<number> = new Set([errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND])
+const UNKNOWN_MEMBER_ERRORS: ReadonlySet<number> = new Set([
+  errors.UNKNOWN_MEMBER_ID,
+  errors.GROUP_ID_NOT_FOUND,
+])

@@ -38,7 +38,7 @@ export class Membership<Result extends Response> {
 
   constructor(options: MembershipOptions<Result>) {
     this.#options = options
-    void this.#proceed()
+    void this.#heartbeatLoop()
   }
 
   get hasLeft(): boolean {
@@ -58,7 +58,7 @@ export class Membership<Result extends Response> {
     await client.close()
   }
 
-  async #proceed(): Promise<void> {
+  async #heartbeatLoop(): Promise<void> {
     const { client, intervalMs, lost } = this.#options
     while (!this.#hasLeft) {
       const isAccepted = await this.#sendHeartbeat().then(

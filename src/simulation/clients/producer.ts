@@ -163,7 +163,7 @@ export class SimulatedProducer {
     }
     const why = `sequence ${batch.sequence}: ${errorName(errorCode)}`
     this.rejections.set(partitionQueue.partition, why)
-    if (!RETRIED.has(errorCode)) {
+    if (!RETRIABLE_ERRORS.has(errorCode)) {
       const what = `${this.#client.topic}-${partitionQueue.partition} rejected sequence ${batch.sequence}`
       this.#events.broken(`${what} of producer ${this.#client.id}: ${errorName(errorCode)}`)
     }
@@ -195,7 +195,7 @@ interface PartitionResponse {
  * included because a former leader that does not know it was replaced may lack the previous batch.
  * If the current leader lacks it, the producer never finishes.
  */
-const RETRIED = new Set<number>([
+const RETRIABLE_ERRORS = new Set<number>([
   errors.UNKNOWN_TOPIC_ID,
   errors.NETWORK_EXCEPTION,
   errors.NOT_LEADER_OR_FOLLOWER,

@@ -22,7 +22,7 @@ export class SimulatedReaders {
   readonly #consumers = new Map<string, LabConsumer>()
   readonly #ownership = new OwnershipTracker((name) => this.#consumers.get(name)?.ownsUntil ?? 0)
   /** The values that have been read, by partition. */
-  readonly #seen = new Map<number, Set<string>>()
+  readonly #readValues = new Map<number, Set<string>>()
 
   constructor(options: ReadersOptions) {
     this.#options = options
@@ -50,7 +50,7 @@ export class SimulatedReaders {
    */
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     for (const [index, records] of partitions.entries()) {
-      const seen = this.#seen.get(index)
+      const seen = this.#readValues.get(index)
       const found = records.find(({ value, isAborted }) => !isAborted && seen?.has(value) !== true)
       if (found !== undefined) return `no member has read ${found.value}`
     }
@@ -61,8 +61,8 @@ export class SimulatedReaders {
     const { cluster, topic, group, protocol, random, broken } = this.#options
     const work: Work = {
       take: async ({ partition, value }) => {
-        const seen = this.#seen.get(partition) ?? new Set()
-        this.#seen.set(partition, seen.add(String(value)))
+        const seen = this.#readValues.get(partition) ?? new Set()
+        this.#readValues.set(partition, seen.add(String(value)))
       },
     }
     const consumer = new LabConsumer({

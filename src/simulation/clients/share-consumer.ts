@@ -41,9 +41,9 @@ export class ShareConsumer {
    * coordinator may be out of sync.
    */
   #needsFullHeartbeat = true
-  #assigned: readonly number[] = []
+  #assignedPartitions: readonly number[] = []
   #isFast = false
-  readonly #stays = new Set<TrackedSession>()
+  readonly #sessions = new Set<TrackedSession>()
 
   constructor(options: ShareConsumerOptions) {
     this.#options = options
@@ -67,7 +67,7 @@ export class ShareConsumer {
 
   /** Called after the member's process has been killed. */
   crashed(): void {
-    for (const stay of this.#stays) this.#options.ledger.end(stay)
+    for (const stay of this.#sessions) this.#options.ledger.end(stay)
   }
 
   leave(): Promise<void> {
@@ -84,19 +84,19 @@ export class ShareConsumer {
   #applyAssignment(assignment: HeartbeatResponse['assignment']): void {
     this.#needsFullHeartbeat = false
     if (assignment === null) return
-    this.#assigned = assignment.topicPartitions.flatMap(({ partitions }) => partitions)
+    this.#assignedPartitions = assignment.topicPartitions.flatMap(({ partitions }) => partitions)
   }
 
   async #read(node: number): Promise<void> {
     const { client, topic, ledger } = this.#options
     while (!this.#membership.hasLeft) {
       const stay = ledger.begin(node)
-      this.#stays.add(stay)
+      this.#sessions.add(stay)
       // If the broker is unavailable or the session has ended, the next iteration starts a new
       // session.
       await this.#runSession(node, stay).catch(() => client.invalidateTopic(topic))
       ledger.end(stay)
-      this.#stays.delete(stay)
+      this.#sessions.delete(stay)
       await client.sleep(RETRY_MS)
     }
   }
@@ -107,14 +107,14 @@ export class ShareConsumer {
    */
   async #runSession(node: number, stay: TrackedSession): Promise<void> {
     const { client, groupId, memberId, topic, ledger, random, maxWorkMs, timeoutMs } = this.#options
-    if ((await this.#ledBy(node)).length === 0) return
+    if ((await this.#partitionsLedBy(node)).length === 0) return
     const link = await client.link(node)
     link.peer.whenClosed(() => ledger.end(stay))
     const { topicId } = await client.topic(topic)
     const session = new ShareSession({ link, groupId, memberId, topicId, timeoutMs })
     let acknowledgements: readonly Acknowledgement[] = []
     while (!this.#membership.hasLeft) {
-      const partitions = await this.#ledBy(node)
+      const partitions = await this.#partitionsLedBy(node)
       if (partitions.length === 0 && acknowledgements.length === 0) return
       const limits = {
         maxRecords: 1 + randomBelow(random, MAX_RECORDS),
@@ -136,12 +136,12 @@ export class ShareConsumer {
     }
   }
 
-  async #ledBy(node: number): Promise<readonly number[]> {
+  async #partitionsLedBy(node: number): Promise<readonly number[]> {
     const { partitions } = await this.#options.client.topic(this.#options.topic)
     return partitions
       .filter(({ leaderId }) => leaderId === node)
       .map(({ partitionIndex }) => partitionIndex)
-      .filter((index) => this.#assigned.includes(index))
+      .filter((index) => this.#assignedPartitions.includes(index))
   }
 
   /**

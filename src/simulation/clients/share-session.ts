@@ -94,7 +94,7 @@ export class ShareSession {
       forgottenTopicsData: dropped.length === 0 ? [] : [{ topicId, partitions: dropped }],
     }
     const response = await link.call({ api: ShareFetch, draft, timeoutMs })
-    this.#proceed(response.errorCode)
+    this.#advanceEpoch(response.errorCode)
     // The broker removes forgotten partitions last, even if the same request also lists them.
     const known = [...this.#partitions, ...named].filter((index) => !dropped.includes(index))
     this.#partitions = new Set(known)
@@ -121,14 +121,14 @@ export class ShareSession {
     const topics = topicsOf(topicId, [...new Set(acknowledged)], acknowledgements)
     const draft = { groupId, memberId, shareSessionEpoch: this.#epoch, topics }
     const response = await link.call({ api: ShareAcknowledge, draft, timeoutMs })
-    this.#proceed(response.errorCode)
+    this.#advanceEpoch(response.errorCode)
     return settledIn(
       acknowledged,
       response.responses.flatMap((topic) => topic.partitions),
     )
   }
 
-  #proceed(errorCode: number): void {
+  #advanceEpoch(errorCode: number): void {
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'share session')
     this.#epoch++
   }

@@ -30,10 +30,10 @@ export class ShareStatePoller {
 
   constructor(options: ShareStatePollerOptions) {
     this.#options = options
-    void this.#proceed()
+    void this.#pollLoop()
   }
 
-  async #proceed(): Promise<void> {
+  async #pollLoop(): Promise<void> {
     for (;;) {
       await this.#options.client.sleep(POLL_MS)
       // If a broker is unavailable, the next poll tries again.

@@ -15,7 +15,7 @@ type HeartbeatResponse = ResponseOf<typeof StreamsGroupHeartbeat>
 
 const HEARTBEAT_MS = 1000
 const REBALANCE_TIMEOUT_MS = 60_000
-const NOTHING = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
+const NO_TASKS = { activeTasks: [], standbyTasks: [], warmupTasks: [] }
 
 export interface StreamsMemberOptions {
   readonly client: Client
@@ -32,7 +32,7 @@ export interface StreamsMemberOptions {
 export class StreamsMember {
   readonly #options: StreamsMemberOptions
   readonly #membership: Membership<HeartbeatResponse>
-  #tasks: OwnTasks = NOTHING
+  #tasks: OwnTasks = NO_TASKS
   /** When the member sent the last heartbeat that the coordinator accepted. */
   #sessionRenewedAt = 0
 
@@ -46,9 +46,9 @@ export class StreamsMember {
       send: (memberEpoch, to) => this.#send(memberEpoch, to),
       accepted: ({ activeTasks, standbyTasks, warmupTasks }, sentAt, to) => {
         if (to === options.coordinator()) this.#sessionRenewedAt = sentAt
-        if (activeTasks !== null) this.#have({ activeTasks, standbyTasks, warmupTasks })
+        if (activeTasks !== null) this.#setTasks({ activeTasks, standbyTasks, warmupTasks })
       },
-      forgotten: () => this.#have(NOTHING),
+      forgotten: () => this.#setTasks(NO_TASKS),
     })
   }
 
@@ -58,7 +58,7 @@ export class StreamsMember {
   }
 
   leave(): Promise<void> {
-    this.#have(NOTHING)
+    this.#setTasks(NO_TASKS)
     return this.#membership.leave()
   }
 
@@ -78,7 +78,7 @@ export class StreamsMember {
     return client.send(StreamsGroupHeartbeat, draft, { to })
   }
 
-  #have(tasks: OwnTasks): void {
+  #setTasks(tasks: OwnTasks): void {
     this.#tasks = tasks
     this.#options.changed(namesOf(tasks.activeTasks ?? []))
   }

@@ -71,21 +71,21 @@ export class TopicOwner {
   readonly #options: TopicOwnerOptions
   readonly #name: string
   /** The acknowledged values, keyed by topic id and partition. */
-  readonly #acknowledged = new Map<string, string[]>()
-  readonly #writing = new Set<number>()
+  readonly #ackedValues = new Map<string, string[]>()
+  readonly #busyPartitions = new Set<number>()
   #state: 'absent' | 'changing' | 'there' = 'absent'
   #partitions = 0
-  #sent = 0
-  #acts = 0
+  #sentCount = 0
+  #actionCount = 0
   #isHeld = false
   #afterWrite: (() => void) | undefined
-  #isLast = false
+  #isFinishing = false
 
   constructor(client: SimulatedClient, options: TopicOwnerOptions) {
     this.#client = client
     this.#options = options
     this.#name = client.topic
-    this.#later()
+    this.#scheduleNext()
   }
 
   get topic(): string {
@@ -94,7 +94,7 @@ export class TopicOwner {
 
   /** Whether `finish` has been called and no operation is in flight. */
   get isDone(): boolean {
-    return this.#isLast && this.#state !== 'changing' && this.#writing.size === 0
+    return this.#isFinishing && this.#state !== 'changing' && this.#busyPartitions.size === 0
   }
 
   /**
@@ -103,7 +103,7 @@ export class TopicOwner {
    */
   hold(): boolean {
     this.#isHeld = true
-    return this.#state !== 'changing' && this.#writing.size === 0
+    return this.#state !== 'changing' && this.#busyPartitions.size === 0
   }
 
   release(): void {
@@ -116,7 +116,7 @@ export class TopicOwner {
   }
 
   finish(): void {
-    this.#isLast = true
+    this.#isFinishing = true
     this.#isHeld = false
   }
 
@@ -126,7 +126,7 @@ export class TopicOwner {
    */
   nodeStarts(random: Random): void {
     if (this.#state !== 'absent' && randomBelow(random, 2) === 0) return
-    this.#client.later(() => this.#change(random), randomBelow(random, 300))
+    this.#client.later(() => this.#changeTopic(random), randomBelow(random, 300))
   }
 
   /**
@@ -134,7 +134,7 @@ export class TopicOwner {
    * values. For a compacted topic, only the latest value of each key is checked.
    */
   check(topicId: string, index: number, log: Uint8Array): void {
-    const wanted = this.#acknowledged.get(`${topicId}-${index}`) ?? []
+    const wanted = this.#ackedValues.get(`${topicId}-${index}`) ?? []
     const values = valuesIn(log)
     const place = `${this.#name}-${index}`
     if (this.#options.kind.isCompacted === true) return checkNewest(place, wanted, values)
@@ -148,22 +148,22 @@ export class TopicOwner {
     }
   }
 
-  #later(): void {
-    const random = randomOf(this.#options.seed, `${this.#name} ${++this.#acts}`)
+  #scheduleNext(): void {
+    const random = randomOf(this.#options.seed, `${this.#name} ${++this.#actionCount}`)
     this.#client.later(
       () => {
-        if (this.#isLast) return
-        this.#later()
+        if (this.#isFinishing) return
+        this.#scheduleNext()
         const kind = randomBelow(random, this.#options.kind.actsPerChange)
-        if (this.#state === 'absent' || kind === 0) this.#change(random)
+        if (this.#state === 'absent' || kind === 0) this.#changeTopic(random)
         else this.#write(random)
       },
       randomBelow(random, MAX_PAUSE_MS),
     )
   }
 
-  #change(random: Random): void {
-    if (this.#isHeld || this.#isLast || this.#state === 'changing') return
+  #changeTopic(random: Random): void {
+    if (this.#isHeld || this.#isFinishing || this.#state === 'changing') return
     const before = this.#state
     this.#state = 'changing'
     const create = (): void => this.#create(1 + randomBelow(random, MAX_PARTITIONS))
@@ -223,7 +223,7 @@ export class TopicOwner {
     if (this.#isHeld || this.#state !== 'there') return
     const { maxValues } = this.#options.kind
     for (let index = 0; index < this.#partitions; index++) {
-      if (!this.#writing.has(index)) this.#writeTo(index, 1 + randomBelow(random, maxValues))
+      if (!this.#busyPartitions.has(index)) this.#writeTo(index, 1 + randomBelow(random, maxValues))
     }
   }
 
@@ -233,8 +233,8 @@ export class TopicOwner {
     const leader = client.leaderOf(index)
     if (count === 0 || this.#state !== 'there') return
     if (leader < 0 || topicId === ZERO_UUID) return client.findLeaders(() => undefined)
-    this.#writing.add(index)
-    const value = `${this.#name}:${this.#sent++}`
+    this.#busyPartitions.add(index)
+    const value = `${this.#name}:${this.#sentCount++}`
     const isKeyed = this.#options.kind.isCompacted === true
     const draft = () => {
       const records = isKeyed ? keyedBatchOf(value) : batchOf([value])
@@ -242,12 +242,12 @@ export class TopicOwner {
       return { acks: -1, timeoutMs: 3000, topicData }
     }
     client.call(leader, { api: Produce, draft }, (response) => {
-      this.#writing.delete(index)
+      this.#busyPartitions.delete(index)
       const errorCode = response?.responses[0]?.partitionResponses[0]?.errorCode
       if (errorCode !== errors.NONE) return client.findLeaders(() => undefined)
       const key = `${topicId}-${index}`
-      const values = this.#acknowledged.get(key) ?? []
-      this.#acknowledged.set(key, values)
+      const values = this.#ackedValues.get(key) ?? []
+      this.#ackedValues.set(key, values)
       values.push(value)
       const run = this.#afterWrite
       this.#afterWrite = undefined

@@ -104,7 +104,7 @@ export class SimulatedTransactor {
    * immediately.
    */
   act(): void {
-    if (!this.#isBusy) void this.#work()
+    if (!this.#isBusy) void this.#runTransaction()
   }
 
   /** Keeps running transactions until one that started after this call has been committed. */
@@ -113,7 +113,7 @@ export class SimulatedTransactor {
     this.act()
   }
 
-  async #work(): Promise<void> {
+  async #runTransaction(): Promise<void> {
     this.#isBusy = true
     for (let hasEnded = false; !hasEnded || this.#hasPendingCommit;) {
       while (this.#producer === undefined) await this.#initProducerId()
@@ -127,10 +127,10 @@ export class SimulatedTransactor {
   /** Sends InitProducerId, which aborts any open transaction. */
   async #initProducerId(): Promise<void> {
     const draft = () => ({ transactionalId: this.id, transactionTimeoutMs: TIMEOUT_MS })
-    this.#take(await this.#send({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
+    this.#setProducerId(await this.#send({ to: TRANSACTION, api: InitProducerId, draft, errorOf }))
   }
 
-  #take(given: { producerId: number; producerEpoch: number } | undefined): void {
+  #setProducerId(given: { producerId: number; producerEpoch: number } | undefined): void {
     this.#producer = given && { producerId: given.producerId, producerEpoch: given.producerEpoch }
     this.#sequences = this.#partitions.map(() => 0)
   }
@@ -149,13 +149,13 @@ export class SimulatedTransactor {
     for (const write of raisesEpochs ? writes : [() => this.#addPartitions(), ...writes]) {
       if (await write()) continue
       note(`${this.id} abandons a write in epoch ${this.#producer!.producerEpoch}`)
-      if (raisesEpochs) await this.#end(false)
+      if (raisesEpochs) await this.#endTransaction(false)
       else this.#producer = undefined
       return false
     }
     const commits = isLast || randomBelow(random, 4) > 0
     if (commits) this.outcomes.set(value, 'unknown')
-    const hasEnded = await this.#end(commits)
+    const hasEnded = await this.#endTransaction(commits)
     if (commits && hasEnded) this.outcomes.set(value, 'committed')
     return hasEnded
   }
@@ -218,12 +218,12 @@ export class SimulatedTransactor {
     return response !== undefined
   }
 
-  async #end(committed: boolean): Promise<boolean> {
+  async #endTransaction(committed: boolean): Promise<boolean> {
     const about = { transactionalId: this.id, ...this.#producer!, committed }
     const newest = this.#versions.end
     const draft = () => about
     const response = await this.#send({ to: TRANSACTION, api: EndTxn, newest, draft, errorOf })
-    if (response === undefined || this.#options.raisesEpochs) this.#take(response)
+    if (response === undefined || this.#options.raisesEpochs) this.#setProducerId(response)
     return response !== undefined
   }
 
@@ -236,12 +236,12 @@ export class SimulatedTransactor {
   ): Promise<Read<R> | undefined> {
     const { to, tries = MAX_TRIES } = query
     for (let left = tries; left > 0; left--) {
-      const node = await this.#find(to)
+      const node = await this.#findRecipient(to)
       const response = node < 0 ? undefined : await this.#client.request(node, query)
       const errorCode = response === undefined ? undefined : query.errorOf(response)
       if (errorCode === errors.NONE) return response
       await new Promise<void>((resolve) => this.#client.later(resolve))
-      if (errorCode !== undefined && FINAL.has(errorCode)) return undefined
+      if (errorCode !== undefined && NON_RETRIABLE_ERRORS.has(errorCode)) return undefined
       if (typeof to === 'number') this.#coordinators.delete(to)
       else await new Promise<void>((resolve) => this.#client.findLeaders(resolve))
     }
@@ -249,7 +249,7 @@ export class SimulatedTransactor {
   }
 
   /** Returns the node id of the recipient, or -1 if it is unknown. */
-  async #find(to: Recipient): Promise<number> {
+  async #findRecipient(to: Recipient): Promise<number> {
     if (typeof to !== 'number') return this.#client.leaderOf(to.partition)
     const known = this.#coordinators.get(to)
     if (known !== undefined) return known
@@ -272,7 +272,7 @@ function errorOf({ errorCode }: { readonly errorCode: number }): number {
  * Errors that are not retried, because the transaction has ended or must be aborted, or another
  * producer has taken over the id.
  */
-const FINAL = new Set<number>([
+const NON_RETRIABLE_ERRORS = new Set<number>([
   errors.INVALID_PRODUCER_EPOCH,
   errors.PRODUCER_FENCED,
   errors.INVALID_TXN_STATE,

@@ -18,7 +18,7 @@ const MAX_REQUEST_DELAY_MS = 45_000
  * The prefix of the leader's error messages for a request that it has rejected. Unlike after other
  * timeouts, such a request cannot still be applied later.
  */
-const FOR_NOW = 'Request timed out waiting for '
+const REJECTED_TIMEOUT_PREFIX = 'Request timed out waiting for '
 
 export interface VoterAdministratorOptions {
   readonly seed: number
@@ -33,16 +33,19 @@ export class VoterAdministrator {
   readonly #client: SimulatedClient
   readonly #options: VoterAdministratorOptions
   /** The voters that the quorum must have at the end. */
-  readonly #last: readonly number[]
-  #isLast = false
+  readonly #finalVoters: readonly number[]
+  #isFinishing = false
   #count = 0
   /**
    * The voters whose addition was requested, by directory id, with the time until which the request
-   * may still be applied. `#isTakenUntil` is the same deadline for the removal of a voter that
+   * may still be applied. `#removalDeadline` is the same deadline for the removal of a voter that
    * still has its disk. It is reset to 0 once the outcome is known.
    */
-  readonly #requested = new Map<Voter['voterDirectoryId'], { voter: Voter; until: number }>()
-  #isTakenUntil = 0
+  readonly #requestedAdditions = new Map<
+    Voter['voterDirectoryId'],
+    { voter: Voter; until: number }
+  >()
+  #removalDeadline = 0
 
   constructor(client: SimulatedClient, options: VoterAdministratorOptions) {
     const { seed, nodes, voting } = options
@@ -50,8 +53,8 @@ export class VoterAdministrator {
     this.#options = options
     const random = randomOf(seed, 'last voters')
     const count = voting.joinsItself ? nodes.length : 1 + randomBelow(random, nodes.length)
-    this.#last = shuffled(random, nodes).slice(0, count)
-    this.#later()
+    this.#finalVoters = shuffled(random, nodes).slice(0, count)
+    this.#scheduleNext()
   }
 
   /**
@@ -59,36 +62,38 @@ export class VoterAdministrator {
    * lose a voter for another reason.
    */
   get isIdle(): boolean {
-    return this.#options.now() >= this.#isTakenUntil
+    return this.#options.now() >= this.#removalDeadline
   }
 
   /** Whether `finish` has been called and the final voter set is in place. */
   get isDone(): boolean {
-    return this.#isLast && this.#options.watch.isSettled(this.#last)
+    return this.#isFinishing && this.#options.watch.isSettled(this.#finalVoters)
   }
 
   finish(): void {
-    this.#isLast = true
+    this.#isFinishing = true
   }
 
-  #later(): void {
+  #scheduleNext(): void {
     const random = randomOf(this.#options.seed, `change of voters ${++this.#count}`)
-    const ms = this.#isLast ? LAST_PAUSE_MS : randomBelow(random, MAX_PAUSE_MS)
-    this.#client.later(() => this.#act(random), ms)
+    const ms = this.#isFinishing ? LAST_PAUSE_MS : randomBelow(random, MAX_PAUSE_MS)
+    this.#client.later(() => this.#runAction(random), ms)
   }
 
-  #act(random: Random): void {
-    this.#later()
+  #runAction(random: Random): void {
+    this.#scheduleNext()
     const { nodes, voting, watch } = this.#options
     const { voters } = watch
     if (voters.length === 0 || this.isDone) return
     const lost = voters.filter((voter) => !voting.hasDisk(voter))
     const others = nodes.filter((id) => !voters.some(({ voterId }) => voterId === id))
-    const wanted = others.filter((id) => !this.#isLast || this.#last.includes(id))
-    const tooMany = voters.filter(({ voterId }) => !this.#isLast || !this.#last.includes(voterId))
+    const wanted = others.filter((id) => !this.#isFinishing || this.#finalVoters.includes(id))
+    const tooMany = voters.filter(
+      ({ voterId }) => !this.#isFinishing || !this.#finalVoters.includes(voterId),
+    )
     const kind = randomBelow(random, 10)
     if (lost.length > 0 && kind < 6) this.#remove(lost[randomBelow(random, lost.length)]!, random)
-    else if (wanted.length > 0 && (kind < 7 || this.#isLast)) {
+    else if (wanted.length > 0 && (kind < 7 || this.#isFinishing)) {
       this.#add(wanted[randomBelow(random, wanted.length)]!, random)
     } else if (tooMany.length > 0)
       this.#remove(tooMany[randomBelow(random, tooMany.length)]!, random)
@@ -105,7 +110,10 @@ export class VoterAdministrator {
       ...(version >= 1 && { ackWhenCommitted }),
     })
     const until = this.#options.now() + MAX_REQUEST_DELAY_MS
-    this.#requested.set(voter.voterDirectoryId, { voter: { ...voter, endpoints } as Voter, until })
+    this.#requestedAdditions.set(voter.voterDirectoryId, {
+      voter: { ...voter, endpoints } as Voter,
+      until,
+    })
     this.#options.note(`adding node ${id} as a voter is requested`)
     this.#client.call(this.#client.anyNode(), { api: AddRaftVoter, draft }, () => undefined)
   }
@@ -114,11 +122,12 @@ export class VoterAdministrator {
    * Returns the voters whose addition was requested and may still be applied, although their disk
    * has been lost since.
    */
-  #lostOnTheirWay(): Voter[] {
+  #pendingVotersWithLostDisk(): Voter[] {
     const { voting, watch, now } = this.#options
-    for (const [id, { until }] of this.#requested) if (until < now()) this.#requested.delete(id)
+    for (const [id, { until }] of this.#requestedAdditions)
+      if (until < now()) this.#requestedAdditions.delete(id)
     const votes = new Set(watch.voters.map(({ voterDirectoryId }) => voterDirectoryId))
-    const requested = Array.from(this.#requested.values(), ({ voter }) => voter)
+    const requested = Array.from(this.#requestedAdditions.values(), ({ voter }) => voter)
     return requested.filter((voter) => !voting.hasDisk(voter) && !votes.has(voter.voterDirectoryId))
   }
 
@@ -127,10 +136,13 @@ export class VoterAdministrator {
     const { voterId, voterDirectoryId } = voter
     const isLost = !voting.hasDisk(voter)
     // The remaining voters must have an available majority without the removed one.
-    const staying = [...watch.voters.filter((one) => one !== voter), ...this.#lostOnTheirWay()]
+    const staying = [
+      ...watch.voters.filter((one) => one !== voter),
+      ...this.#pendingVotersWithLostDisk(),
+    ]
     const able = staying.filter((one) => voting.isThere(one))
     if (able.length <= staying.length / 2 || (!isLost && !this.isIdle)) return
-    if (!isLost) this.#isTakenUntil = now() + MAX_REQUEST_DELAY_MS
+    if (!isLost) this.#removalDeadline = now() + MAX_REQUEST_DELAY_MS
     note(
       `removing ${isLost ? 'the lost directory of ' : ''}node ${voterId} from the voters is ` +
         'requested',
@@ -141,9 +153,9 @@ export class VoterAdministrator {
     let open = randomBelow(random, 5) === 0 ? 2 : 1
     for (let i = open; i > 0; i--) {
       this.#client.call(this.#client.anyNode(), call, (response) => {
-        const isForNow = response?.errorMessage?.startsWith(FOR_NOW) === true
+        const isForNow = response?.errorMessage?.startsWith(REJECTED_TIMEOUT_PREFIX) === true
         const isOver = response !== undefined && response.errorCode !== errors.REQUEST_TIMED_OUT
-        if ((isForNow || isOver) && --open === 0 && !isLost) this.#isTakenUntil = 0
+        if ((isForNow || isOver) && --open === 0 && !isLost) this.#removalDeadline = 0
       })
     }
   }

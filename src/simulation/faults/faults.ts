@@ -31,7 +31,7 @@ const MAX_STEP_MS = 2000
 /** A longer limit, for steps that must complete for the following steps to be safe. */
 const MAX_SAFE_STEP_MS = 30_000
 const RESCUE_MS = 1000
-const STEP_LOOK_MS = 10
+const STEP_POLL_MS = 10
 const SURVIVALS: readonly Survival[] = ['synced', 'torn', 'written']
 
 export interface FaultsOptions {
@@ -71,16 +71,16 @@ interface MultiStepFault {
 export class Faults {
   readonly #options: FaultsOptions
   readonly #outages: Outages
-  readonly #hit: Set<number>
+  readonly #affectedNodes: Set<number>
   /**
    * The node that has lost unsynced records. Until the metadata reflects that, only the other
    * replicas have those records.
    */
   #nodeWithDataLoss: { readonly node: number; readonly brokerEpoch: number } | undefined
   /** Whether a multi-step fault is running. No other fault starts until it ends. */
-  #isPlaying = false
+  #isMultiStepRunning = false
   #isRescuing = false
-  #isOver = false
+  #isFinished = false
   /**
    * Each fault has its own random number generator, so that the course of one fault does not affect
    * later ones.
@@ -91,7 +91,7 @@ export class Faults {
   constructor(options: FaultsOptions) {
     this.#options = options
     this.#outages = new Outages(options)
-    this.#hit = this.#outages.hit
+    this.#affectedNodes = this.#outages.hit
     this.#random = this.#nextRandom()
     this.#schedule()
     this.#supervise()
@@ -99,7 +99,7 @@ export class Faults {
 
   /** Ends all faults immediately and stops injecting new ones. */
   heal(): void {
-    this.#isOver = true
+    this.#isFinished = true
     this.#outages.heal()
   }
 
@@ -128,9 +128,9 @@ export class Faults {
     const waitMs =
       randomBelow(random, 3) === 0 ? randomBelow(random, 500) : randomBelow(random, 9000)
     clock.at(clock.monotonic() + waitMs, () => {
-      if (this.#isOver) return
+      if (this.#isFinished) return
       this.#random = random
-      if (this.#mayInjectFault()) this.#begin()
+      if (this.#mayInjectFault()) this.#startFault()
       this.#schedule()
     })
   }
@@ -140,14 +140,15 @@ export class Faults {
     const { cluster, nodes } = this.#options
     cluster.clock.at(cluster.clock.monotonic() + 1000, () => {
       for (const node of nodes) {
-        if (cluster.node(node)?.state === 'failed' && !this.#hit.has(node)) this.#outages.boot(node)
+        if (cluster.node(node)?.state === 'failed' && !this.#affectedNodes.has(node))
+          this.#outages.boot(node)
       }
       this.#supervise()
     })
   }
 
   #mayInjectFault(): boolean {
-    if (this.#isPlaying) return false
+    if (this.#isMultiStepRunning) return false
     if (this.#nodeWithDataLoss === undefined) return true
     const { node, brokerEpoch } = this.#nodeWithDataLoss
     const { cluster } = this.#options
@@ -162,12 +163,12 @@ export class Faults {
     const { cluster, nodes } = this.#options
     return (
       cluster.clock.monotonic() - this.#outages.calmSince > QUIET_MS &&
-      nodes.every((id) => this.#hit.has(id) || cluster.node(id)?.state === 'running') &&
+      nodes.every((id) => this.#affectedNodes.has(id) || cluster.node(id)?.state === 'running') &&
       cluster.partitions().every(({ isr, replicas }) => isr.length === replicas.length)
     )
   }
 
-  #begin(): void {
+  #startFault(): void {
     const { cluster, nodes } = this.#options
     const random = this.#random
     const { secondDirectory } = this.#options
@@ -206,7 +207,7 @@ export class Faults {
     const random = this.#random
     afterWrite(() =>
       cluster.clock.at(cluster.clock.monotonic(), () => {
-        if (this.#isOver || !this.#mayInjectFault()) return
+        if (this.#isFinished || !this.#mayInjectFault()) return
         this.#random = random
         for (const node of nodes) this.#losePower(node, false)
       }),
@@ -217,7 +218,7 @@ export class Faults {
     if (!this.#outages.hits(node)) return
     const { cluster } = this.#options
     const random = this.#random
-    const isCalm = mayForget && this.#hit.size === 1 && this.#isCalm()
+    const isCalm = mayForget && this.#affectedNodes.size === 1 && this.#isCalm()
     if (isCalm) this.#recordDataLoss(node)
     const choices = new Map<string, Survival>()
     const choose = (key: string): Survival => {
@@ -269,7 +270,7 @@ export class Faults {
     }
     const boot = (node: number): void => this.#outages.start(node)
     const steps = loseDirectory(pair, { cluster, hold, boot, replaceDisk })
-    this.#playAll('directory replacement', {
+    this.#startMultiStep('directory replacement', {
       steps,
       nodes: [first, last],
       maxMs: MAX_SAFE_STEP_MS,
@@ -287,17 +288,17 @@ export class Faults {
     clock.at(clock.monotonic() + RESCUE_MS, () => {
       const isServing = nodes.every((id) => cluster.metadata?.brokers.get(id)?.fenced === false)
       const isLed = cluster.partitions().every(({ leader }) => leader >= 0)
-      if (isServing && isLed && !this.#isPlaying) {
+      if (isServing && isLed && !this.#isMultiStepRunning) {
         this.#isRescuing = false
         return release()
       }
       // Wait until all replicas are available before an unclean election, because an empty replica
       // should be the last choice.
       if (isServing && !isLed && nodes.every((id) => this.#isHealthy(id))) {
-        for (const id of nodes) this.#hit.add(id)
+        for (const id of nodes) this.#affectedNodes.add(id)
         electAny()
         clock.at(clock.monotonic() + RESCUE_MS, () => {
-          for (const id of nodes) this.#hit.delete(id)
+          for (const id of nodes) this.#affectedNodes.delete(id)
         })
       }
       this.#electUncleanLeaders()
@@ -311,7 +312,7 @@ export class Faults {
   #isHealthy(id: number): boolean {
     const { cluster, secondDirectory } = this.#options
     const directories = cluster.metadata?.brokers.get(id)?.directories.length
-    return !this.#hit.has(id) && (secondDirectory === undefined || directories === 2)
+    return !this.#affectedNodes.has(id) && (secondDirectory === undefined || directories === 2)
   }
 
   #replaceDisk(place: DiskReplacementTarget): void {
@@ -324,21 +325,21 @@ export class Faults {
     const boot = (node: number): void => this.#outages.start(node)
     const emptyDisk = (node: number): void => this.#emptyDisk(node)
     const steps = replaceDisk(place, { cluster, random, boot, emptyDisk })
-    this.#playAll('disk replacement', { steps, nodes: [replica], maxMs: MAX_STEP_MS })
+    this.#startMultiStep('disk replacement', { steps, nodes: [replica], maxMs: MAX_STEP_MS })
   }
 
-  #playAll(what: string, played: MultiStepFault): void {
+  #startMultiStep(what: string, played: MultiStepFault): void {
     const { note } = this.#options
     const { steps, nodes } = played
-    this.#isPlaying = true
-    for (const node of nodes) this.#hit.add(node)
+    this.#isMultiStepRunning = true
+    for (const node of nodes) this.#affectedNodes.add(node)
     const fault = this.#outages.begin(() => {
       steps.return()
-      for (const node of nodes) this.#hit.delete(node)
-      this.#isPlaying = false
+      for (const node of nodes) this.#affectedNodes.delete(node)
+      this.#isMultiStepRunning = false
       note(`fault ended: ${what} on node ${nodes.at(-1)}`)
     })
-    this.#play(fault, played)
+    this.#runNextStep(fault, played)
   }
 
   #emptyDisk(node: number): void {
@@ -350,15 +351,15 @@ export class Faults {
     this.#nodeWithDataLoss = { node, brokerEpoch: this.#options.cluster.brokerEpoch(node) }
   }
 
-  #play(fault: Fault, played: MultiStepFault): void {
+  #runNextStep(fault: Fault, played: MultiStepFault): void {
     const { clock } = this.#options.cluster
     const step = played.steps.next()
     if (step.done === true) return fault.end()
     const until = clock.monotonic() + played.maxMs
     const look = (): void => {
       if (fault.isOver()) return
-      if (step.value() || clock.monotonic() >= until) this.#play(fault, played)
-      else clock.at(clock.monotonic() + STEP_LOOK_MS, look)
+      if (step.value() || clock.monotonic() >= until) this.#runNextStep(fault, played)
+      else clock.at(clock.monotonic() + STEP_POLL_MS, look)
     }
     look()
   }
@@ -378,7 +379,7 @@ export class Faults {
       () => {
         files.decide(() => undefined)
         if (found.state === 'running') found.wellSince = cluster.clock.monotonic()
-        this.#hit.delete(node)
+        this.#affectedNodes.delete(node)
       },
     )
   }

@@ -21,7 +21,7 @@ export class Outages {
   /** Nodes that currently have a fault, such as being killed or paused or having a failing disk. */
   readonly hit = new Set<number>()
   readonly #options: OutagesOptions
-  readonly #active = new Set<Fault>()
+  readonly #activeFaults = new Set<Fault>()
   readonly #usualDelay: (from: number, to: number) => number
   #calmSince = 0
 
@@ -32,7 +32,7 @@ export class Outages {
 
   /** The time since which no fault has been active, or Infinity while one is active. */
   get calmSince(): number {
-    return this.#active.size === 0 ? this.#calmSince : Infinity
+    return this.#activeFaults.size === 0 ? this.#calmSince : Infinity
   }
 
   /** Restarts the fault-free period from now. */
@@ -42,7 +42,7 @@ export class Outages {
 
   /** Ends all faults immediately. */
   heal(): void {
-    for (const fault of this.#active) fault.end()
+    for (const fault of this.#activeFaults) fault.end()
   }
 
   kill(node: number, random: Random): void {
@@ -161,14 +161,14 @@ export class Outages {
   /** Registers a fault that lasts until the caller or `heal` ends it. */
   begin(end: () => void): Fault {
     const fault: Fault = {
-      isOver: () => !this.#active.has(fault),
+      isOver: () => !this.#activeFaults.has(fault),
       end: () => {
-        if (!this.#active.delete(fault)) return
+        if (!this.#activeFaults.delete(fault)) return
         this.disturb()
         end()
       },
     }
-    this.#active.add(fault)
+    this.#activeFaults.add(fault)
     return fault
   }
 }

@@ -28,7 +28,7 @@ const ID = 'probe'
 /** How long a new coordinator may report that it is loading. */
 const LOAD_MS = 3000
 const MAX_RESPONSE_MS = 500
-const SERVED: ReadonlySet<number> = new Set([
+const SERVED_ERROR_CODES: ReadonlySet<number> = new Set([
   errors.NONE,
   errors.GROUP_ID_NOT_FOUND,
   errors.TRANSACTIONAL_ID_NOT_FOUND,
@@ -48,8 +48,8 @@ export async function probeCoordinators(stage: Stage, group: string, topic: stri
     await stage.until(name, () => stage.cluster.partition(name) !== undefined)
   }
   const described = () => ({ groupIds: [group], includeAuthorizedOperations: false })
-  const ofGroup = (response: { readonly groups: readonly Coded[] }) => response.groups[0]
-  const whole = (response: Coded): Coded => response
+  const ofGroup = (response: { readonly groups: readonly WithErrorCode[] }) => response.groups[0]
+  const whole = (response: WithErrorCode): WithErrorCode => response
   watch(stage, OFFSETS, 'serves reads', [fetchProbe(stage)])
   watch(stage, OFFSETS, 'serves reads', [
     probe(ListGroups, () => ({ statesFilter: [], typesFilter: [] }), whole),
@@ -96,14 +96,14 @@ function fetchProbe(stage: Stage): Probe {
   })
 }
 
-interface Coded {
+interface WithErrorCode {
   readonly errorCode: number
 }
 
 function probe<Q extends Shape, R extends Shape>(
   api: Api<Q, R>,
   draft: (log: Partition) => DraftOf<Q>,
-  resultOf: (response: Read<R>, log: Partition) => Coded | undefined,
+  resultOf: (response: Read<R>, log: Partition) => WithErrorCode | undefined,
 ): Probe {
   return {
     name: api.name,
@@ -140,7 +140,9 @@ function watch(
     const isRead = rule === 'serves reads'
     if (!isRead && isr.length >= MIN_ISR) return
     const ms = Math.round(stage.now - since)
-    const isRight = isRead ? SERVED.has(errorCode) : errorCode === errors.COORDINATOR_NOT_AVAILABLE
+    const isRight = isRead
+      ? SERVED_ERROR_CODES.has(errorCode)
+      : errorCode === errors.COORDINATOR_NOT_AVAILABLE
     if (isRight && ms <= MAX_RESPONSE_MS) return
     stage.fail(rule, `${next.name} at broker ${leader}: ${errorName(errorCode)} after ${ms} ms`)
   })

@@ -35,10 +35,10 @@ export async function playLastingRun(
     await stage.pass(3000 + randomBelow(random, 4000))
     applications.act()
     await stage.pass(randomBelow(random, 100))
-    await play(stage, scene, random)
+    await playScene(stage, scene, random)
     if (randomBelow(random, 4) < (size === 5 ? 3 : 1)) {
       await stage.pass(randomBelow(random, 2) * randomBelow(random, BROKER_SESSION_MS))
-      await play(stage, simpleFaults[randomBelow(random, simpleFaults.length)]!, random)
+      await playScene(stage, simpleFaults[randomBelow(random, simpleFaults.length)]!, random)
     }
     const settleMs = BROKER_SESSION_MS + 1.5 * lagMaxMs + ELECTIONS_MS
     stage.settledAt = stage.now + settleMs
@@ -82,7 +82,7 @@ async function prepare(stage: Stage, type: GroupType): Promise<Applications> {
 }
 
 /** Plays a scene on random nodes, of which the first is still running. */
-async function play(stage: Stage, scene: LastingScene, random: Random): Promise<void> {
+async function playScene(stage: Stage, scene: LastingScene, random: Random): Promise<void> {
   const isDown = (id: number): number => Number(stage.cluster.wellSince(id) === Infinity)
   const [a, b, c] = shuffled(random, stage.nodes).toSorted((x, y) => isDown(x) - isDown(y))
   stage.note(`scene ${scene.name} on nodes ${a}, ${b} and ${c}, controller ${stage.controller}`)

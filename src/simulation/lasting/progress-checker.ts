@@ -12,7 +12,7 @@ import { BROKER_SESSION_MS, type Stage } from './stage.ts'
 
 export class ProgressChecker {
   readonly #stage: Stage
-  readonly #seen = new Map<string, string>()
+  readonly #lastStates = new Map<string, string>()
   readonly #unfenced = new Set<number>()
 
   constructor(stage: Stage) {
@@ -92,21 +92,21 @@ export class ProgressChecker {
       (line) => line.startsWith(`${follower} `) && line.includes(`replicate from broker ${leader}`),
     )
     if (length === 0) stage.fail('explains', `${subject} is cut off, but has not logged it`)
-    else if (this.#change(subject, String(length)) !== undefined) {
+    else if (this.#updateState(subject, String(length)) !== undefined) {
       stage.fail('explains', `${subject} logs the same problem repeatedly`)
     }
   }
 
   #expectStable(subject: string, state: string): void {
-    const before = this.#change(subject, state)
+    const before = this.#updateState(subject, state)
     if (before !== undefined)
       this.#stage.fail('stable', `${subject} changed from '${before}' to '${state}'`)
   }
 
   /** Stores the subject's state, and returns its previous state if that was different. */
-  #change(subject: string, state: string): string | undefined {
-    const before = this.#seen.get(subject)
-    this.#seen.set(subject, state)
+  #updateState(subject: string, state: string): string | undefined {
+    const before = this.#lastStates.get(subject)
+    this.#lastStates.set(subject, state)
     return before === state ? undefined : before
   }
 }

@@ -8,11 +8,11 @@ export interface LastingScene {
   readonly name: string
   /** True if the scene needs the default of replica.lag.time.max.ms. */
   readonly isLong?: boolean
-  play(stage: Stage, nodes: Trio, random: Random): Promise<void> | void
+  play(stage: Stage, nodes: ThreeNodes, random: Random): Promise<void> | void
 }
 
 /** Three different nodes, chosen at random. */
-export type Trio = readonly [number, number, number]
+export type ThreeNodes = readonly [number, number, number]
 
 /** The scenes that need no working cluster, and so can follow any other scene. */
 export const simpleFaults: readonly LastingScene[] = [
@@ -48,7 +48,7 @@ export const lastingScenes: readonly LastingScene[] = [
 ]
 
 /** A leader restarts on another port while its follower is paused. */
-async function newAddress(stage: Stage, [a, b]: Trio): Promise<void> {
+async function newAddress(stage: Stage, [a, b]: ThreeNodes): Promise<void> {
   const { cluster } = stage
   cluster.pause(a)
   cluster.killNow(b)
@@ -59,7 +59,7 @@ async function newAddress(stage: Stage, [a, b]: Trio): Promise<void> {
   cluster.resume(a)
 }
 
-async function slowNewReplica(stage: Stage, [a, b, c]: Trio): Promise<void> {
+async function slowNewReplica(stage: Stage, [a, b, c]: ThreeNodes): Promise<void> {
   await createTopic(stage, 'moved', [[a, b]])
   await stage.finish('the records', fill(stage, 'moved', 200, { bytes: 1500 }))
   probeWrites(stage, 'moved')
@@ -67,14 +67,14 @@ async function slowNewReplica(stage: Stage, [a, b, c]: Trio): Promise<void> {
   await reassign(stage, 'moved', [a, b, c])
 }
 
-async function moveWithNodeDown(stage: Stage, [a, b, c]: Trio): Promise<void> {
+async function moveWithNodeDown(stage: Stage, [a, b, c]: ThreeNodes): Promise<void> {
   await createTopic(stage, 'moved', [[a, b]])
   await kill(stage, b)
   await reassign(stage, 'moved', [c, b])
 }
 
 /** One topic gets large records while a follower needs eight seconds to catch up with another. */
-async function backlog(stage: Stage, [a, b]: Trio): Promise<void> {
+async function backlog(stage: Stage, [a, b]: ThreeNodes): Promise<void> {
   stage.overloaded.add('bulk')
   stage.setLatency(10)
   for (const topic of ['bulk', 'large']) await createTopic(stage, topic, [[a, b]])
@@ -82,7 +82,7 @@ async function backlog(stage: Stage, [a, b]: Trio): Promise<void> {
   await stage.finish('the backlog', fill(stage, 'bulk', 400, { bytes: 1500, acks: 1 }))
 }
 
-async function newTopics(stage: Stage, [a, b, c]: Trio, random: Random): Promise<void> {
+async function newTopics(stage: Stage, [a, b, c]: ThreeNodes, random: Random): Promise<void> {
   // This is the latency of the lab, at which the cluster has no trouble keeping up.
   stage.setLatency(70)
   const pauseMs = 100 + randomBelow(random, 400)
@@ -92,7 +92,7 @@ async function newTopics(stage: Stage, [a, b, c]: Trio, random: Random): Promise
   }
 }
 
-async function shortPauses(stage: Stage, [a, b]: Trio, random: Random): Promise<void> {
+async function shortPauses(stage: Stage, [a, b]: ThreeNodes, random: Random): Promise<void> {
   // The first pause replaces the controller, as is usual in a cluster that has run for a while.
   for (const ids of [[stage.controller], randomBelow(random, 2) === 0 ? [a] : [a, b]]) {
     for (const id of ids) stage.cluster.pause(id)
@@ -102,7 +102,7 @@ async function shortPauses(stage: Stage, [a, b]: Trio, random: Random): Promise<
   }
 }
 
-async function rollingRestart(stage: Stage, nodes: Trio, random: Random): Promise<void> {
+async function rollingRestart(stage: Stage, nodes: ThreeNodes, random: Random): Promise<void> {
   for (const id of nodes) {
     stage.cluster.stopLater(id)
     await stage.until(`node ${id} to stop`, () => stage.cluster.hasStopped(id))
@@ -112,7 +112,7 @@ async function rollingRestart(stage: Stage, nodes: Trio, random: Random): Promis
 }
 
 /** A node returns too late for the metadata log, just as another node dies. */
-async function snapshot(stage: Stage, [a, b, c]: Trio): Promise<void> {
+async function snapshot(stage: Stage, [a, b, c]: ThreeNodes): Promise<void> {
   const { cluster } = stage
   await kill(stage, a)
   const { offset } = cluster.metadata!
@@ -127,7 +127,7 @@ async function snapshot(stage: Stage, [a, b, c]: Trio): Promise<void> {
 }
 
 /** A coordinator loses all followers, but still reaches the controller if that is possible. */
-async function belowMinIsr(stage: Stage, _nodes: Trio, random: Random): Promise<void> {
+async function belowMinIsr(stage: Stage, _nodes: ThreeNodes, random: Random): Promise<void> {
   const { cluster } = stage
   const topic = randomBelow(random, 2) === 0 ? '__consumer_offsets' : '__transaction_state'
   const { leader, replicas } = cluster.partition(topic)!
@@ -138,7 +138,7 @@ async function belowMinIsr(stage: Stage, _nodes: Trio, random: Random): Promise<
 }
 
 /** Records are deleted up to the middle of a batch while the former leader is down. */
-async function deletedRecords(stage: Stage, [a, b, c]: Trio, random: Random): Promise<void> {
+async function deletedRecords(stage: Stage, [a, b, c]: ThreeNodes, random: Random): Promise<void> {
   const { wires } = stage.cluster
   const hasDiverged = randomBelow(random, 2) === 0
   await createTopic(stage, 'trimmed', [[a, b, c]])

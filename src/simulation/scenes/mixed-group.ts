@@ -24,7 +24,7 @@ const MAX_MEMBERS = 4
 const ADMINISTRATOR = 100
 const FIRST_MEMBER = 101
 /** How long the development profile keeps a member that has no connection. */
-const GHOST_GRACE_MS = 1000
+const DISCONNECT_GRACE_MS = 1000
 /** Only the default policy allows migration in both directions, so it is chosen most often. */
 const POLICIES = [
   'disabled',
@@ -40,7 +40,7 @@ export const mixedGroup: Scene = {
   settings(seed, size) {
     const random = randomOf(seed, 'settings of the mixed group')
     return [
-      `samsa.profile=${evictsGhosts(seed, size) ? 'development' : 'kafka'}`,
+      `samsa.profile=${evictsDisconnected(seed, size) ? 'development' : 'kafka'}`,
       policyOf(random),
       `group.consumer.assignors=${randomBelow(random, 2) === 0 ? 'uniform' : 'range'}`,
     ]
@@ -64,11 +64,11 @@ function policyOf(random: Random): string {
  * Returns whether this run evicts disconnected members, which the development profile does on a
  * single broker.
  */
-function evictsGhosts(seed: number, size: number): boolean {
+function evictsDisconnected(seed: number, size: number): boolean {
   return size === 1 && randomBelow(randomOf(seed, 'profile'), 2) === 0
 }
 
-interface Present {
+interface ActiveMember {
   readonly name: string
   readonly instanceId: string | null
   readonly member: ClassicMember | ConsumerMember
@@ -84,38 +84,38 @@ class MixedGroup implements SceneWorkload {
   readonly #stage: SceneContext
   readonly #random: Random
   readonly #administrator: SimulatedClient
-  readonly #present: Present[] = []
-  readonly #seats = new Map<string, MemberSession>()
-  readonly #ownership = new OwnershipTracker((name) => this.#seats.get(name)!.ownsUntil)
+  readonly #activeMembers: ActiveMember[] = []
+  readonly #sessions = new Map<string, MemberSession>()
+  readonly #ownership = new OwnershipTracker((name) => this.#sessions.get(name)!.ownsUntil)
   /** On average, this many out of four members are static. */
-  readonly #statics: number
+  readonly #staticPerFour: number
   /**
    * On average, one in this many members uses the consumer protocol. The rarer they are, the more
    * often the group is upgraded and downgraded.
    */
-  readonly #rarity: number
+  readonly #consumerProtocolOneIn: number
 
   constructor(stage: SceneContext) {
     this.#stage = stage
     this.#random = randomOf(stage.seed, 'mixed group')
     this.#administrator = new SimulatedClient(stage.cluster, ADMINISTRATOR, TOPIC, stage.nodes)
-    this.#statics = randomBelow(this.#random, 4)
-    this.#rarity = 2 + randomBelow(this.#random, 3)
-    this.#come()
+    this.#staticPerFour = randomBelow(this.#random, 4)
+    this.#consumerProtocolOneIn = 2 + randomBelow(this.#random, 3)
+    this.#addMember()
   }
 
   act(): void {
     const random = this.#random
-    const present = this.#present
+    const present = this.#activeMembers
     const kind = randomBelow(random, 16)
     const chosen = present[randomBelow(random, present.length)]
-    if (chosen === undefined || (kind < 6 && present.length < MAX_MEMBERS)) this.#come()
+    if (chosen === undefined || (kind < 6 && present.length < MAX_MEMBERS)) this.#addMember()
     else if (kind < 9 && this.#isMixed()) this.#rollBack()
-    else if (kind < 10) this.#go(chosen)
+    else if (kind < 10) this.#removeMember(chosen)
     else if (kind < 12) this.#restart(chosen)
     else if (kind < 14) this.#reconnect(chosen)
-    else if (kind < 15) this.#cutOff(chosen)
-    else this.#grow()
+    else if (kind < 15) this.#isolate(chosen)
+    else this.#addPartition()
   }
 
   needed(): number | undefined {
@@ -123,23 +123,23 @@ class MixedGroup implements SceneWorkload {
   }
 
   calm(): void {
-    if (this.#present.length === 0) this.#come()
+    if (this.#activeMembers.length === 0) this.#addMember()
   }
 
   missing(): string | undefined {
     const now = this.#stage.cluster.clock.monotonic()
-    const seats = this.#present.map(({ member }) => member.session)
+    const seats = this.#activeMembers.map(({ member }) => member.session)
     const read = seats.flatMap(({ owned, ownsUntil }) => (ownsUntil > now ? owned : []))
     const unread = this.#topic().partitions.find(({ index }) => !read.includes(index))
     return unread === undefined ? undefined : `no live member owns ${TOPIC}-${unread.index}`
   }
 
-  #come(instanceId = this.#instanceId()): void {
+  #addMember(instanceId = this.#instanceId()): void {
     const { cluster, nodes, note } = this.#stage
     const random = this.#random
-    const id = FIRST_MEMBER + this.#seats.size
+    const id = FIRST_MEMBER + this.#sessions.size
     const classic = randomBelow(random, 3) === 0 ? 'eager' : 'cooperative'
-    const kind = randomBelow(random, this.#rarity) === 0 ? 'consumer' : classic
+    const kind = randomBelow(random, this.#consumerProtocolOneIn) === 0 ? 'consumer' : classic
     const name = `${kind} ${id}`
     const process = startClient(cluster, { id, name, nodes })
     const session = this.#createSession(name, process)
@@ -155,7 +155,7 @@ class MixedGroup implements SceneWorkload {
             memberId: randomUuid(random),
           })
         : new ClassicMember(session, { ...common, isEager: kind === 'eager', partitionCount })
-    this.#present.push({ name, instanceId, member, process })
+    this.#activeMembers.push({ name, instanceId, member, process })
   }
 
   /**
@@ -163,9 +163,9 @@ class MixedGroup implements SceneWorkload {
    * may have used the same id.
    */
   #instanceId(): string | null {
-    if (randomBelow(this.#random, 4) >= this.#statics) return null
+    if (randomBelow(this.#random, 4) >= this.#staticPerFour) return null
     const names = Array.from({ length: MAX_MEMBERS }, (_, i) => `instance-${i}`)
-    return names.find((name) => this.#present.every(({ instanceId }) => instanceId !== name))!
+    return names.find((name) => this.#activeMembers.every(({ instanceId }) => instanceId !== name))!
   }
 
   #createSession(name: string, { client }: ClientProcess): MemberSession {
@@ -174,7 +174,7 @@ class MixedGroup implements SceneWorkload {
       name,
       client,
       groupId: GROUP,
-      unconnectedMs: evictsGhosts(seed, nodes.length) ? GHOST_GRACE_MS : Infinity,
+      unconnectedMs: evictsDisconnected(seed, nodes.length) ? DISCONNECT_GRACE_MS : Infinity,
       coordinator: () => this.needed(),
       changed: () => {
         const now = cluster.clock.monotonic()
@@ -189,14 +189,14 @@ class MixedGroup implements SceneWorkload {
       note,
       broken,
     })
-    this.#seats.set(name, session)
+    this.#sessions.set(name, session)
     return session
   }
 
-  #go(gone: Present): void {
+  #removeMember(gone: ActiveMember): void {
     const { name, member, process } = gone
     const crashes = randomBelow(this.#random, 2) === 0
-    this.#present.splice(this.#present.indexOf(gone), 1)
+    this.#activeMembers.splice(this.#activeMembers.indexOf(gone), 1)
     this.#stage.note(`${name} ${crashes ? 'crashes' : 'leaves'}`)
     if (!crashes) return void member.leave()
     member.session.vacate()
@@ -204,28 +204,28 @@ class MixedGroup implements SceneWorkload {
   }
 
   #isMixed(): boolean {
-    const classic = this.#present.filter(({ member }) => member instanceof ClassicMember)
-    return classic.length > 0 && classic.length < this.#present.length
+    const classic = this.#activeMembers.filter(({ member }) => member instanceof ClassicMember)
+    return classic.length > 0 && classic.length < this.#activeMembers.length
   }
 
   /** Simulates rolling back a migration by removing all consumer-protocol members. */
   #rollBack(): void {
-    const tried = this.#present.filter(({ member }) => member instanceof ConsumerMember)
-    for (const member of tried) this.#go(member)
+    const tried = this.#activeMembers.filter(({ member }) => member instanceof ConsumerMember)
+    for (const member of tried) this.#removeMember(member)
   }
 
   /** Restarts a member with a randomly chosen protocol, as in a rolling upgrade or downgrade. */
-  #restart(member: Present): void {
-    this.#go(member)
-    this.#come(member.instanceId)
+  #restart(member: ActiveMember): void {
+    this.#removeMember(member)
+    this.#addMember(member.instanceId)
   }
 
-  #reconnect({ name, member }: Present): void {
+  #reconnect({ name, member }: ActiveMember): void {
     this.#stage.note(`${name} reconnects`)
     member.session.reconnect()
   }
 
-  #cutOff({ process }: Present): void {
+  #isolate({ process }: ActiveMember): void {
     const { nodes, outages } = this.#stage
     const isOut = randomBelow(this.#random, 2) === 0
     const links = nodes.map((id) =>
@@ -235,7 +235,7 @@ class MixedGroup implements SceneWorkload {
   }
 
   /** Requests one more partition. The request is not retried, so a fault may prevent it. */
-  #grow(): void {
+  #addPartition(): void {
     const count = this.#topic().partitions.length + 1
     const topics = [{ name: TOPIC, count, assignments: null }]
     const draft = () => ({ topics, timeoutMs: 1000, validateOnly: false })

@@ -46,11 +46,11 @@ export const moveScene: Scene = {
       'min.cleanable.dirty.ratio': '0',
       'internal.segment.bytes': '300',
     })
-    return new Moves(stage)
+    return new MoveWorkload(stage)
   },
 }
 
-class Moves implements SceneWorkload {
+class MoveWorkload implements SceneWorkload {
   readonly steadyMs = 0
   readonly #stage: SceneContext
   readonly #random: Random
@@ -58,7 +58,7 @@ class Moves implements SceneWorkload {
   readonly #mover: SimulatedClient
   readonly #transactor: SimulatedTransactor
   /** The last acknowledged value of each key; null for a tombstone. */
-  readonly #expected = new Map<string, string | null>()
+  readonly #expectedValues = new Map<string, string | null>()
   #isWriting = false
   #sequence = 0
 
@@ -102,7 +102,7 @@ class Moves implements SceneWorkload {
     const records = storedIn(cluster, TOPIC, nodes)[0]!
     checkTransactions([committedValues(records)], this.#transactor.outcomes)
     const latest = new Map(records.map(({ key, value }) => [key, value]))
-    for (const [key, value] of this.#expected) {
+    for (const [key, value] of this.#expectedValues) {
       const found = latest.get(key) ?? String(null)
       if (found !== String(value))
         this.#stage.broken(`key ${key} has the value ${found}, expected ${value}`)
@@ -133,7 +133,7 @@ class Moves implements SceneWorkload {
       const fields = { producerId: WRITER, producerEpoch: 0, baseSequence: this.#sequence++ }
       const offset = await writeBatch(this.#writer, keyedBatch(key, value, fields))
       if (offset === undefined) this.#stage.broken(`sequence ${fields.baseSequence} was rejected`)
-      this.#expected.set(key, value)
+      this.#expectedValues.set(key, value)
       await new Promise<void>((resolve) =>
         this.#writer.later(resolve, randomBelow(random, MAX_PAUSE_MS)),
       )

@@ -23,11 +23,11 @@ export const sequenceScene: Scene = {
   settings: () => [],
   async cast(stage) {
     await stage.preparation.createTopic(TOPIC, 1, { 'internal.segment.bytes': '400' })
-    return new Sequences(stage)
+    return new SequenceWorkload(stage)
   },
 }
 
-class Sequences implements SceneWorkload {
+class SequenceWorkload implements SceneWorkload {
   readonly steadyMs = 0
   readonly #stage: SceneContext
   readonly #random: Random
@@ -109,7 +109,7 @@ class CarelessProducer {
   #epoch = 0
   #nextSequence: number
   /** The records of this epoch by sequence number. */
-  readonly #sent = new Map<number, { readonly value: string; readonly offset: number }>()
+  readonly #sentRecords = new Map<number, { readonly value: string; readonly offset: number }>()
   #count = 0
 
   constructor(
@@ -129,8 +129,8 @@ class CarelessProducer {
   act(): void {
     if (this.isBusy) return
     this.isBusy = true
-    const isCareless = this.#sent.size > 0 && randomBelow(this.#random, 2) === 0
-    void (isCareless ? this.#goBack() : this.#writeBurst()).then(() => {
+    const isCareless = this.#sentRecords.size > 0 && randomBelow(this.#random, 2) === 0
+    void (isCareless ? this.#sendOldSequence() : this.#writeBurst()).then(() => {
       this.isBusy = false
     })
   }
@@ -141,16 +141,16 @@ class CarelessProducer {
       const offset = await this.#send(value, this.#nextSequence)
       if (offset === undefined) return this.#bumpEpoch()
       this.#acknowledged(value, offset)
-      this.#sent.set(this.#nextSequence++, { value, offset })
+      this.#sentRecords.set(this.#nextSequence++, { value, offset })
     }
   }
 
   /** Sends an earlier sequence number, with its old record or with a new one. */
-  async #goBack(): Promise<void> {
+  async #sendOldSequence(): Promise<void> {
     const distance =
       1 + randomBelow(this.#random, Math.min(this.#nextSequence, 2 * RETAINED_BATCHES))
     const sequence = this.#nextSequence - distance
-    const original = this.#sent.get(sequence)
+    const original = this.#sentRecords.get(sequence)
     const old = randomBelow(this.#random, 3) === 0 ? original?.value : undefined
     const value = old ?? this.#newValue()
     const wasRetained = this.#isRetained(sequence)
@@ -190,6 +190,6 @@ class CarelessProducer {
   #bumpEpoch(): void {
     this.#epoch++
     this.#nextSequence = 0
-    this.#sent.clear()
+    this.#sentRecords.clear()
   }
 }

@@ -42,7 +42,7 @@ export const shareScene: Scene = {
   async cast(stage) {
     await stage.preparation.configureGroup(GROUP, shareGroupSettings(stage.seed))
     await stage.preparation.createTopic(TOPIC, PARTITIONS)
-    return new Sharers(stage)
+    return new ShareWorkload(stage)
   },
 }
 
@@ -54,15 +54,15 @@ function rulesOf(seed: number): ShareRules {
     : { ...rules, lockMs: LONG_LOCK_MS + randomBelow(random, SPREAD_MS) }
 }
 
-class Sharers implements SceneWorkload {
+class ShareWorkload implements SceneWorkload {
   readonly steadyMs = 0
   readonly #stage: SceneContext
   readonly #random: Random
   readonly #producer: SimulatedProducer
   readonly #group: SimulatedShareGroup
-  #isAway = false
+  #isCoordinatorDown = false
   /** The topic's records, cached once all records of the round have been replicated. */
-  #stored: readonly (readonly StoredRecord[])[] | undefined
+  #storedRecords: readonly (readonly StoredRecord[])[] | undefined
 
   constructor(stage: SceneContext) {
     const { cluster, nodes, seed, broken } = stage
@@ -87,10 +87,10 @@ class Sharers implements SceneWorkload {
   act(): void {
     const random = this.#random
     const kind = randomBelow(random, 12)
-    this.#stored = undefined
+    this.#storedRecords = undefined
     this.#group.linger()
     if (kind < 3) return this.#group.act()
-    if (kind < 4) this.#takeCoordinatorAway()
+    if (kind < 4) this.#startCoordinatorOutage()
     for (let left = 1 + randomBelow(random, MAX_BATCHES); left > 0; left--) this.#producer.produce()
   }
 
@@ -107,25 +107,26 @@ class Sharers implements SceneWorkload {
 
   missing(): string | undefined {
     const { cluster, nodes } = this.#stage
-    if (this.#isAway) return 'the share coordinator is unavailable'
+    if (this.#isCoordinatorDown) return 'the share coordinator is unavailable'
     if (this.#producer.open > 0 || !areReplicasInSync(cluster)) return 'records are not replicated'
-    this.#stored ??= storedIn(cluster, TOPIC, nodes)
-    return this.#group.missing(this.#stored)
+    this.#storedRecords ??= storedIn(cluster, TOPIC, nodes)
+    return this.#group.missing(this.#storedRecords)
   }
 
   /**
    * Makes the share coordinator unavailable. The outage extends into the recovery phase, because a
    * round ends before leaders stop retrying.
    */
-  #takeCoordinatorAway(): void {
+  #startCoordinatorOutage(): void {
     const { cluster, nodes, outages, note } = this.#stage
     const id = leaderOf(cluster, STATES)
     const node = id === undefined ? undefined : cluster.node(id)
-    if (this.#isAway || id === undefined || node === undefined || !outages.hits(id)) return
+    if (this.#isCoordinatorDown || id === undefined || node === undefined || !outages.hits(id))
+      return
     const isKilled = nodes.length > 1 && randomBelow(this.#random, 2) === 0
     const ms = MIN_OUTAGE_MS + randomBelow(this.#random, SPREAD_MS)
     note(`node ${id} ${isKilled ? 'is killed' : `has no disk space for ${STATES}`} for ${ms} ms`)
-    this.#isAway = true
+    this.#isCoordinatorDown = true
     if (isKilled) cluster.killNow(id)
     else {
       node.files.decide(({ kind, path }) =>
@@ -134,7 +135,7 @@ class Sharers implements SceneWorkload {
     }
     cluster.clock.at(cluster.clock.monotonic() + ms, () => {
       note(`fault ended: the share coordinator on node ${id} is unavailable`)
-      this.#isAway = false
+      this.#isCoordinatorDown = false
       if (isKilled) return outages.boot(id)
       node.files.decide(() => undefined)
       outages.hit.delete(id)

@@ -25,16 +25,16 @@ export const transactionScene: Scene = {
   },
   async cast(stage) {
     await stage.preparation.createTopic(TOPIC, PARTITIONS)
-    return new Transactions(stage)
+    return new TransactionWorkload(stage)
   },
 }
 
-class Transactions implements SceneWorkload {
+class TransactionWorkload implements SceneWorkload {
   readonly steadyMs = 0
   readonly #stage: SceneContext
   readonly #random: Random
   readonly #transactor: SimulatedTransactor
-  #isCut = false
+  #isLinkCut = false
 
   constructor(stage: SceneContext) {
     const { cluster, nodes, seed, note } = stage
@@ -48,7 +48,7 @@ class Transactions implements SceneWorkload {
   }
 
   act(): void {
-    if (!this.#isCut && randomBelow(this.#random, 4) === 0) this.#cutLeaderOff()
+    if (!this.#isLinkCut && randomBelow(this.#random, 4) === 0) this.#cutCoordinatorLink()
     this.#transactor.act()
   }
 
@@ -63,7 +63,7 @@ class Transactions implements SceneWorkload {
   missing(): string | undefined {
     const { cluster, nodes } = this.#stage
     const { isDone, id, outcomes } = this.#transactor
-    if (this.#isCut) return 'a link is cut'
+    if (this.#isLinkCut) return 'a link is cut'
     if (!isDone) return `${id} has not committed a transaction`
     if (!areReplicasInSync(cluster)) return 'a transaction is open or a replica is behind'
     checkTransactions(storedIn(cluster, TOPIC, nodes).map(committedValues), outcomes)
@@ -74,7 +74,7 @@ class Transactions implements SceneWorkload {
    * Cuts the link from a leader to the coordinator. The cut extends into the recovery phase,
    * because most rounds end before the producer gives up.
    */
-  #cutLeaderOff(): void {
+  #cutCoordinatorLink(): void {
     const { cluster, note } = this.#stage
     const random = this.#random
     const leader = leaderOf(cluster, TOPIC, randomBelow(random, PARTITIONS))
@@ -82,11 +82,11 @@ class Transactions implements SceneWorkload {
     if (leader === undefined || coordinator === undefined || leader === coordinator) return
     const ms = randomBelow(random, MAX_CUT_MS)
     note(`traffic is blocked on ${leader}>${coordinator} for ${ms} ms`)
-    this.#isCut = true
+    this.#isLinkCut = true
     cluster.wires.cut(leader, coordinator)
     cluster.clock.at(cluster.clock.monotonic() + ms, () => {
       note(`fault ended: traffic is blocked on ${leader}>${coordinator}`)
-      this.#isCut = false
+      this.#isLinkCut = false
       cluster.wires.restore(leader, coordinator)
     })
   }

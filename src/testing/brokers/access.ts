@@ -96,7 +96,7 @@ export class Access {
     const set = this.#tls === undefined ? [] : [`ssl.keystore.key=${this.#tls.broker}`]
     if (this.protocol === 'SSL') return set
     const users = Object.entries(this.#users).map(([name, password]) => {
-      return `${quoted(`user_${name}`)}=${quoted(password)}`
+      return `${quoteJaas(`user_${name}`)}=${quoteJaas(password)}`
     })
     const modules = MECHANISMS.map((mechanism) => {
       const key = `listener.name.${CLIENTS.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
@@ -127,7 +127,8 @@ export class Access {
     const caCertificate = this.#tls?.caCertificate
     const login = this.#credentialsOf(user)
     const protocol = { 'security.protocol': this.protocol }
-    const jaas = login && `username=${quoted(login.username)} password=${quoted(login.password)}`
+    const jaas =
+      login && `username=${quoteJaas(login.username)} password=${quoteJaas(login.password)}`
     return {
       kafkajs: {
         brokers: servers.split(','),
@@ -242,7 +243,7 @@ function moduleOf(mechanism: LoginMechanism): string {
 }
 
 /** Quotes and escapes a value for a JAAS configuration. */
-function quoted(text: string): string {
+function quoteJaas(text: string): string {
   const escaped = text.replaceAll(/["\\]/g, '\\$&').replaceAll('\n', '\\n')
   return `"${escaped}"`
 }

@@ -3,7 +3,7 @@
 // connections use monotonic time, which is advanced only if a test wants members to expire.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 
-interface Waiting {
+interface PendingTimer {
   readonly deadline: number
   readonly run: () => void
   alarm: Alarm | null
@@ -16,34 +16,34 @@ const MAX_TICKS = 1000
 const MAX_SESSION_MS = 3_600_000
 
 export class AdjustableClock implements Clock {
-  readonly #machine: Clock
+  readonly #systemClock: Clock
   #aheadMs = 0
   #monotonicAheadMs = 0
-  readonly #waiting = new Set<Waiting>()
+  readonly #timers = new Set<PendingTimer>()
   #isStopped = false
   /** The tasks that run at the end of the current tick. */
   readonly #tickTasks = new Set<{ readonly run: () => void }>()
 
   constructor(machine: Clock) {
-    this.#machine = machine
+    this.#systemClock = machine
   }
 
   now(): number {
-    return this.#machine.now() + this.#aheadMs
+    return this.#systemClock.now() + this.#aheadMs
   }
 
   monotonic(): number {
-    return this.#machine.monotonic() + this.#monotonicAheadMs
+    return this.#systemClock.monotonic() + this.#monotonicAheadMs
   }
 
   at(deadline: number, run: () => void): Alarm {
-    const waiting: Waiting = { deadline, run, alarm: null }
-    this.#waiting.add(waiting)
-    this.#arm(waiting)
+    const waiting: PendingTimer = { deadline, run, alarm: null }
+    this.#timers.add(waiting)
+    this.#scheduleAlarm(waiting)
     return {
       cancel: () => {
         waiting.alarm?.cancel()
-        this.#waiting.delete(waiting)
+        this.#timers.delete(waiting)
       },
     }
   }
@@ -51,7 +51,7 @@ export class AdjustableClock implements Clock {
   endOfTurn(run: () => void): void {
     const task = { run }
     this.#tickTasks.add(task)
-    this.#machine.endOfTurn(() => {
+    this.#systemClock.endOfTurn(() => {
       if (this.#tickTasks.delete(task)) run()
     })
   }
@@ -73,7 +73,7 @@ export class AdjustableClock implements Clock {
       this.#runTicks()
     }
     this.#monotonicAheadMs += ms - inSteps
-    for (const waiting of this.#waiting) this.#arm(waiting)
+    for (const waiting of this.#timers) this.#scheduleAlarm(waiting)
   }
 
   #runTicks(): void {
@@ -84,10 +84,10 @@ export class AdjustableClock implements Clock {
 
   #step(ms: number): void {
     this.#monotonicAheadMs += ms
-    const due = [...this.#waiting].filter(({ deadline }) => deadline <= this.monotonic())
+    const due = [...this.#timers].filter(({ deadline }) => deadline <= this.monotonic())
     for (const waiting of due.sort((one, other) => one.deadline - other.deadline)) {
       // An earlier timer may have cancelled this one.
-      if (!this.#waiting.delete(waiting)) continue
+      if (!this.#timers.delete(waiting)) continue
       waiting.alarm?.cancel()
       waiting.run()
     }
@@ -96,15 +96,15 @@ export class AdjustableClock implements Clock {
   /** Cancels all timers permanently. A remaining timer would keep the stopped broker in memory. */
   stop(): void {
     this.#isStopped = true
-    for (const { alarm } of this.#waiting) alarm?.cancel()
-    this.#waiting.clear()
+    for (const { alarm } of this.#timers) alarm?.cancel()
+    this.#timers.clear()
   }
 
-  #arm(waiting: Waiting): void {
+  #scheduleAlarm(waiting: PendingTimer): void {
     waiting.alarm?.cancel()
     if (this.#isStopped) return
-    waiting.alarm = this.#machine.at(waiting.deadline - this.#monotonicAheadMs, () => {
-      this.#waiting.delete(waiting)
+    waiting.alarm = this.#systemClock.at(waiting.deadline - this.#monotonicAheadMs, () => {
+      this.#timers.delete(waiting)
       waiting.run()
     })
   }

@@ -23,7 +23,7 @@ export interface SingleBrokerOptions {
 export class SingleBroker {
   readonly #options: SingleBrokerOptions
   readonly #files: FileSystem
-  #latest!: RunningBroker
+  #latestBroker!: RunningBroker
   #isStopped = false
   #stops = 0
   /** Stops and starts run one after the other, because they use the same files. */
@@ -41,7 +41,7 @@ export class SingleBroker {
   }
 
   get id(): number {
-    return this.#latest.nodeId
+    return this.#latestBroker.nodeId
   }
 
   get isStopped(): boolean {
@@ -57,30 +57,30 @@ export class SingleBroker {
   }
 
   running(): readonly RunningBroker[] {
-    return this.#isStopped ? [] : [this.#latest]
+    return this.#isStopped ? [] : [this.#latestBroker]
   }
 
   stop(id: number): Promise<void> {
     this.#checkId(id)
-    return this.#change(() => this.#stop())
+    return this.#enqueueChange(() => this.#stop())
   }
 
   restart(id: number): Promise<void> {
     this.#checkId(id)
-    return this.#change(async () => {
+    return this.#enqueueChange(async () => {
       await this.#stop()
-      await this.#start(this.#options.config(this.#latest.listeners))
+      await this.#start(this.#options.config(this.#latestBroker.listeners))
     })
   }
 
   restartStopped(): Promise<void> {
-    return this.#change(async () => {
-      if (this.#isStopped) await this.#start(this.#options.config(this.#latest.listeners))
+    return this.#enqueueChange(async () => {
+      if (this.#isStopped) await this.#start(this.#options.config(this.#latestBroker.listeners))
     })
   }
 
   stopAll(): Promise<void> {
-    return this.#change(() => this.#stop().finally(this.#options.released))
+    return this.#enqueueChange(() => this.#stop().finally(this.#options.released))
   }
 
   #checkId(id: number): void {
@@ -88,7 +88,7 @@ export class SingleBroker {
     throw usageFailure(`Unknown broker ${id}: the only broker has ID ${this.id}.`)
   }
 
-  #change(run: () => Promise<void>): Promise<void> {
+  #enqueueChange(run: () => Promise<void>): Promise<void> {
     const change = this.#lastChange.then(run)
     this.#lastChange = change.catch(() => undefined)
     return change
@@ -98,13 +98,13 @@ export class SingleBroker {
     if (this.#isStopped) return
     this.#isStopped = true
     this.#stops++
-    await this.#latest.stop()
+    await this.#latestBroker.stop()
   }
 
   async #start(config: BrokerConfig): Promise<void> {
     const { instruments, log, started } = this.#options
-    this.#latest = await instruments.startBroker({ config, log, memory: true }, this.#files)
+    this.#latestBroker = await instruments.startBroker({ config, log, memory: true }, this.#files)
     this.#isStopped = false
-    started(this.#latest)
+    started(this.#latestBroker)
   }
 }

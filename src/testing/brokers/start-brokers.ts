@@ -15,7 +15,7 @@ import { Nodes } from './nodes.ts'
 import { keptPorts } from '../../net/shared-port.ts'
 import { SingleBroker } from './single-broker.ts'
 import type { SeededKafkaOptions, StartKafkaOptions } from '../setup/start-kafka.ts'
-import { type Started, stopBrokers } from './started.ts'
+import { type StartedCluster, stopBrokers } from './started.ts'
 
 /**
  * Defaults for tests. The internal topics have one partition, so that fewer logs are opened. Fetch
@@ -42,7 +42,7 @@ const LENIENT_VALUES = { 'log.message.timestamp.after.max.ms': '9223372036854775
 export async function startBrokers(
   options: SeededKafkaOptions & BrokerLayout,
   network?: Network,
-): Promise<Started> {
+): Promise<StartedCluster> {
   if (options.seed === undefined) return startWithAddOns(options, network)
   const { FixtureSeed } = await import('../reset/seed.ts')
   const seed = await FixtureSeed.load(options.seed, options)
@@ -53,14 +53,14 @@ export async function startBrokers(
 export function startOnGivenPort(
   options: SeededKafkaOptions & BrokerLayout,
   network?: Network,
-): Promise<Started> {
+): Promise<StartedCluster> {
   return startBrokers({ ...options, isPortRequired: true }, network)
 }
 
 async function startWithAddOns(
   options: SeededKafkaOptions & BrokerLayout,
   network?: Network,
-): Promise<Started> {
+): Promise<StartedCluster> {
   const warn = warningsTo(options.log)
   let started = await withPortFallback(options, warn, (one) => startCluster(one, warn, network))
   try {
@@ -88,7 +88,7 @@ async function startCluster(
   options: StartKafkaOptions & BrokerLayout,
   warn: (warning: string) => void,
   network?: Network,
-): Promise<Started> {
+): Promise<StartedCluster> {
   const { brokers: count = 1, port = 0, log = silentLogger, firstBrokerId } = options
   const portOf = (index: number): number => options.ports?.[index] ?? (port && port + index)
   const id = firstBrokerId === undefined ? [] : [`node.id=${firstBrokerId}`]
@@ -120,7 +120,7 @@ async function startCluster(
   if (count === 1) {
     const config = (bound: RunningBroker['listeners'] = []): BrokerConfig => {
       const first = bound[0]?.port ?? port
-      if (access !== undefined) return configOf(secured(access, first))
+      if (access !== undefined) return configOf(secureListenerSettings(access, first))
       const listeners = options.config?.['listeners']
       if (listeners === undefined) return configOf([], first)
       if (bound.length === 0) return configOf([], options.port)
@@ -176,7 +176,7 @@ function withPorts(listeners: string, bound: RunningBroker['listeners']): string
   })
 }
 
-function secured(access: Access, port: number): string[] {
+function secureListenerSettings(access: Access, port: number): string[] {
   return [
     `listeners=${CLIENTS}://localhost:${port}`,
     `listener.security.protocol.map=${CLIENTS}:${access.protocol}`,

@@ -16,11 +16,11 @@ import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 import { portFailure } from './fixed-ports.ts'
 import { messageMaxBytesOf, permissionsFrom } from './mqtt-settings.ts'
 import { acceptsLogin, tlsWith } from './port-access.ts'
-import { runningBrokers, type Started, type StartedMqtt } from './started.ts'
+import { runningBrokers, type StartedCluster, type StartedMqtt } from './started.ts'
 
 /** Calls `warn` for dead letters and for routes that are probably wrong. Rejects with StartFailure. */
 export async function startMqtt(
-  started: Started,
+  started: StartedCluster,
   { mqttPort = 0, mqttRoutes = [], log = silentLogger }: SeededKafkaOptions,
   warn: (warning: string) => void,
   network: Network = tcpNetwork(),
@@ -68,7 +68,7 @@ function parseRoutes(texts: readonly string[]): AnyRoute[] {
   }
 }
 
-function guardOf(started: Started): Guard {
+function guardOf(started: StartedCluster): Guard {
   const users = started.access?.users ?? {}
   return {
     tls: tlsWith(started.access?.keyStore),
@@ -80,7 +80,7 @@ function guardOf(started: Started): Guard {
   }
 }
 
-function internalsOf(started: Started): BrokerInternals {
+function internalsOf(started: StartedCluster): BrokerInternals {
   const { nodeId } = runningBrokers(started)[0] ?? started.broker
   return started.instruments.internals.get(nodeId)!
 }

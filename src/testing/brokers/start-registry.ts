@@ -10,10 +10,10 @@ import { isTestRunner } from '../../../base/test-runner.ts'
 import { portFailure } from './fixed-ports.ts'
 import { acceptsLogin, tlsWith } from './port-access.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
-import type { Started } from './started.ts'
+import type { StartedCluster } from './started.ts'
 
 export async function startRegistry(
-  { broker, instruments, access }: Started,
+  { broker, instruments, access }: StartedCluster,
   { users = {}, log = silentLogger, schemaRegistryPort = 0, config }: SeededKafkaOptions,
   network: Network = tcpNetwork(),
 ): Promise<StartedRegistry> {

@@ -10,7 +10,7 @@ import type { Nodes } from './nodes.ts'
 import type { FixtureSeed } from '../reset/seed.ts'
 import type { SingleBroker } from './single-broker.ts'
 
-export interface Started {
+export interface StartedCluster {
   /** The broker from the first start. `runningBrokers` returns the current ones. */
   readonly broker: RunningBroker
   /** Present if there is one broker and the fixture has started it. */
@@ -42,7 +42,7 @@ export interface StartedMqtt {
 
 /** Runs `restore`, which replaces the topics' records, and resets the MQTT port if there is one. */
 export function withMqttReset<Result>(
-  { mqtt, nodes }: Started,
+  { mqtt, nodes }: StartedCluster,
   restore: () => Promise<Result>,
 ): Promise<Result> {
   if (mqtt === undefined) return restore()
@@ -54,10 +54,14 @@ export function withMqttReset<Result>(
   })
 }
 
-export function runningBrokers({ broker, nodes, single }: Started): readonly RunningBroker[] {
+export function runningBrokers({
+  broker,
+  nodes,
+  single,
+}: StartedCluster): readonly RunningBroker[] {
   return (nodes ?? single)?.running() ?? [broker]
 }
 
-export function stopBrokers({ broker, nodes, single }: Started): Promise<void> {
+export function stopBrokers({ broker, nodes, single }: StartedCluster): Promise<void> {
   return (nodes ?? single)?.stopAll() ?? broker.stop()
 }

@@ -4,7 +4,7 @@ import { durationText } from '../../addons/trace/events.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { checkFields, rejectValue } from '../setup/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
-import { runningBrokers, type Started } from './started.ts'
+import { runningBrokers, type StartedCluster } from './started.ts'
 
 /** Options of `advance`. */
 export interface AdvanceOptions {
@@ -23,21 +23,21 @@ export interface AdvanceOptions {
  * ```
  */
 export class TestClock {
-  readonly #running: () => Started
+  readonly #runningCluster: () => StartedCluster
   readonly #sessionsEnded: () => Promise<void>
 
   /**
-   * For internal use. `running` must return a `Started`. `sessionsEnded` is called when idle
+   * For internal use. `running` must return a `StartedCluster`. `sessionsEnded` is called when idle
    * connections may have been closed.
    */
   constructor(running: () => object, sessionsEnded: () => Promise<void>) {
-    this.#running = running as () => Started
+    this.#runningCluster = running as () => StartedCluster
     this.#sessionsEnded = sessionsEnded
   }
 
   /** Returns the broker's time, in milliseconds since the epoch. */
   now(): number {
-    return this.#running().instruments.clock.now()
+    return this.#runningCluster().instruments.clock.now()
   }
 
   /**
@@ -56,8 +56,8 @@ export class TestClock {
   }
 
   async #advance(ms: number, sessions: boolean): Promise<void> {
-    const { instruments } = this.#running()
-    const brokers = runningBrokers(this.#running())
+    const { instruments } = this.#runningCluster()
+    const brokers = runningBrokers(this.#runningCluster())
     const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
     // A real broker would roll segments during the skipped time, and only closed segments are
     // compacted. Compacting before the clock advances also starts the retention period of

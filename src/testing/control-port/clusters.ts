@@ -8,7 +8,7 @@ import { withFreePorts } from '../brokers/fixed-ports.ts'
 import { TestKafka } from '../kafka.ts'
 import { startOnGivenPort } from '../brokers/start-brokers.ts'
 import { createKafkaOn, type SeededKafkaOptions } from '../setup/start-kafka.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 
 /** Limits memory use. Each cluster needs some megabytes. */
 const MAX_CLUSTERS = 100
@@ -26,7 +26,7 @@ export interface Cluster {
 export class Clusters {
   readonly first: TestKafka
   readonly #defaults: SeededKafkaOptions
-  readonly #others = new Map<string, Promise<Cluster>>()
+  readonly #otherClusters = new Map<string, Promise<Cluster>>()
   /** The findings of the clusters that have been stopped. */
   #pastFindings: readonly Finding[] = []
 
@@ -45,13 +45,13 @@ export class Clusters {
     options: SeededKafkaOptions = {},
     layout: BrokerLayout = {},
   ): Promise<Cluster> {
-    const running = this.#others.get(name)
+    const running = this.#otherClusters.get(name)
     if (running !== undefined) return running
     if (!/^[\w.-]{1,100}$/.test(name)) {
       const allowed = '1 to 100 letters, digits, dots, hyphens and underscores'
       throw usageFailure(`Invalid cluster name ${JSON.stringify(name)}: expected ${allowed}.`)
     }
-    if (this.#others.size >= MAX_CLUSTERS) {
+    if (this.#otherClusters.size >= MAX_CLUSTERS) {
       throw usageFailure(
         `The limit of ${MAX_CLUSTERS} clusters is reached. Stop one with DELETE /clusters/NAME.`,
       )
@@ -59,23 +59,23 @@ export class Clusters {
     const defaults = this.#defaults
     const topics = { ...defaults.topics, ...options.topics }
     const config = { ...defaults.config, ...options.config }
-    const starting = started({ ...defaults, ...options, topics, config }, layout)
-    this.#others.set(name, starting)
-    starting.catch(() => this.#others.delete(name))
+    const starting = launchCluster({ ...defaults, ...options, topics, config }, layout)
+    this.#otherClusters.set(name, starting)
+    starting.catch(() => this.#otherClusters.delete(name))
     return starting
   }
 
   /** Returns the cluster of this name. Throws StartFailure if it does not exist. */
   named(name: string): Promise<Cluster> {
-    const found = this.#others.get(name)
+    const found = this.#otherClusters.get(name)
     if (found !== undefined) return found
-    const names = [...this.#others.keys()].join(', ') || 'none'
+    const names = [...this.#otherClusters.keys()].join(', ') || 'none'
     throw usageFailure(`Unknown cluster ${name} (running: ${names}). Start it with POST /clusters.`)
   }
 
   async stop(name: string): Promise<void> {
     const { kafka } = await this.named(name)
-    this.#others.delete(name)
+    this.#otherClusters.delete(name)
     await this.#stop(kafka)
   }
 
@@ -96,7 +96,7 @@ export class Clusters {
   }
 
   list(): Promise<readonly { readonly name: string; readonly kafka: TestKafka }[]> {
-    const all = Array.from(this.#others, async ([name, cluster]) => {
+    const all = Array.from(this.#otherClusters, async ([name, cluster]) => {
       return { name, kafka: (await cluster).kafka }
     })
     return Promise.all(all)
@@ -104,14 +104,14 @@ export class Clusters {
 
   /** Stops all clusters except the first, which its owner stops. */
   async stopOthers(): Promise<void> {
-    const all = [...this.#others.values()]
-    this.#others.clear()
+    const all = [...this.#otherClusters.values()]
+    this.#otherClusters.clear()
     await Promise.all(all.map(async (cluster) => this.#stop((await cluster).kafka)))
   }
 }
 
-async function started(options: SeededKafkaOptions, layout: BrokerLayout): Promise<Cluster> {
-  let brokers: Started | undefined
+async function launchCluster(options: SeededKafkaOptions, layout: BrokerLayout): Promise<Cluster> {
+  let brokers: StartedCluster | undefined
   const kafka = createKafkaOn(async (checked) => {
     brokers = await startOnGivenPort({ ...checked, ...layout })
     return brokers

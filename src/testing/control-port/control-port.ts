@@ -65,11 +65,11 @@ export async function openControlPort(
   return {
     address: { host, port: (server.address() as { readonly port: number }).port },
     wasUsed: () => wasUsed,
-    stop: () => closed(server),
+    stop: () => closeServer(server),
   }
 }
 
-function closed(server: Server): Promise<void> {
+function closeServer(server: Server): Promise<void> {
   return new Promise((resolve) => {
     server.close(() => resolve())
     server.closeAllConnections()
@@ -131,7 +131,7 @@ function clusterIn(pathname: string): { readonly cluster?: string; readonly path
  * Caches the cluster of each connection. Finding the calling process takes some milliseconds, and
  * clients reuse connections.
  */
-const callers = new WeakMap<object, Promise<TestKafka>>()
+const kafkaByConnection = new WeakMap<object, Promise<TestKafka>>()
 
 function kafkaFor(
   { clusters, kafkaOf }: ControlTarget,
@@ -139,11 +139,11 @@ function kafkaFor(
 ): TestKafka | Promise<TestKafka> {
   const { remotePort: from, localPort: to } = socket
   if (kafkaOf === undefined || from === undefined || to === undefined) return clusters.first
-  const known = callers.get(socket)
+  const known = kafkaByConnection.get(socket)
   if (known !== undefined) return known
   const found = kafkaOf({ from, to })
-  callers.set(socket, found)
-  found.catch(() => callers.delete(socket))
+  kafkaByConnection.set(socket, found)
+  found.catch(() => kafkaByConnection.delete(socket))
   return found
 }
 
@@ -215,7 +215,7 @@ function respond(response: ServerResponse, result: unknown): void {
     return
   }
   response.writeHead(200, { ...HEADERS, 'content-type': 'application/json' })
-  response.end(`${JSON.stringify(result, plain)}\n`)
+  response.end(`${JSON.stringify(result, jsonReplacer)}\n`)
 }
 
 async function respondWithLines(response: ServerResponse, { values }: Lines): Promise<void> {
@@ -223,7 +223,7 @@ async function respondWithLines(response: ServerResponse, { values }: Lines): Pr
   response.flushHeaders()
   for await (const value of values) {
     if (response.destroyed) return
-    if (response.write(`${JSON.stringify(value, plain)}\n`)) continue
+    if (response.write(`${JSON.stringify(value, jsonReplacer)}\n`)) continue
     await new Promise<void>((resolve) => {
       response.once('drain', resolve)
       response.once('close', resolve)
@@ -233,7 +233,7 @@ async function respondWithLines(response: ServerResponse, { values }: Lines): Pr
 }
 
 /** A JSON replacer that writes bigint values as strings and Buffers as base64. */
-function plain(_: string, value: unknown): unknown {
+function jsonReplacer(_: string, value: unknown): unknown {
   if (typeof value === 'bigint') return String(value)
   const bytes = value as { readonly type?: string; readonly data?: number[] } | null
   const isBuffer =

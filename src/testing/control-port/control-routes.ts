@@ -306,12 +306,12 @@ export const routes: readonly Route[] = [
     isLines: true,
     run: async (kafka, { path, query, signal }) => {
       const topic = path['topic']!
-      if (query.get('follow') === 'true') return new Lines(followed(kafka, topic, query, signal))
+      if (query.get('follow') === 'true') return new Lines(followTopic(kafka, topic, query, signal))
       const isTraced = query.get('trace') !== 'false'
       const records = await (isTraced
         ? kafka.records(topic)
         : TestKafka.untracedRecords(kafka, topic))
-      return new Lines(each(records.map((one) => recordOut(one, query))))
+      return new Lines(toAsyncIterable(records.map((one) => recordJson(one, query))))
     },
   },
   {
@@ -351,7 +351,7 @@ export const routes: readonly Route[] = [
       const filter = () =>
         source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
       const wait = { matches, filter: query.get('trace') === 'false' ? undefined : filter }
-      return recordOut(await TestKafka.waitWithFilter(kafka, path['topic']!, wait, options), query)
+      return recordJson(await TestKafka.waitWithFilter(kafka, path['topic']!, wait, options), query)
     },
   },
   {
@@ -487,7 +487,7 @@ export const routes: readonly Route[] = [
     run: (kafka, { query }) => {
       const api = query.get('api')
       const all = api === null ? kafka.requests() : kafka.requests(api as ApiName)
-      return new Lines(each(all as readonly unknown[]))
+      return new Lines(toAsyncIterable(all as readonly unknown[]))
     },
   },
   {
@@ -538,7 +538,7 @@ export const routes: readonly Route[] = [
       const { options, layout, ignoredConfig } = splitEmbeddedFields(given)
       const { kafka } = await clusters.start(textIn(name, 'name'), options, layout)
       const ignored = ignoredConfig.length > 0 && { ignoredConfig }
-      return { ...clusterOut(origin, textIn(name, 'name'), kafka), ...ignored }
+      return { ...clusterJson(origin, textIn(name, 'name'), kafka), ...ignored }
     },
   },
   {
@@ -547,7 +547,7 @@ export const routes: readonly Route[] = [
     summary: 'List the additional clusters',
     response: { type: 'array', items: cluster },
     run: async (_, { clusters, origin }) =>
-      (await clusters.list()).map(({ name, kafka }) => clusterOut(origin, name, kafka)),
+      (await clusters.list()).map(({ name, kafka }) => clusterJson(origin, name, kafka)),
   },
   {
     method: 'DELETE',
@@ -557,7 +557,7 @@ export const routes: readonly Route[] = [
   },
 ]
 
-function clusterOut(
+function clusterJson(
   origin: string,
   name: string,
   kafka: TestKafka,
@@ -571,11 +571,11 @@ function addressesOf(kafka: TestKafka): Readonly<Record<string, string>> {
   return { bootstrapServers: kafka.bootstrapServers, ...registry, ...mqtt }
 }
 
-async function* each(values: readonly unknown[]): AsyncGenerator {
+async function* toAsyncIterable(values: readonly unknown[]): AsyncGenerator {
   yield* values
 }
 
-async function* followed(
+async function* followTopic(
   kafka: TestKafka,
   topic: string,
   query: URLSearchParams,
@@ -585,7 +585,7 @@ async function* followed(
   while (!signal.aborted) {
     const isNext = (_: KafkaRecord, all: readonly KafkaRecord[]): boolean => all.length > given
     const options = { signal, timeoutMs: 2 ** 31 - 1 }
-    yield recordOut(
+    yield recordJson(
       await TestKafka.waitWithFilter(kafka, topic, { matches: isNext }, options),
       query,
     )
@@ -593,7 +593,7 @@ async function* followed(
   }
 }
 
-function recordOut(one: KafkaRecord, query: URLSearchParams): Readonly<Record<string, unknown>> {
+function recordJson(one: KafkaRecord, query: URLSearchParams): Readonly<Record<string, unknown>> {
   const { topic, partition, offset, timestamp, key, value, headers } = one
   const [keyBytes, valueBytes] = [one.keyBytes(), one.valueBytes()]
   const binaryHeaders = Object.keys(headers).flatMap((name) => {

@@ -5,7 +5,12 @@ import { type ErrorName, errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
 import { checkApi, checkFields, checkText, checkInteger, rejectName } from '../setup/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
-import { concerns, namesTopics, rejectPartitions, topicNamingApis } from './topic-fields.ts'
+import {
+  includesPartition,
+  namesTopics,
+  rejectPartitions,
+  topicNamingApis,
+} from './topic-fields.ts'
 import { canReportError, errorResponse } from './error-response.ts'
 import type { ApiName } from '../requests/request-log.ts'
 
@@ -51,7 +56,7 @@ export interface Fault {
   remove(): void
 }
 
-interface Active {
+interface ActiveFault {
   readonly fault: { -readonly [Field in keyof Fault]: Fault[Field] }
   seen: number
 }
@@ -67,7 +72,7 @@ const RULE_FIELDS = ['api', 'topic', 'partition', 'group', 'clientId', 'nth', 't
  * ```
  */
 export class Faults {
-  readonly #active = new Map<number, Active>()
+  readonly #active = new Map<number, ActiveFault>()
   #nextId = 1
 
   /**
@@ -78,7 +83,7 @@ export class Faults {
     check(rule)
     const id = this.#nextId++
     const remove = (): void => void this.#active.delete(id)
-    const active: Active = { fault: { id, rule, fired: 0, remove }, seen: 0 }
+    const active: ActiveFault = { fault: { id, rule, fired: 0, remove }, seen: 0 }
     this.#active.set(id, active)
     return active.fault
   }
@@ -113,7 +118,7 @@ function matches(rule: FaultRule, arrived: ArrivedRequest): boolean {
   if (api !== arrived.api.name) return false
   if (clientId !== undefined && clientId !== arrived.clientId) return false
   if (group !== undefined && !groupsIn(arrived.request).includes(group)) return false
-  return (topic === undefined && partition === undefined) || concerns(arrived, rule)
+  return (topic === undefined && partition === undefined) || includesPartition(arrived, rule)
 }
 
 const GROUP_LISTS = ['groups', 'groupIds', 'groupsNames', 'coordinatorKeys'] as const

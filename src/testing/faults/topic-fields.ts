@@ -34,12 +34,12 @@ const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
     responsePartition: 'partitionIndex',
     blank: { highWatermark: -1, records: new Uint8Array(0) },
   },
-  ListOffsets: ofPartitions('topics'),
-  OffsetCommit: ofPartitions('topics'),
-  TxnOffsetCommit: ofPartitions('topics'),
-  DeleteRecords: { ...ofPartitions('topics'), blank: { lowWatermark: -1 } },
+  ListOffsets: partitionListFields('topics'),
+  OffsetCommit: partitionListFields('topics'),
+  TxnOffsetCommit: partitionListFields('topics'),
+  DeleteRecords: { ...partitionListFields('topics'), blank: { lowWatermark: -1 } },
   OffsetForLeaderEpoch: {
-    ...ofPartitions('topics'),
+    ...partitionListFields('topics'),
     partition: 'partition',
     responsePartition: 'partition',
   },
@@ -49,7 +49,7 @@ const TOPIC_FIELDS: Readonly<Record<string, TopicFields>> = {
   CreatePartitions: { topics: 'topics', responses: 'results' },
 }
 
-function ofPartitions(topics: string): TopicFields {
+function partitionListFields(topics: string): TopicFields {
   return {
     topics,
     partitions: 'partitions',
@@ -84,7 +84,7 @@ export interface PartitionSelector {
 }
 
 /** Returns whether the request includes the selected topic and partition. */
-export function concerns(arrived: ArrivedRequest, wanted: PartitionSelector): boolean {
+export function includesPartition(arrived: ArrivedRequest, wanted: PartitionSelector): boolean {
   const { places: fields, topics } = topicFieldsOf(arrived)
   return topics.some((topic) => {
     if (wanted.topic !== undefined && nameOf(arrived, topic) !== wanted.topic) return false

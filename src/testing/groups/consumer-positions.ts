@@ -81,16 +81,16 @@ interface FetchResponse {
 
 export class ConsumerPositions {
   /** The consumers that have fetched since the last reset. All maps are keyed by `readerKey`. */
-  #current = new Map<string, Reader[]>()
+  #currentReaders = new Map<string, Reader[]>()
   /** The consumers whose position is from before the last reset. */
-  #outdated = new Map<string, Reader[]>()
+  #outdatedReaders = new Map<string, Reader[]>()
   /**
    * The offsets that the broker has returned since the last reset, with the request counter at that
    * time.
    */
   #returnedOffsets = new Map<string, Map<number, number>>()
   /** The IDs of the members that joined since the last reset. */
-  #joined = new Set<string>()
+  #joinedMembers = new Set<string>()
   #requests = 0
 
   /** The number of requests so far, which serves as a logical clock. */
@@ -100,46 +100,47 @@ export class ConsumerPositions {
 
   /** Marks all current positions as outdated. Called on a reset. */
   markOutdated(): void {
-    const outdated = new Map(this.#current)
-    for (const [key, readers] of this.#outdated) {
+    const outdated = new Map(this.#currentReaders)
+    for (const [key, readers] of this.#outdatedReaders) {
       const left = readers.filter(({ connection }) => connection.isServing())
       if (left.length > 0) outdated.set(key, [...left, ...(outdated.get(key) ?? [])])
     }
-    this.#outdated = outdated
-    this.#current = new Map()
+    this.#outdatedReaders = outdated
+    this.#currentReaders = new Map()
     this.#returnedOffsets = new Map()
-    this.#joined = new Set()
+    this.#joinedMembers = new Set()
   }
 
   /** Forgets old fetches of closed connections and deleted topics, and members that are gone. */
   sweep({ before, image }: Sweep, isMember: (memberId: string) => boolean): void {
-    for (const [key, readers] of this.#current) {
+    for (const [key, readers] of this.#currentReaders) {
       const exists = image.topicsByName.has(key.split(':')[1]!)
       const left = readers.filter(
         (one) => one.at > before || (exists && one.connection.isServing()),
       )
-      if (left.length > 0) this.#current.set(key, left)
-      else this.#current.delete(key)
+      if (left.length > 0) this.#currentReaders.set(key, left)
+      else this.#currentReaders.delete(key)
     }
     for (const offsets of this.#returnedOffsets.values()) {
       for (const [offset, at] of offsets) if (at <= before) offsets.delete(offset)
     }
-    for (const memberId of this.#joined) if (!isMember(memberId)) this.#joined.delete(memberId)
+    for (const memberId of this.#joinedMembers)
+      if (!isMember(memberId)) this.#joinedMembers.delete(memberId)
   }
 
   /** Returns the last fetch of each open connection on which the client reads the partition. */
   fetchesOf(key: string): readonly Readonly<Omit<Reader, 'to' | 'rejectedAt'>>[] {
-    return (this.#current.get(key) ?? []).filter(({ connection }) => connection.isServing())
+    return (this.#currentReaders.get(key) ?? []).filter(({ connection }) => connection.isServing())
   }
 
   /** Like `fetchesOf`, but for closed connections that no new connection has replaced yet. */
   closedFetchesOf(key: string): ReturnType<ConsumerPositions['fetchesOf']> {
-    return (this.#current.get(key) ?? []).filter(({ connection }) => !connection.isServing())
+    return (this.#currentReaders.get(key) ?? []).filter(({ connection }) => !connection.isServing())
   }
 
   /** Returns the offset from which the connection last asked for the partition. */
   fetchOffsetOf(key: string, connection: Connection): number | undefined {
-    return this.#current.get(key)?.find((one) => one.connection === connection)?.from
+    return this.#currentReaders.get(key)?.find((one) => one.connection === connection)?.from
   }
 
   /**
@@ -156,7 +157,7 @@ export class ConsumerPositions {
     }
     if (api.name === 'JoinGroup') {
       return (response) => {
-        this.#joined.add((response as { readonly memberId: string }).memberId)
+        this.#joinedMembers.add((response as { readonly memberId: string }).memberId)
         return response
       }
     }
@@ -167,7 +168,9 @@ export class ConsumerPositions {
       const { memberEpoch, memberId: requested } = arrived.request as Heartbeat
       if (memberEpoch !== 0) return (response) => forceRejoin(response as { errorCode: number })
       return (response) => {
-        this.#joined.add((response as { readonly memberId: string | null }).memberId ?? requested)
+        this.#joinedMembers.add(
+          (response as { readonly memberId: string | null }).memberId ?? requested,
+        )
         return response
       }
     }
@@ -181,7 +184,7 @@ export class ConsumerPositions {
       for (const partition of topic.partitions) {
         const key = keyOf(arrived, topic, partition.partition)
         if (this.#isCurrent(key, connection, partition.fetchOffset)) {
-          this.#move(key, connection, partition.fetchOffset, isolationLevel === 0)
+          this.#updatePosition(key, connection, partition.fetchOffset, isolationLevel === 0)
           continue
         }
         partition.fetchOffset = Number.MAX_SAFE_INTEGER
@@ -192,7 +195,7 @@ export class ConsumerPositions {
     return (response) => {
       for (const topic of (response as FetchResponse).responses) {
         for (const { partitionIndex, highWatermark } of topic.partitions) {
-          const readers = this.#current.get(keyOf(arrived, topic, partitionIndex))
+          const readers = this.#currentReaders.get(keyOf(arrived, topic, partitionIndex))
           const reader = readers?.find((one) => one.connection === connection)
           if (reader !== undefined) reader.to = Math.max(reader.from, highWatermark)
         }
@@ -203,9 +206,9 @@ export class ConsumerPositions {
 
   /** Returns whether a fetch offset refers to the records since the last reset. */
   #isCurrent(key: string, connection: Connection, offset: number): boolean {
-    const current = this.#current.get(key) ?? []
+    const current = this.#currentReaders.get(key) ?? []
     if (offset === 0 || current.some((one) => one.connection === connection)) return true
-    const candidates = (this.#outdated.get(key) ?? []).filter((one) => covers(one, offset))
+    const candidates = (this.#outdatedReaders.get(key) ?? []).filter((one) => covers(one, offset))
     const old = candidates.find((one) => one.connection === connection) ?? candidates[0]
     if (old === undefined) return true
     const isBack = (one: Reader): boolean => !one.connection.isServing() && covers(one, offset)
@@ -221,9 +224,14 @@ export class ConsumerPositions {
     return false
   }
 
-  #move(key: string, connection: Connection, offset: number, readsAborted: boolean): void {
-    let readers = this.#current.get(key)
-    if (readers === undefined) this.#current.set(key, (readers = []))
+  #updatePosition(
+    key: string,
+    connection: Connection,
+    offset: number,
+    readsAborted: boolean,
+  ): void {
+    let readers = this.#currentReaders.get(key)
+    if (readers === undefined) this.#currentReaders.set(key, (readers = []))
     const known = indexOfReader(readers, connection)
     const reader: Reader = {
       connection,
@@ -235,7 +243,7 @@ export class ConsumerPositions {
     }
     if (known === -1) {
       readers.push(reader)
-      const outdated = this.#outdated.get(key) ?? []
+      const outdated = this.#outdatedReaders.get(key) ?? []
       const old = indexOfReader(outdated, connection)
       // Offset 0 stays valid, and neither a waiting Fetch nor a fetch session asks for it again.
       if (outdated[old]?.connection === connection && outdated[old].to === 0) reader.first = 0
@@ -248,7 +256,7 @@ export class ConsumerPositions {
     for (const topic of [...(response.topics ?? []), ...ofGroups]) {
       for (const { partitionIndex, offset, committedOffset = offset } of topic.partitions) {
         const key = keyOf(arrived, topic, partitionIndex)
-        if (!this.#outdated.has(key)) continue
+        if (!this.#outdatedReaders.has(key)) continue
         const returned = this.#returnedOffsets.get(key) ?? new Map<number, number>()
         this.#returnedOffsets.set(key, returned.set(committedOffset!, this.#requests))
       }
@@ -262,13 +270,14 @@ export class ConsumerPositions {
    */
   #commit(arrived: ArrivedRequest): ((response: unknown) => unknown) | undefined {
     const { memberId, topics } = arrived.request as CommitRequest
-    if (memberId === '' || this.#joined.has(memberId)) return undefined
+    if (memberId === '' || this.#joinedMembers.has(memberId)) return undefined
     const changes: ((response: unknown) => unknown)[] = []
     for (const topic of topics) {
       for (const { partitionIndex: partition, committedOffset } of topic.partitions) {
         const key = keyOf(arrived, topic, partition)
-        if (this.#current.has(key) || committedOffset <= 0) continue
-        if (this.#outdated.get(key)?.some((one) => covers(one, committedOffset)) !== true) continue
+        if (this.#currentReaders.has(key) || committedOffset <= 0) continue
+        if (this.#outdatedReaders.get(key)?.some((one) => covers(one, committedOffset)) !== true)
+          continue
         const change = rejectPartitions(
           arrived,
           { topic: nameOf(arrived, topic), partition },

@@ -59,13 +59,13 @@ export class GroupMembers {
    * For each group, the topics that its members subscribed to. A classic group's set is replaced
    * with each generation, whereas the other protocols add to the set.
    */
-  readonly #subscribed = new Map<string, ReadonlySet<string>>()
+  readonly #subscriptions = new Map<string, ReadonlySet<string>>()
 
   constructor(readers: ConsumerPositions) {
     this.#readers = readers
     this.tracker.listeners.push({
-      joined: (member) => this.#joined(member),
-      assigned: (member) => this.#assigned(member),
+      joined: (member) => this.#onJoin(member),
+      assigned: (member) => this.#onAssignment(member),
       onLeave: ({ memberId }) => void this.#members.delete(memberId),
       evicted: ({ memberId, protocol }) => {
         if (protocol === 'consumer') this.#members.delete(memberId)
@@ -77,25 +77,25 @@ export class GroupMembers {
    * Returns the topics that the group's consumers subscribed to, even if those consumers have left.
    */
   topicsOf(group: string): ReadonlySet<string> {
-    return this.#subscribed.get(group) ?? new Set()
+    return this.#subscriptions.get(group) ?? new Set()
   }
 
   /** Returns the connected members of a group. Some of them may have been removed from it. */
   inGroup(group: string): GroupMember[] {
-    return this.#connected().filter((member) => member.group === group)
+    return this.#connectedMembers().filter((member) => member.group === group)
   }
 
   /** Like `inGroup`, but returns the members that have this client ID, in any group. */
   withClientId(clientId: string | null): GroupMember[] {
-    return this.#connected().filter((member) => member.clientId === (clientId ?? ''))
+    return this.#connectedMembers().filter((member) => member.clientId === (clientId ?? ''))
   }
 
   /** Like `inGroup`, but returns the members of all groups that subscribe to the topic. */
   subscribersOf(topic: string): GroupMember[] {
-    return this.#connected().filter(({ group }) => this.topicsOf(group).has(topic))
+    return this.#connectedMembers().filter(({ group }) => this.topicsOf(group).has(topic))
   }
 
-  #connected(): GroupMember[] {
+  #connectedMembers(): GroupMember[] {
     return Array.from(this.#members.values()).filter(({ connection }) => connection.isServing())
   }
 
@@ -106,10 +106,10 @@ export class GroupMembers {
       if (!byId.has(id) && !connection.isServing()) this.#members.delete(id)
     }
     const active = new Set(Array.from(byId.values(), ({ group }) => group))
-    for (const [group, topics] of this.#subscribed) {
+    for (const [group, topics] of this.#subscriptions) {
       if (active.has(group)) continue
       const hasTopic = [...topics].some((topic) => image.topicsByName.has(topic))
-      if (!hasTopic || this.#subscribed.size > MAX_GROUPS) this.#subscribed.delete(group)
+      if (!hasTopic || this.#subscriptions.size > MAX_GROUPS) this.#subscriptions.delete(group)
     }
   }
 
@@ -121,7 +121,7 @@ export class GroupMembers {
 
   /** Forgets groups that were deleted. */
   forget(groups: readonly string[]): void {
-    for (const group of groups) this.#subscribed.delete(group)
+    for (const group of groups) this.#subscriptions.delete(group)
     for (const [id, { group }] of this.#members)
       if (groups.includes(group)) this.#members.delete(id)
   }
@@ -201,16 +201,16 @@ export class GroupMembers {
     return this.tracker.partitions.find(topic, partition)?.attribution.ownerOf(group)
   }
 
-  #joined({ group, protocol, topics }: Member): void {
+  #onJoin({ group, protocol, topics }: Member): void {
     if (protocol === 'share') return
     const current = [...this.tracker.members.byId.values()].filter(
       (one) => one.group === group && one.peer.isOpen,
     )
-    if (protocol === 'classic' || current.length === 1) this.#subscribed.delete(group)
+    if (protocol === 'classic' || current.length === 1) this.#subscriptions.delete(group)
     this.#subscribe(group, [...topics, ...current.flatMap((one) => one.topics)])
   }
 
-  #assigned(member: Member): void {
+  #onAssignment(member: Member): void {
     const { group, memberId, protocol, topics, assignment } = member
     if (protocol === 'share') return
     // A subscription by pattern names no topics, so also record the assigned ones.
@@ -232,7 +232,7 @@ export class GroupMembers {
   }
 
   #subscribe(group: string, topics: readonly string[]): void {
-    this.#subscribed.set(group, new Set([...this.topicsOf(group), ...topics]))
+    this.#subscriptions.set(group, new Set([...this.topicsOf(group), ...topics]))
   }
 }
 

@@ -14,7 +14,7 @@ import type { TestProgress } from './test-starts.ts'
 import { topicSelection } from './topic-selection.ts'
 
 /** How long a hazard waits for each reaction of a client. */
-export const PATIENCE_MS = 6000
+export const REACTION_TIMEOUT_MS = 6000
 /**
  * The size limit for each set of groups, clients or partitions that a hazard tracks between two
  * resets.
@@ -77,7 +77,7 @@ export class HazardContext {
   readonly selectsTopic: (topic: string) => boolean
   readonly #log: HazardLog
   readonly #unspared: Selection
-  readonly #spared: SparedReaders
+  readonly #sparedReaders: SparedReaders
 
   constructor(log: HazardLog, cluster: ClusterView) {
     this.cluster = cluster
@@ -85,7 +85,7 @@ export class HazardContext {
     this.selectsTopic = topicSelection(log.options)
     this.#log = log
     this.#unspared = new Selection([], log.options.spare)
-    this.#spared = new SparedReaders(log.options)
+    this.#sparedReaders = new SparedReaders(log.options)
   }
 
   selectsGroup(group: string): boolean {
@@ -93,7 +93,7 @@ export class HazardContext {
   }
 
   #sparesGroup(group: string): boolean {
-    return this.#spared.hasGroup(group, this.cluster.members.topicsOf(group))
+    return this.#sparedReaders.hasGroup(group, this.cluster.members.topicsOf(group))
   }
 
   sparesClient({ clientId, isInside }: Pick<PartitionRead, 'clientId' | 'isInside'>): boolean {
@@ -108,7 +108,7 @@ export class HazardContext {
   /** Whether the options select the consumer. The topic is not checked. */
   selectsReader(read: PartitionRead): boolean {
     const { group } = this.options
-    if (this.#spared.hasTopic(read.topic)) return false
+    if (this.#sparedReaders.hasTopic(read.topic)) return false
     if (this.cluster.members.groupsOf(read).some((one) => this.#sparesGroup(one))) return false
     return this.selectsClient(read) && (group === undefined || read.groups.includes(group))
   }

@@ -20,7 +20,7 @@ interface CommitRequest {
 export class Commits {
   readonly #onCommit: (commit: Commit) => void
   /** The offsets in the open transaction of each transactional ID, by group and partition. */
-  readonly #pending = new Map<string, Map<string, Commit>>()
+  readonly #pendingTxnOffsets = new Map<string, Map<string, Commit>>()
 
   constructor(onCommit: (commit: Commit) => void) {
     this.#onCommit = onCommit
@@ -32,8 +32,8 @@ export class Commits {
     if (name !== 'OffsetCommit' && name !== 'TxnOffsetCommit') {
       return onTransactionEnd(arrived, (id, isCommitted) => {
         if (isCommitted)
-          for (const one of this.#pending.get(id)?.values() ?? []) this.#onCommit(one)
-        this.#pending.delete(id)
+          for (const one of this.#pendingTxnOffsets.get(id)?.values() ?? []) this.#onCommit(one)
+        this.#pendingTxnOffsets.delete(id)
       })
     }
     const { groupId: group, transactionalId, topics } = arrived.request as CommitRequest
@@ -44,9 +44,9 @@ export class Commits {
         if (results.get(key)?.errorCode !== errors.NONE) continue
         const commit = { group, topic, partition, offset: committedOffset }
         if (transactionalId === undefined) this.#onCommit(commit)
-        else if (this.#pending.size < MAX_TRACKED) {
-          const pending = this.#pending.get(transactionalId) ?? new Map<string, Commit>()
-          this.#pending.set(transactionalId, pending.set(`${key}:${group}`, commit))
+        else if (this.#pendingTxnOffsets.size < MAX_TRACKED) {
+          const pending = this.#pendingTxnOffsets.get(transactionalId) ?? new Map<string, Commit>()
+          this.#pendingTxnOffsets.set(transactionalId, pending.set(`${key}:${group}`, commit))
         }
       }
       return response

@@ -6,7 +6,7 @@ import {
   describeEvent,
   describeIdleHazard,
   describeMissingRedelivery,
-  type EventFacts,
+  type EventData,
 } from './wording.ts'
 
 export const MAX_EVENTS = 1000
@@ -14,17 +14,17 @@ export const MAX_SKIPS = 100
 const MAX_SKIPS_IN_MESSAGE = 3
 
 /** An event that its hazard updates as the client reacts. */
-export type OpenEvent = { -readonly [Field in keyof EventFacts]: EventFacts[Field] }
+export type OpenEvent = { -readonly [Field in keyof EventData]: EventData[Field] }
 
 /** Returns false if the hazard should deliver a record twice, but it has arrived only once. */
-export function tookEffect({ kind, outcome, awaitsOriginal }: EventFacts): boolean {
+export function tookEffect({ kind, outcome, awaitsOriginal }: EventData): boolean {
   return kind === 'redeliver' ? outcome === 'redelivered' : awaitsOriginal !== true
 }
 
 export class HazardLog {
   readonly kind: HazardKind
   readonly options: HazardOptions
-  #fired = 0
+  #firedCount = 0
   /** Whether an event that is no longer listed took effect. */
   #hasDroppedEffect = false
   readonly #events: OpenEvent[] = []
@@ -46,7 +46,7 @@ export class HazardLog {
   }
 
   get fired(): number {
-    return this.#fired
+    return this.#firedCount
   }
 
   get events(): HazardEvent[] {
@@ -59,13 +59,13 @@ export class HazardLog {
 
   get notTried(): string | null {
     if (this.#hasDroppedEffect || this.#events.some(tookEffect)) return null
-    if (this.#fired > 0) return describeMissingRedelivery(this.#events.at(-1)!)
+    if (this.#firedCount > 0) return describeMissingRedelivery(this.#events.at(-1)!)
     const messages = [...this.#skips.keys()].slice(0, MAX_SKIPS_IN_MESSAGE)
     return messages.length === 0 ? describeIdleHazard(this.kind, this.options) : messages.join(' ')
   }
 
   add(event: OpenEvent): void {
-    this.#fired++
+    this.#firedCount++
     if (this.#events.push(event) > MAX_EVENTS && tookEffect(this.#events.shift()!))
       this.#hasDroppedEffect = true
   }

@@ -8,7 +8,7 @@ import { usageFailure } from '../../config/start-failure.ts'
 import { OutputRecorder } from '../output/output-recorder.ts'
 import { RepeatedOutput } from '../output/repeated-output.ts'
 import { until } from '../waits/waits.ts'
-import { type Behavior, type ClusterView, HazardContext, PATIENCE_MS } from './behavior.ts'
+import { type Behavior, type ClusterView, HazardContext, REACTION_TIMEOUT_MS } from './behavior.ts'
 import { DataPath, type HazardEffect } from './data-path.ts'
 import { HazardLog, type OpenEvent } from './hazard-log.ts'
 import type { Hazard, HazardKind, HazardOptions, Hazards } from './hazard.ts'
@@ -40,7 +40,7 @@ const ORDER: readonly HazardKind[] = [
   'redeliver',
 ]
 
-interface Active {
+interface ActiveHazard {
   readonly kind: HazardKind
   readonly behavior: Behavior
   /**
@@ -61,19 +61,19 @@ export class HazardRunner implements Hazards {
   readonly #cluster: ClusterView
   readonly #dataPath: DataPath
   readonly #brokers = new Map<number, BrokerInternals>()
-  #active: readonly Active[] = []
+  #active: readonly ActiveHazard[] = []
   /** The behaviors of a chaos run that are not hazards. */
   #observers: readonly Behavior[] = []
-  #repeated: RepeatedOutput | undefined
+  #repeatedOutput: RepeatedOutput | undefined
   #nextId = 1
   #isEnding = false
   #wasReset = false
-  #recent: OpenEvent[] = []
+  #recentEvents: OpenEvent[] = []
   /**
    * `totalMs` is the time for which hazards have delayed clients, as of `at`. `until` is the latest
    * time at which the current delay ends.
    */
-  #running = { totalMs: 0, at: 0, until: 0 }
+  #delayTime = { totalMs: 0, at: 0, until: 0 }
 
   /** `interferes` is called repeatedly while a hazard delays a client. */
   constructor(
@@ -100,8 +100,8 @@ export class HazardRunner implements Hazards {
       isEnding: () => this.#isEnding,
       fired: (event) => {
         this.onFired?.(event)
-        this.#repeated?.hazardFired(event)
-        if (this.#recent.push(event) > MAX_RECENT_EVENTS) this.#recent.shift()
+        this.#repeatedOutput?.hazardFired(event)
+        if (this.#recentEvents.push(event) > MAX_RECENT_EVENTS) this.#recentEvents.shift()
       },
     }
     this.#dataPath = new DataPath(this.#cluster, () => this.#behaviors())
@@ -148,17 +148,19 @@ export class HazardRunner implements Hazards {
 
   /** Returns the total time for which hazards have delayed clients. Waits are extended by it. */
   runningMs(): number {
-    const { totalMs, at, until } = this.#running
+    const { totalMs, at, until } = this.#delayTime
     const now = this.#clock.monotonic()
     const addedMs = Math.max(0, Math.min(now, until) - at)
-    this.#running = { totalMs: totalMs + addedMs, at: now, until: this.#runningUntil() }
-    if (addedMs > 0 || this.#running.until > now) this.#interferes()
-    return this.#running.totalMs
+    this.#delayTime = { totalMs: totalMs + addedMs, at: now, until: this.#runningUntil() }
+    if (addedMs > 0 || this.#delayTime.until > now) this.#interferes()
+    return this.#delayTime.totalMs
   }
 
   /** Describes the latest events since the last reset, for the report of a failed test. */
   recentEvents(): string {
-    const lines = this.#recent.map((event) => `  ${event.kind}: ${describeEvent(event).message}\n`)
+    const lines = this.#recentEvents.map(
+      (event) => `  ${event.kind}: ${describeEvent(event).message}\n`,
+    )
     return lines.length === 0 ? '' : `Recent hazards:\n${lines.join('')}`
   }
 
@@ -172,7 +174,7 @@ export class HazardRunner implements Hazards {
     for (const behavior of this.#behaviors()) behavior.end?.()
     const isIdle = (): boolean => this.#runningUntil() <= this.#clock.monotonic()
     if (isIdle()) return
-    await until(() => Promise.resolve(isIdle() || undefined), { timeoutMs: PATIENCE_MS })
+    await until(() => Promise.resolve(isIdle() || undefined), { timeoutMs: REACTION_TIMEOUT_MS })
   }
 
   /**
@@ -182,15 +184,16 @@ export class HazardRunner implements Hazards {
   restart(): void {
     this.#active = []
     const { output, clients, sends } = this.standing ?? {}
-    this.#repeated = output?.filter.mayRepeat && new RepeatedOutput(output.filter, this.#cluster)
+    this.#repeatedOutput =
+      output?.filter.mayRepeat && new RepeatedOutput(output.filter, this.#cluster)
     const recorders =
       output && clients ? [new OutputRecorder(output), clients.observer(this.#cluster)] : []
     for (const { kind, ...options } of sends?.setup.observed ?? []) {
       const context = new HazardContext(new HazardLog(kind, options), this.#cluster)
       recorders.push(new FailedSend(context, sends))
     }
-    this.#observers = this.#repeated ? [this.#repeated, ...recorders] : recorders
-    this.#recent = []
+    this.#observers = this.#repeatedOutput ? [this.#repeatedOutput, ...recorders] : recorders
+    this.#recentEvents = []
     this.#isEnding = false
     this.#cluster.starts.forgetCommits()
     for (const log of this.standing?.logs ?? []) this.#activate(log, {})
@@ -222,7 +225,7 @@ export class HazardRunner implements Hazards {
     }
   }
 
-  #activate(log: HazardLog, owner: Pick<Active, 'hazard'>): void {
+  #activate(log: HazardLog, owner: Pick<ActiveHazard, 'hazard'>): void {
     const { kind } = log
     const behavior = createBehavior(
       kind,
@@ -240,7 +243,7 @@ export class HazardRunner implements Hazards {
    */
   #remove(hazard: Hazard): void {
     const now = this.#clock.monotonic()
-    this.#active = this.#active.flatMap((one): Active[] => {
+    this.#active = this.#active.flatMap((one): ActiveHazard[] => {
       const { kind, behavior, isRemoved = false } = one
       if (one.hazard === hazard) behavior.turnOff?.()
       else if (!isRemoved) return [one]

@@ -36,9 +36,9 @@ export class Gaps implements Behavior {
   readonly #context: HazardContext
   readonly #deliveries: Deliveries
   /** The log end offset of each partition after its latest marker. */
-  readonly #markedTo = new WeakMap<Partition, number>()
+  readonly #endOffsetAfterMarker = new WeakMap<Partition, number>()
   /** The latest shifted end offset of each partition that a client has looked up. */
-  readonly #reported = new WeakMap<Partition, number>()
+  readonly #reportedEndOffsets = new WeakMap<Partition, number>()
   readonly #reportsLookups: boolean
 
   /** Only a chaos run reports lookups. A test that adds the hazard counts the markers it reads. */
@@ -59,9 +59,9 @@ export class Gaps implements Behavior {
     const mark = (): void => {
       const end = target.log.logEndOffset
       if (this.#context.cluster.isEnding()) return
-      if (end <= endBefore || end === this.#markedTo.get(target)) return
+      if (end <= endBefore || end === this.#endOffsetAfterMarker.get(target)) return
       write.append(abortMarker(PRODUCER_IDS.gaps, timestamp ?? broker.clock.now()))
-      this.#markedTo.set(target, target.log.logEndOffset)
+      this.#endOffsetAfterMarker.set(target, target.log.logEndOffset)
     }
     // Most batches are appended in this tick, so the marker is written together with them. Large
     // and transactional batches may be appended later.
@@ -78,9 +78,9 @@ export class Gaps implements Behavior {
       for (const { partitionIndex: partition, timestamp } of partitions) {
         const target = context.cluster.broker(nodeId).partitions.get(topic, partition)
         if (target === undefined || timestamp !== LATEST_TIMESTAMP) continue
-        const end = this.#markedTo.get(target)
-        if (end === undefined || end === this.#reported.get(target)) continue
-        this.#reported.set(target, end)
+        const end = this.#endOffsetAfterMarker.get(target)
+        if (end === undefined || end === this.#reportedEndOffsets.get(target)) continue
+        this.#reportedEndOffsets.set(target, end)
         context.fire({ topic, partition, offset: end - 1, clientId, outcome: 'shifted' })
       }
     }
@@ -174,7 +174,7 @@ class Deliveries {
   readonly #context: HazardContext
   readonly #producerId: number
   /** The latest event of each consumer and partition. */
-  readonly #delivered = new Map<string, OpenEvent>()
+  readonly #latestEvents = new Map<string, OpenEvent>()
 
   constructor(context: HazardContext, producerId: number) {
     this.#context = context
@@ -187,14 +187,14 @@ class Deliveries {
     if (read.isEmpty || !context.selectsTopic(topic) || !context.selectsReader(read)) return
     const about = { topic, partition, clientId, ...context.groupOf(read) }
     const key = JSON.stringify([readerKey(clientId, topic, partition), about.group])
-    if (!this.#delivered.has(key) && !context.hasRoom(this.#delivered)) return
+    if (!this.#latestEvents.has(key) && !context.hasRoom(this.#latestEvents)) return
     for (const { producerId, baseOffset: offset } of read.batches()) {
-      const latest = this.#delivered.get(key)
+      const latest = this.#latestEvents.get(key)
       if (offset <= (latest?.offset ?? -1)) continue
       delete latest?.awaitsOriginal
       if (producerId !== this.#producerId) continue
       const copy = producerId === PRODUCER_IDS.duplicates && { awaitsOriginal: true }
-      this.#delivered.set(key, context.fire({ ...about, ...copy, offset, outcome: 'delivered' }))
+      this.#latestEvents.set(key, context.fire({ ...about, ...copy, offset, outcome: 'delivered' }))
     }
   }
 }

@@ -3,7 +3,7 @@
 // and the retry of an idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.
 import type { Connection } from '../../net/connection.ts'
 import { exactFingerprint } from '../output/fingerprint.ts'
-import { type Behavior, type HazardContext, PATIENCE_MS } from './behavior.ts'
+import { type Behavior, type HazardContext, REACTION_TIMEOUT_MS } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'
 import { libraryOf } from './libraries.ts'
 import type { PartitionWrite } from './partition-write.ts'
@@ -34,10 +34,10 @@ export class LostAck implements Behavior {
    * The producers that have lost a response. Those without a producer ID are identified by client
    * ID and topic, because a retry arrives on a new connection.
    */
-  readonly #tried = new Set<string>()
+  readonly #affectedProducers = new Set<string>()
   readonly #losses = new Set<Loss>()
   /** The connections that are closing. Their other requests get no response either. */
-  readonly #closed = new WeakSet<Connection>()
+  readonly #closingConnections = new WeakSet<Connection>()
   #retriesEndAt = 0
   #isOff = false
 
@@ -70,22 +70,22 @@ export class LostAck implements Behavior {
     if (batch === undefined || isRetry) return
     const isIdempotent = batch.hasProducerId
     const producer = isIdempotent ? `${batch.producerId}` : `${topic}:${clientId}`
-    if (this.#tried.has(producer) || !context.hasRoom(this.#tried)) return
+    if (this.#affectedProducers.has(producer) || !context.hasRoom(this.#affectedProducers)) return
     const [first] = write.records()
     if (first === undefined) return
     const [fingerprint, hasKey] = [exactFingerprint(first), first.key !== null]
     write.onAcknowledged((offset) => {
       const { connection } = write.source.arrived
-      if (this.#isOff || this.#tried.has(producer) || context.cluster.isEnding()) return
-      this.#tried.add(producer)
-      if (this.#closed.has(connection)) return
-      this.#closed.add(connection)
+      if (this.#isOff || this.#affectedProducers.has(producer) || context.cluster.isEnding()) return
+      this.#affectedProducers.add(producer)
+      if (this.#closingConnections.has(connection)) return
+      this.#closingConnections.add(connection)
       write.losesResponse = true
       const position = { topic, partition: write.partition, offset }
       const event = context.fire({ ...position, clientId, isIdempotent, outcome: 'not-retried' })
       const library = libraryOf(connection, clientId)
       if (library !== undefined) event.library = library
-      const deadline = context.cluster.now() + PATIENCE_MS
+      const deadline = context.cluster.now() + REACTION_TIMEOUT_MS
       this.#losses.add({ event, connection, fingerprint, hasKey, deadline })
     })
   }

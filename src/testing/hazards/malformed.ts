@@ -26,7 +26,7 @@ export class Malformed implements Behavior {
   readonly #context: HazardContext
   /** By topic. */
   readonly #insertions = new Map<string, Insertion>()
-  readonly #commits = new Commits((commit) => this.#committed(commit))
+  readonly #commits = new Commits((commit) => this.#onCommit(commit))
 
   constructor(context: HazardContext) {
     this.#context = context
@@ -105,7 +105,7 @@ export class Malformed implements Behavior {
     return inserted.find(({ baseOffset }) => baseOffset >= first)?.baseOffset
   }
 
-  #committed({ group, topic, partition, offset }: Commit): void {
+  #onCommit({ group, topic, partition, offset }: Commit): void {
     const event = this.#insertions.get(topic)?.events.get(group)
     if (event?.partition !== partition || event.outcome === 'got-past') return
     // A consumer that crashes on the record may still auto-commit it while it closes.

@@ -12,7 +12,12 @@ import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { complete } from '../faults/error-response.ts'
 import type { ClientPartition, GroupMember } from '../groups/group-members.ts'
-import { type Behavior, type HazardContext, PATIENCE_MS, type ResponseChange } from './behavior.ts'
+import {
+  type Behavior,
+  type HazardContext,
+  REACTION_TIMEOUT_MS,
+  type ResponseChange,
+} from './behavior.ts'
 import { MAX_EVENTS, type OpenEvent } from './hazard-log.ts'
 import type { RecordPosition } from './hazard.ts'
 import type { PartitionRead } from './partition-read.ts'
@@ -88,22 +93,25 @@ export class Redeliver implements Behavior {
   /** The event of each group whose rejected commit is the group's latest commit. */
   readonly #lastRejected = new Map<string, OpenEvent>()
   /** The groups whose trial was called off, each with the function that retracts its skip. */
-  readonly #postponed = new Map<string, () => void>()
+  readonly #postponedGroups = new Map<string, () => void>()
   readonly #triedClients = new Set<string>()
-  readonly #running = new Set<Trial>()
+  readonly #runningTrials = new Set<Trial>()
   /** The trials that were running when the reset began. Their records stay hidden. */
-  #interrupted: readonly Trial[] = []
-  readonly #resume: ResumePositions
+  #interruptedTrials: readonly Trial[] = []
+  readonly #resumePositions: ResumePositions
   #isOff = false
 
   constructor(context: HazardContext, oncePer: 'group' | 'test') {
     this.#schedule = new RedeliverySchedule(context, oncePer)
     this.#context = context
-    this.#resume = new ResumePositions(context.cluster)
+    this.#resumePositions = new ResumePositions(context.cluster)
   }
 
   runningUntil(): number {
-    return this.#stillRunning().reduce((latest, { deadline }) => Math.max(latest, deadline), 0)
+    return this.#pruneRunningTrials().reduce(
+      (latest, { deadline }) => Math.max(latest, deadline),
+      0,
+    )
   }
 
   /**
@@ -111,13 +119,13 @@ export class Redeliver implements Behavior {
    * redelivered now would have its effect during the next test.
    */
   end(): void {
-    this.#interrupted = this.#stillRunning()
-    for (const trial of this.#interrupted) if (trial.state === 'holding') trial.state = 'over'
+    this.#interruptedTrials = this.#pruneRunningTrials()
+    for (const trial of this.#interruptedTrials) if (trial.state === 'holding') trial.state = 'over'
   }
 
   turnOff(): void {
     this.#isOff = true
-    for (const trial of this.#running) if (trial.state === 'holding') trial.state = 'over'
+    for (const trial of this.#runningTrials) if (trial.state === 'holding') trial.state = 'over'
   }
 
   write(write: PartitionWrite): void {
@@ -128,10 +136,10 @@ export class Redeliver implements Behavior {
     if (read.isEmpty || !this.#context.selectsClient(read)) return
     const { shareGroup, connection } = read.source
     if (shareGroup !== undefined) return this.#skipShareGroup(read, shareGroup)
-    if (this.#interrupted.some((trial) => this.#covers(trial, read))) return read.hide()
+    if (this.#interruptedTrials.some((trial) => this.#covers(trial, read))) return read.hide()
     if (this.#isOff) return
     this.#startTrials(read)
-    const holding = this.#stillRunning().filter(
+    const holding = this.#pruneRunningTrials().filter(
       (trial) => trial.state !== 'rejoined' && this.#covers(trial, read),
     )
     if (holding.length === 0) return
@@ -153,20 +161,20 @@ export class Redeliver implements Behavior {
     for (const member of read.source.members) {
       const trial = this.#trials.get(member.group)
       if (trial === undefined || !this.#mayReadFor(member.group, read)) continue
-      for (const event of trial.awaited) noteRedelivery(event, read, this.#context)
+      for (const event of trial.awaited) recordRedelivery(event, read, this.#context)
       const { event } = trial
       if (event === undefined || member.since < trial.removedAt) continue
-      this.#resume.fetched(member.group, read.source)
+      this.#resumePositions.fetched(member.group, read.source)
       if (event.topic !== read.topic || event.partition !== read.partition) continue
       if (trial.state === 'rejoined') trial.state = 'over'
-      this.#noteKeptPosition(trial)
-      noteRedelivery(event, read, this.#context)
+      this.#recordKeptPosition(trial)
+      recordRedelivery(event, read, this.#context)
     }
   }
 
   request(arrived: ArrivedRequest): ResponseChange | undefined {
     const { name } = arrived.api
-    if (name === 'OffsetFetch') return this.#resume.observe(arrived)
+    if (name === 'OffsetFetch') return this.#resumePositions.observe(arrived)
     const request = arrived.request as MemberRequest
     const trial = this.#trials.get(request.groupId ?? '')
     if (trial === undefined) return undefined
@@ -175,12 +183,12 @@ export class Redeliver implements Behavior {
     if (name === 'LeaveGroup' || memberEpoch < 0) {
       if (isOwn(memberId) || members.some((one) => isOwn(one.memberId))) trial.state = 'over'
     } else if (name === 'JoinGroup' || memberEpoch === 0) {
-      this.#resume.joins(trial.member.group)
+      this.#resumePositions.joins(trial.member.group)
       // Other members rejoin too, but keep their member IDs.
       const isNew = memberId === '' || memberEpoch === 0 || isOwn(memberId)
       if (isNew && (arrived.clientId ?? '') === trial.member.clientId) this.#rejoin(trial)
     } else if (HEARTBEATS.has(name)) {
-      this.#noteKeptPosition(trial)
+      this.#recordKeptPosition(trial)
       if (isOwn(memberId) && this.#hasProcessed(trial))
         this.#remove(trial, arrived, trial.allowance.served[0])
     } else if (COMMITS.has(name)) return this.#commit(trial, arrived)
@@ -203,7 +211,7 @@ export class Redeliver implements Behavior {
       const { clientId, group } = member
       const message =
         `${readerName(clientId, group)} sent no commit or heartbeat after its first record, ` +
-        `before it stopped, the test ended or ${PATIENCE_MS / 1000} seconds had passed.`
+        `before it stopped, the test ended or ${REACTION_TIMEOUT_MS / 1000} seconds had passed.`
       const previous = this.#trials.get(group)
       if (previous !== undefined) previous.state = 'over'
       const earlier = [...(previous?.awaited ?? []), ...(previous?.event ? [previous.event] : [])]
@@ -216,13 +224,13 @@ export class Redeliver implements Behavior {
         deliveredAt: cluster.tests() && cluster.realTime(),
         retractSkip: context.skip({ reason: 'no-heartbeat', group, clientId, message }),
         state: 'holding',
-        deadline: cluster.now() + PATIENCE_MS,
+        deadline: cluster.now() + REACTION_TIMEOUT_MS,
         removedAt: Infinity,
         rejoinedAt: Infinity,
       }
       this.#trials.set(group, trial)
       this.#triedClients.add(clientId)
-      this.#running.add(trial)
+      this.#runningTrials.add(trial)
     }
   }
 
@@ -245,7 +253,8 @@ export class Redeliver implements Behavior {
     if (previous !== undefined && this.#isRunning(previous)) {
       if (previous.state !== 'rejoined' || since < previous.removedAt) return false
     }
-    if (this.#postponed.has(group) && context.cluster.starts.of(group) === undefined) return false
+    if (this.#postponedGroups.has(group) && context.cluster.starts.of(group) === undefined)
+      return false
     if (protocol !== 'streams') return context.hasRoom(this.#schedule)
     const message = `Group ${group} uses the streams protocol, which the redeliver hazard does not support.`
     context.skip({ reason: 'streams-group', group, message })
@@ -300,10 +309,10 @@ export class Redeliver implements Behavior {
         return
       }
       const { clientId, group } = member
-      trial.deadline = cluster.now() + PATIENCE_MS
-      this.#resume.expect(member, positions)
-      this.#postponed.get(group)?.()
-      this.#postponed.delete(group)
+      trial.deadline = cluster.now() + REACTION_TIMEOUT_MS
+      this.#resumePositions.expect(member, positions)
+      this.#postponedGroups.get(group)?.()
+      this.#postponedGroups.delete(group)
       trial.retractSkip()
       trial.event = this.#context.fire({ ...record, clientId, group, outcome: 'never-came-back' })
       if (trial.deliveredAt !== undefined) trial.event.deliveredAt = trial.deliveredAt
@@ -316,13 +325,13 @@ export class Redeliver implements Behavior {
     trial.state = 'over'
     trial.retractSkip()
     trial.reschedule()
-    if (this.#postponed.has(group)) return
+    if (this.#postponedGroups.has(group)) return
     const message =
       `${readerName(clientId, group)} has a partition without a committed offset, and Samsa ` +
       'cannot tell where it began to read, so a rebalance could make it skip records. Give each ' +
       'group its own client ID, and do not pause a partition before its first fetch.'
     const skip = { reason: 'unknown-position', group, clientId, message } as const
-    this.#postponed.set(group, this.#context.skip(skip))
+    this.#postponedGroups.set(group, this.#context.skip(skip))
   }
 
   #submitLeave(member: GroupMember, arrived: ArrivedRequest, done: (ok: boolean) => void): void {
@@ -352,11 +361,11 @@ export class Redeliver implements Behavior {
     if (trial.state !== 'removed') return
     trial.state = 'rejoined'
     trial.rejoinedAt = this.#context.cluster.now()
-    trial.deadline = this.#context.cluster.now() + PATIENCE_MS
+    trial.deadline = this.#context.cluster.now() + REACTION_TIMEOUT_MS
   }
 
   /** Notes whether the consumer is back, but continues after the record. */
-  #noteKeptPosition({ event, member: { group }, removedAt, rejoinedAt }: Trial): void {
+  #recordKeptPosition({ event, member: { group }, removedAt, rejoinedAt }: Trial): void {
     if (event?.outcome !== 'came-back') return
     const { cluster } = this.#context
     const owner = cluster.members
@@ -380,9 +389,10 @@ export class Redeliver implements Behavior {
     return this.#context.cluster.members.mayReadFor(group, read, read.source.connection)
   }
 
-  #stillRunning(): Trial[] {
-    for (const trial of this.#running) if (!this.#isRunning(trial)) this.#running.delete(trial)
-    return [...this.#running]
+  #pruneRunningTrials(): Trial[] {
+    for (const trial of this.#runningTrials)
+      if (!this.#isRunning(trial)) this.#runningTrials.delete(trial)
+    return [...this.#runningTrials]
   }
 
   #isRunning({ state, deadline, member }: Trial): boolean {
@@ -431,7 +441,7 @@ function isRetry({ state, allowance }: Trial, { source }: PartitionRead): boolea
   return record.partition === source.partition && source.fetchOffset <= record.offset
 }
 
-function noteRedelivery(event: OpenEvent, read: PartitionRead, { cluster }: HazardContext): void {
+function recordRedelivery(event: OpenEvent, read: PartitionRead, { cluster }: HazardContext): void {
   if (event.topic !== read.topic || event.partition !== read.partition) return
   if (event.outcome === 'redelivered' || read.source.fetchOffset > event.offset) return
   if (

@@ -21,7 +21,7 @@ interface Write {
 }
 
 /** The latest trial of a group and topic. All times are real. */
-interface Tried {
+interface LatestTrial {
   readonly count: number
   readonly startedAt: number
   /** When its record was written, or 0 if that is unknown. */
@@ -32,7 +32,7 @@ interface Tried {
 }
 
 /** The first offset that the group must not receive without a trial. */
-export interface Due {
+export interface DueOffset {
   readonly offset: number
   /** Whether the record must wait, because its test may not have been reported yet. */
   readonly isWaiting?: boolean
@@ -41,7 +41,7 @@ export interface Due {
 export class RedeliverySchedule {
   readonly #context: HazardContext
   readonly #oncePer: 'group' | 'test'
-  readonly #tried = new Map<string, Tried>()
+  readonly #latestTrials = new Map<string, LatestTrial>()
   /** The latest writes by partition name. */
   readonly #writes = new Map<string, Write[]>()
 
@@ -51,7 +51,7 @@ export class RedeliverySchedule {
   }
 
   get size(): number {
-    return this.#tried.size
+    return this.#latestTrials.size
   }
 
   written({ topic, partition, source }: PartitionWrite): void {
@@ -64,8 +64,8 @@ export class RedeliverySchedule {
   }
 
   /** Called for each read that has records. `isBusy` means that the group's trial is running. */
-  due(group: string, read: PartitionRead, isBusy: boolean): Due | undefined {
-    const tried = this.#tried.get(this.#keyOf(group, read))
+  due(group: string, read: PartitionRead, isBusy: boolean): DueOffset | undefined {
+    const tried = this.#latestTrials.get(this.#keyOf(group, read))
     if (tried === undefined) return { offset: 0 }
     if (this.#oncePer === 'group') return undefined
     const { cluster } = this.#context
@@ -93,17 +93,17 @@ export class RedeliverySchedule {
   begin(group: string, read: PartitionRead, offset: number): () => void {
     const key = this.#keyOf(group, read)
     const now = this.#context.cluster.realTime()
-    this.#tried.set(key, {
-      count: (this.#tried.get(key)?.count ?? 0) + 1,
+    this.#latestTrials.set(key, {
+      count: (this.#latestTrials.get(key)?.count ?? 0) + 1,
       startedAt: now,
       writtenAt: this.#writesOf(read).findLast((write) => write.offset <= offset)?.time ?? 0,
       readAt: now,
       waitedFor: new Set(),
     })
-    return () => void this.#tried.delete(key)
+    return () => void this.#latestTrials.delete(key)
   }
 
-  #withinLimit(group: string, { topic }: PartitionRead, { count }: Tried): boolean {
+  #withinLimit(group: string, { topic }: PartitionRead, { count }: LatestTrial): boolean {
     if (count < MAX_TRIALS_WITHOUT_TESTS) return true
     const message =
       `Group ${group} received more records from ${topic} after ${count} trials. That is the ` +

@@ -10,7 +10,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import type { GroupMember } from '../groups/group-members.ts'
-import { type ClusterView, PATIENCE_MS, type ResponseChange } from './behavior.ts'
+import { type ClusterView, REACTION_TIMEOUT_MS, type ResponseChange } from './behavior.ts'
 import type { ReadSource } from './partition-read.ts'
 import type { OffsetsResponse, Positions, TopicOffsets } from './start-offsets.ts'
 
@@ -39,7 +39,7 @@ export class ResumePositions {
 
   /** Stores the positions at which a group should resume after the removal of a member. */
   expect(removed: GroupMember, positions: Positions): void {
-    const keepUntil = this.#hasOthers(removed) ? this.#cluster.now() + 2 * PATIENCE_MS : 0
+    const keepUntil = this.#hasOthers(removed) ? this.#cluster.now() + 2 * REACTION_TIMEOUT_MS : 0
     const progress = { reported: new Set<string>(), resumed: new Set<string>() }
     this.#groups.set(removed.group, { positions, removed, keepUntil, ...progress })
   }

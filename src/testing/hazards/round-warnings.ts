@@ -5,15 +5,15 @@ import { isOldLibrdkafka } from './libraries.ts'
 import { readerName } from './wording.ts'
 
 export class RoundWarnings {
-  readonly #running = new Set<() => readonly Warning[]>()
-  #kept: readonly Warning[] = []
+  readonly #runningClusters = new Set<() => readonly Warning[]>()
+  #pastWarnings: readonly Warning[] = []
 
   /** Adds a cluster. Returns a function to call when it has stopped, which keeps its warnings. */
   watch(warnings: () => readonly Warning[]): () => void {
-    this.#running.add(warnings)
+    this.#runningClusters.add(warnings)
     return () => {
-      this.#running.delete(warnings)
-      this.#kept = distinctWarnings([...this.#kept, ...warnings()])
+      this.#runningClusters.delete(warnings)
+      this.#pastWarnings = distinctWarnings([...this.#pastWarnings, ...warnings()])
     }
   }
 
@@ -33,10 +33,13 @@ export class RoundWarnings {
       fix: 'Upgrade the client, or use samsa run --like 3.6 if your cluster runs Kafka 3 or older.',
       timestamp: timestamp(),
     }
-    this.#kept = distinctWarnings([...this.#kept, warning])
+    this.#pastWarnings = distinctWarnings([...this.#pastWarnings, warning])
   }
 
   all(): Warning[] {
-    return distinctWarnings([...this.#kept, ...[...this.#running].flatMap((of) => of())])
+    return distinctWarnings([
+      ...this.#pastWarnings,
+      ...[...this.#runningClusters].flatMap((of) => of()),
+    ])
   }
 }

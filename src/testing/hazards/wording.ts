@@ -9,9 +9,9 @@ import type {
 import { isKafkaGo, isOldKafkaPython } from './libraries.ts'
 
 /** An event without the messages that are derived from it. */
-export type EventFacts = Omit<HazardEvent, 'message' | 'advice'>
+export type EventData = Omit<HazardEvent, 'message' | 'advice'>
 
-type Wording = Pick<HazardEvent, 'message' | 'advice'>
+type EventMessages = Pick<HazardEvent, 'message' | 'advice'>
 
 const KAFKA_GO_MARKERS =
   'The Reader of kafka-go 0.4.51 passes each marker to the application as a record of six zero ' +
@@ -49,7 +49,7 @@ export function recordsName(kind: HazardKind): string {
   return kind === 'malformed' ? 'malformed records' : kind
 }
 
-export function describeEvent(event: EventFacts): Wording {
+export function describeEvent(event: EventData): EventMessages {
   const record = positionText(event)
   const reader = readerName(event.clientId, event.group)
   switch (event.kind) {
@@ -97,7 +97,7 @@ export function describeEvent(event: EventFacts): Wording {
   }
 }
 
-function describeRedelivery(event: EventFacts): Wording {
+function describeRedelivery(event: EventData): EventMessages {
   const { clientId, group, commitError, outcome } = event
   const record = positionText(event)
   const removal =
@@ -142,7 +142,7 @@ function describeRedelivery(event: EventFacts): Wording {
 }
 
 /** Explains why the record of a 'redeliver' or 'duplicates' event has not arrived twice. */
-export function describeMissingRedelivery(event: EventFacts): string {
+export function describeMissingRedelivery(event: EventData): string {
   if (event.kind === 'duplicates') {
     return `${readerName(event.clientId, event.group)} received the copy at ${positionText(event)}, but not the original after it.`
   }
@@ -153,7 +153,7 @@ export function describeMissingRedelivery(event: EventFacts): string {
   return `Group ${event.group} received ${positionText(event)} only once, because the removed consumer ${cause}`
 }
 
-function describeFailedSend(event: EventFacts): Wording {
+function describeFailedSend(event: EventData): EventMessages {
   const { topic, partition, records, key } = event.rejected!
   const keyed = key === null ? '' : ` (${records === 1 ? '' : 'first '}key ${key})`
   const endings: Partial<Record<HazardOutcome, string>> = {
@@ -174,7 +174,7 @@ function describeFailedSend(event: EventFacts): Wording {
   }
 }
 
-function whyUndecided({ mayHaveNoInput, isCommitted, hasConsumerLeft }: EventFacts): string {
+function whyUndecided({ mayHaveNoInput, isCommitted, hasConsumerLeft }: EventData): string {
   if (mayHaveNoInput === true)
     return 'The write may be unrelated to that input: it shares no key or value with it, and the client also writes without an input.'
   if (isCommitted === true)
@@ -184,7 +184,7 @@ function whyUndecided({ mayHaveNoInput, isCommitted, hasConsumerLeft }: EventFac
     : 'Samsa saw neither a certain retry nor the commit of that input.'
 }
 
-function describeMalformed(event: EventFacts): Wording {
+function describeMalformed(event: EventData): EventMessages {
   const { clientId, group, outcome } = event
   const endings: Partial<Record<HazardOutcome, string>> = {
     'got-past': 'and committed past it',
@@ -202,7 +202,7 @@ function describeMalformed(event: EventFacts): Wording {
   }
 }
 
-function describeLostAck(event: EventFacts): Wording {
+function describeLostAck(event: EventData): EventMessages {
   const { clientId, isIdempotent, other, outcome, library = '' } = event
   const idempotence = IDEMPOTENCE_ADVICE[library] ?? UNKNOWN_LIBRARY_ADVICE
   const loss =

@@ -1,7 +1,7 @@
 // Checksums of a record's key and value, by which a copy of the record is recognized. Timestamps
 // and headers are ignored, because clients set them again when they retry.
 import { crc32c, type DecodedRecord } from '../../../protocol/records/index.ts'
-import { masked } from './masking.ts'
+import { maskVaryingParts } from './masking.ts'
 
 type Content = Pick<DecodedRecord, 'key' | 'value'>
 
@@ -12,7 +12,7 @@ export function exactFingerprint({ key, value }: Content): string {
 /** Ignores IDs and times, apart from those in `kept`. */
 export function maskedFingerprint({ key, value }: Content, kept?: ReadonlySet<string>): string {
   const mask = (bytes: Uint8Array | null): Buffer | null =>
-    bytes && Buffer.from(masked(latin1(bytes), kept), 'latin1')
+    bytes && Buffer.from(maskVaryingParts(latin1(bytes), kept), 'latin1')
   return exactFingerprint({ key: mask(key), value: mask(value) })
 }
 

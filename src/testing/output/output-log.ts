@@ -5,7 +5,7 @@ import { Selection } from '../../addons/mirror/selection.ts'
 import type { ReaderExemptions } from '../hazards/spared-readers.ts'
 import { topicSelection } from '../hazards/topic-selection.ts'
 import { latin1 } from './fingerprint.ts'
-import { masked, maskedTopic } from './masking.ts'
+import { maskVaryingParts, maskedTopic } from './masking.ts'
 
 /** Patterns for the client IDs and topics to ignore. */
 export interface OutputFilter extends ReaderExemptions {
@@ -126,7 +126,7 @@ function counterIn(counts: Map<string, RecordCount>, record: DecodedRecord): Rec
 function maskedText(bytes: Uint8Array | null): string | null {
   if (bytes === null) return null
   const text = latin1(bytes.subarray(0, 4 * MAX_COMPARED_LENGTH))
-  return masked(text).slice(0, MAX_COMPARED_LENGTH)
+  return maskVaryingParts(text).slice(0, MAX_COMPARED_LENGTH)
 }
 
 function checksum(text: string | null): string {

@@ -44,7 +44,7 @@ export class OutputRecorder implements Behavior {
       const isRetry = hasProducerId && this.#isRetry(write, producerId, offset)
       if (isTransactional && !isRetry) this.#addToTransaction(`${producerId}`, counters)
       else if (!isRetry) for (const counter of counters) counter.count++
-      this.#noteResponse(write, hasProducerId ? [] : counters)
+      this.#trackResponse(write, hasProducerId ? [] : counters)
     })
   }
 
@@ -80,7 +80,7 @@ export class OutputRecorder implements Behavior {
   }
 
   /** A lost response also affects the request's other partitions, and the requests after it. */
-  #noteResponse(write: PartitionWrite, counters: readonly RecordCount[]): void {
+  #trackResponse(write: PartitionWrite, counters: readonly RecordCount[]): void {
     const request = write.source.arrived
     let response = this.#responses.get(request.connection)
     if (response?.request !== request) {

@@ -63,9 +63,9 @@ export class RepeatedOutput implements Behavior {
   readonly #cluster: ClusterView
   readonly #mayRepeat: (topic: string) => boolean
   readonly #sparesClient: (clientId: string) => boolean
-  readonly #spared: SparedReaders
-  readonly #held: HeldRecords
-  readonly #commits = new Commits((commit) => this.#committed(commit))
+  readonly #sparedReaders: SparedReaders
+  readonly #heldRecords: HeldRecords
+  readonly #commits = new Commits((commit) => this.#onCommit(commit))
   /** The latest MAX_TRACKED originals. */
   readonly #originals: Output[] = []
   /** The first MAX_TRACKED copies, each with its original. Later copies stay visible. */
@@ -80,8 +80,8 @@ export class RepeatedOutput implements Behavior {
     this.#cluster = cluster
     this.#mayRepeat = matcher(filter.mayRepeat)
     this.#sparesClient = matcher(filter.spare)
-    this.#spared = new SparedReaders(filter)
-    this.#held = new HeldRecords(cluster)
+    this.#sparedReaders = new SparedReaders(filter)
+    this.#heldRecords = new HeldRecords(cluster)
   }
 
   hazardFired({ kind, group, topic, partition, offset, time }: OpenEvent): void {
@@ -92,7 +92,7 @@ export class RepeatedOutput implements Behavior {
       this.#open({ group, since: moment, repeatedAt: moment, held })
     } else if (kind === 'redeliver') {
       // The group goes back to its commits, so it also repeats the records before the tried one.
-      const held = this.#heldBy(group)
+      const held = this.#rangesHeldBy(group)
       const since = held.reduce((first, range) => Math.min(first, range.moment), moment)
       this.#windows = this.#windows.filter(
         (it) => it.group !== group || it.repeatedAt !== undefined,
@@ -144,10 +144,10 @@ export class RepeatedOutput implements Behavior {
 
   served(read: PartitionRead): void {
     if (read.isEmpty || this.#isSpared(read)) return
-    this.#noteIds(read)
+    this.#recordInputIds(read)
     const { moment } = this.#cluster.readers
     for (const group of this.#cluster.members.groupsOf(read)) {
-      const { fresh, again } = this.#held.deliver(group, read)
+      const { fresh, again } = this.#heldRecords.deliver(group, read)
       this.#reopenIfRepeated(group, read)
       if (fresh > 0) {
         this.#windows = this.#windows.filter(
@@ -160,7 +160,7 @@ export class RepeatedOutput implements Behavior {
       // A copy is a repeated input for the next stage of a pipeline.
       for (const copy of this.#copiesIn(read)) {
         const since = this.#copies.get(copy)!.moment
-        this.#open({ group, since, repeatedAt: moment, held: this.#heldBy(group) })
+        this.#open({ group, since, repeatedAt: moment, held: this.#rangesHeldBy(group) })
       }
     }
   }
@@ -222,7 +222,7 @@ export class RepeatedOutput implements Behavior {
       return retried
     }
     for (const window of this.#windows) {
-      const original = equal.find((one) => this.#allows(window, one, output))
+      const original = equal.find((one) => this.#allowsCopy(window, one, output))
       if (original === undefined) continue
       window.copies.set(original, output)
       return original
@@ -230,7 +230,7 @@ export class RepeatedOutput implements Behavior {
     return undefined
   }
 
-  #allows(
+  #allowsCopy(
     { since, repeatedAt, committedAt, copies }: Window,
     original: Output,
     copy: Output,
@@ -246,8 +246,8 @@ export class RepeatedOutput implements Behavior {
     return original === this.#originals.find((it) => it.topic === copy.topic && it.moment > since)
   }
 
-  #committed(commit: Commit): void {
-    this.#held.commit(commit)
+  #onCommit(commit: Commit): void {
+    this.#heldRecords.commit(commit)
     for (const window of this.#windows) {
       window.held = uncommitted(window.held, commit)
       if (window.held.length === 0) window.committedAt ??= this.#cluster.now()
@@ -259,8 +259,8 @@ export class RepeatedOutput implements Behavior {
       this.#windows.shift()
   }
 
-  #heldBy(group: string): HeldRange[] {
-    return this.#held.all().filter((range) => range.group === group)
+  #rangesHeldBy(group: string): HeldRange[] {
+    return this.#heldRecords.all().filter((range) => range.group === group)
   }
 
   #copiesIn(read: PartitionRead): Output[] {
@@ -275,7 +275,7 @@ export class RepeatedOutput implements Behavior {
     )
   }
 
-  #noteIds(read: PartitionRead): void {
+  #recordInputIds(read: PartitionRead): void {
     for (const bytes of read.visibleRecords().flatMap(({ key, value }) => [key, value])) {
       for (const id of bytes === null ? [] : varyingParts(latin1(bytes))) {
         if (this.#inputIds.add(id).size <= MAX_TRACKED) continue
@@ -286,13 +286,18 @@ export class RepeatedOutput implements Behavior {
 
   /** Returns false if the Fetch may also come from a group of the application. */
   #isSpared(read: PartitionRead): boolean {
-    if (read.isInside || this.#sparesClient(read.clientId) || this.#spared.hasTopic(read.topic)) {
+    if (
+      read.isInside ||
+      this.#sparesClient(read.clientId) ||
+      this.#sparedReaders.hasTopic(read.topic)
+    ) {
       return true
     }
     const { members } = this.#cluster
     const groups = members.groupsOf(read)
     return (
-      groups.length > 0 && groups.every((it) => this.#spared.hasGroup(it, members.topicsOf(it)))
+      groups.length > 0 &&
+      groups.every((it) => this.#sparedReaders.hasGroup(it, members.topicsOf(it)))
     )
   }
 }

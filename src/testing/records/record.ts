@@ -55,16 +55,16 @@ export class KafkaRecord {
    */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
   decoded<Type = unknown>(): Type {
-    return this.#decoded('value') as Type
+    return this.#decodePart('value') as Type
   }
 
   /** Like `decoded`, for the key. Returns null if the record has none. */
   // oxlint-disable-next-line typescript/no-unnecessary-type-parameters -- shorter than a cast
   decodedKey<Type = unknown>(): Type {
-    return this.#decoded('key') as Type
+    return this.#decodePart('key') as Type
   }
 
-  #decoded(part: RecordPart): unknown {
+  #decodePart(part: RecordPart): unknown {
     if (this[part] === null) return null
     const decoding = this.#decode(part) ?? { error: 'It has no schema ID.' }
     if ('json' in decoding) return parseExact(decoding.json)
@@ -172,7 +172,7 @@ export function headerPairs(
  * Converts a record for the client. `nextPartition` chooses the partition of a record without a
  * key.
  */
-export function outgoing(
+export function toProducerRecord(
   record: AnyRecordToSend,
   now: number,
   nextPartition: () => number,

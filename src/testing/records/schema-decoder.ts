@@ -3,7 +3,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 import { type Decoding, KafkaRecord, NO_REGISTRY, PARTS, type RecordPart } from './record.ts'
 import { registryClientOf } from './registry-access.ts'
 
@@ -14,12 +14,12 @@ const MAX_FAILED_LOOKUPS = 200
 type Decode = (bytes: Uint8Array, header: Uint8Array | undefined) => Decoding
 
 export class SchemaDecoder {
-  readonly #running: () => Started
+  readonly #runningCluster: () => StartedCluster
   /** Has no failed lookups, because the missing schema may be registered at any time. */
   #cache = new Map<string, Decode>()
 
-  constructor(running: () => Started) {
-    this.#running = running
+  constructor(running: () => StartedCluster) {
+    this.#runningCluster = running
   }
 
   /** Call this on a reset, after which an import may give an ID to another schema. */
@@ -30,7 +30,7 @@ export class SchemaDecoder {
   /** A record that cannot be decoded is returned too, and reports the reason when it is asked. */
   async records(topic: string, batch: readonly ConsumedRecord[]): Promise<KafkaRecord[]> {
     const decoders = new Map<RecordPart, ReadonlyMap<SchemaKey, Decode>>()
-    const hasRegistry = this.#running().registry !== undefined
+    const hasRegistry = this.#runningCluster().registry !== undefined
     for (const part of hasRegistry ? PARTS : []) {
       const keys = new Set(batch.flatMap((record) => schemaKeyIn(record, part) ?? []))
       decoders.set(part, await this.#decodersOf(keys, `${topic}-${part}`))
@@ -67,7 +67,7 @@ export class SchemaDecoder {
   }
 
   async #fetch(key: SchemaKey, subject: string): Promise<Decode> {
-    const { registry, instruments } = this.#running()
+    const { registry, instruments } = this.#runningCluster()
     const formats = await import('../../addons/registry/bundled-formats.ts')
     const client = await registryClientOf(registry!, instruments.machineClock)
     await client.schema(key, subject)

@@ -2,7 +2,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
 import { usageFailure } from '../../config/start-failure.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 import { type AnyRecordToSend, NO_REGISTRY, partsWithSchema, type SchemaChoice } from './record.ts'
 import { registryClientOf } from './registry-access.ts'
 
@@ -23,7 +23,7 @@ export class JsonSource {
  * call, because they change during a test. Rejects with StartFailure.
  */
 export async function encodeRecords(
-  started: Started,
+  started: StartedCluster,
   records: readonly AnyRecordToSend[],
 ): Promise<readonly AnyRecordToSend[]> {
   if (records.every((record) => partsWithSchema(record).length === 0)) return records
@@ -51,7 +51,7 @@ export async function encodeRecords(
 }
 
 async function writerOf(
-  { registry, instruments }: Started,
+  { registry, instruments }: StartedCluster,
   { subject, version, message }: Exclude<SchemaChoice, string>,
 ): Promise<RecordWriter> {
   if (registry === undefined) throw new Error(NO_REGISTRY)
@@ -64,7 +64,7 @@ async function writerOf(
   return new SchemaRecords(client).writer(found, message)
 }
 
-async function reasonOf(error: Error, { registry, instruments }: Started): Promise<string> {
+async function reasonOf(error: Error, { registry, instruments }: StartedCluster): Promise<string> {
   const isMissing = 'code' in error && error.code === SUBJECT_NOT_FOUND
   if (!isMissing || registry === undefined) return error.message
   const client = await registryClientOf(registry, instruments.machineClock)

@@ -46,7 +46,7 @@ export class TestInterceptor implements Interceptor {
   tracer: RequestTracer | undefined
   /** Takes the place of the fault rules while `samsa exercise check` plays a scenario. */
   script: Interceptor | undefined
-  readonly #late = new LateAcknowledgements()
+  readonly #lateAcks = new LateAcknowledgements()
   readonly #sweeps = new SweepSchedule()
   /** Whether a request since the last reset may have deleted, extended or reconfigured a topic. */
   hasChangedTopics = false
@@ -73,7 +73,7 @@ export class TestInterceptor implements Interceptor {
     this.readers.markOutdated()
     this.members.tracker.partitions.restart(true)
     this.shares.markOutdated()
-    this.#late.markOutdated()
+    this.#lateAcks.markOutdated()
   }
 
   transactionTimedOut(transactionalId: string, timeoutMs: number): void {
@@ -91,10 +91,10 @@ export class TestInterceptor implements Interceptor {
     const onResponse = this.requests.add(request)
     const traced = this.tracer?.arrived(request)
     const seen = this.members.observe(request)
-    const changed = this.readers.observe(request) ?? this.#late.observe(request)
+    const changed = this.readers.observe(request) ?? this.#lateAcks.observe(request)
     const shared = this.shares.observe(request)
     if (FETCHES.has(request.api.name)) limitWait(request.request as { maxWaitMs: number })
-    const planned = this.#holdBack(request) ?? this.script?.arrived(request)
+    const planned = this.#rejectWhileSeeding(request) ?? this.script?.arrived(request)
     const fault = planned ?? this.faults.meet(request)
     if (fault) this.#interferes()
     if (fault && !planned) this.tracer?.faultInjected(request, fault)
@@ -122,14 +122,14 @@ export class TestInterceptor implements Interceptor {
     this.readers.sweep(sweep, isMember)
     this.members.sweep(sweep)
     this.shares.sweep(sweep)
-    this.#late.sweep(isMember)
+    this.#lateAcks.sweep(isMember)
   }
 
   /**
    * Makes clients retry while the seed is incomplete. Otherwise 'latest' could be an offset in the
    * middle of the seed's records, and a topic that a client writes to first would not get them.
    */
-  #holdBack(request: ArrivedRequest): Intervention | undefined {
+  #rejectWhileSeeding(request: ArrivedRequest): Intervention | undefined {
     if (!this.isSeeding) return undefined
     const { name } = request.api
     if (name === 'Metadata') return postponeAutoCreation(request)

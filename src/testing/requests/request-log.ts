@@ -79,7 +79,7 @@ export class RequestLog {
       clientId,
       topics: topicsIn(arrived),
       batches: batchesIn(arrived),
-      body: detached(request) as Entry['body'],
+      body: copyWithoutRecords(request) as Entry['body'],
       error: null,
     }
     this.#entries.push(entry)
@@ -116,15 +116,15 @@ export class RequestLog {
  * Copies a decoded request, because its bytes belong to the connection. Records are replaced with
  * null.
  */
-function detached(value: unknown, name = ''): unknown {
+function copyWithoutRecords(value: unknown, name = ''): unknown {
   if (ArrayBuffer.isView(value)) {
     if (name === 'records') return null
     return Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
   }
-  if (Array.isArray(value)) return value.map((element) => detached(element))
+  if (Array.isArray(value)) return value.map((element) => copyWithoutRecords(element))
   if (typeof value !== 'object' || value === null) return value
   return Object.fromEntries(
-    Object.entries(value).map(([key, inner]) => [key, detached(inner, key)]),
+    Object.entries(value).map(([key, inner]) => [key, copyWithoutRecords(inner, key)]),
   )
 }
 
@@ -145,13 +145,17 @@ function batchesIn({ api, request, topicName }: ArrivedRequest): readonly SentBa
   for (const { name, topicId, partitionData } of (request as ProduceBody).topicData) {
     const topic = name || (topicName(topicId) ?? '')
     for (const { index, records } of partitionData) {
-      if (records !== null) pushAll(found, described(records, topic, index))
+      if (records !== null) pushAll(found, describeBatches(records, topic, index))
     }
   }
   return found
 }
 
-function* described(records: Uint8Array, topic: string, partition: number): Generator<SentBatch> {
+function* describeBatches(
+  records: Uint8Array,
+  topic: string,
+  partition: number,
+): Generator<SentBatch> {
   const batch = new BatchView(records)
   for (let at = 0, size = nextBatch(records, 0, records.length); size > 0;) {
     batch.at(records, at)

@@ -38,7 +38,7 @@ export class TrafficSummary {
   readonly #unspared: Selection
   readonly #unsparedTopics: Selection
   readonly #topics: ReadonlyMap<string, Selection>
-  readonly #seen = new Set<TrafficKind>()
+  readonly #seenKinds = new Set<TrafficKind>()
   /** The first partition that each client ID has fetched. */
   readonly #firstPartitions = new Map<string, string>()
 
@@ -49,34 +49,34 @@ export class TrafficSummary {
   }
 
   get seen(): TrafficKind[] {
-    return [...this.#seen]
+    return [...this.#seenKinds]
   }
 
   /** Observes a request that does not come from the fixture itself. */
   observe({ api, request, clientId, topicName }: ArrivedRequest): void {
     const isFetch = api.name === 'Fetch' || api.name === 'ShareFetch'
     if ((!isFetch && api.name !== 'Produce') || !this.#unspared.has(clientId ?? '')) return
-    if (!isFetch) return void this.#seen.add('produce')
+    if (!isFetch) return void this.#seenKinds.add('produce')
     const { replicaId = -1, replicaState, topics } = request as AnyFetch
     if (replicaId >= 0 || (replicaState?.replicaId ?? -1) >= 0) return
     for (const { topic, topicId, partitions } of topics) {
       const name = topic || (topicName(topicId) ?? topicId)
       if (!this.#unsparedTopics.has(name)) continue
-      this.#seen.add('consume')
+      this.#seenKinds.add('consume')
       for (const [pattern, selection] of this.#topics) {
-        if (selection.has(name)) this.#seen.add(`consume ${pattern}`)
+        if (selection.has(name)) this.#seenKinds.add(`consume ${pattern}`)
       }
       for (const { partition, partitionIndex } of partitions) {
-        this.#fetched(clientId ?? '', `${name}-${partition ?? partitionIndex}`)
+        this.#onFetch(clientId ?? '', `${name}-${partition ?? partitionIndex}`)
       }
     }
   }
 
-  #fetched(clientId: string, partition: string): void {
-    if (this.#seen.has('partitions')) return
+  #onFetch(clientId: string, partition: string): void {
+    if (this.#seenKinds.has('partitions')) return
     const first = this.#firstPartitions.get(clientId) ?? partition
     this.#firstPartitions.set(clientId, first)
     if (first !== partition || this.#firstPartitions.size > MAX_CLIENTS)
-      this.#seen.add('partitions')
+      this.#seenKinds.add('partitions')
   }
 }

@@ -5,18 +5,18 @@ import type { TopicDeclaration } from '../kafka.ts'
 export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>
 
 export class DeclaredTopics {
-  readonly #atStart: TopicDeclarations
-  #later: TopicDeclarations = {}
+  readonly #declaredAtStart: TopicDeclarations
+  #declaredLater: TopicDeclarations = {}
   /** The existing topics whose partition count or configuration differs from their declaration. */
-  readonly #outdated = new Set<string>()
+  readonly #outdatedTopics = new Set<string>()
 
   constructor(atStart: TopicDeclarations) {
-    this.#atStart = atStart
+    this.#declaredAtStart = atStart
   }
 
   /** Returns all declarations. A later one overrides the one given at the start. */
   all(): TopicDeclarations {
-    return { ...this.#atStart, ...this.#later }
+    return { ...this.#declaredAtStart, ...this.#declaredLater }
   }
 
   /**
@@ -24,27 +24,27 @@ export class DeclaredTopics {
    * the broker has now.
    */
   replace(topics: TopicDeclarations, existing: TopicDeclarations): void {
-    this.#later = topics
-    this.#outdated.clear()
+    this.#declaredLater = topics
+    this.#outdatedTopics.clear()
     for (const [name, declared] of Object.entries(this.all())) {
       if (!Object.hasOwn(existing, name)) continue
-      if (!isSame(name, declared, existing[name]!)) this.#outdated.add(name)
+      if (!isSame(name, declared, existing[name]!)) this.#outdatedTopics.add(name)
     }
   }
 
   /** Declares the topics that the broker has now, and keeps the declarations of missing ones. */
   addExisting(existing: TopicDeclarations): void {
-    this.replace({ ...this.#later, ...existing }, existing)
+    this.replace({ ...this.#declaredLater, ...existing }, existing)
   }
 
   /** Whether the topic differs from its declaration, so that a reset has to recreate it. */
   isOutdated(name: string): boolean {
-    return this.#outdated.has(name)
+    return this.#outdatedTopics.has(name)
   }
 
   /** Records that a reset has recreated the outdated topics. */
   markRestored(): void {
-    this.#outdated.clear()
+    this.#outdatedTopics.clear()
   }
 }
 

@@ -22,16 +22,16 @@ export type Phase = (typeof PHASES)[number]
 
 export class KeptRecords {
   readonly #codecs = new Codecs()
-  #kept = new Map<string, readonly ConsumedRecord[]>()
+  #recordsByTopic = new Map<string, readonly ConsumedRecord[]>()
   /** The topics to which the fixture has produced since the last reset. */
-  readonly #produced = new Set<string>()
+  readonly #producedTopics = new Set<string>()
   /** The topics whose startup records a reset has deleted. */
-  readonly #emptied = new Set<string>()
+  readonly #emptiedTopics = new Set<string>()
   /** The phase that the last reset has ended. */
-  #ended: Phase = 'suite'
+  #endedPhase: Phase = 'suite'
 
   get isEmpty(): boolean {
-    return this.#kept.size === 0
+    return this.#recordsByTopic.size === 0
   }
 
   /** Replaces the kept records with the committed records that these topics have now. */
@@ -41,17 +41,19 @@ export class KeptRecords {
       const records = await this.#read(client, topic)
       if (records.length > 0) kept.set(topic, records)
     }
-    this.#kept = kept
+    this.#recordsByTopic = kept
   }
 
   /** Forgets the kept records, except those of these topics. */
   retain(topics: readonly string[]): void {
-    this.#kept = new Map([...this.#kept].filter(([topic]) => topics.includes(topic)))
+    this.#recordsByTopic = new Map(
+      [...this.#recordsByTopic].filter(([topic]) => topics.includes(topic)),
+    )
   }
 
   /** Writes the kept records to topics that are empty or contain only the seed. */
   async restore(client: Client): Promise<void> {
-    for (const [topic, records] of this.#kept) {
+    for (const [topic, records] of this.#recordsByTopic) {
       // The kept records start with those of the seed, which has been applied again already.
       const seeded = await this.#read(client, topic)
       const lastSeeded = new Map(seeded.map(({ partition, offset }) => [partition, offset]))
@@ -65,7 +67,7 @@ export class KeptRecords {
   }
 
   fixtureProduced(topic: string): void {
-    this.#produced.add(topic)
+    this.#producedTopics.add(topic)
   }
 
   /**
@@ -73,13 +75,13 @@ export class KeptRecords {
    * the first reset of a suite ends the startup, and each later one ends a test.
    */
   noteReset(requests: RequestLog, after: Phase | undefined): void {
-    this.#ended = after ?? (this.#ended === 'suite' ? 'startup' : 'test')
-    if (this.#ended === 'suite') this.#emptied.clear()
-    const written = this.#ended === 'startup' ? [...this.#written(requests)] : []
-    const emptied = written.filter((topic) => !this.#kept.has(topic))
-    this.#produced.clear()
+    this.#endedPhase = after ?? (this.#endedPhase === 'suite' ? 'startup' : 'test')
+    if (this.#endedPhase === 'suite') this.#emptiedTopics.clear()
+    const written = this.#endedPhase === 'startup' ? [...this.#writtenTopics(requests)] : []
+    const emptied = written.filter((topic) => !this.#recordsByTopic.has(topic))
+    this.#producedTopics.clear()
     for (const topic of emptied) {
-      if (this.#emptied.size < MAX_EMPTIED_TOPICS) this.#emptied.add(topic)
+      if (this.#emptiedTopics.size < MAX_EMPTIED_TOPICS) this.#emptiedTopics.add(topic)
     }
   }
 
@@ -88,12 +90,17 @@ export class KeptRecords {
    * only for a topic without new records.
    */
   hint(topic: string, requests: RequestLog): string {
-    if (!this.#emptied.has(topic) || this.#kept.has(topic)) return ''
-    return this.#ended === 'startup' || !this.#written(requests).has(topic) ? `\n${DELETED}` : ''
+    if (!this.#emptiedTopics.has(topic) || this.#recordsByTopic.has(topic)) return ''
+    return this.#endedPhase === 'startup' || !this.#writtenTopics(requests).has(topic)
+      ? `\n${DELETED}`
+      : ''
   }
 
-  #written(requests: RequestLog): ReadonlySet<string> {
-    return new Set([...this.#produced, ...requests.all('Produce').flatMap(({ topics }) => topics)])
+  #writtenTopics(requests: RequestLog): ReadonlySet<string> {
+    return new Set([
+      ...this.#producedTopics,
+      ...requests.all('Produce').flatMap(({ topics }) => topics),
+    ])
   }
 
   async #read(client: Client, topic: string): Promise<ConsumedRecord[]> {

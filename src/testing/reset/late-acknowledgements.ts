@@ -16,23 +16,23 @@ export class LateAcknowledgements {
    * For each member ID, the partitions from which the member has acquired records since the last
    * reset.
    */
-  #given = new Map<string, Set<string>>()
+  #acquiredSinceReset = new Map<string, Set<string>>()
   /**
    * For each member ID, the partitions whose latest acquired records are from before the last
    * reset.
    */
-  #outdated = new Map<string, Set<string>>()
+  #acquiredBeforeReset = new Map<string, Set<string>>()
 
   markOutdated(): void {
-    for (const [memberId, keys] of this.#given) {
-      for (const key of keys) add(this.#outdated, memberId, key)
+    for (const [memberId, keys] of this.#acquiredSinceReset) {
+      for (const key of keys) add(this.#acquiredBeforeReset, memberId, key)
     }
-    this.#given = new Map()
+    this.#acquiredSinceReset = new Map()
   }
 
   /** Forgets the members that are gone. */
   sweep(isMember: (memberId: string) => boolean): void {
-    for (const members of [this.#given, this.#outdated]) {
+    for (const members of [this.#acquiredSinceReset, this.#acquiredBeforeReset]) {
       for (const memberId of members.keys()) if (!isMember(memberId)) members.delete(memberId)
     }
   }
@@ -45,19 +45,20 @@ export class LateAcknowledgements {
     if (api !== ShareFetch && api !== ShareAcknowledge) return undefined
     const { memberId } = request as { readonly memberId: string | null }
     const member = memberId ?? ''
-    if (api === ShareFetch) return (response) => this.#fetched(member, response as FetchResponse)
-    return (response) => this.#acknowledged(member, response as AcknowledgeResponse)
+    if (api === ShareFetch)
+      return (response) => this.#onFetchResponse(member, response as FetchResponse)
+    return (response) => this.#onAcknowledgeResponse(member, response as AcknowledgeResponse)
   }
 
-  #fetched(member: string, response: FetchResponse): FetchResponse {
+  #onFetchResponse(member: string, response: FetchResponse): FetchResponse {
     const responses = response.responses.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map((one) => {
         const key = partitionKey(topicId, one.partitionIndex)
         const isLate = this.#isLate(member, key, one.acknowledgeErrorCode)
         if (one.acquiredRecords.length > 0) {
-          add(this.#given, member, key)
-          this.#outdated.get(member)?.delete(key)
+          add(this.#acquiredSinceReset, member, key)
+          this.#acquiredBeforeReset.get(member)?.delete(key)
         }
         if (!isLate) return one
         return { ...one, acknowledgeErrorCode: errors.NONE, acknowledgeErrorMessage: null }
@@ -66,7 +67,7 @@ export class LateAcknowledgements {
     return { ...response, responses }
   }
 
-  #acknowledged(member: string, response: AcknowledgeResponse): AcknowledgeResponse {
+  #onAcknowledgeResponse(member: string, response: AcknowledgeResponse): AcknowledgeResponse {
     const responses = response.responses.map(({ topicId, partitions }) => ({
       topicId,
       partitions: partitions.map((one) => {
@@ -80,7 +81,8 @@ export class LateAcknowledgements {
 
   #isLate(member: string, key: string, errorCode: number): boolean {
     return (
-      errorCode === errors.INVALID_RECORD_STATE && this.#outdated.get(member)?.has(key) === true
+      errorCode === errors.INVALID_RECORD_STATE &&
+      this.#acquiredBeforeReset.get(member)?.has(key) === true
     )
   }
 }

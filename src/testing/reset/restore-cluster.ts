@@ -11,7 +11,7 @@ import { KafkaError } from '../../client/errors.ts'
 import { removeClientQuotas } from './client-quotas.ts'
 import { type DeclaredTopics, settingsOfTopic, type TopicDeclarations } from './declared-topics.ts'
 import type { KeptRecords } from './kept-records.ts'
-import { runningBrokers, type Started } from '../brokers/started.ts'
+import { runningBrokers, type StartedCluster } from '../brokers/started.ts'
 
 /**
  * Empties the declared topics, removes other topics, empty groups, quotas and schemas, and applies
@@ -19,7 +19,7 @@ import { runningBrokers, type Started } from '../brokers/started.ts'
  * because they have members.
  */
 export async function restoreCluster(
-  started: Started,
+  started: StartedCluster,
   client: Client,
   declarations: DeclaredTopics,
   kept: KeptRecords,
@@ -72,7 +72,10 @@ export async function restoreCluster(
 }
 
 /** Returns the declared topics, except for topics that the seed also declares. */
-export function unseededTopics({ seed }: Started, declarations: DeclaredTopics): TopicDeclarations {
+export function unseededTopics(
+  { seed }: StartedCluster,
+  declarations: DeclaredTopics,
+): TopicDeclarations {
   const all = Object.entries(declarations.all())
   return Object.fromEntries(all.filter(([name]) => seed?.declares(name) !== true))
 }

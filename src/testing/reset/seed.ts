@@ -10,7 +10,7 @@ import { deferredConfigOf } from '../../addons/seed/topics.ts'
 import type { Client } from '../../client/client.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { StartKafkaOptions } from '../setup/start-kafka.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 
 export class FixtureSeed {
   readonly #seed: Seed
@@ -64,7 +64,10 @@ export class FixtureSeed {
     return found !== undefined && deferredConfigOf(found).size === 0
   }
 
-  async apply(client: Client, { broker, instruments, nodes, registry }: Started): Promise<void> {
+  async apply(
+    client: Client,
+    { broker, instruments, nodes, registry }: StartedCluster,
+  ): Promise<void> {
     // Wait until all brokers have dropped the topics that a reset deleted.
     await nodes?.syncMetadata()
     await applySeed(client, this.#seed, {

@@ -4,7 +4,7 @@ import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
 import type { TopicDeclaration } from '../kafka.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 
 const TOPIC = 2
 /** The config source DYNAMIC_TOPIC_CONFIG, which marks values set on the topic itself. */
@@ -15,7 +15,7 @@ export async function topicsOf({
   mqtt,
   nodes,
   port,
-}: Started): Promise<Readonly<Record<string, TopicDeclaration>>> {
+}: StartedCluster): Promise<Readonly<Record<string, TopicDeclaration>>> {
   const client = await connectClient({
     network: instruments.network.inner,
     clock: instruments.machineClock,

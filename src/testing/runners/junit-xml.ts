@@ -28,13 +28,13 @@ const ENTITIES: Readonly<Record<string, string>> = {
 export class JunitReports {
   readonly #fs: FileSystem
   readonly #builds: JvmBuilds
-  readonly #earlier: ReadonlyMap<string, number | undefined>
+  readonly #initialModificationTimes: ReadonlyMap<string, number | undefined>
 
   /** Create this before the command starts. */
   constructor(fs: FileSystem, builds: JvmBuilds) {
     this.#fs = fs
     this.#builds = builds
-    this.#earlier = this.#modificationTimes()
+    this.#initialModificationTimes = this.#modificationTimes()
   }
 
   /**
@@ -44,7 +44,7 @@ export class JunitReports {
   readFresh(probed: readonly TestResult[]): TestRun {
     const classes = new Set(probed.map(({ name }) => name.replace(/(\$.*|\.[^.]*)$/, '')))
     const fresh = [...this.#modificationTimes()]
-      .filter(([file, time]) => this.#earlier.get(file) !== time)
+      .filter(([file, time]) => this.#initialModificationTimes.get(file) !== time)
       .map(([file]) => file)
     const classOf = (file: string): string =>
       path.basename(file, '.xml').replace(/^TEST-|\$.*/g, '')

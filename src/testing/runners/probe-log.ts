@@ -34,7 +34,7 @@ const UNFINISHED: TestFailure = {
 
 type Line = Readonly<Record<string, unknown>>
 
-interface Started {
+interface StartedTest {
   readonly start: Line
   end?: Line
 }
@@ -42,7 +42,7 @@ interface Started {
 /** Parses the file of one process. `endedAt` is the end of the tests that never finished. */
 export function parseProbeLog(text: string, endedAt: number): TestRun {
   const runners = new Set<string>()
-  const started = new Map<unknown, Started>()
+  const started = new Map<unknown, StartedTest>()
   const errors: SuiteError[] = []
   const failureCodes: number[] = []
   let openRuns = 0
@@ -83,8 +83,9 @@ export function parseLine(text: string): Line[] {
   }
 }
 
-function resultsOf(all: readonly Started[], endedAt: number): TestResult[] {
-  const hasFailed = ({ end }: Started): boolean => end === undefined || end['status'] === 'failed'
+function resultsOf(all: readonly StartedTest[], endedAt: number): TestResult[] {
+  const hasFailed = ({ end }: StartedTest): boolean =>
+    end === undefined || end['status'] === 'failed'
   const parents = new Set(all.map(({ start }) => start['parent']))
   const explained = new Set(all.filter(hasFailed).map(({ start }) => start['parent']))
   return all
@@ -100,7 +101,7 @@ function resultsOf(all: readonly Started[], endedAt: number): TestResult[] {
       const { status } = end
       if (status === 'failed') {
         const worst = worstFailureOf(end)
-        const failedAt = placeOf(worst, name)
+        const failedAt = failureLocation(worst, name)
         return {
           name,
           span,
@@ -122,7 +123,7 @@ function worstFailureOf(end: Line): Line {
 }
 
 /** The name of a JavaScript test starts with its file. */
-function placeOf({ file, line, stack }: Line, name: string): TestResult['failedAt'] {
+function failureLocation({ file, line, stack }: Line, name: string): TestResult['failedAt'] {
   if (typeof file === 'string' && typeof line === 'number' && line > 0) return { file, line }
   return lineInStack(stack, name.split(' > ', 1)[0]!)
 }

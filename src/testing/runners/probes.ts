@@ -61,12 +61,12 @@ export function probeCommand(site: LaunchSite, options: ProbeOptions): ProbedCom
       const text = unlessFileError(() => readFile(fs, path.join(logs, name))?.toString())
       return parseProbeLog(text ?? '', endedAt)
     })
-    return merged(runs)
+    return mergeRuns(runs)
   }
   options.watch?.(() => readLogs(Infinity))
   const read = (endedAt: number): TestRun => {
     const probed = readLogs(endedAt)
-    return merged([probed, reports.readFresh(probed.tests)])
+    return mergeRuns([probed, reports.readFresh(probed.tests)])
   }
   return { command, environment, read }
 }
@@ -75,7 +75,7 @@ export function logFolderIn(folder: string): string {
   return path.join(folder, 'log')
 }
 
-function merged(all: readonly TestRun[]): TestRun {
+function mergeRuns(all: readonly TestRun[]): TestRun {
   const runs = all.filter(({ tests, errors }) => tests.length + errors.length > 0)
   const failureCodes = runs.flatMap((run) => run.failureCodes ?? [])
   return {

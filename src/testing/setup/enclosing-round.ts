@@ -109,7 +109,7 @@ export class RoundMember {
   readonly #findings: () => readonly Finding[]
   readonly #clock = systemClock()
   #ownFolder: string | undefined
-  #written = ''
+  #lastWrittenText = ''
   #alarm: Alarm | undefined
 
   constructor(round: EnclosingRound, findings: () => readonly Finding[]) {
@@ -119,7 +119,7 @@ export class RoundMember {
     // Raise the limit, so that many open fixtures do not cause a warning about leaked listeners.
     changeListenerLimit(1)
     process.on('exit', this.#exit)
-    this.#writeLater()
+    this.#scheduleWrite()
   }
 
   leave(): void {
@@ -129,10 +129,10 @@ export class RoundMember {
     this.#write()
   }
 
-  #writeLater(): void {
+  #scheduleWrite(): void {
     this.#alarm = this.#clock.at(this.#clock.monotonic() + WRITE_INTERVAL_MS, () => {
       this.#write()
-      this.#writeLater()
+      this.#scheduleWrite()
     })
   }
 
@@ -143,13 +143,13 @@ export class RoundMember {
 
   readonly #write = (): void => {
     const text = JSON.stringify(observationsOf(this.hazards, this.#findings()))
-    if (text === this.#written) return
+    if (text === this.#lastWrittenText) return
     try {
       this.#ownFolder ??= mkdtempSync(path.join(this.#folder, 'fixture-'))
       const file = path.join(this.#ownFolder, OBSERVATIONS_FILE)
       writeFileSync(`${file}.tmp`, text)
       renameSync(`${file}.tmp`, file)
-      this.#written = text
+      this.#lastWrittenText = text
     } catch (error) {
       // The round may be over and its folder removed. That must not fail a test.
       if (codeOf(error) === '') throw error

@@ -9,7 +9,7 @@ import { checkPorts } from '../brokers/fixed-ports.ts'
 import { type StandingHazards, standingHazardsIn } from '../hazards/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from '../kafka.ts'
 import { startBrokers } from '../brokers/start-brokers.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 
 /** Options of startKafka. */
 export interface StartKafkaOptions {
@@ -133,7 +133,7 @@ export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
 
 /**
  * Like `createKafka`, with a custom way to start the brokers. `start` must resolve with a
- * `Started`.
+ * `StartedCluster`.
  */
 export function createKafkaOn(
   start: (options: SeededKafkaOptions) => Promise<object>,
@@ -150,7 +150,7 @@ export function createKafkaOn(
   checkPorts(given)
   return new TestKafka(topics, async () => {
     try {
-      const started = { ...((await start(given)) as Started), trace: given.trace || false }
+      const started = { ...((await start(given)) as StartedCluster), trace: given.trace || false }
       return joinRound(started, standingHazardsIn(options))
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
@@ -163,7 +163,7 @@ export function createKafkaOn(
  * Installs the hazards of `samsa run`. Its own brokers pass them in `hazards`. Any other broker
  * joins the round of the `samsa run` that started this process, if there is one.
  */
-function joinRound(started: Started, hazards: StandingHazards | undefined): Started {
+function joinRound(started: StartedCluster, hazards: StandingHazards | undefined): StartedCluster {
   const { traffic, detectors, leniencies } = started.instruments
   const round = hazards === undefined ? enclosingRound() : undefined
   const member = round && new RoundMember(round, () => detectors.findingsSinceStart())

@@ -6,13 +6,18 @@ import { plural } from '../../../base/number-text.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { type FailedLine, keyText } from '../../addons/trace/document.ts'
-import { clipped, durationText, type EventFields, positionText } from '../../addons/trace/events.ts'
+import {
+  truncateText,
+  durationText,
+  type EventFields,
+  positionText,
+} from '../../addons/trace/events.ts'
 import type { TraceEvent } from '../../addons/trace/events.ts'
 import { isTestStep } from '../../addons/trace/test-causes.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { checkFields, checkInteger, checkText, rejectValue } from '../setup/arguments.ts'
 import { PasswordMask } from './password-mask.ts'
-import type { Started } from '../brokers/started.ts'
+import type { StartedCluster } from '../brokers/started.ts'
 import { withoutDiagnostics } from '../waits/timeout-report.ts'
 import { until, WaitTimeout } from '../waits/waits.ts'
 import { KafkaRecord } from '../records/record.ts'
@@ -42,20 +47,20 @@ export interface TracedWait extends Pick<EventFields, 'topic' | 'group'> {
 export class FixtureTrace implements Trace {
   /** Whether a test runner's hook saves the trace of a failed test. Otherwise a timeout does. */
   isSavedByRunner = false
-  readonly #running: () => Started
+  readonly #runningCluster: () => StartedCluster
   #spool: TraceSpool | undefined
 
-  constructor(running: () => Started) {
-    this.#running = running
+  constructor(running: () => StartedCluster) {
+    this.#runningCluster = running
   }
 
   /** Starts recording if an option or `samsa run --trace` asks for it. */
   fixtureStarted(): void {
-    const { trace = false, instruments } = this.#running()
+    const { trace = false, instruments } = this.#runningCluster()
     const { standing } = instruments.traffic.hazards
     if (trace !== false) this.start()
     if (standing?.traceFolder === undefined) return
-    const [clock, { registry }] = [instruments.machineClock, this.#running()]
+    const [clock, { registry }] = [instruments.machineClock, this.#runningCluster()]
     const decode = (events: readonly TraceEvent[]) => decodeWithSchemas(events, registry, clock)
     const host = { fs: nodeFileSystem(), clock, decode }
     const spool = (this.#spool = new TraceSpool(this.start(), standing.traceFolder, host))
@@ -69,7 +74,7 @@ export class FixtureTrace implements Trace {
 
   /** Starts recording, unless it has started. */
   start(): TraceRecorder {
-    const { traffic, machineClock, detectors } = this.#running().instruments
+    const { traffic, machineClock, detectors } = this.#runningCluster().instruments
     if (traffic.tracer !== undefined) return traffic.tracer.recorder
     const recorder = new TraceRecorder(machineClock, () => detectors.findings())
     traffic.tracer = new RequestTracer(
@@ -83,7 +88,7 @@ export class FixtureTrace implements Trace {
 
   /** Stops recording and discards the trace, unless `samsa run --trace` needs it. */
   stop(): void {
-    const { traffic } = this.#running().instruments
+    const { traffic } = this.#runningCluster().instruments
     if (this.#spool === undefined) traffic.tracer = traffic.hazards.onFired = undefined
   }
 
@@ -93,7 +98,7 @@ export class FixtureTrace implements Trace {
     const { clientId: client } = options
     if (client !== undefined && typeof client !== 'string')
       rejectValue('clientId', client, 'a string')
-    this.#recorder()?.add({ kind: 'note', text: clipped(text), client })
+    this.#recorder()?.add({ kind: 'note', text: truncateText(text), client })
   }
 
   /** Records something that the test has done to the cluster. */
@@ -102,13 +107,13 @@ export class FixtureTrace implements Trace {
   }
 
   duringReset(reset: () => Promise<void>): Promise<void> {
-    const { traffic, detectors } = this.#running().instruments
+    const { traffic, detectors } = this.#runningCluster().instruments
     return traffic.tracer?.duringReset(detectors.findings(), reset) ?? reset()
   }
 
   /** Records a read of a whole topic. Repeated reads with the same result are folded. */
   async read(topic: string, run: () => Promise<KafkaRecord[]>): Promise<KafkaRecord[]> {
-    const { tracer } = this.#running().instruments.traffic
+    const { tracer } = this.#runningCluster().instruments.traffic
     if (tracer === undefined) return run()
     const name = `records('${topic}')`
     const time = tracer.recorder.now()
@@ -127,7 +132,7 @@ export class FixtureTrace implements Trace {
 
   /** Records the start and the end of a wait. */
   async wait<Result>(call: string, wait: TracedWait, run: () => Promise<Result>): Promise<Result> {
-    const { tracer } = this.#running().instruments.traffic
+    const { tracer } = this.#runningCluster().instruments.traffic
     if (tracer === undefined) return run()
     const { recorder } = tracer
     const about = { topic: wait.topic, group: wait.group }
@@ -153,11 +158,11 @@ export class FixtureTrace implements Trace {
       }
       const own = withoutDiagnostics(error.message)
       end('timeout', 'timed out', {
-        detail: clipped(own),
+        detail: truncateText(own),
         members: tracer.connectedMembers(),
         nearMiss: filter && nearMissOf(wait.seen?.() ?? [], filter.conditions),
       })
-      if (this.isSavedByRunner || typeof this.#running().trace !== 'string') throw error
+      if (this.isSavedByRunner || typeof this.#runningCluster().trace !== 'string') throw error
       const title = `${call} timed out at ${Math.floor(startedAt)}`
       throw new WaitTimeout(`${error.message}\n${await this.saveFailure(title, own)}`)
     }
@@ -177,7 +182,7 @@ export class FixtureTrace implements Trace {
     const known = ['title', 'summary', 'failure', 'failedAt', 'record', 'file']
     checkFields('trace options', options, known)
     if (options.file !== undefined) checkText('file', options.file)
-    const { trace } = this.#running()
+    const { trace } = this.#runningCluster()
     const { html, fileName } = await this.page(options)
     const folder = typeof trace === 'string' ? trace : DEFAULT_TRACE_FOLDER
     const file = path.resolve(options.file ?? path.join(folder, fileName))
@@ -198,7 +203,7 @@ export class FixtureTrace implements Trace {
     for (const [name, text] of Object.entries({ title, summary, failure, code: failedAt?.code })) {
       if (text !== undefined && typeof text !== 'string') rejectValue(name, text, 'a string')
     }
-    const { registry, instruments, access } = this.#running()
+    const { registry, instruments, access } = this.#runningCluster()
     const mask = new PasswordMask(access?.users)
     const recorder = this.#recorder()
     if (recorder === undefined) {
@@ -226,7 +231,7 @@ export class FixtureTrace implements Trace {
   }
 
   #recorder(): TraceRecorder | undefined {
-    return this.#running().instruments.traffic.tracer?.recorder
+    return this.#runningCluster().instruments.traffic.tracer?.recorder
   }
 }
 

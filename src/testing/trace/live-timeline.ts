@@ -10,7 +10,7 @@ import type {
   Intervention,
 } from '../../broker/handlers/interceptor.ts'
 import type { Finding } from '../../telemetry/finding.ts'
-import { FIXTURE_CLIENT_ID, isOwn } from '../../telemetry/own-clients.ts'
+import { FIXTURE_CLIENT_ID, isInternalClient } from '../../telemetry/own-clients.ts'
 import {
   MAX_EVENTS_PER_SECOND,
   MAX_UNWATCHED_MS,
@@ -22,7 +22,7 @@ import { type ResponseListener, listText } from './api-tracer.ts'
 import { TraceRecorder } from './recorder.ts'
 import { RequestTracer } from './request-tracer.ts'
 
-const CARRY_RECORDS: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'ShareFetch'])
+const RECORD_APIS: ReadonlySet<string> = new Set(['Produce', 'Fetch', 'ShareFetch'])
 const TICK_MS = 1000
 
 /** The time from a start to the next pause. */
@@ -42,7 +42,7 @@ export class LiveTimeline {
   #findings: readonly Finding[] = []
   /** The wall-clock time of the last start or clear. Earlier findings are not shown. */
   #since = 0
-  #skipped = 0
+  #skippedCount = 0
   #eventsThisSecond = 0
   #requestedAt = 0
   #alarm: Alarm | undefined
@@ -61,7 +61,12 @@ export class LiveTimeline {
     if (action === 'clear') this.#clear()
     const events =
       action === 'read' ? (this.#recording?.tracer.recorder.events() ?? this.#buffer.all()) : []
-    return { state: this.#state, events, omitted: this.#buffer.omitted, skipped: this.#skipped }
+    return {
+      state: this.#state,
+      events,
+      omitted: this.#buffer.omitted,
+      skipped: this.#skippedCount,
+    }
   }
 
   #start(): void {
@@ -79,7 +84,7 @@ export class LiveTimeline {
     this.#recording = recording
     this.#state = 'recording'
     this.#slot.interceptor = {
-      arrived: (arrived) => this.#arrived(recording, arrived),
+      arrived: (arrived) => this.#onRequest(recording, arrived),
       transactionTimedOut(id, timeoutMs) {
         inner?.transactionTimedOut?.(id, timeoutMs)
         tracer.transactionTimedOut(id, timeoutMs)
@@ -110,7 +115,7 @@ export class LiveTimeline {
 
   #clear(): void {
     this.#buffer = new EventBuffer(TIMELINE_LIMITS)
-    this.#skipped = 0
+    this.#skippedCount = 0
     this.#since = this.#clock.now()
     if (this.#recording === undefined) this.#state = 'off'
     else this.#recording.tracer.recorder.restart(this.#buffer)
@@ -123,14 +128,14 @@ export class LiveTimeline {
     this.#alarm = this.#clock.at(now + TICK_MS, () => this.#tick())
   }
 
-  #arrived(recording: Recording, arrived: ArrivedRequest): Intervention | null {
-    const traced = this.#guarded(() => this.#trace(recording, arrived))
+  #onRequest(recording: Recording, arrived: ArrivedRequest): Intervention | null {
+    const traced = this.#catchTracerErrors(() => this.#trace(recording, arrived))
     const effect = recording.inner?.arrived(arrived) ?? null
     if (traced === undefined) return effect
     const response = (given: unknown): unknown => {
       const sent = effect?.response === undefined ? given : effect.response(given)
       if (this.#recording === recording)
-        this.#guarded(() => traced(sent, effect?.loseResponse === true))
+        this.#catchTracerErrors(() => traced(sent, effect?.loseResponse === true))
       return sent
     }
     return { ...effect, response }
@@ -138,20 +143,20 @@ export class LiveTimeline {
 
   #trace({ tracer }: Recording, arrived: ArrivedRequest): ResponseListener | undefined {
     const { api, clientId } = arrived
-    if (isOwn(clientId) || clientId === FIXTURE_CLIENT_ID) {
+    if (isInternalClient(clientId) || clientId === FIXTURE_CLIENT_ID) {
       // Offsets start over after a deletion, so it is shown in the broker's own lane.
       if (api.name !== 'DeleteTopics') return undefined
       return tracer.arrived({ ...arrived, clientId: FIXTURE_CLIENT_ID })
     }
-    if (this.#eventsThisSecond >= MAX_EVENTS_PER_SECOND && CARRY_RECORDS.has(api.name)) {
-      this.#skipped++
+    if (this.#eventsThisSecond >= MAX_EVENTS_PER_SECOND && RECORD_APIS.has(api.name)) {
+      this.#skippedCount++
       return undefined
     }
     return tracer.arrived(arrived)
   }
 
   /** A bug in the tracer must not fail a client's request. */
-  #guarded<Result>(run: () => Result): Result | undefined {
+  #catchTracerErrors<Result>(run: () => Result): Result | undefined {
     try {
       return run()
     } catch (error) {

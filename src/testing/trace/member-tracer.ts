@@ -29,7 +29,7 @@ export class MemberTracer {
   readonly #recorder: TraceRecorder
   /** By member ID. */
   readonly #members = new Map<string, Member>()
-  readonly #watched = new WeakSet<Connection>()
+  readonly #watchedConnections = new WeakSet<Connection>()
 
   constructor(recorder: TraceRecorder) {
     this.#recorder = recorder
@@ -44,14 +44,14 @@ export class MemberTracer {
     const subscribed = request.subscribedTopicNames ?? this.#members.get(memberId)?.topics ?? []
     const member = { client: clientId ?? '', group, connection, topics: subscribed }
     const isLeaving = api.name === 'LeaveGroup' || memberEpoch < 0
-    if (isLeaving) for (const one of [request, ...(request.members ?? [])]) this.#forget(one)
+    if (isLeaving) for (const one of [request, ...(request.members ?? [])]) this.#removeMember(one)
     else if (this.#members.has(memberId)) this.#track(memberId, member)
     const metadata = protocolType === 'consumer' ? protocols?.[0]?.metadata : undefined
     const topics = metadata ? subscribedTopics(metadata) : (request.subscribedTopicNames ?? [])
     return (result) => {
       const response = result as MemberResponse
       const error = errorOf(response.errorCode)
-      if (error !== undefined) return this.#failed(arrived, member, error)
+      if (error !== undefined) return this.#onError(arrived, member, error)
       if (isLeaving) return this.#add(member, { kind: 'leave', text: `Group ${group}` })
       if (api.name === 'JoinGroup' || memberEpoch === 0) {
         this.#evictAbsent(group, response.members ?? [])
@@ -63,7 +63,7 @@ export class MemberTracer {
         if (!this.#members.has(memberId)) this.#track(memberId, member)
         this.#recorder.heartbeat(member.client)
       }
-      this.#assigned(arrived, member, response)
+      this.#onAssignment(arrived, member, response)
     }
   }
 
@@ -75,7 +75,7 @@ export class MemberTracer {
       .map(({ client, group, topics }) => ({ client, group, topics }))
   }
 
-  #assigned({ node }: ArrivedRequest, member: Member, response: MemberResponse): void {
+  #onAssignment({ node }: ArrivedRequest, member: Member, response: MemberResponse): void {
     const partitions = assignmentIn(response, node.metadata.image())?.flatMap((one) =>
       one.partitions.map((partition) => ({ topic: one.topic, partition })),
     )
@@ -90,13 +90,13 @@ export class MemberTracer {
     const { memberId } = request as MemberRequest
     const member = this.#members.get(memberId)
     if (member === undefined || error === null || !EVICTED.has(error)) return false
-    this.#forget({ memberId })
+    this.#removeMember({ memberId })
     const text = `From group ${member.group}: ${api.name} failed with ${error}`
     this.#add(member, { kind: 'eviction', text, error })
     return true
   }
 
-  #failed(arrived: ArrivedRequest, { client, group }: Member, error: string): void {
+  #onError(arrived: ArrivedRequest, { client, group }: Member, error: string): void {
     const { name } = arrived.api
     if (error === 'MEMBER_ID_REQUIRED' || this.noticeEviction(arrived, error)) return
     if (error === 'REBALANCE_IN_PROGRESS') {
@@ -118,7 +118,7 @@ export class MemberTracer {
     const ids = new Set(present.map(({ memberId }) => memberId))
     for (const [memberId, member] of this.#members) {
       if (member.group !== group || ids.has(memberId)) continue
-      this.#forget({ memberId })
+      this.#removeMember({ memberId })
       const text = `From group ${group}, which has rebalanced without this member`
       this.#add(member, { kind: 'eviction', text })
     }
@@ -128,8 +128,8 @@ export class MemberTracer {
     this.#members.set(memberId, member)
     if (this.#members.size > MAX_MEMBERS) this.#members.delete(this.#members.keys().next().value!)
     const { connection } = member
-    if (this.#watched.has(connection)) return
-    this.#watched.add(connection)
+    if (this.#watchedConnections.has(connection)) return
+    this.#watchedConnections.add(connection)
     connection.whenClosed(() => {
       for (const one of this.#members.values()) {
         if (one.connection !== connection) continue
@@ -145,7 +145,7 @@ export class MemberTracer {
     }
   }
 
-  #forget({ memberId }: { readonly memberId: string }): boolean {
+  #removeMember({ memberId }: { readonly memberId: string }): boolean {
     return this.#members.delete(memberId)
   }
 

@@ -1,7 +1,7 @@
 // Finds the record that a wait almost matched. One differing field is not enough, because the
 // record of another order also differs only in its key. The difference must be one of spelling or
 // type, or the filter's key or ID must show that this is the awaited record.
-import { clipped, type NearMiss } from '../../addons/trace/events.ts'
+import { truncateText, type NearMiss } from '../../addons/trace/events.ts'
 import { containsFields } from '../records/contains-fields.ts'
 import type { KafkaRecord } from '../records/record.ts'
 import type { Condition } from './wait-filter.ts'
@@ -17,7 +17,7 @@ export function nearMissOf(
   let identified: NearMiss | undefined
   for (const record of records) {
     const { key, value, headers, partition, offset } = record
-    const fields = { key, value, headers, json: parsed(value) }
+    const fields = { key, value, headers, json: tryParseJson(value) }
     const failed = conditions.filter((one) => !containsFields(valueAt(fields, one.path), one.value))
     const [condition] = failed
     // The wait wanted more records of this kind.
@@ -34,12 +34,12 @@ export function nearMissOf(
         : differenceOf(condition, actual, similarName),
     })
     if (similarName !== undefined || looksAlike(actual, condition.value)) misspelled = miss()
-    else if (!identifies(condition) && conditions.some(identifies)) identified = miss()
+    else if (!isIdCondition(condition) && conditions.some(isIdCondition)) identified = miss()
   }
   return misspelled ?? identified
 }
 
-function identifies({ path, value }: Condition): boolean {
+function isIdCondition({ path, value }: Condition): boolean {
   return value !== null && ID_NAME.test(path.at(-1)!)
 }
 
@@ -48,7 +48,7 @@ function looksAlike(actual: unknown, wanted: unknown): boolean {
   const plain = (value: unknown): string => {
     if (typeof value !== 'string') return JSON.stringify(value)
     // Parsing would round long numbers, so that different IDs became equal.
-    const inner = /\d{16}/.test(value) ? value : (parsed(value) ?? value)
+    const inner = /\d{16}/.test(value) ? value : (tryParseJson(value) ?? value)
     return (typeof inner === 'string' ? inner.trim() : JSON.stringify(inner)).toLowerCase()
   }
   return actual !== undefined && plain(actual) === plain(wanted)
@@ -68,16 +68,16 @@ function differenceOf({ path, value }: Condition, actual: unknown, similarName?:
   const [part, ...rest] = path
   const kind = part === 'headers' ? 'header' : 'field'
   const whole = part === 'json' ? 'JSON value' : part
-  const name = rest.length === 0 ? whole : `${kind} ${quoted(rest.join('.'))}`
-  if (similarName !== undefined) return `its ${name} is spelled ${quoted(similarName)}`
+  const name = rest.length === 0 ? whole : `${kind} ${formatValue(rest.join('.'))}`
+  if (similarName !== undefined) return `its ${name} is spelled ${formatValue(similarName)}`
   if (actual === undefined) return `it has no ${name}`
   // Long values may differ only after the part that is quoted.
-  if (quoted(actual) === quoted(value)) return `only its ${name} differs`
-  return `its ${name} is ${quoted(actual)}, not ${quoted(value)}`
+  if (formatValue(actual) === formatValue(value)) return `only its ${name} differs`
+  return `its ${name} is ${formatValue(actual)}, not ${formatValue(value)}`
 }
 
-function quoted(value: unknown): string {
-  return clipped(JSON.stringify(value), MAX_QUOTED_LENGTH)
+function formatValue(value: unknown): string {
+  return truncateText(JSON.stringify(value), MAX_QUOTED_LENGTH)
 }
 
 function valueAt(fields: unknown, path: readonly string[]): unknown {
@@ -90,7 +90,7 @@ function valueAt(fields: unknown, path: readonly string[]): unknown {
   )
 }
 
-function parsed(text: string | null): unknown {
+function tryParseJson(text: string | null): unknown {
   try {
     return text === null ? null : JSON.parse(text)
   } catch {

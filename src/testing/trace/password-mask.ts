@@ -4,7 +4,7 @@
 export const PASSWORD_PLACEHOLDER = 'PASSWORD'
 
 /** A password such as "test" or "1234", which also occurs in ordinary text. */
-const ORDINARY = /^(?:[A-Za-z][a-z]{0,7}|.{1,4})$/
+const WORD_LIKE_PASSWORD = /^(?:[A-Za-z][a-z]{0,7}|.{1,4})$/
 const PASSWORD_LABEL = String.raw`(?:[Pp]assw(?:or)?d|PASSWORD|[Ss]ecret|SECRET)\W{1,6}`
 const SECRET_SETTING = /(?:password|passwd|secret)$/i
 const JAAS_PASSWORD = /\b(?:password|user_[^\s=]+)\s*=\s*"((?:[^"\\]|\\.)+)"/g
@@ -23,14 +23,18 @@ export class PasswordMask {
     const logins = Object.entries(users)
     const passwords = [...Object.values(users), ...Object.entries(settings).flatMap(passwordsIn)]
     const basicAuth = logins.map((login) => Buffer.from(login.join(':')).toString('base64'))
-    const labels = [PASSWORD_LABEL, ...logins.map(([name]) => `\\b${escaped(name)}:`)].join('|')
+    const labels = [PASSWORD_LABEL, ...logins.map(([name]) => `\\b${escapeRegExp(name)}:`)].join(
+      '|',
+    )
     this.#spellings = [...passwords.flatMap(spellingsOf), ...basicAuth]
     const patterns = [...new Set(this.#spellings)]
       .filter((text) => text !== '')
       // One password may start with another.
       .sort((one, other) => other.length - one.length)
       .map((text) =>
-        ORDINARY.test(text) ? `(?<=${labels})${escaped(text)}(?!\\w)` : escaped(text),
+        WORD_LIKE_PASSWORD.test(text)
+          ? `(?<=${labels})${escapeRegExp(text)}(?!\\w)`
+          : escapeRegExp(text),
       )
     this.#pattern = patterns.length === 0 ? undefined : new RegExp(patterns.join('|'), 'g')
   }
@@ -49,7 +53,7 @@ export class PasswordMask {
         if (text.endsWith(spelling.slice(0, length))) longest = length
       }
     }
-    if (longest === 0 || ORDINARY.test(text.slice(-longest))) return text
+    if (longest === 0 || WORD_LIKE_PASSWORD.test(text.slice(-longest))) return text
     return text.slice(0, -longest) + PASSWORD_PLACEHOLDER
   }
 
@@ -74,6 +78,6 @@ function spellingsOf(password: string): string[] {
   return [password, JSON.stringify(password).slice(1, -1), inUrl]
 }
 
-function escaped(text: string): string {
+function escapeRegExp(text: string): string {
   return text.replaceAll(/[\\^$.*+?()[\]{}|]/g, String.raw`\$&`)
 }

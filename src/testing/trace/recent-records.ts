@@ -1,7 +1,7 @@
 // Lists the latest traced writes, deliveries and commits for the text diagnostics.
 import { printable } from '../../../base/printable.ts'
 import { textOf } from '../../addons/trace/document.ts'
-import { clipped, positionText, type TraceEvent } from '../../addons/trace/events.ts'
+import { truncateText, positionText, type TraceEvent } from '../../addons/trace/events.ts'
 import { shownPayload } from '../../addons/trace/payload.ts'
 import { timeOfDay } from '../waits/timeout-report.ts'
 import type { TraceRecorder } from './recorder.ts'
@@ -22,7 +22,7 @@ export function recentRecords(recorder: TraceRecorder | undefined): string {
 function describe(event: TraceEvent): string {
   const { kind, client = 'The test', content, error, group } = event
   const verb = kind === 'commit' ? 'committed' : kind === 'write' ? 'wrote' : 'received'
-  const key = content && clipped(`${textOf(shownPayload(content.key))}`, MAX_KEY_LENGTH)
+  const key = content && truncateText(`${textOf(shownPayload(content.key))}`, MAX_KEY_LENGTH)
   const about = key === undefined ? `for group ${group}` : `key=${key}`
   const failure = error === undefined ? '' : `, which failed with ${error}`
   return `${client || 'A client without an id'} ${verb} ${positionText(event)} ${about}${failure}`

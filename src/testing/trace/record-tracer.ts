@@ -9,7 +9,7 @@ import {
 } from '../../../protocol/records/index.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import {
-  clipped,
+  truncateText,
   MAX_HEADERS,
   MAX_PAYLOAD_BYTES,
   type Payload,
@@ -138,7 +138,7 @@ export class RecordTracer {
           const partition = fetched.partitionIndex
           const from = requested.find((one) => one.topic === topic && one.partition === partition)
           const group = groupId ?? this.#groupOf(arrived, topic, partition)
-          for (const record of this.#delivered(fetched, from?.offset ?? 0)) {
+          for (const record of this.#deliveredRecords(fetched, from?.offset ?? 0)) {
             isIdle = false
             const fields = { client, group, topic, partition, offset: record.offset }
             this.#recorder.add({ kind: 'delivery', ...fields, content: contentOf(record) })
@@ -155,7 +155,7 @@ export class RecordTracer {
   }
 
   /** Yields the records that the application will see. */
-  *#delivered(fetched: FetchedPartition, fetchOffset: number): Generator<DecodedRecord> {
+  *#deliveredRecords(fetched: FetchedPartition, fetchOffset: number): Generator<DecodedRecord> {
     const { records, abortedTransactions, acquiredRecords } = fetched
     const bytes = joinedBytes(records!)
     const isAborted = createAbortedFilter(bytes, abortedTransactions ?? [])
@@ -181,7 +181,9 @@ function contentOf({ timestamp, key, value, headers }: DecodedRecord): RecordCon
     timestamp,
     key: payloadOf(key),
     value: payloadOf(value),
-    headers: headers.slice(0, MAX_HEADERS).map((one) => [clipped(one.key), payloadOf(one.value)]),
+    headers: headers
+      .slice(0, MAX_HEADERS)
+      .map((one) => [truncateText(one.key), payloadOf(one.value)]),
     headerCount: headers.length,
   }
 }

@@ -5,7 +5,7 @@ import { EventBuffer } from '../../addons/trace/event-buffer.ts'
 import type { EventFields, RecordContent, TraceEvent } from '../../addons/trace/events.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
-import { describeEvent, type EventFacts } from '../hazards/wording.ts'
+import { describeEvent, type EventData } from '../hazards/wording.ts'
 
 /** Past these limits, the oldest entries become final. */
 const MAX_FOLDING_CLIENTS = 1000
@@ -29,7 +29,7 @@ export class TraceRecorder {
   readonly #findings: () => readonly Finding[]
   /** The repetitions that each client is in the middle of, by their text. */
   readonly #folds = new Map<string | undefined, Map<string, Fold>>()
-  #hazards: { readonly time: number; readonly facts: EventFacts }[] = []
+  #hazards: { readonly time: number; readonly facts: EventData }[] = []
   #lastTime: number
 
   /** `clock` must be the real clock, because test runners report real times. */
@@ -46,7 +46,7 @@ export class TraceRecorder {
 
   add(fields: EventFields & { readonly content?: RecordContent }, time = this.now()): void {
     this.#endFolds(fields.client)
-    this.#keep({ ...fields, time })
+    this.#storeEvent({ ...fields, time })
   }
 
   /** Counts the event as a repetition, unless its client has done something new since the last. */
@@ -71,9 +71,10 @@ export class TraceRecorder {
   }
 
   /** The hazard updates `facts` as the client reacts. */
-  hazardFired(facts: EventFacts): void {
+  hazardFired(facts: EventData): void {
     this.#hazards.push({ time: this.now(), facts })
-    if (this.#hazards.length > MAX_OPEN_HAZARDS) this.#keep(hazardEvent(this.#hazards.shift()!))
+    if (this.#hazards.length > MAX_OPEN_HAZARDS)
+      this.#storeEvent(hazardEvent(this.#hazards.shift()!))
   }
 
   /** Returns the current state of the events that are not final. */
@@ -93,7 +94,7 @@ export class TraceRecorder {
   /** Starts over. `findings` are those from before the reset changed anything. */
   reset(findings: readonly Finding[]): void {
     const pending = this.pending().filter(({ kind }) => kind !== 'finding')
-    for (const event of [...pending, ...findings.map(findingEvent)]) this.#keep(event)
+    for (const event of [...pending, ...findings.map(findingEvent)]) this.#storeEvent(event)
     this.restart(new EventBuffer())
     this.add({ kind: 'reset', text: 'Reset the broker' })
   }
@@ -109,10 +110,10 @@ export class TraceRecorder {
     const folds = this.#folds.get(client)
     if (folds === undefined) return
     this.#folds.delete(client)
-    for (const fold of folds.values()) this.#keep(fold)
+    for (const fold of folds.values()) this.#storeEvent(fold)
   }
 
-  #keep(event: TraceEvent): void {
+  #storeEvent(event: TraceEvent): void {
     this.buffer.add(event)
     this.onEvent?.(event)
   }
@@ -123,7 +124,7 @@ export function laneOf(clientId: string | null): string | undefined {
   return clientId === FIXTURE_CLIENT_ID ? undefined : (clientId ?? '')
 }
 
-function hazardEvent({ time, facts }: { time: number; facts: EventFacts }): TraceEvent {
+function hazardEvent({ time, facts }: { time: number; facts: EventData }): TraceEvent {
   const { kind: name, clientId, topic, partition, offset, group, outcome } = facts
   const { message: text, advice } = describeEvent(facts)
   const about = { client: laneOf(clientId), topic, partition, offset, group }

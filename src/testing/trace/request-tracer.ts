@@ -74,18 +74,18 @@ export class RequestTracer {
         }
       }
       case 'Fetch':
-        return this.#orError(arrived, this.#records.fetch(arrived))
+        return this.#withErrorTracing(arrived, this.#records.fetch(arrived))
       case 'ShareFetch':
         traceAcknowledgements(recorder, arrived)
-        return this.#orError(arrived, this.#records.fetch(arrived))
+        return this.#withErrorTracing(arrived, this.#records.fetch(arrived))
       case 'ShareAcknowledge':
         traceAcknowledgements(recorder, arrived)
-        return this.#orError(arrived)
+        return this.#withErrorTracing(arrived)
       case 'ListOffsets':
       case 'OffsetFetch':
-        return this.#orError(arrived, traceLookup(recorder, arrived))
+        return this.#withErrorTracing(arrived, traceLookup(recorder, arrived))
       default:
-        return this.#members.arrived(arrived) ?? this.#other(arrived)
+        return this.#members.arrived(arrived) ?? this.#traceOtherApi(arrived)
     }
   }
 
@@ -117,14 +117,14 @@ export class RequestTracer {
     this.recorder.fold({ kind: 'fault', client: clientId ?? '', name: api.name, text })
   }
 
-  #other(arrived: ArrivedRequest): ResponseListener {
+  #traceOtherApi(arrived: ArrivedRequest): ResponseListener {
     const { name } = arrived.api
     const client = laneOf(arrived.clientId)
     const topics = topicsOf(arrived)
     const { transactionalId: transaction, committed } = arrived.request as Partial<
       RequestOf<typeof EndTxn>
     >
-    return this.#orError(arrived, (response) => {
+    return this.#withErrorTracing(arrived, (response) => {
       if (errorIn(response) !== null) return
       if (Object.hasOwn(ADMIN_TEXTS, name)) {
         const text = `${ADMIN_TEXTS[name]} ${listText(topics)}`.trimEnd()
@@ -141,7 +141,7 @@ export class RequestTracer {
     })
   }
 
-  #orError(arrived: ArrivedRequest, onResponse?: ResponseListener): ResponseListener {
+  #withErrorTracing(arrived: ArrivedRequest, onResponse?: ResponseListener): ResponseListener {
     const { name } = arrived.api
     const topics = topicsOf(arrived)
     return (response, isLost) => {

@@ -11,7 +11,7 @@ const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as c
 /** Other binary data can look like a schema ID, so the number of lookups is limited. */
 const MAX_SCHEMAS = 200
 
-interface Encoded {
+interface EncodedPayload {
   readonly payload: Payload
   readonly header: Buffer | undefined
   readonly subject: string
@@ -44,7 +44,7 @@ export async function decodeWithSchemas(
   }
 }
 
-function encodedIn({ topic, content }: TraceEvent): Encoded[] {
+function encodedIn({ topic, content }: TraceEvent): EncodedPayload[] {
   if (content === undefined) return []
   return (['key', 'value'] as const).flatMap((part) => {
     const payload = content[part]

@@ -34,7 +34,7 @@ export class TraceSpool {
   readonly #recorder: TraceRecorder
   readonly #host: SpoolHost
   readonly #file: string
-  #unwritten = new EventBuffer()
+  #unwrittenEvents = new EventBuffer()
   #lastPending = '[]'
   #size = 0
   #alarm: Alarm | undefined
@@ -44,8 +44,8 @@ export class TraceSpool {
     this.#recorder = recorder
     this.#host = host
     this.#file = path.join(folder, `${randomUuid(systemRandom())}.jsonl`)
-    recorder.onEvent = (event) => this.#unwritten.add(event)
-    this.#writeLater()
+    recorder.onEvent = (event) => this.#unwrittenEvents.add(event)
+    this.#scheduleWrite()
   }
 
   async close(): Promise<void> {
@@ -57,10 +57,13 @@ export class TraceSpool {
 
   /** Writes without waiting for schemas, so that it also works while the process exits. */
   write(): void {
-    const [events, pending] = [this.#unwritten.all(), JSON.stringify(this.#recorder.pending())]
+    const [events, pending] = [
+      this.#unwrittenEvents.all(),
+      JSON.stringify(this.#recorder.pending()),
+    ]
     if (events.length === 0 && pending === this.#lastPending) return
-    const start = `{"omitted":${this.#unwritten.omitted},"pending":${pending}`
-    this.#unwritten = new EventBuffer()
+    const start = `{"omitted":${this.#unwrittenEvents.omitted},"pending":${pending}`
+    this.#unwrittenEvents = new EventBuffer()
     this.#lastPending = pending
     if (this.#size >= MAX_SPOOL_BYTES) return
     const rest = Buffer.from(`,"events":${JSON.stringify(events)}}\n`)
@@ -80,15 +83,15 @@ export class TraceSpool {
 
   async #decodeAndWrite(): Promise<void> {
     // The second pass takes the events that arrived while the first waited for the formats to load.
-    await this.#host.decode(this.#unwritten.all())
-    await this.#host.decode(this.#unwritten.all())
+    await this.#host.decode(this.#unwrittenEvents.all())
+    await this.#host.decode(this.#unwrittenEvents.all())
     this.write()
   }
 
-  #writeLater(): void {
+  #scheduleWrite(): void {
     const { clock } = this.#host
     this.#alarm = clock.at(clock.monotonic() + WRITE_INTERVAL_MS, () => {
-      void this.#decodeAndWrite().then(() => this.#isClosed || this.#writeLater())
+      void this.#decodeAndWrite().then(() => this.#isClosed || this.#scheduleWrite())
     })
   }
 }

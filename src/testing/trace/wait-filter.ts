@@ -1,7 +1,7 @@
 // The filter of a wait, as a trace shows it. A predicate is understood from its source text and is
 // never called with invented records, because it may have side effects.
 import { textOfExact } from '../../../base/exact-json.ts'
-import { clipped } from '../../addons/trace/events.ts'
+import { truncateText } from '../../addons/trace/events.ts'
 
 /** A field of a record, such as `['json', 'total']`, and the value that it must have. */
 export interface Condition {
@@ -44,7 +44,7 @@ export function filterOfFields(wanted: Readonly<Record<string, unknown>>): WaitF
   if (text === '{}') return { text: '', conditions: [] }
   const isUnderstood = decoded === undefined && decodedKey === undefined
   return {
-    text: clipped(text, MAX_FILTER_LENGTH),
+    text: truncateText(text, MAX_FILTER_LENGTH),
     conditions: isUnderstood ? conditionsIn(fields, []) : [],
   }
 }
@@ -60,7 +60,7 @@ function conditionsIn(value: unknown, path: readonly string[]): Condition[] {
 /** Understands JavaScript and Python predicates that only compare fields with literals. */
 export function filterOfSource(source: string): WaitFilter {
   const code = source.replaceAll(COVERAGE_CODE, '')
-  const text = clipped(code.replaceAll(/\n\s*/g, ' '), MAX_FILTER_LENGTH)
+  const text = truncateText(code.replaceAll(/\n\s*/g, ' '), MAX_FILTER_LENGTH)
   return { text, conditions: source.length > MAX_FILTER_LENGTH ? [] : comparisonsIn(text) }
 }
 

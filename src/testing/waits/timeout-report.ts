@@ -113,11 +113,11 @@ export function recordsReport(topic: string, seen: readonly KafkaRecord[] | unde
 
 export function recordLine(record: KafkaRecord): string {
   const place = `${record.topic}-${record.partition}@${record.offset}`
-  const text = `  ${place} key=${shown(record, 'key')} value=${shown(record, 'value')}`
+  const text = `  ${place} key=${partText(record, 'key')} value=${partText(record, 'value')}`
   return text.length > MAX_RECORD_CHARACTERS ? `${text.slice(0, MAX_RECORD_CHARACTERS)}...` : text
 }
 
-function shown(record: KafkaRecord, part: RecordPart): string | null {
+function partText(record: KafkaRecord, part: RecordPart): string | null {
   const decoding = KafkaRecord.decodingOf(record, part)
   if (decoding === undefined) return record[part]
   if ('json' in decoding) return decoding.json

@@ -9,32 +9,32 @@ interface Wait {
 }
 
 export class UnfinishedWaits {
-  readonly #running = new Set<Wait>()
+  readonly #activeWaits = new Set<Wait>()
   /** A wait can time out or be aborted after the runner's timeout, but before the runner's hook. */
   #lastFailed: Wait | undefined
 
   async track<Result>(wait: Wait, run: () => Promise<Result>): Promise<Result> {
     this.#lastFailed = undefined
-    this.#running.add(wait)
+    this.#activeWaits.add(wait)
     try {
       return await run()
     } catch (error) {
       if (error instanceof WaitTimeout) wait.report = () => Promise.resolve(error.message)
-      if (this.#running.has(wait)) this.#lastFailed = wait
+      if (this.#activeWaits.has(wait)) this.#lastFailed = wait
       throw error
     } finally {
-      this.#running.delete(wait)
+      this.#activeWaits.delete(wait)
     }
   }
 
   /** Describes the latest wait, if any. It keeps running, because it may be a concurrent test's. */
   async report(): Promise<string | undefined> {
-    const wait = [...this.#running].at(-1) ?? this.#lastFailed
+    const wait = [...this.#activeWaits].at(-1) ?? this.#lastFailed
     return wait && `${wait.call} had not succeeded when the test timed out.\n${await wait.report()}`
   }
 
   clear(): void {
-    this.#running.clear()
+    this.#activeWaits.clear()
     this.#lastFailed = undefined
   }
 }

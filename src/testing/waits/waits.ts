@@ -39,11 +39,11 @@ export class WaitDeadline {
   readonly timeoutMs: number
   isOver = false
   #alarm: { cancel(): void }
-  #ended: () => void = () => undefined
+  #expiryListener: () => void = () => undefined
   readonly #signal: AbortSignal | undefined
-  readonly #over = (): void => {
+  readonly #expire = (): void => {
     this.isOver = true
-    this.#ended()
+    this.#expiryListener()
   }
 
   constructor({ timeoutMs = DEFAULT_TIMEOUT_MS, signal, delayedMs = () => 0 }: WaitLimits = {}) {
@@ -53,25 +53,25 @@ export class WaitDeadline {
     let extendedMs = 0
     const expire = (): void => {
       const throttleTimeMs = Math.min(delayedMs() - delayedBefore, MAX_EXTENSION_MS) - extendedMs
-      if (throttleTimeMs <= 0) return this.#over()
+      if (throttleTimeMs <= 0) return this.#expire()
       const stepMs = Math.ceil(throttleTimeMs)
       extendedMs += stepMs
       this.#alarm = keepAliveAlarm(stepMs, expire)
     }
     this.#alarm = keepAliveAlarm(timeoutMs, expire)
     this.#signal = signal
-    signal?.addEventListener('abort', this.#over)
+    signal?.addEventListener('abort', this.#expire)
   }
 
   /** Registers a callback for when the wait times out or is aborted. */
   onExpired(run: () => void): void {
-    this.#ended = run
+    this.#expiryListener = run
   }
 
   /** Cancels the timer. Throws the signal's reason if the wait was aborted. */
   end(): void {
     this.#alarm.cancel()
-    this.#signal?.removeEventListener('abort', this.#over)
+    this.#signal?.removeEventListener('abort', this.#expire)
     this.#signal?.throwIfAborted()
   }
 }

@@ -4,12 +4,12 @@ import {
   changelogsOf,
   componentsOf,
   flowOrder,
-  filtered,
+  filterGraph,
   type Graph,
   graphOf,
   resolveId,
   servicesOnly,
-  stacked,
+  stackTopics,
 } from '../../../src/addons/console/page/flow/graph.ts'
 import { layoutsOf, shapeOf } from '../../../src/addons/console/page/flow/layout.ts'
 import { commitOf, deliveriesOf } from '../../../src/addons/console/page/flow/wording.ts'
@@ -48,9 +48,9 @@ test.each([
   [{ focus: 'client:billing' }, 'api billing invoices mail orders'],
   [{ focus: 'client:gone' }, ''],
 ])('the filter %o keeps its matches and their neighbours', (filter, expected) => {
-  expect(namesIn(filtered(shop, { text: '', onlyProblems: false, focus: null, ...filter }))).toBe(
-    expected,
-  )
+  expect(
+    namesIn(filterGraph(shop, { text: '', onlyProblems: false, focus: null, ...filter })),
+  ).toBe(expected)
 })
 
 test('splits the graph into connected components, largest first', () => {
@@ -66,7 +66,7 @@ test('omits the traffic of topics that the report does not list', () => {
 
 test('stacks similar topics and adds up their traffic, but keeps a topic with a warning', () => {
   const problems = { 't-3': [{ ...NO_READER, severity: 'warning' as const }] }
-  const graph = stacked(graphOf(flowReport([flowClient('sink', names('t', 10), [])], problems)))
+  const graph = stackTopics(graphOf(flowReport([flowClient('sink', names('t', 10), [])], problems)))
   expect(namesIn(graph)).toBe('9 topics sink t-3')
   expect(graph.edges).toMatchObject([
     { records: 90, recordsPerSecond: 18, lag: 27 },
@@ -93,7 +93,7 @@ test('needs a new layout for new connections, but not for new numbers', () => {
 })
 
 test.each([300, 1200])('lays out 100 topics with cycles without overlaps in %i pixels', (width) => {
-  for (const part of componentsOf(stacked(graphOf(hundredTopics(1))))) {
+  for (const part of componentsOf(stackTopics(graphOf(hundredTopics(1))))) {
     const { nodes, edges } = layoutsOf(part)(width)
     for (const { path } of edges.values()) assert.doesNotMatch(path, /NaN|^$/)
     for (const a of nodes.values()) {

@@ -4,7 +4,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { NoResponseError } from '../../../src/addons/console/page/no-response.ts'
 import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
 import {
-  fromTheStart,
+  initialProgress,
   runImport,
   summarizeFile,
   writtenIn,
@@ -164,7 +164,7 @@ test('an import that is resumed after repeated failures writes each record once'
     const failure = index < 0 ? null : { index, error: 'No.', isOfRecord: true, unsure: 0 }
     return { written: [], left, failure }
   }
-  let progress = fromTheStart(await summarizeFile(file, signal))
+  let progress = initialProgress(await summarizeFile(file, signal))
   const keep = (now) => void (progress = now)
   const said: string[] = []
   while (writtenIn(progress) < values.length) {
@@ -187,13 +187,13 @@ test('reports the oldest timestamp before the import, and can discard timestamps
     return { written: [], left: [], failure: null }
   }
   const how = { ...file, keepsPartitions: false, signal, write, keep() {} }
-  await runImport({ ...how, isRetimed: true }, fromTheStart(found))
+  await runImport({ ...how, isRetimed: true }, initialProgress(found))
   expect(times).toEqual([null, null, null])
 })
 
 test('counts records whose response was lost as uncertain, not as written or rejected', async () => {
   const file = fileOf('x.jsonl', '1\n2', VALUES)
-  let progress = fromTheStart(await summarizeFile(file, signal))
+  let progress = initialProgress(await summarizeFile(file, signal))
   const write = () => Promise.reject(new NoResponseError())
   const keep = (now) => void (progress = now)
   const how = { ...file, keepsPartitions: false, signal, write, keep }

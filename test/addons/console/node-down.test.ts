@@ -13,7 +13,11 @@ import {
 import { describeNodes } from '../../../src/addons/console/nodes.ts'
 import { describeOverview } from '../../../src/addons/console/overview.ts'
 import { writeRecords } from '../../../src/addons/console/produce.ts'
-import { live, recordsPage, readFullRecord } from '../../../src/addons/console/records.ts'
+import {
+  streamLiveRecords,
+  recordsPage,
+  readFullRecord,
+} from '../../../src/addons/console/records.ts'
 import { planReset } from '../../../src/addons/console/reset.ts'
 import { runSearch, search } from '../../../src/addons/console/search.ts'
 import { emptyTopic, getTopicStats } from '../../../src/addons/console/topics.ts'
@@ -111,7 +115,7 @@ test('the live view streams the online partitions, then ends to retry the offlin
   const rows: string[] = []
   const all = async () => {
     const wish = { topic: 't', from: { 0: 0, 1: 0 } }
-    for await (const line of live(around, wish, new AbortController().signal)) {
+    for await (const line of streamLiveRecords(around, wish, new AbortController().signal)) {
       rows.push(...line.rows.map(({ value }) => value!.text))
     }
   }

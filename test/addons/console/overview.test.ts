@@ -2,7 +2,7 @@
 import { expect, test, vi } from 'vitest'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
-import { limited, partitionProblems } from '../../../src/addons/console/problems.ts'
+import { limitProblems, partitionProblems } from '../../../src/addons/console/problems.ts'
 import { createTopics } from '../../../src/client/admin.ts'
 import { commitOffsets, GroupMember } from '../../../src/client/index.ts'
 import { clientOf, passing } from '../../support/broker-client.ts'
@@ -174,7 +174,7 @@ test('lists five problems of each kind, and counts the rest', () => {
   ]
   const topics = Array.from({ length: 7 }, (_, n) => ({ name: `t${n}`, partitions }))
   const all = partitionProblems({ brokers: [{ nodeId: 1 }], topics: topics as never })
-  const { problems, problemCounts } = limited(all)
+  const { problems, problemCounts } = limitProblems(all)
   expect(problemCounts).toEqual({ brokerDown: 1, underReplicated: 7 })
   expect(problems).toHaveLength(6)
   expect(problems[1]).toEqual({ kind: 'underReplicated', topic: 't0', partitions: 1 })

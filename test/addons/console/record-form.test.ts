@@ -2,7 +2,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import {
   draftsOf,
-  edited,
+  applyEdit,
   EMPTY,
   formOf,
   hintOf,
@@ -29,7 +29,7 @@ test('resends an unedited record unchanged', () => {
 test('resends to the same partition, until the key or the partition is changed', () => {
   const form = formOf({ key: { text: 'k' }, value: { text: 'v' }, headers: [], partition: 4 })
   const after = (...edits) =>
-    draftsOf(edits.reduce((last, edit) => edited(last, edit), form))[0].partition
+    draftsOf(edits.reduce((last, edit) => applyEdit(last, edit), form))[0].partition
   expect(after()).toBe(4)
   expect(after({ value: { text: 'other' } }, { isTombstone: true })).toBe(4)
   expect(after({ key: { text: 'other' } })).toBe(null)

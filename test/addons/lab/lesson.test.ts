@@ -5,7 +5,7 @@ import { readAction } from '../../../src/addons/lab/acts.ts'
 import { decodeSharedRun, encodeSharedRun } from '../../../src/addons/lab/address.ts'
 import { holds } from '../../../src/addons/lab/conditions.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
-import { readLesson, whereShown } from '../../../src/addons/lab/lesson.ts'
+import { readLesson, firstStepShowing } from '../../../src/addons/lab/lesson.ts'
 import { indexOfLesson, readLibrary } from '../../../src/addons/lab/library.ts'
 import { emptyView } from '../../../src/addons/lab/tables.ts'
 import { HEADINGS, TERMS } from '../../../src/addons/ui/terms.ts'
@@ -37,7 +37,7 @@ describe('lessons', () => {
   test('every glossary term is shown at some point', () => {
     const lessons = OWN.map(([, text]) => readLesson(text))
     const words = Object.keys(TERMS).filter((term) => !HEADINGS.includes(term))
-    const hidden = words.filter((term) => whereShown(lessons, term) === undefined)
+    const hidden = words.filter((term) => firstStepShowing(lessons, term) === undefined)
     expect(hidden).toEqual([])
     const shown = lessons.flatMap(({ steps }) => steps.flatMap(({ shows }) => shows))
     expect(shown.filter((term) => !Object.hasOwn(TERMS, term))).toEqual([])

@@ -4,7 +4,7 @@ import { routeWarnings } from '../../../src/addons/mqtt/route-warnings.ts'
 import {
   fillTemplate,
   findRoutes,
-  outward,
+  outboundRoutes,
   parseAnyRoute,
   parseRoute,
   parseRouteFile,
@@ -135,7 +135,7 @@ test.each([
   ['d/{key}', 'a\n', 'd/#', { reason: 'the MQTT topic would contain a control character' }],
   ['d/{key}', '\xff', 'd/#', { reason: 'the key is not UTF-8' }],
 ])('%s <= t with the key %j', (name, key, filter, topic) => {
-  const [route] = outward([parseAnyRoute(`${name} <= t`, '--route')])
+  const [route] = outboundRoutes([parseAnyRoute(`${name} <= t`, '--route')])
   const headers = [{ key: 'kind', value: Buffer.from('door/left') }]
   expect(route!.filter).toBe(filter)
   expect(topicOfRecord(route!, { key: Buffer.from(key, 'latin1'), headers })).toEqual(topic)

@@ -1,7 +1,7 @@
 // Reads a file as a seed, with `samsa produce` and with the console's import, and returns the three
 // results in a comparable form.
 import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
-import { outgoing } from '../../../src/addons/console/produce.ts'
+import { toOutgoingRecord } from '../../../src/addons/console/produce.ts'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
 import { DeferredStop } from '../../../src/cli/produce/deferred-stop.ts'
 import { fileRecords } from '../../../src/cli/produce/file-input.ts'
@@ -50,7 +50,7 @@ export async function readEveryWay(
   const page = await resultOf(async (records, notices) => {
     const source = { ...harness.importSource(new File([bytes], 'data'), form), chunkBytes }
     for await (const { draft } of recordsIn(source, (notice) => notices.push(notice)))
-      records.push(outgoing(draft))
+      records.push(toOutgoingRecord(draft))
   })
   return { seed, produce, page }
 }

@@ -6,7 +6,7 @@ import {
   Serdes,
   StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
-import { preparation } from '../../../src/addons/streams/runtime/preparation.ts'
+import { createPrepare } from '../../../src/addons/streams/runtime/preparation.ts'
 import { changeSerde } from '../../../src/addons/streams/serdes.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
@@ -107,7 +107,7 @@ test('a failed prepare of a serde is retried, for both values of a change', asyn
   const value = changeSerde({ ...Serdes.bytes, prepare })
   const change = value.serialize({ newValue: Uint8Array.of(7), oldValue: Uint8Array.of(8) })
   const monitor = { during: (_wait, work) => work, noteError() {} } as never
-  const prepareAll = preparation(monitor, async (error) => void waits.push(error))
+  const prepareAll = createPrepare(monitor, async (error) => void waits.push(error))
   await prepareAll({ key: Serdes.string, value }, [{ key: null, value: change }], 'in')
   expect([requested, waits.length]).toEqual([[7, 8, 7, 8], 1])
 })

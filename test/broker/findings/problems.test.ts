@@ -1,7 +1,7 @@
 // Tests which errors and events are warnings, which are notices, and which are left out.
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { listProblems, MISSING_TOPIC_PATIENCE_MS } from '../../../src/broker/findings/problems.ts'
+import { listProblems, MISSING_TOPIC_GRACE_MS } from '../../../src/broker/findings/problems.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
 import { Wire } from './wire.ts'
 
@@ -69,10 +69,10 @@ test.each([
 })
 
 test.each([
-  ['Metadata', 'ordres', MISSING_TOPIC_PATIENCE_MS, 'notice'],
+  ['Metadata', 'ordres', MISSING_TOPIC_GRACE_MS, 'notice'],
   ['FindCoordinator', 'ordres', 1000, 'warning'],
   ['FindCoordinator', 'payments', 1000, 'notice'],
-  ['FindCoordinator', 'payments', MISSING_TOPIC_PATIENCE_MS, 'warning'],
+  ['FindCoordinator', 'payments', MISSING_TOPIC_GRACE_MS, 'warning'],
 ])('a client that sent %s and waits for %s for %d ms gets a %s', (api, topic, ms, severity) => {
   const { reject, connect, severities, topics } = harness()
   connect(api)

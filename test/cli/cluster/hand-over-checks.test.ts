@@ -13,12 +13,12 @@ import {
   settingsIn,
   settingsText,
 } from '../../../src/cli/cluster/hand-over/apache-settings.ts'
-import { absenceFindings, levelFindings } from '../../../src/cli/cluster/hand-over/findings.ts'
+import { downtimeFindings, levelFindings } from '../../../src/cli/cluster/hand-over/findings.ts'
 import { toApache, toSamsa } from '../../../src/cli/cluster/hand-over/goals.ts'
 import {
   hostIn,
   hostOf,
-  openWarning,
+  exposureWarning,
   planFor,
   settingsOf,
   withHost,
@@ -245,10 +245,10 @@ describe('cluster checks', () => {
       partitions: [partition],
       hidden: ['secret'],
     }
-    expect(texts(absenceFindings(survey, [1], 3))).toMatch(
+    expect(texts(downtimeFindings(survey, [1], 3))).toMatch(
       /^risk: .*: tight\.\nrisk: .*three voters.*\nrisk: .*replicas of secret/,
     )
-    expect(absenceFindings({ ...survey, hidden: [] }, [3], 3)).toEqual([])
+    expect(downtimeFindings({ ...survey, hidden: [] }, [3], 3)).toEqual([])
   })
 
   test('a hand-over back to Samsa reports changes to the Apache Kafka properties file', async () => {
@@ -294,12 +294,16 @@ describe('addresses', () => {
   test('--host requires a single host name and warns about unauthenticated listeners', () => {
     for (const text of ['', '0.0.0.0', '::', 'a b', 'a:1', 'a\nb=c'])
       expect(() => hostIn('--host', text)).toThrow('expected a single host name')
-    expect(openWarning(planWith(), '/c', '127.0.0.2')).toBeUndefined()
-    expect(openWarning(planWith(), '/c', 'a.example')).toContain('do not require authentication')
+    expect(exposureWarning(planWith(), '/c', '127.0.0.2')).toBeUndefined()
+    expect(exposureWarning(planWith(), '/c', 'a.example')).toContain(
+      'do not require authentication',
+    )
     const map = (protocol) =>
       planWith(`listener.security.protocol.map=PLAINTEXT:${protocol},CONTROLLER:${protocol}`)
-    expect(openWarning(map('SSL'), '/c', 'a.example')).toContain('do not require authentication')
-    expect(openWarning(map('SASL_SSL'), '/c', 'a.example')).toBeUndefined()
+    expect(exposureWarning(map('SSL'), '/c', 'a.example')).toContain(
+      'do not require authentication',
+    )
+    expect(exposureWarning(map('SASL_SSL'), '/c', 'a.example')).toBeUndefined()
   })
 })
 

@@ -6,7 +6,7 @@ import { afterAll, expect, test } from 'vitest'
 import { pause } from '../../../base/clock.ts'
 import { runningApache } from '../../../src/cli/cluster/apache-process.ts'
 import { pidFile, settingsFile } from '../../../src/cli/cluster/plan.ts'
-import { endLeftovers, reasonIn } from '../../../src/cli/cluster/process.ts'
+import { stopOrphanedNodes, reasonIn } from '../../../src/cli/cluster/process.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
 
@@ -25,7 +25,7 @@ test('a paused node left behind by a killed launcher is resumed and exits', asyn
   writeFileSync(pidFile(directory, 2), `${node.pid}\n${settingsFile(directory, 2)}\n`)
   // Simulate a stale pid file whose pid was reused by another process, here this test.
   writeFileSync(pidFile(directory, 3), `${process.pid}\n${settingsFile(directory, 3)}\n`)
-  await endLeftovers({ fs: nodeFileSystem(), pause }, directory, [1, 2, 3])
+  await stopOrphanedNodes({ fs: nodeFileSystem(), pause }, directory, [1, 2, 3])
   expect(await ended).toBe(7)
 })
 
@@ -40,7 +40,7 @@ test('finds Apache Kafka by its properties file and never kills it because of a 
   await new Promise((resolve) => node.once('message', resolve))
   const ended = new Promise((resolve) => node.once('exit', resolve))
   writeFileSync(pidFile(directory, 4), `${node.pid}\nnode4.properties\n`)
-  await endLeftovers({ fs: nodeFileSystem(), pause: () => Promise.resolve() }, directory, [4])
+  await stopOrphanedNodes({ fs: nodeFileSystem(), pause: () => Promise.resolve() }, directory, [4])
   const found = [4, 5].map((id) => runningApache(directory, id))
   node.disconnect()
   expect(await ended).toBe(7)

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process'
 import { expect, onTestFinished, test } from 'vitest'
 import { runCommand } from '../../../src/cli/commands.ts'
-import { programsHere } from '../../../src/platform/programs.ts'
+import { localPrograms } from '../../../src/platform/programs.ts'
 import { portHolderLine } from '../../../src/cli/shared/port-holder.ts'
 import { StartFailure } from '../../../src/config/start-failure.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -18,7 +18,7 @@ test.for([[['--no-console', '--port']], [['--no-console', '--port', '0', '--cont
     const holder = spawn(process.execPath, ['-e', LISTENER, 'secret'])
     onTestFinished(() => void holder.kill())
     const port = await firstOutput(holder)
-    const command = fakeContext({ programs: async () => programsHere() })
+    const command = fakeContext({ programs: async () => localPrograms() })
     expect(await runCommand(command, ['start', '--memory', ...words!, port])).toBe(1)
     expect(command.printed.error.split('\n').slice(1)).toEqual([
       `Port ${port} is held by process ${holder.pid} (${process.execPath}).`,
@@ -35,7 +35,7 @@ test.each([
 ])('shows whole paths, and nothing after the script: %j', async (holder, shown) => {
   const listeningOn = async () => ({ pid: 7, parent: 1, startTime: '', ...holder })
   const context = fakeContext({
-    programs: async () => Object.assign(programsHere(), { listeningOn }),
+    programs: async () => Object.assign(localPrograms(), { listeningOn }),
   })
   for (const file of ['/my tools/node', '/my old app/a.js']) context.addFile(file, '')
   const failure = new StartFailure('', 1, { code: 'EADDRINUSE', port: 9 })

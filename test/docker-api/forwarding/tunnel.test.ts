@@ -5,7 +5,11 @@ import { setImmediate } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { RelayLink } from '../../../src/docker-api/forwarding/relay-link.ts'
-import { type Frame, framing, multiplexer } from '../../../src/docker-api/forwarding/tunnel.ts'
+import {
+  type Frame,
+  createFrameCodec,
+  multiplexer,
+} from '../../../src/docker-api/forwarding/tunnel.ts'
 
 const PIECE = Buffer.alloc(64 * 1024)
 
@@ -18,7 +22,7 @@ function stalled(): Socket {
 test.for([1, 7, 100_000])('decodes frames that arrive in chunks of %i bytes', (size) => {
   const frames: Frame[] = []
   const written: Buffer[] = []
-  const { send, receive } = framing(
+  const { send, receive } = createFrameCodec(
     (bytes) => written.push(bytes),
     (frame) => frames.push(frame),
   )

@@ -3,7 +3,7 @@
 
 const BY_FILE: Record<string, Record<string, string>> = {
   'src/broker/controller/eligible-leaders.ts': {
-    "isSwitchedOn: always name === 'FeatureLevelRecord'":
+    "enablesElr: always name === 'FeatureLevelRecord'":
       'No other record has a feature level. The condition only narrows the type.',
   },
   'src/broker/coordinator/txn/marker-channel-manager.ts': {
@@ -15,7 +15,7 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'The scan accepts every batch that the fast path accepts. The condition only saves time.',
   },
   'src/broker/partition/checkpoints.ts': {
-    '#begin: never !isWanted()':
+    '#startWrite: never !isWanted()':
       'The background write checks this before its first step. At worst, a later write is repeated.',
   },
   'src/broker/partition/directories.ts': {
@@ -23,7 +23,7 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'The set of released names never has undefined. The condition only narrows the type.',
   },
   'src/broker/partition/log-directories.ts': {
-    'release: never this.#only !== undefined':
+    'release: never this.#soleDirectory !== undefined':
       'With one directory, both maps are empty. The condition only saves the lookups.',
   },
   'src/broker/partition/replica-manager.ts': {
@@ -33,7 +33,7 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'A partition without a role ignores the checkpoint. The condition only saves the lookup.',
   },
   'src/broker/raft/raft-client.ts': {
-    '#arm: always this.#alarm === undefined':
+    '#scheduleTimeout: always this.#alarm === undefined':
       'Arming again replaces the alarm with one that is computed from the same state.',
   },
   'src/broker/raft/raft-log.ts': {
@@ -52,15 +52,15 @@ const BY_FILE: Record<string, Record<string, string>> = {
   },
   'storage/producers/producer-state.ts': {
     '#replay: use > in segment.baseOffset >= end': 'The scan stops at its first batch.',
-    'agrees: drop byMarker.delete(entry.lastOffset)':
+    'matchesReplay: drop byMarker.delete(entry.lastOffset)':
       'An entry that matches the replay is also possible. The call only saves the lookups.',
-    'firstLeft: always !batch.isControl':
+    'firstTxnOffsetFrom: always !batch.isControl':
       "The producer's marker ends the transaction, so no record lies between that start and its end.",
-    'isAt: never offset < segment.baseOffset':
+    'testBatchAt: never offset < segment.baseOffset':
       "The segment's first batch starts after the offset, so the result is undefined too.",
-    'firstLeft: always batch.lastOffset < last':
+    'firstTxnOffsetFrom: always batch.lastOffset < last':
       'The producer has no records after its last batch. The condition only ends the scan early.',
-    'isAt: use > in position >= segment.writtenSize':
+    'testBatchAt: use > in position >= segment.writtenSize':
       'A scan from the end of the segment visits no batch, so the result is undefined too.',
   },
 }

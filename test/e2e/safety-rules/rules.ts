@@ -79,7 +79,7 @@ const durability: readonly Rule[] = [
     name: 'durability: the cleaner syncs the log before it compacts',
     file: 'storage/cleaner/cleaner.ts',
     text: 'return this.#sync()',
-    broken: 'return this.#beginKeys()',
+    broken: 'return this.#startKeyPass()',
     found: ['test/storage/cleaner/cleaning-crash.test.ts'],
   },
 ]
@@ -138,8 +138,8 @@ const voters: readonly Rule[] = [
   {
     name: 'a node whose disk was replaced does not respond as the former voter',
     file: 'src/broker/raft/server.ts',
-    text: 'return voterId === own.nodeId && (orUnknown(directoryId) ?? own.directoryId) === own.directoryId',
-    broken: 'return voterId === own.nodeId || directoryId === undefined',
+    text: '(directoryIdIfKnown(directoryId) ?? own.directoryId) === own.directoryId',
+    broken: 'true',
     found: ['test/broker/raft/server.test.ts'],
   },
   {
@@ -319,21 +319,22 @@ const absentCoordinators: readonly Rule[] = [
   {
     name: 'the lock on a share record expires after its acknowledgement is rejected',
     file: SHARE_LEADER,
-    text: 'else this.#arm(this.#records!.nextExpiry())',
-    broken: 'else if (this.#records!.nextExpiry() <= this.#now()) this.#arm(this.#now())',
+    text: 'else this.#setExpiryTimer(this.#records!.nextExpiry())',
+    broken:
+      'else if (this.#records!.nextExpiry() <= this.#now()) this.#setExpiryTimer(this.#now())',
     ...byShortRuns,
   },
   {
     name: 'archived share records are persisted when the coordinator is back',
     file: SHARE_LEADER,
-    text: 'else if (change.isFinal) this.#rewriteLater()',
-    broken: "else if (this.#start === 'on its way') this.#rewriteLater()",
+    text: 'else if (change.isFinal) this.#scheduleRewrite()',
+    broken: "else if (this.#startOffsetState === 'on its way') this.#scheduleRewrite()",
     found: ['test/broker/share/share-leader.test.ts'],
   },
   {
     name: 'the start offset of a share group is persisted before the first delivery',
     file: SHARE_LEADER,
-    text: "if (this.#partition.startMoves()) this.#start = 'unwritten'",
+    text: "if (this.#partition.mayStartAdvance()) this.#startOffsetState = 'unwritten'",
     broken: '',
     ...byShortRuns,
   },

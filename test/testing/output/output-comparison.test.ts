@@ -5,7 +5,7 @@ import { TransactionalProducer } from '../../../src/client/index.ts'
 import { standingHazardsOf } from '../../../src/testing/setup/enclosing-round.ts'
 import type { HazardRule } from '../../../src/testing/hazards/hazard.ts'
 import { withStandingHazards } from '../../../src/testing/hazards/standing-hazards.ts'
-import { masked, maskedTopic } from '../../../src/testing/output/masking.ts'
+import { maskVaryingParts, maskedTopic } from '../../../src/testing/output/masking.ts'
 import { compareOutput } from '../../../src/testing/output/output-comparison.ts'
 import {
   MAX_DISTINCT_RECORDS,
@@ -35,7 +35,7 @@ describe('masking', () => {
     ['01ARZ3NDEKTSV4RRFFQ69G5FAV', '*'],
     ['customer42 paid 19.99 for order 1001', 'customer42 paid 19.99 for order 1001'],
   ])('masks %s as %s', (text, expected) => {
-    expect(masked(text)).toBe(expected)
+    expect(maskVaryingParts(text)).toBe(expected)
   })
 
   test('masks shorter IDs in topic names', () => {

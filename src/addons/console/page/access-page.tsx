@@ -82,7 +82,7 @@ function Acls({ query }: { readonly query: URLSearchParams }) {
         {response === undefined || acls.length > 0 ? null : (
           <p class="empty">{response.acls.length === 0 ? NO_ACLS : 'No ACLs match the filter.'}</p>
         )}
-        <More of={acls.length} />
+        <HiddenRowsNotice of={acls.length} />
       </div>
       {dialog === 'add' ? <AclDialog onClose={done} /> : null}
       {typeof dialog === 'object' ? (
@@ -107,7 +107,7 @@ function describeAcl(acl: Acl): string {
   return `${wordOf(permission)} ${principal}${from}: ${wordOf(operation)} on ${resourceText(acl)}`
 }
 
-function More({ of }: { readonly of: number }) {
+function HiddenRowsNotice({ of }: { readonly of: number }) {
   if (of <= MAX_ROWS) return null
   return (
     <p class="empty">{count(of - MAX_ROWS)} more are not shown. Use the filter to find them.</p>
@@ -195,7 +195,7 @@ function Users({ query }: { readonly query: URLSearchParams }) {
         {users.length > 0 ? (
           <UserTable users={users} act={canChange ? setDialog : undefined} />
         ) : null}
-        <More of={users.length} />
+        <HiddenRowsNotice of={users.length} />
         <p class="empty">
           {response?.length === 0 ? 'No SCRAM users yet. ' : ''}
           Users who authenticate with PLAIN, OAuth or a certificate are not stored in the cluster

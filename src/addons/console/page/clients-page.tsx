@@ -31,7 +31,7 @@ export function ClientsPage({ query }: { readonly query: URLSearchParams }) {
           <>
             <FindingList findings={response.findings} />
             <ClientErrors facts={response} withUsual={query.get('usual') === 'yes'} />
-            <Connected clients={response.clients} rates={rates} opened={query.get('client')} />
+            <ClientTable clients={response.clients} rates={rates} opened={query.get('client')} />
           </>
         )}
       </div>
@@ -94,7 +94,7 @@ function ClientErrorItem({ of }: { readonly of: ClientErrorInfo }) {
     <li class={isWarning ? '' : 'usual'}>
       <p class="refused-what">
         <strong class="mono">{error ?? 'Connection closed'}</strong>
-        <About of={of} />
+        <ErrorSubject of={of} />
         <span class="grow" />
         {of.count > 1 ? <span class="badge">{count(of.count)} times</span> : null}
         <time class="faint" title={fullTime(lastAt)}>
@@ -117,7 +117,7 @@ function ClientErrorItem({ of }: { readonly of: ClientErrorInfo }) {
   )
 }
 
-function About({ of: { subject } }: { readonly of: ClientErrorInfo }) {
+function ErrorSubject({ of: { subject } }: { readonly of: ClientErrorInfo }) {
   const { topic, partition, group, transactionalId, name } = subject
   return (
     <>
@@ -168,13 +168,13 @@ function countsOf(clients: readonly ClientInfo[]): Map<string, number> {
   )
 }
 
-interface ConnectedProps {
+interface ClientTableProps {
   readonly clients: readonly ClientInfo[]
   readonly rates: Rates
   readonly opened: string | null
 }
 
-function Connected({ clients, rates, opened }: ConnectedProps) {
+function ClientTable({ clients, rates, opened }: ClientTableProps) {
   if (clients.length === 0) return <p class="empty">No clients are connected.</p>
   return (
     <table class="clients">

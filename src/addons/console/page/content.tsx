@@ -20,7 +20,7 @@ interface ContentProps {
 type Form = 'JSON' | 'Text' | 'Hex'
 
 export function ContentView({ title, path, content, decoded, onFind }: ContentProps) {
-  const { text, json } = useMemo(() => readable(content, decoded), [content, decoded])
+  const { text, json } = useMemo(() => readableContent(content, decoded), [content, decoded])
   const isText = text !== undefined
   const forms: Form[] = [...(json === undefined ? [] : ['JSON' as const]), 'Text', 'Hex']
   const [chosen, setChosen] = useState<Form>()
@@ -64,7 +64,7 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
       {form === 'JSON' && json !== undefined ? (
         <JsonTree json={json} path={path} onFind={onFind} />
       ) : form === 'Text' && isText ? (
-        <Long text={text} />
+        <LongText text={text} />
       ) : (
         <Hex content={content} showsInteger={isBinary} />
       )}
@@ -72,7 +72,7 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
   )
 }
 
-function readable(content: Content, decoded: Decoded | undefined) {
+function readableContent(content: Content, decoded: Decoded | undefined) {
   if (decoded !== undefined && 'text' in decoded) {
     return { text: decoded.text, json: decoded.isJson ? jsonIn(decoded.text) : undefined }
   }
@@ -95,7 +95,7 @@ function jsonIn(text: string): string | undefined {
 const CHUNK_SIZE = 100_000
 
 /** Shows long text in chunks, because rendering millions of characters freezes the browser. */
-function Long({ text }: { readonly text: string }) {
+function LongText({ text }: { readonly text: string }) {
   const [max, setMax] = useState(CHUNK_SIZE)
   return (
     <>

@@ -8,24 +8,24 @@ import { Dialog, Form, useAction } from './dialog.tsx'
 import { count, plural } from './format.ts'
 import { pathTo } from './routing.ts'
 
-interface Letter {
+interface DeadLetterRef {
   readonly partition: number
   readonly offset: number
   readonly to: string
 }
 
 /** A live list renders the same rows many times. */
-const ofRows = new WeakMap<RecordRow, DeadLetter | undefined>()
+const deadLettersByRow = new WeakMap<RecordRow, DeadLetter | undefined>()
 
 /** The texts may be truncated, and the partition may be missing. */
 export function deadLetterInRow(row: RecordRow): DeadLetter | undefined {
-  if (row.headers.length > 0 && !ofRows.has(row)) {
-    ofRows.set(
+  if (row.headers.length > 0 && !deadLettersByRow.has(row)) {
+    deadLettersByRow.set(
       row,
       deadLetterOf(row.headers.map(({ name, value }) => [name, value?.isBinary ? null : value])),
     )
   }
-  return ofRows.get(row)
+  return deadLettersByRow.get(row)
 }
 
 export function DeadLetterCause({
@@ -92,12 +92,12 @@ export function SendBackListed({
 
 interface Props {
   readonly topic: string
-  readonly letters: readonly Letter[]
+  readonly letters: readonly DeadLetterRef[]
 }
 
 function SendBack({ topic, letters: deadLetters, label }: Props & { readonly label: string }) {
   // Records that arrive while the dialog is open are not added to it.
-  const [chosen, setChosen] = useState<readonly Letter[]>()
+  const [chosen, setChosen] = useState<readonly DeadLetterRef[]>()
   const canChange = useCanChange()
   return (
     <>

@@ -83,7 +83,7 @@ function DecoderDialog({ decoders, set, onClose }: ButtonProps & { readonly onCl
     onClose()
     return Promise.resolve()
   })
-  const isReady = [key, value].every((each) => !isOfFile(each) || each.base64 !== '')
+  const isReady = [key, value].every((each) => !isSchemaFile(each) || each.base64 !== '')
   return (
     <Dialog title="Decode records" onClose={onClose}>
       <Form action={action} title="Apply" isReady={isReady} onClose={onClose}>
@@ -102,7 +102,7 @@ function DecoderDialog({ decoders, set, onClose }: ButtonProps & { readonly onCl
   )
 }
 
-export function isOfFile(decoder: { readonly as: string } | undefined): decoder is SchemaFile {
+export function isSchemaFile(decoder: { readonly as: string } | undefined): decoder is SchemaFile {
   return decoder?.as === 'avro' || decoder?.as === 'protobuf'
 }
 
@@ -120,7 +120,7 @@ function DecoderField({ part, decoder, set }: FieldProps<Decoder | undefined>) {
   return (
     <>
       <Choice label={part} value={decoder?.as ?? 'auto'} choices={CHOICES} set={choose} />
-      {isOfFile(decoder) ? <FileField key={decoder.as} {...{ part, decoder, set }} /> : null}
+      {isSchemaFile(decoder) ? <FileField key={decoder.as} {...{ part, decoder, set }} /> : null}
     </>
   )
 }

@@ -3,7 +3,7 @@
 import type { Decoder, Encoder } from '../contract.ts'
 import { indentJson } from '../../../../base/exact-json.ts'
 import { callApi } from './api-client.ts'
-import { isOfFile, PLAIN_FORMATS } from './decoder-dialog.tsx'
+import { isSchemaFile, PLAIN_FORMATS } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { Choice } from './fields.tsx'
 import { usePolled } from './hooks.ts'
@@ -20,7 +20,7 @@ interface EncoderProps {
 export function EncoderField({ part, encoder, decoder, subjects, set }: EncoderProps) {
   const offered: Encoder[] = [
     ...PLAIN_FORMATS.map(([as]) => ({ as })),
-    ...(isOfFile(decoder) ? [decoder] : []),
+    ...(isSchemaFile(decoder) ? [decoder] : []),
     ...subjects.map((subject) => ({ as: 'registry', subject }) as const),
     encoder,
   ]
@@ -36,7 +36,7 @@ export function EncoderField({ part, encoder, decoder, subjects, set }: EncoderP
 }
 
 function titleOf(encoder: Encoder): string {
-  if (isOfFile(encoder)) return `File ${encoder.name}`
+  if (isSchemaFile(encoder)) return `File ${encoder.name}`
   if (encoder.as !== 'registry') return PLAIN_FORMATS.find(([as]) => as === encoder.as)![1]
   return 'subject' in encoder ? `Subject ${encoder.subject}` : `Schema ${encoder.id}`
 }

@@ -1,7 +1,7 @@
 // The text field that filters a list. Its value is stored in the URL, and the `/` key focuses it.
 import { useRef } from 'preact/hooks'
 import { updateQuery } from './routing.ts'
-import { useKeys, useTyped } from './hooks.ts'
+import { useShortcuts, useInputText } from './hooks.ts'
 
 interface FilterProps {
   readonly query: URLSearchParams
@@ -13,8 +13,8 @@ interface FilterProps {
 export function FilterField({ query, by, onEnter }: FilterProps) {
   const field = useRef<HTMLInputElement>(null)
   // Browsers throttle URL changes, so the field keeps its own state instead of waiting for the URL.
-  const [typed, setTyped] = useTyped(query.get('q') ?? '')
-  useKeys({ '/': () => field.current?.focus() })
+  const [typed, setTyped] = useInputText(query.get('q') ?? '')
+  useShortcuts({ '/': () => field.current?.focus() })
   const press = (event: KeyboardEvent): void => {
     if (event.key === 'Enter') onEnter?.()
     if (event.key === 'Escape') updateQuery({ q: null }, { replace: true })

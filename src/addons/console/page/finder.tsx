@@ -91,7 +91,7 @@ export function Finder({ places, onClose }: FinderProps) {
 }
 
 function resultsFor(targets: readonly Target[], text: string): readonly Target[] {
-  const named = best(targets, text.toLowerCase())
+  const named = rankMatches(targets, text.toLowerCase())
   if (text === '') return named
   const name = `Search all topics for “${text}”`
   return [...named, { kind: 'records', name, to: pathToSearch(traceIdOf(text) ?? text) }]
@@ -101,7 +101,7 @@ function resultsFor(targets: readonly Target[], text: string): readonly Target[]
  * Ranks prefix matches first, then substring matches, then names that contain the characters in
  * order.
  */
-function best(targets: readonly Target[], text: string): readonly Target[] {
+function rankMatches(targets: readonly Target[], text: string): readonly Target[] {
   const ranked = targets.flatMap((target) => {
     const at = target.name.toLowerCase().indexOf(text)
     const rank = at === 0 ? 0 : at > 0 ? 1 : hasCharacters(target.name.toLowerCase(), text) ? 2 : 3

@@ -2,7 +2,7 @@
 import type { Content } from '../contract.ts'
 
 const integerFormat = new Intl.NumberFormat('en')
-const short = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 })
+const compactFormat = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 })
 
 export function count(value: number): string {
   return integerFormat.format(value)
@@ -10,7 +10,7 @@ export function count(value: number): string {
 
 /** Formats a count for a narrow column, abbreviating large values, as in 1.2M. */
 export function briefCount(value: number): string {
-  return value < 100_000 ? integerFormat.format(value) : short.format(value)
+  return value < 100_000 ? integerFormat.format(value) : compactFormat.format(value)
 }
 
 const UNITS = ['B', 'KB', 'MB', 'GB', 'TB'] as const
@@ -53,12 +53,12 @@ export const ZONE = new Intl.DateTimeFormat().resolvedOptions().timeZone
 /** The short name of the time zone, such as New York. */
 export const ZONE_NAME = ZONE.replace(/^.*\//, '').replaceAll('_', ' ')
 
-function two(value: number): string {
+function twoDigits(value: number): string {
   return String(value).padStart(2, '0')
 }
 
 function dayOf(date: Date): string {
-  return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`
+  return `${date.getFullYear()}-${twoDigits(date.getMonth() + 1)}-${twoDigits(date.getDate())}`
 }
 
 /**
@@ -67,7 +67,7 @@ function dayOf(date: Date): string {
 export function time(timestamp: number, now = Date.now()): string {
   if (!isTime(timestamp)) return 'no timestamp'
   const date = new Date(timestamp)
-  const seconds = `${two(date.getHours())}:${two(date.getMinutes())}:${two(date.getSeconds())}`
+  const seconds = `${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}:${twoDigits(date.getSeconds())}`
   const clock = `${seconds}.${String(date.getMilliseconds()).padStart(3, '0')}`
   return dayOf(date) === dayOf(new Date(now)) ? clock : `${dayOf(date)} ${seconds}`
 }
@@ -78,8 +78,8 @@ export function time(timestamp: number, now = Date.now()): string {
  */
 export function localTime(timestamp: number): string {
   const date = new Date(timestamp)
-  const seconds = date.getSeconds() === 0 ? '' : `:${two(date.getSeconds())}`
-  return `${dayOf(date)}T${two(date.getHours())}:${two(date.getMinutes())}${seconds}`
+  const seconds = date.getSeconds() === 0 ? '' : `:${twoDigits(date.getSeconds())}`
+  return `${dayOf(date)}T${twoDigits(date.getHours())}:${twoDigits(date.getMinutes())}${seconds}`
 }
 
 /** Formats a timestamp on two lines, in the browser's time zone and in UTC. */
@@ -97,14 +97,14 @@ function isTime(timestamp: number): boolean {
   return timestamp >= 0 && timestamp <= 8.64e15
 }
 
-const SPANS = [
+const SHORT_TIME_UNITS = [
   [86_400_000, 'd'],
   [3_600_000, 'h'],
   [60_000, 'min'],
   [1000, 's'],
 ] as const
 
-const LENGTHS = [
+const LONG_TIME_UNITS = [
   [86_400_000, 'day'],
   [3_600_000, 'hour'],
   [60_000, 'minute'],
@@ -115,11 +115,11 @@ const LENGTHS = [
  * Formats a `.ms` or `.bytes` setting in a readable unit. Returns '' for other settings and for
  * small values.
  */
-export function inWords(setting: string, value: string | null): string {
+export function humanizeSetting(setting: string, value: string | null): string {
   const number = value === null ? NaN : Number(value)
   if (!Number.isSafeInteger(number)) return ''
   if (setting.endsWith('.bytes')) return number < 1024 ? '' : size(number)
-  const [length, unit] = LENGTHS.find(([least]) => number >= least) ?? []
+  const [length, unit] = LONG_TIME_UNITS.find(([least]) => number >= least) ?? []
   if (length === undefined || !setting.endsWith('.ms')) return ''
   const many = Math.round((10 * number) / length) / 10
   return `${many} ${unit}${many === 1 ? '' : 's'}`
@@ -127,7 +127,7 @@ export function inWords(setting: string, value: string | null): string {
 
 /** Formats a duration in the largest unit that fits. */
 export function age(ms: number): string {
-  const [length, unit] = SPANS.find(([least]) => ms >= least) ?? SPANS[3]
+  const [length, unit] = SHORT_TIME_UNITS.find(([least]) => ms >= least) ?? SHORT_TIME_UNITS[3]
   return `${Math.max(0, Math.floor(ms / length))} ${unit}`
 }
 

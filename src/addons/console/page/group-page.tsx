@@ -109,7 +109,7 @@ function Lag({ facts: { lag, unknownLags, type, offsets } }: { readonly facts: G
 /** A status that is a warning is shown among the group's problems, with its fix. */
 function Status({ facts }: { readonly facts: GroupInfo }) {
   const { status } = facts
-  if (status === undefined) return <Holds facts={facts} />
+  if (status === undefined) return <BlockingTransactions facts={facts} />
   return status.isWarning ? null : <p class="notice held">{status.message}</p>
 }
 
@@ -117,7 +117,7 @@ function Status({ facts }: { readonly facts: GroupInfo }) {
  * Shows one notice for each transaction that blocks the group. Transactions that no coordinator
  * lists share one notice.
  */
-function Holds({ facts: { offsets } }: { readonly facts: GroupInfo }) {
+function BlockingTransactions({ facts: { offsets } }: { readonly facts: GroupInfo }) {
   const holds = offsets.flatMap(({ heldBy }) => heldBy ?? [])
   const byId = new Map(holds.map((hold) => [hold.transactionalId, hold]))
   return (

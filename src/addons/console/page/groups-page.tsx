@@ -37,7 +37,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   // ones.
   const requested = order.sort === 'name' ? matching.slice(...seen) : matching
   const stats = useStats(requested.map(({ group }) => group))
-  const groups = useMemo(() => sorted(matching, stats, order), [matching, stats])
+  const groups = useMemo(() => sortGroups(matching, stats, order), [matching, stats])
   return (
     <section class="page">
       <header class="bar">
@@ -52,7 +52,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
         kind="groups"
         count={groups.length}
         onSeen={(first, last) => setSeen([first, last])}
-        head={<Heads {...order} />}
+        head={<ColumnHeaders {...order} />}
         row={(index) => {
           const group = groups[index]!
           return <GroupRow key={group.group} group={group} stats={stats.get(group.group)} />
@@ -72,7 +72,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
 }
 
 /** Sorts the groups. Groups with an unknown value come last. */
-function sorted(
+function sortGroups(
   groups: readonly GroupEntry[],
   stats: ReadonlyMap<string, GroupStats>,
   { sort, isUp }: Order<Sort>,
@@ -85,7 +85,7 @@ function sorted(
   return groups.toSorted((one, other) => rankOf(one) - rankOf(other))
 }
 
-function Heads(order: Order<Sort>) {
+function ColumnHeaders(order: Order<Sort>) {
   return (
     <>
       <SortHead name="name" order={order}>

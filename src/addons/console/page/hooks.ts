@@ -60,7 +60,7 @@ export function usePolled<Response>(
  * Registers keyboard shortcuts that apply outside input fields and dialogs. `keys` may change on
  * every render.
  */
-export function useKeys(keys: Readonly<Record<string, (event: KeyboardEvent) => void>>): void {
+export function useShortcuts(keys: Readonly<Record<string, (event: KeyboardEvent) => void>>): void {
   const latest = useRef(keys)
   latest.current = keys
   useEffect(() => {
@@ -82,7 +82,7 @@ export function useKeys(keys: Readonly<Record<string, (event: KeyboardEvent) => 
  * Holds the text of an input that edits `value`. The text changes when the user types or `value`
  * changes, but not on other renders.
  */
-export function useTyped(value: string): readonly [string, (text: string) => void] {
+export function useInputText(value: string): readonly [string, (text: string) => void] {
   const [typed, setTyped] = useState(value)
   // This must be a layout effect, because a later effect would overwrite what the user has typed in
   // the meantime.

@@ -5,11 +5,11 @@ import type { RecordForm } from '../../record-files/form.ts'
 import type { RecordDraft, TopicInfo } from '../contract.ts'
 import { callApi } from './api-client.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
-import { count, inWords, plural, time } from './format.ts'
+import { count, humanizeSetting, plural, time } from './format.ts'
 import { useSessionState, usePolled } from './hooks.ts'
 import { FormatField, SuggestedOptions } from './import-format.tsx'
 import {
-  fromTheStart,
+  initialProgress,
   type Progress,
   runImport,
   summarizeFile,
@@ -222,7 +222,7 @@ function OldTimestampsWarning(props: OldTimestampsProps) {
         {timestampWarning ??
           `The oldest record in the file has the timestamp ${time(oldest)}. Retention may ` +
             'immediately delete records older than ' +
-            `${inWords('retention.ms', retention) || `${retention} ms`}.`}
+            `${humanizeSetting('retention.ms', retention) || `${retention} ms`}.`}
       </p>
       <label class="check">
         <input
@@ -256,7 +256,7 @@ function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsPr
         {isBusy ? 'Stop' : progress === undefined ? 'Cancel' : 'Close'}
       </button>
       {!isIdle || progress === undefined || isTried ? null : (
-        <button class="button" onClick={() => start(fromTheStart(found))}>
+        <button class="button" onClick={() => start(initialProgress(found))}>
           Import all again
         </button>
       )}
@@ -269,7 +269,7 @@ function Actions({ found, progress, isBusy, isTried, start, onClose }: ActionsPr
         <button
           class="button main"
           disabled={!isIdle || rest === 0}
-          onClick={() => start(progress ?? fromTheStart(found!))}
+          onClick={() => start(progress ?? initialProgress(found!))}
         >
           {rest === 0
             ? 'Import'

@@ -81,7 +81,7 @@ export async function summarizeFile(
   return { total, mark, oldest, timestampWarning: warning, notices }
 }
 
-export function fromTheStart({ mark }: FileSummary): Progress {
+export function initialProgress({ mark }: FileSummary): Progress {
   return { mark, next: 0, left: [], unsure: 0, leftOut: 0, rejected: null }
 }
 

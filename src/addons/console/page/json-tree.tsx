@@ -34,7 +34,7 @@ export function JsonTree(props: TreeProps) {
 
 function Node(props: NodeProps) {
   const { json, name } = props
-  if (/^[[{]/.test(json)) return <Folding {...props} />
+  if (/^[[{]/.test(json)) return <CollapsibleNode {...props} />
   return (
     <div class="json-line">
       <Name name={name} />
@@ -82,7 +82,7 @@ function Leaf({ json, path, isLast, onFind }: NodeProps) {
   )
 }
 
-function Folding({ json, name, path, depth, isLast, onFind }: NodeProps) {
+function CollapsibleNode({ json, name, path, depth, isLast, onFind }: NodeProps) {
   const isList = json.startsWith('[')
   const entries = useMemo(() => membersOf(json), [json])
   const [isOpen, setIsOpen] = useState(depth < OPEN_DEPTH && entries.length <= MAX_OPEN_ENTRIES)

@@ -15,7 +15,7 @@ import { CLUSTER, followLinks, navigate, pathTo, useRoute } from './routing.ts'
 import { callApi } from './api-client.ts'
 import { BannerContext, ClusterContext } from './cluster.ts'
 import { Dialog } from './dialog.tsx'
-import { useKeys, usePolled } from './hooks.ts'
+import { useShortcuts, usePolled } from './hooks.ts'
 import { Finder } from './finder.tsx'
 import { viewAt, VIEWS } from './views.tsx'
 
@@ -38,7 +38,7 @@ function Console() {
     return () => removeEventListener('keydown', find)
   }, [])
   const toViews = VIEWS.map(({ key, path }) => [key, () => navigate(pathTo(path))] as const)
-  useKeys({
+  useShortcuts({
     '?': () => setIsHelping(true),
     g: () => {
       // The shortcut `g g` opens the Groups page.

@@ -35,7 +35,7 @@ interface Form {
   readonly withRecords: boolean
 }
 
-function formLike(like: TopicInfo | undefined): Form {
+function initialForm(like: TopicInfo | undefined): Form {
   return {
     name: like === undefined ? '' : `${like.name}-copy`,
     partitions: `${like?.partitions.length ?? ''}`,
@@ -73,7 +73,7 @@ async function create(
 }
 
 export function NewTopicDialog({ like, onClose }: NewTopicProps) {
-  const [form, setForm] = useState(() => formLike(like))
+  const [form, setForm] = useState(() => initialForm(like))
   const [copied, setCopied] = useState(0)
   const { isBusy, error, start } = useAction(async () => {
     await create(form, like, setCopied)
@@ -115,7 +115,7 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
             set={(replicas) => set({ replicas })}
           />
         </div>
-        <Lifetime form={form} set={set} />
+        <RetentionFields form={form} set={set} />
         <SettingRows rows={form.others} set={(others) => set({ others })} />
         {like === undefined ? null : (
           <label class="check">
@@ -142,12 +142,12 @@ export function NewTopicDialog({ like, onClose }: NewTopicProps) {
   )
 }
 
-interface LifetimeProps {
+interface RetentionFieldsProps {
   readonly form: Form
   readonly set: (changes: Partial<Form>) => void
 }
 
-function Lifetime({ form: { policy, retention }, set }: LifetimeProps) {
+function RetentionFields({ form: { policy, retention }, set }: RetentionFieldsProps) {
   const isKnown = RETENTION.some(([ms]) => ms === retention)
   return (
     <div class="beside">

@@ -68,7 +68,7 @@ function Throughput({ of }: Props) {
         <Term name="throughput">Throughput</Term>
       </h2>
       <p class="figures">
-        <strong>{total === null ? '–' : briefCount(rounded(total))}</strong>
+        <strong>{total === null ? '–' : briefCount(roundRate(total))}</strong>
         <span class="faint">records produced per second</span>
       </p>
       <History of={of} name="Throughput" field="rate" />
@@ -165,7 +165,7 @@ interface HistoryProps extends Props {
 
 function History({ of: { history }, name, field }: HistoryProps) {
   const samples = history.flatMap(({ at, [field]: value }) => {
-    return value === null ? [] : [{ at, value: rounded(value) }]
+    return value === null ? [] : [{ at, value: roundRate(value) }]
   })
   const spanMs = (samples.at(-1)?.at ?? 0) - (samples[0]?.at ?? 0)
   const peak = samples.reduce((max, { value }) => Math.max(max, value), 0)
@@ -182,6 +182,6 @@ function History({ of: { history }, name, field }: HistoryProps) {
 }
 
 /** Keeps one decimal place for small rates. */
-function rounded(value: number): number {
+function roundRate(value: number): number {
   return value < 10 ? Math.round(10 * value) / 10 : Math.round(value)
 }

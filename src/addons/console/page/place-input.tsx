@@ -1,7 +1,7 @@
 // An input for the offset or time to read from. A partly typed value would mean a different
 // position, so the value is applied only on Enter, on a click on the button, or when the field
 // loses focus.
-import { useTyped } from './hooks.ts'
+import { useInputText } from './hooks.ts'
 
 interface PlaceInputProps {
   readonly kind: 'offset' | 'time'
@@ -17,7 +17,7 @@ const FIELDS = {
 } as const
 
 export function PlaceInput({ kind, label, value, onDone }: PlaceInputProps) {
-  const [typed, setTyped] = useTyped(value)
+  const [typed, setTyped] = useInputText(value)
   const isNew = typed !== '' && typed !== value
   return (
     <form

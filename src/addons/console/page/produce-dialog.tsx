@@ -7,7 +7,7 @@ import type { Decoders, Encoder, ProducedTo, FullRecord, WriteResult } from '../
 import { pathTo, withQuery } from './routing.ts'
 import { callApi } from './api-client.ts'
 import { ClusterContext } from './cluster.ts'
-import { isOfFile } from './decoder-dialog.tsx'
+import { isSchemaFile } from './decoder-dialog.tsx'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { EncoderField, SchemaView } from './encoder-field.tsx'
 import { TextField } from './fields.tsx'
@@ -16,7 +16,7 @@ import { PartitionField } from './partition-field.tsx'
 import { useSessionState, usePolled } from './hooks.ts'
 import {
   draftsOf,
-  edited,
+  applyEdit,
   EMPTY,
   encoderOf,
   encodersOf,
@@ -53,13 +53,13 @@ export function ProduceDialog({
   const [form, setForm] = useState(() => (like === undefined ? kept : formOf(like, decoders)))
   const latest = useRef(form)
   const set = (changes: Partial<RecordForm>): void => {
-    latest.current = edited(latest.current, changes)
+    latest.current = applyEdit(latest.current, changes)
     setForm(latest.current)
     if (!isLarge(latest.current)) keep(latest.current)
   }
   const subjects = usePolled('subjects', 0, (signal) => callApi('subjects', {}, signal))
   const formats = { topic, decoders, subjects: subjects.response ?? [] }
-  const { count: total, sent, isBusy, error, start } = useWriting(form, latest, set, formats)
+  const { count: total, sent, isBusy, error, start } = useProduce(form, latest, set, formats)
   // Wait for the list of subjects. Otherwise plain text could be written to a topic that has a
   // schema.
   const hasNone = useContext(ClusterContext)?.registry === null
@@ -93,7 +93,7 @@ export function ProduceDialog({
         <Encoding form={form} set={set} formats={formats} />
         <Headers form={form} set={set} />
         <Failure error={error ?? subjects.error} />
-        {sent === undefined ? null : <Sent {...sent} onClose={onClose} />}
+        {sent === undefined ? null : <SentNotice {...sent} onClose={onClose} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
             Close
@@ -111,7 +111,7 @@ export function ProduceDialog({
  * Produces the form's records. `latest` is the current form, including edits made while the request
  * was in flight.
  */
-function useWriting(
+function useProduce(
   form: RecordForm,
   latest: { readonly current: RecordForm },
   set: PartProps['set'],
@@ -249,7 +249,7 @@ function Sample({ form, set, formats }: PartProps & { readonly formats: TopicFor
     const text = form.isLines ? [...linesOf(form.value), value].join('\n') : indentJson(value)
     set({ value: { text }, isTombstone: false, ...(key !== null && { key: { text: key } }) })
   })
-  if (encoders.value.as !== 'registry' && !isOfFile(encoders.value)) return null
+  if (encoders.value.as !== 'registry' && !isSchemaFile(encoders.value)) return null
   return (
     <div class="stacked">
       <button type="button" class="button add" onClick={() => start()}>
@@ -328,7 +328,7 @@ interface SentTo {
   readonly sent: readonly ProducedTo[]
 }
 
-function Sent({ topic, sent, onClose }: SentTo & { readonly onClose: () => void }) {
+function SentNotice({ topic, sent, onClose }: SentTo & { readonly onClose: () => void }) {
   const total = sent.reduce((sum, each) => sum + each.count, 0)
   const { partition, offset } = sent[0]!
   const to = withQuery({ record: `${partition}:${offset}` }, pathTo('topics', topic))

@@ -88,7 +88,7 @@ export function formOf(
 }
 
 /** Applies an edit. A resent record's partition is kept only as long as its key is unchanged. */
-export function edited(form: RecordForm, changes: Partial<RecordForm>): RecordForm {
+export function applyEdit(form: RecordForm, changes: Partial<RecordForm>): RecordForm {
   const next = { ...form, ...changes }
   if (form.isPartitionKept !== true) return next
   if (next.partition !== form.partition) return { ...next, isPartitionKept: false }

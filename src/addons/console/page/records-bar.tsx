@@ -3,7 +3,7 @@ import type { ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { updateQuery } from './routing.ts'
 import { localTime, ZONE_NAME } from './format.ts'
-import { useKeys, useTyped } from './hooks.ts'
+import { useShortcuts, useInputText } from './hooks.ts'
 import { NamedFilters } from './named-filters.tsx'
 import { PlaceInput } from './place-input.tsx'
 import { kindOf } from '../../record-search/search-kind.ts'
@@ -23,7 +23,7 @@ export function RecordsBar({ params, partitions, children }: BarProps) {
     <div class="bar">
       <SearchField params={params} />
       <NamedFilters topic={query.topic} />
-      <PlaceField params={params} />
+      <PositionField params={params} />
       {partitions < 2 && partition === '' ? null : (
         <select
           class="field"
@@ -59,9 +59,9 @@ export function RecordsBar({ params, partitions, children }: BarProps) {
 }
 
 function SearchField({ params }: { readonly params: RecordsParams }) {
-  const [typed, setTyped] = useTyped(params.text)
+  const [typed, setTyped] = useInputText(params.text)
   const field = useRef<HTMLInputElement>(null)
-  useKeys({ '/': () => field.current?.focus() })
+  useShortcuts({ '/': () => field.current?.focus() })
   const kind = typed === params.text ? params.kind : kindOf(typed)
   const search = (text: string): void => {
     updateQuery({ q: text, record: null, ...(text === params.text ? {} : { as: null }) })
@@ -111,20 +111,20 @@ function SearchField({ params }: { readonly params: RecordsParams }) {
   )
 }
 
-const PLACES = {
+const START_POSITIONS = {
   newest: 'Newest first',
   oldest: 'Oldest first',
   offset: 'From offset',
   time: 'From time',
 } as const
 
-type PlaceName = keyof typeof PLACES
+type PositionName = keyof typeof START_POSITIONS
 
-function PlaceField({ params }: { readonly params: RecordsParams }) {
+function PositionField({ params }: { readonly params: RecordsParams }) {
   const { place, search } = params.query
-  const [chosen, setChosen] = useState<PlaceName>(place.at)
+  const [chosen, setChosen] = useState<PositionName>(place.at)
   useEffect(() => setChosen(place.at), [place.at])
-  const choose = (name: PlaceName): void => {
+  const choose = (name: PositionName): void => {
     setChosen(name)
     if (name === 'newest') updateQuery({ from: null, record: null })
     if (name === 'oldest') updateQuery({ from: 'oldest', record: null })
@@ -134,18 +134,19 @@ function PlaceField({ params }: { readonly params: RecordsParams }) {
     updateQuery({ from: `time:${new Date(text).toISOString()}`, record: null })
   }
   // A search covers either all records or all records from a given time.
-  const names = search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCHED
+  const names =
+    search === undefined ? (['newest', 'oldest', 'offset', 'time'] as const) : SEARCH_POSITIONS
   return (
     <>
       <select
         class="field"
         aria-label="Start position"
         value={chosen}
-        onChange={(event) => choose(event.currentTarget.value as PlaceName)}
+        onChange={(event) => choose(event.currentTarget.value as PositionName)}
       >
         {names.map((name) => (
           <option key={name} value={name}>
-            {search !== undefined && name === 'newest' ? 'All records' : PLACES[name]}
+            {search !== undefined && name === 'newest' ? 'All records' : START_POSITIONS[name]}
           </option>
         ))}
       </select>
@@ -169,4 +170,4 @@ function PlaceField({ params }: { readonly params: RecordsParams }) {
   )
 }
 
-const SEARCHED = ['newest', 'time'] as const
+const SEARCH_POSITIONS = ['newest', 'time'] as const

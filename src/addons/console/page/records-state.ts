@@ -75,11 +75,11 @@ function pause(ms: number): Promise<void> {
 class RecordsLoader {
   readonly #query: RecordsQuery
   readonly #abort = new AbortController()
-  readonly #show: (listState: RecordsState) => void
+  readonly #onChange: (listState: RecordsState) => void
   #listState = INITIAL_STATE
-  #next: Offsets | undefined
-  #ends: Offsets = {}
-  #held: RecordRow[] = []
+  #nextOffsets: Offsets | undefined
+  #endOffsets: Offsets = {}
+  #heldRows: RecordRow[] = []
   #isReading = false
   #live: AbortController | undefined
   #isLiveWanted = false
@@ -88,17 +88,17 @@ class RecordsLoader {
 
   constructor(query: RecordsQuery, show: (listState: RecordsState) => void) {
     this.#query = query
-    this.#show = show
+    this.#onChange = show
   }
 
   async begin(isLive: boolean): Promise<void> {
     this.#isLiveWanted = isLive
-    this.#set(INITIAL_STATE)
+    this.#setState(INITIAL_STATE)
     if (this.#query.search !== undefined) await this.#search()
     else await this.more()
     // Retry until the first page loads. The topic may have just been created, or the broker may be
     // starting.
-    while (this.#next === undefined && this.#query.search === undefined) {
+    while (this.#nextOffsets === undefined && this.#query.search === undefined) {
       await pause(RETRY_MS)
       if (this.#abort.signal.aborted) return
       await this.more()
@@ -116,16 +116,16 @@ class RecordsLoader {
     const { topic, partitions, place, search, decoders = {} } = this.#query
     if (this.#isReading || this.#listState.isAll || search !== undefined) return
     this.#isReading = true
-    const next = this.#next === undefined ? {} : { next: this.#next }
+    const next = this.#nextOffsets === undefined ? {} : { next: this.#nextOffsets }
     try {
       const request = { topic, partitions, place, decoders, count: PAGE, ...next }
       const page = await callApi('records', request, this.#abort.signal)
-      if (this.#next === undefined) this.#ends = page.ends
-      this.#next = page.next
+      if (this.#nextOffsets === undefined) this.#endOffsets = page.ends
+      this.#nextOffsets = page.next
       const rows = [...this.#listState.rows, ...page.rows]
       const { isAll, leaderless } = page
       const now = { rows, isAll, leaderless, isLoading: false, error: undefined }
-      this.#set({ ...this.#listState, ...now })
+      this.#setState({ ...this.#listState, ...now })
     } catch (error) {
       this.#fail(error)
     }
@@ -135,15 +135,15 @@ class RecordsLoader {
   /** Shows the buffered live records. */
   release(): void {
     this.isAtTop = true
-    const held = this.#held
-    this.#held = []
-    this.#put(held, 0)
+    const held = this.#heldRows
+    this.#heldRows = []
+    this.#prependRows(held, 0)
   }
 
   setLive(isLive: boolean): void {
     this.#isLiveWanted = isLive
     // Live mode starts from the end offsets of the first page, so it has to wait for that page.
-    if (this.#next === undefined) return
+    if (this.#nextOffsets === undefined) return
     const { place, search } = this.#query
     const isPossible = place.at === 'newest' && search === undefined && !this.#abort.signal.aborted
     if (!isLive || !isPossible) {
@@ -160,8 +160,10 @@ class RecordsLoader {
     while (!signal.aborted) {
       try {
         const { topic, decoders = {} } = this.#query
-        const request = { topic, decoders, from: this.#ends }
-        await listen('live', request, signal, ({ rows, skipped }) => this.#take(rows, skipped))
+        const request = { topic, decoders, from: this.#endOffsets }
+        await listen('live', request, signal, ({ rows, skipped }) =>
+          this.#onLiveRows(rows, skipped),
+        )
       } catch (error) {
         this.#fail(error)
       }
@@ -171,16 +173,16 @@ class RecordsLoader {
     }
   }
 
-  #take(rows: readonly RecordRow[], skipped: number): void {
-    const ends: Record<number, number> = { ...this.#ends }
+  #onLiveRows(rows: readonly RecordRow[], skipped: number): void {
+    const ends: Record<number, number> = { ...this.#endOffsets }
     for (const { partition, offset } of rows) ends[partition] = offset + 1
-    this.#ends = ends
+    this.#endOffsets = ends
     const fresh = rows.toSorted(newestFirst)
-    if (this.isAtTop) this.#put(fresh, skipped)
+    if (this.isAtTop) this.#prependRows(fresh, skipped)
     else {
-      this.#held = [...fresh, ...this.#held].slice(0, MAX_ROWS)
-      const held = this.#held.length
-      this.#set({ ...this.#listState, held, skipped: this.#listState.skipped + skipped })
+      this.#heldRows = [...fresh, ...this.#heldRows].slice(0, MAX_ROWS)
+      const held = this.#heldRows.length
+      this.#setState({ ...this.#listState, held, skipped: this.#listState.skipped + skipped })
     }
   }
 
@@ -211,19 +213,19 @@ class RecordsLoader {
       const transaction = found.get(`${row.partition}:${row.offset}`)
       return transaction === undefined ? row : { ...row, transaction }
     })
-    this.#set({ ...this.#listState, rows })
+    this.#setState({ ...this.#listState, rows })
   }
 
-  #put(fresh: readonly RecordRow[], skipped: number): void {
+  #prependRows(fresh: readonly RecordRow[], skipped: number): void {
     const all = [...fresh, ...this.#listState.rows]
     const gone = all.slice(MAX_ROWS)
-    const next: Record<number, number> = { ...this.#next }
+    const next: Record<number, number> = { ...this.#nextOffsets }
     for (const { partition, offset } of gone.toReversed()) next[partition] = offset + 1
-    this.#next = next
-    this.#set({
+    this.#nextOffsets = next
+    this.#setState({
       ...this.#listState,
       rows: all.slice(0, MAX_ROWS),
-      held: this.#held.length,
+      held: this.#heldRows.length,
       skipped: this.#listState.skipped + skipped,
       isAll: this.#listState.isAll && gone.length === 0,
       error: undefined,
@@ -244,9 +246,15 @@ class RecordsLoader {
       await listen('search', request, this.#abort.signal, ({ rows, ...progress }) => {
         insertNewest(found, rows, MAX_SEARCH_RESULTS)
         const { leaderless } = progress
-        this.#set({ ...this.#listState, rows: [...found], progress, leaderless, isLoading: false })
+        this.#setState({
+          ...this.#listState,
+          rows: [...found],
+          progress,
+          leaderless,
+          isLoading: false,
+        })
       })
-      this.#set({ ...this.#listState, isLoading: false, isAll: true })
+      this.#setState({ ...this.#listState, isLoading: false, isAll: true })
     } catch (error) {
       this.#fail(error)
     }
@@ -255,17 +263,17 @@ class RecordsLoader {
   /** Stops a search and keeps the results found so far. */
   stop(): void {
     this.#abort.abort()
-    this.#show({ ...this.#listState, isLoading: false, isAll: true })
+    this.#onChange({ ...this.#listState, isLoading: false, isAll: true })
   }
 
   #fail(error: unknown): void {
-    this.#set({ ...this.#listState, isLoading: false, error: errorMessageOf(error) })
+    this.#setState({ ...this.#listState, isLoading: false, error: errorMessageOf(error) })
   }
 
-  #set(listState: RecordsState): void {
+  #setState(listState: RecordsState): void {
     if (this.#abort.signal.aborted) return
     this.#listState = listState
-    this.#show(listState)
+    this.#onChange(listState)
   }
 }
 

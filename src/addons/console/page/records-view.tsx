@@ -8,7 +8,7 @@ import { deadLetterInRow, SendBackListed } from './dead-letters.tsx'
 import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from './format.ts'
-import { useKeys } from './hooks.ts'
+import { useShortcuts } from './hooks.ts'
 import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
 import { type Records, type RecordsQuery, useRecords } from './records-state.ts'
@@ -57,7 +57,7 @@ export function RecordsView(props: RecordsViewProps) {
     show(rows[next])
     scrollTo(scroller.current!, next)
   }
-  useKeys({
+  useShortcuts({
     ArrowDown: () => step(1),
     j: () => step(1),
     ArrowUp: () => step(-1),
@@ -77,7 +77,7 @@ export function RecordsView(props: RecordsViewProps) {
       </RecordsBar>
       <Progress records={records} />
       <Failure error={records.error} />
-      <Missing of={records} />
+      <LeaderlessNotice of={records} />
       <div class={`split ${open === undefined ? '' : 'open'}`}>
         <List records={records} at={at} params={params} {...{ scroller, show, produce }} />
         {open === undefined ? null : (
@@ -123,7 +123,7 @@ function useCurrentRecords(
   return records
 }
 
-function Missing({ of: { leaderless, progress } }: { readonly of: Records }) {
+function LeaderlessNotice({ of: { leaderless, progress } }: { readonly of: Records }) {
   if (leaderless.length === 0) return null
   const [one, names] = [leaderless.length === 1, partitionNames(leaderless)]
   return (
@@ -164,7 +164,7 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
         scroller={scroller}
         onEnd={more}
         onScroll={(top) => setAtTop(top <= 0 && params.open === undefined)}
-        head={<Heads />}
+        head={<ColumnHeaders />}
         row={(index) => (
           <Row
             key={`${rows[index]!.partition}:${rows[index]!.offset}`}
@@ -174,7 +174,7 @@ function List({ records, params, at, scroller, show, produce }: ListProps) {
           />
         )}
       >
-        <Foot records={records} params={params} produce={produce} />
+        <Footer records={records} params={params} produce={produce} />
       </Rows>
     </div>
   )
@@ -187,7 +187,7 @@ export function scrollTo(scroller: HTMLDivElement, index: number): void {
   else if (scroller.scrollTop < below) scroller.scrollTo({ top: below })
 }
 
-function Heads() {
+function ColumnHeaders() {
   return (
     <>
       <span role="columnheader" class="zone" title={`Times are shown in the ${ZONE} time zone`}>
@@ -239,7 +239,7 @@ export function KeyAndValueCells({ row }: { readonly row: RecordRow }) {
   return (
     <>
       <span role="cell" class="key">
-        <Brief shown={row.key} none="null" />
+        <PreviewText shown={row.key} none="null" />
       </span>
       <span role="cell" class="value">
         {mark === '' ? null : <span class={`badge ${mark}`}>{mark}</span>}
@@ -248,13 +248,19 @@ export function KeyAndValueCells({ row }: { readonly row: RecordRow }) {
             {oneLine(exception.split('.').at(-1)!)}
           </bdi>
         )}
-        <Brief shown={row.value} none="tombstone" />
+        <PreviewText shown={row.value} none="tombstone" />
       </span>
     </>
   )
 }
 
-function Brief({ shown, none }: { readonly shown: ContentPreview | null; readonly none: string }) {
+function PreviewText({
+  shown,
+  none,
+}: {
+  readonly shown: ContentPreview | null
+  readonly none: string
+}) {
   if (shown === null) return <span class="brief none">{none}</span>
   const { text, bytes, isBinary, isCut, format, problem } = shown
   if (bytes === 0 && (format === undefined || text === ''))
@@ -306,13 +312,13 @@ function Progress({ records }: { readonly records: Records }) {
   )
 }
 
-interface FootProps {
+interface FooterProps {
   readonly records: Records
   readonly params: RecordsParams
   readonly produce: () => void
 }
 
-function Foot({ records, params, produce }: FootProps) {
+function Footer({ records, params, produce }: FooterProps) {
   const isSearch = params.text !== ''
   const { isLoading, isAll, rows, error, skipped } = records
   if (isLoading) return <p class="empty">{isSearch ? 'Searching…' : 'Loading…'}</p>

@@ -76,7 +76,7 @@ export function ResetDialog({ group: facts, onClose }: ResetProps) {
         <Scope form={form} set={set} offsets={offsets} />
         <Target form={form} set={set} />
         <Failure error={problem ?? error} />
-        {plan === undefined ? null : <LeftOut plan={plan} />}
+        {plan === undefined ? null : <SkippedPartitions plan={plan} />}
         {changes === undefined || changes.length === 0 ? null : <Preview changes={changes} />}
         <footer>
           <button type="button" class="button" onClick={onClose}>
@@ -190,7 +190,7 @@ function targetOf(name: TargetName, text: string): ResetTarget | undefined {
   return name === 'offset' ? { to: 'offset', offset: value } : { to: 'shift', by: value }
 }
 
-function LeftOut({ plan: { withoutOffset, leaderless } }: { readonly plan: ResetPlan }) {
+function SkippedPartitions({ plan: { withoutOffset, leaderless } }: { readonly plan: ResetPlan }) {
   const reasons = [
     [withoutOffset, 'the group has no committed offset to shift from'],
     [leaderless, 'no leader is available'],

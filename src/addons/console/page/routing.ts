@@ -27,11 +27,11 @@ export function currentRoute(): Route {
     .slice(ROOT.length)
     .split('/')
     .filter((word) => word !== '')
-  return { words: words.map(decoded), query: new URLSearchParams(location.search) }
+  return { words: words.map(decodeSegment), query: new URLSearchParams(location.search) }
 }
 
 /** Decodes a path segment, or returns it unchanged if it has an invalid escape sequence. */
-function decoded(word: string): string {
+function decodeSegment(word: string): string {
   try {
     return decodeURIComponent(word)
   } catch {

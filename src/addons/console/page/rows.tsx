@@ -7,7 +7,7 @@ export const ROW_HEIGHT = 30
 /**
  * The number of extra rows rendered above and below the viewport, so that scrolling shows no gaps.
  */
-const SPARE = 12
+const OVERSCAN_ROWS = 12
 
 interface RowsProps {
   readonly count: number
@@ -40,8 +40,8 @@ export function Rows(props: RowsProps) {
     observer.observe(element)
     return () => observer.disconnect()
   }, [])
-  const first = Math.max(0, Math.floor(view.top / ROW_HEIGHT) - SPARE)
-  const last = Math.min(count, Math.ceil((view.top + view.height) / ROW_HEIGHT) + SPARE)
+  const first = Math.max(0, Math.floor(view.top / ROW_HEIGHT) - OVERSCAN_ROWS)
+  const last = Math.min(count, Math.ceil((view.top + view.height) / ROW_HEIGHT) + OVERSCAN_ROWS)
   useLayoutEffect(() => {
     if (last >= count) onEnd?.()
   }, [last, count])

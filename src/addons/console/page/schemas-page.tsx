@@ -48,7 +48,7 @@ export function SchemasPage({ query }: { readonly query: URLSearchParams }) {
         kind="subjects"
         count={subjects.length}
         onSeen={(first, last) => setSeen([first, last])}
-        head={<Heads />}
+        head={<ColumnHeaders />}
         row={(index) => {
           const subject = subjects[index]!
           return <SubjectRow key={subject} subject={subject} latest={summaries.all.get(subject)} />
@@ -79,7 +79,7 @@ function useSummaries(names: readonly string[]) {
   return { all, error }
 }
 
-function Heads() {
+function ColumnHeaders() {
   return (
     <>
       <span role="columnheader">Subject</span>

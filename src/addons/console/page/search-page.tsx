@@ -7,7 +7,7 @@ import { storedDecoders, useDecoders } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { flowOrder, graphOf, topicNodeId } from './flow/graph.ts'
 import { count, fullTime, plural, time, ZONE, ZONE_NAME } from './format.ts'
-import { useKeys, usePolled, useTyped } from './hooks.ts'
+import { useShortcuts, usePolled, useInputText } from './hooks.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { KeyAndValueCells, scrollTo } from './records-view.tsx'
 import { navigate, pathToSearch, updateQuery, withQuery } from './routing.ts'
@@ -24,12 +24,12 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
   const [text, chosen] = [query.get('q') ?? '', query.get('as')]
   const lasting = chosen === 'key' || chosen === 'expression' ? chosen : undefined
   const kind = lasting ?? (chosen === 'text' ? chosen : kindOf(text))
-  const [typed, setTyped] = useTyped(text)
+  const [typed, setTyped] = useInputText(text)
   const typedKind = typed === text ? kind : (lasting ?? kindOf(typed))
   const [repeats, setRepeats] = useState(0)
   const [search, stop] = useSearch(text, kind, repeats)
   const field = useRef<HTMLInputElement>(null)
-  useKeys({ '/': () => field.current?.focus() })
+  useShortcuts({ '/': () => field.current?.focus() })
   useEffect(() => {
     if (text === '') field.current?.focus()
   }, [])
@@ -215,7 +215,7 @@ function Results({ search, open }: { readonly search: Search; readonly open: str
     updateQuery({ record: idOf(next) }, { replace: at !== -1 })
     scrollTo(scroller.current!, at + by)
   }
-  useKeys({ ArrowDown: () => step(1), ArrowUp: () => step(-1), Escape: closeRecord })
+  useShortcuts({ ArrowDown: () => step(1), ArrowUp: () => step(-1), Escape: closeRecord })
   const heads = [`Time (${ZONE_NAME})`, 'Topic', 'Partition:offset', 'Key', 'Value']
   return (
     <div class={`split ${at === -1 ? '' : 'open'}`}>

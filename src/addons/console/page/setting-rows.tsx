@@ -1,9 +1,9 @@
 // An editable list of settings for a new topic.
 import { callApi } from './api-client.ts'
 import { TextField } from './fields.tsx'
-import { inWords } from './format.ts'
+import { humanizeSetting } from './format.ts'
 import { usePolled } from './hooks.ts'
-import { withCode } from './settings-view.tsx'
+import { renderInlineCode } from './settings-view.tsx'
 
 export type SettingPair = readonly [name: string, value: string]
 
@@ -41,8 +41,8 @@ export function SettingRows({ rows, set }: SettingRowsProps) {
             </button>
           </div>
           <p class="faint">
-            {inWords(name, value) === '' ? '' : `${inWords(name, value)}. `}
-            {withCode(keys.find((key) => key.name === name)?.documentation ?? '')}
+            {humanizeSetting(name, value) === '' ? '' : `${humanizeSetting(name, value)}. `}
+            {renderInlineCode(keys.find((key) => key.name === name)?.documentation ?? '')}
           </p>
         </div>
       ))}

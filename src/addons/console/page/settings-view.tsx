@@ -6,7 +6,7 @@ import { callApi } from './api-client.ts'
 import { useCanChange } from './cluster.ts'
 import { Dialog, Failure, useAction } from './dialog.tsx'
 import { FilterField } from './filter-field.tsx'
-import { inWords } from './format.ts'
+import { humanizeSetting } from './format.ts'
 import { usePolled } from './hooks.ts'
 
 /**
@@ -37,7 +37,7 @@ export function SettingsView({ of, query }: SettingsProps) {
   const wanted = query.get('q') ?? ''
   const isLive = query.get('live') === 'yes'
   const settings = useMemo(() => {
-    const all = sorted(response ?? [], wanted.toLowerCase())
+    const all = filterAndSort(response ?? [], wanted.toLowerCase())
     return isLive ? all.filter(({ isReadOnly }) => !isReadOnly) : all
   }, [response, wanted, isLive])
   return (
@@ -83,7 +83,7 @@ export function SettingsView({ of, query }: SettingsProps) {
 }
 
 /** Filters the settings and lists those with non-default sources first. */
-function sorted(settings: readonly Setting[], wanted: string): readonly Setting[] {
+function filterAndSort(settings: readonly Setting[], wanted: string): readonly Setting[] {
   const matching = settings.filter(({ name, documentation }) => {
     return name.includes(wanted) || documentation.toLowerCase().includes(wanted)
   })
@@ -110,25 +110,25 @@ function SettingRow({ setting, edit }: SettingRowProps) {
         )}
       </p>
       <p class="setting-value">
-        <span class="mono">{shown(setting)}</span>
-        <span class="faint">{inWords(name, setting.value)}</span>
+        <span class="mono">{valueText(setting)}</span>
+        <span class="faint">{humanizeSetting(name, setting.value)}</span>
         {edit === undefined ? null : (
           <button class="button plain small" aria-label={`Edit ${name}`} onClick={edit}>
             Edit
           </button>
         )}
       </p>
-      <p class="faint setting-meaning">{withCode(documentation)}</p>
+      <p class="faint setting-meaning">{renderInlineCode(documentation)}</p>
     </div>
   )
 }
 
 /** Renders text between backticks as code. */
-export function withCode(text: string) {
+export function renderInlineCode(text: string) {
   return text.split('`').map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))
 }
 
-function shown({ value, isSecret }: Setting): string {
+function valueText({ value, isSecret }: Setting): string {
   if (isSecret) return '(secret)'
   return value === null || value === '' ? '–' : value
 }
@@ -158,7 +158,7 @@ function ChangeDialog({ of, setting, onClose }: ChangeProps) {
           start(text)
         }}
       >
-        <p class="faint">{withCode(documentation)}</p>
+        <p class="faint">{renderInlineCode(documentation)}</p>
         <label class="stacked">
           <span>Value</span>
           <input

@@ -18,7 +18,7 @@ interface TopicStats {
 export type StatsByTopic = ReadonlyMap<string, TopicStats>
 
 const CHUNK_SIZE = 500
-const AGAIN_MS = 2000
+const REFRESH_MS = 2000
 
 export function useStats(topics: readonly TopicEntry[], seen: readonly string[]): StatsByTopic {
   const [stats, setStats] = useState<StatsByTopic>(new Map())
@@ -65,7 +65,7 @@ export function useStats(topics: readonly TopicEntry[], seen: readonly string[])
     const timer = setInterval(() => {
       if (document.visibilityState !== 'visible') return
       look(latest.current, left.signal).catch(() => undefined)
-    }, AGAIN_MS)
+    }, REFRESH_MS)
     return () => {
       left.abort()
       clearInterval(timer)

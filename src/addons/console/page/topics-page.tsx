@@ -18,7 +18,7 @@ const POLL_INTERVAL_MS = 5000
 
 type Sort = 'name' | 'partitions' | 'records' | 'bytes' | 'rate'
 
-const HEADS: readonly (readonly [sort: Sort, title: string])[] = [
+const COLUMNS: readonly (readonly [sort: Sort, title: string])[] = [
   ['name', 'Name'],
   ['partitions', 'Partitions'],
   ['records', 'Records'],
@@ -52,7 +52,7 @@ export function TopicsPage({ query }: { readonly query: URLSearchParams }) {
         kind="topics"
         count={topics.length}
         onSeen={(first, last) => setSeen([first, last])}
-        head={<Heads sort={sort} isUp={isUp} />}
+        head={<ColumnHeaders sort={sort} isUp={isUp} />}
         row={(index) => <TopicRow key={topics[index]!.name} topic={topics[index]!} stats={stats} />}
       >
         {response !== undefined && topics.length === 0 ? (
@@ -70,7 +70,7 @@ function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
   const withInternal = query.get('internal') === 'yes'
   const { sort, isUp } = orderIn(
     query,
-    HEADS.map(([name]) => name),
+    COLUMNS.map(([name]) => name),
   )
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const [names, setNames] = useState<readonly string[]>([])
@@ -80,7 +80,10 @@ function useSorted(all: readonly TopicEntry[], query: URLSearchParams) {
     })
   }, [all, wanted, withInternal])
   const stats = useStats(matching, names)
-  const topics = useMemo(() => sorted(matching, stats, sort, isUp), [matching, stats, sort, isUp])
+  const topics = useMemo(
+    () => sortTopics(matching, stats, sort, isUp),
+    [matching, stats, sort, isUp],
+  )
   useEffect(() => setNames(topics.slice(...seen).map(({ name }) => name)), [topics, seen])
   return { topics, stats, sort, isUp, setSeen }
 }
@@ -127,10 +130,10 @@ function TopicsBar({ count: length, first, query, hasInternal, create }: TopicsB
   )
 }
 
-function Heads(order: Order<Sort>) {
+function ColumnHeaders(order: Order<Sort>) {
   return (
     <>
-      {HEADS.map(([name, title]) => (
+      {COLUMNS.map(([name, title]) => (
         <SortHead key={name} name={name} order={order}>
           {title}
         </SortHead>
@@ -167,15 +170,15 @@ function TopicRow({ topic, stats }: TopicRowProps) {
       <span role="cell" class="number">
         {partitions}
       </span>
-      <span role="cell" class="number" title={exact(found?.records)}>
+      <span role="cell" class="number" title={exactCount(found?.records)}>
         {leaderless > 0 && typeof found?.records === 'number' ? '≥ ' : ''}
-        {shown(found?.records, briefCount)}
+        {formatStat(found?.records, briefCount)}
       </span>
       <span role="cell" class="number">
-        {shown(found?.bytes, size)}
+        {formatStat(found?.bytes, size)}
       </span>
       <span role="cell" class="number">
-        {shown(found?.rate, rate)}
+        {formatStat(found?.rate, rate)}
       </span>
       <span role="cell" class="faint">
         {found?.policy ?? ''}
@@ -184,17 +187,17 @@ function TopicRow({ topic, stats }: TopicRowProps) {
   )
 }
 
-function exact(value: number | null | undefined): string {
+function exactCount(value: number | null | undefined): string {
   return value === null || value === undefined ? '' : count(value)
 }
 
 /** Formats a statistic. It is blank while loading, and a dash if the cluster does not report it. */
-function shown(value: number | null | undefined, format: (value: number) => string): string {
+function formatStat(value: number | null | undefined, format: (value: number) => string): string {
   if (value === undefined) return ''
   return value === null ? '–' : format(value)
 }
 
-function sorted(
+function sortTopics(
   topics: readonly TopicEntry[],
   stats: StatsByTopic,
   sort: Sort,

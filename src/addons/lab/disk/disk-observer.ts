@@ -22,7 +22,13 @@ import {
 } from '../tables.ts'
 import { batchesOf, directoryOf } from './segments.ts'
 
-const CHANGING = new Set<OperationKind>(['open', 'write', 'truncate', 'rename', 'unlink'])
+const MUTATING_OPERATIONS = new Set<OperationKind>([
+  'open',
+  'write',
+  'truncate',
+  'rename',
+  'unlink',
+])
 const NO_BYTES = new Uint8Array(0)
 
 /** The state of a partition directory when it was last read. */
@@ -53,7 +59,9 @@ export class DiskObserver {
     const node = this.#cluster.node(this.#id)
     const hasStartedOrExited = node?.files !== this.#files
     const operations = node?.files.operations ?? []
-    const changes = operations.slice(this.#operations).filter(({ kind }) => CHANGING.has(kind))
+    const changes = operations
+      .slice(this.#operations)
+      .filter(({ kind }) => MUTATING_OPERATIONS.has(kind))
     this.#files = node?.files
     this.#operations = operations.length
     const opened = node?.state === 'failed' ? [] : [...(node?.parts?.partitions.opened() ?? [])]

@@ -2,50 +2,51 @@
 import { type Bookmarks, NO_BOOKMARKS, readBookmarks } from '../bookmarks.ts'
 
 const KEY = 'samsa.lab'
-const FILE = 'bookmarks.json'
+const BOOKMARKS_URL = 'bookmarks.json'
 
 export class BookmarkStore {
   now: Bookmarks
-  readonly #home: 'file' | 'browser' | 'nowhere'
+  readonly #storage: 'file' | 'browser' | 'nowhere'
   /** Serializes the requests, so that the newest state is written last. */
-  #sent: Promise<unknown> = Promise.resolve()
+  #lastRequest: Promise<unknown> = Promise.resolve()
 
   private constructor(home: 'file' | 'browser' | 'nowhere', now: Bookmarks | undefined) {
-    this.#home = home
+    this.#storage = home
     this.now = now ?? NO_BOOKMARKS
   }
 
   static async open(home: 'file' | 'browser' | 'nowhere'): Promise<BookmarkStore> {
     if (home === 'nowhere') return new BookmarkStore(home, undefined)
-    const filed = home === 'file' ? await inFile() : undefined
+    const filed = home === 'file' ? await loadFromFile() : undefined
     // The file stays empty if it is not writable, so fall back to the browser's copy.
-    return new BookmarkStore(home, filed?.last === undefined ? inBrowser() : filed)
+    return new BookmarkStore(home, filed?.last === undefined ? loadFromBrowser() : filed)
   }
 
   change(what: Partial<Bookmarks>): void {
     const before = JSON.stringify(this.now)
     this.now = { ...this.now, ...what }
     const body = JSON.stringify(this.now)
-    if (body === before || this.#home === 'nowhere') return
+    if (body === before || this.#storage === 'nowhere') return
     try {
       localStorage.setItem(KEY, body)
     } catch {
       // If storage is unavailable, the progress lasts only until the page is closed.
     }
-    if (this.#home !== 'file') return
-    const send = (): Promise<Response> => fetch(FILE, { method: 'PUT', body, keepalive: true })
+    if (this.#storage !== 'file') return
+    const send = (): Promise<Response> =>
+      fetch(BOOKMARKS_URL, { method: 'PUT', body, keepalive: true })
     // Errors are ignored, so that the lab keeps working after `samsa learn` has exited.
-    this.#sent = this.#sent.then(send).catch(() => undefined)
+    this.#lastRequest = this.#lastRequest.then(send).catch(() => undefined)
   }
 }
 
-function inFile(): Promise<Bookmarks | undefined> {
-  return fetch(FILE)
+function loadFromFile(): Promise<Bookmarks | undefined> {
+  return fetch(BOOKMARKS_URL)
     .then(async (response) => readBookmarks(await response.text()))
     .catch(() => undefined)
 }
 
-function inBrowser(): Bookmarks | undefined {
+function loadFromBrowser(): Bookmarks | undefined {
   try {
     return readBookmarks(localStorage.getItem(KEY) ?? '')
   } catch {

@@ -152,8 +152,10 @@ function ClientCard({ id, client, view, act }: CardProps) {
           ))}
         </p>
       )}
-      {kind === 'producer' && <TransactionActs name={name} isOpen={state === 'open'} act={act} />}
-      {kind === 'consumer' && lives && <ConsumerActs name={name} act={act} />}
+      {kind === 'producer' && (
+        <TransactionActions name={name} isOpen={state === 'open'} act={act} />
+      )}
+      {kind === 'consumer' && lives && <ConsumerActions name={name} act={act} />}
     </article>
   )
 }
@@ -182,7 +184,7 @@ function settingLabelsOf(client: ClientRow): string[] {
   ]
 }
 
-function ConsumerActs({ name, act }: Pick<ClientsProps, 'act'> & { readonly name: string }) {
+function ConsumerActions({ name, act }: Pick<ClientsProps, 'act'> & { readonly name: string }) {
   return (
     <p class="client-acts">
       <button
@@ -229,7 +231,7 @@ interface TransactionProps extends Pick<ClientsProps, 'act'> {
   readonly isOpen: boolean
 }
 
-function TransactionActs({ name: transaction, isOpen, act }: TransactionProps) {
+function TransactionActions({ name: transaction, isOpen, act }: TransactionProps) {
   const steps = isOpen ? (['commit', 'abort'] as const) : (['begin'] as const)
   return (
     <p class="client-acts">

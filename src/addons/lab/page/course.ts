@@ -15,7 +15,7 @@ import {
   simulationInUrl,
   type UrlOptions,
 } from './page-address.ts'
-import type { Opening, Player } from './player.ts'
+import type { OpenOptions, Player } from './player.ts'
 import type { Run } from './run.ts'
 import { inLanguage, setPageLanguage } from './page-language.ts'
 
@@ -47,9 +47,9 @@ export class Course {
    */
   #showsAnswer: boolean | undefined
   #shownAt = Infinity
-  #actsBeforeStep = 0
+  #actionsBeforeStep = 0
   /** The run that is currently replaying up to a step. */
-  #jumping: Run | undefined
+  #replayingRun: Run | undefined
   /** The time at which the replay reached the step, or the earliest time viewed since then. */
   #arrivedAt = 0
   #checked: readonly unknown[] = []
@@ -129,9 +129,9 @@ export class Course {
 
   /** Opens a new cluster for the lesson `index`, and replays the steps before step `wanted`. */
   startAt(wanted: number, index = this.index): void {
-    const step = this.#within(index, wanted)
+    const step = this.#clampStep(index, wanted)
     this.#jump(index, step, step)
-    this.#keepStep()
+    this.#saveProgress()
   }
 
   /** Opens a fresh cluster, paused just after the step is completed. */
@@ -146,7 +146,7 @@ export class Course {
     if (this.#current?.does.length === 0 && this.#player.run.failure === undefined) {
       this.reached = Math.max(this.reached, this.step + 1)
     } else this.#jump(this.index, this.step, this.step + 1)
-    this.#keepStep()
+    this.#saveProgress()
     this.#player.changed()
   }
 
@@ -156,7 +156,7 @@ export class Course {
     if (this.isDone) this.reached = Math.max(this.reached, step)
     this.#enter(step)
     this.#player.endDemonstration()
-    this.#keepStep()
+    this.#saveProgress()
     this.#player.changed()
   }
 
@@ -173,7 +173,7 @@ export class Course {
   /** Handles the presenter's key: demonstrates the step, then shows its answer, then advances. */
   forward(): void {
     const step = this.#current
-    if (step === undefined || this.#jumping !== undefined) return
+    if (step === undefined || this.#replayingRun !== undefined) return
     if (this.seemsStuck || this.#player.run.failure !== undefined) this.skip()
     else if (!this.isDone) {
       if (this.#shownAt === Infinity) this.show()
@@ -199,7 +199,7 @@ export class Course {
   }
 
   get #hasActed(): boolean {
-    return this.#player.actCount > this.#actsBeforeStep
+    return this.#player.actCount > this.#actionsBeforeStep
   }
 
   get #named(): NamedLesson | undefined {
@@ -215,7 +215,7 @@ export class Course {
    * count, because a fast learner can act before the replay has finished.
    */
   #hasWaitedSince(time: number): boolean {
-    if (this.isDone || this.#jumping !== undefined) return false
+    if (this.isDone || this.#replayingRun !== undefined) return false
     return this.#player.time > Math.max(time, this.#arrivedAt) + STUCK_AFTER_MS
   }
 
@@ -228,7 +228,7 @@ export class Course {
     const place = sharedRunInUrl()
     if (typeof place === 'object') {
       const index = indexOfLesson(this.library, place.lesson)
-      const step = this.#within(index, place.step)
+      const step = this.#clampStep(index, place.step)
       this.#open(index, { acts: place.acts, until: place.time })
       this.step = this.reached = step
       this.#player.isPlaying = false
@@ -259,7 +259,7 @@ export class Course {
     this.notice = () => t`Lesson “${lesson}” was not found.`
   }
 
-  #within(index: number, step: number): number {
+  #clampStep(index: number, step: number): number {
     return Math.min(step, (this.library.lessons[index]?.steps.length ?? 1) - 1)
   }
 
@@ -271,13 +271,13 @@ export class Course {
     this.reached = done
     this.#player.isPlaying = true
     this.#open(index, { steps })
-    if (done > 0) this.#jumping = this.#player.run
+    if (done > 0) this.#replayingRun = this.#player.run
   }
 
-  #open(index: number, opening: Opening): void {
+  #open(index: number, opening: OpenOptions): void {
     this.index = index
     this.openings++
-    this.notice = this.#jumping = undefined
+    this.notice = this.#replayingRun = undefined
     this.#arrivedAt = 0
     const setup = this.#named?.setup ?? SANDBOX
     const { begin } = this.library
@@ -290,16 +290,16 @@ export class Course {
     this.step = step
     this.#showsAnswer = undefined
     this.#shownAt = Infinity
-    this.#actsBeforeStep = this.#player.actCount
+    this.#actionsBeforeStep = this.#player.actCount
   }
 
   /** Saves the progress. A finished lesson reopens at its first step. */
-  #keepStep(): void {
+  #saveProgress(): void {
     const { name, bookmarks } = this
     if (name === '') return bookmarks.change({ last: NO_LESSON })
     const { steps, finished } = bookmarks.now
     const isOver = this.isLast && this.isDone
-    const step = isOver ? 0 : this.#within(this.index, this.reached)
+    const step = isOver ? 0 : this.#clampStep(this.index, this.reached)
     bookmarks.change({
       last: name,
       steps: { ...steps, [name]: step },
@@ -311,9 +311,9 @@ export class Course {
     const { run, time } = this.#player
     this.#arrivedAt = Math.min(this.#arrivedAt, time)
     // An action during the replay has branched a new run, which will never reach the step.
-    if (run !== this.#jumping) this.#jumping = undefined
+    if (run !== this.#replayingRun) this.#replayingRun = undefined
     else if (!run.isReplaying) {
-      this.#jumping = undefined
+      this.#replayingRun = undefined
       this.#arrivedAt = time
       if (run.failure !== undefined) {
         this.startAt(0)
@@ -335,7 +335,7 @@ export class Course {
     const isNow = events.length > 0 && !run.isReplaying && this.#player.isAtEnd(run)
     if (isOpen && isNow && this.truths.every(Boolean)) {
       this.reached++
-      this.#keepStep()
+      this.#saveProgress()
     }
   }
 }

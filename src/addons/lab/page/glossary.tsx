@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks'
 import { aliasesOf, HEADINGS, TERMS } from '../../ui/terms.ts'
 import { t, translated } from '../language.ts'
-import { whereShown } from '../lesson.ts'
+import { firstStepShowing } from '../lesson.ts'
 import { CloseButton } from './close-button.tsx'
 import type { Course } from './course.ts'
 import { inLanguage } from './page-language.ts'
@@ -39,7 +39,7 @@ export function Glossary({ course, close }: GlossaryProps) {
       {found.length === 0 && <p class="faint">{t`No matching term.`}</p>}
       <dl>
         {found.map(([name, meaning]) => {
-          const place = whereShown(lessons, name, ...aliasesOf(name))
+          const place = firstStepShowing(lessons, name, ...aliasesOf(name))
           const lesson = place && inLanguage(lessons[place.lesson]!, course.language)
           return (
             <div key={name}>

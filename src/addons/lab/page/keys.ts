@@ -5,8 +5,8 @@ import { toggleFullScreen } from './full-screen.ts'
 import type { Player } from './player.ts'
 
 const CONTROL = 'input, select, textarea, button, summary, a'
-const FOR_TYPING = 'textarea, input:not([type=checkbox], [type=range])'
-const OF_TIME = new Set([' ', 'ArrowRight', 'ArrowLeft'])
+const TEXT_INPUTS = 'textarea, input:not([type=checkbox], [type=range])'
+const PLAYBACK_KEYS = new Set([' ', 'ArrowRight', 'ArrowLeft'])
 
 export function listenToKeys(player: Player, course: Course): void {
   const previous = (): void => course.go(Math.max(0, course.step - 1))
@@ -21,10 +21,10 @@ export function listenToKeys(player: Player, course: Course): void {
   let isTabbing = false
   const isOurs = (key: string, target: EventTarget | null): boolean => {
     if (!(target instanceof Element) || !target.matches(CONTROL)) return true
-    if (!target.matches(FOR_TYPING))
-      return !isTabbing || (!OF_TIME.has(key) && !target.matches('select'))
+    if (!target.matches(TEXT_INPUTS))
+      return !isTabbing || (!PLAYBACK_KEYS.has(key) && !target.matches('select'))
     // The value field is empty after Enter has written a record, so playback keys work there.
-    return OF_TIME.has(key) && target.matches('[name=value]:placeholder-shown')
+    return PLAYBACK_KEYS.has(key) && target.matches('[name=value]:placeholder-shown')
   }
   addEventListener('pointerdown', () => (isTabbing = false), true)
   addEventListener('keydown', (event) => {

@@ -10,7 +10,7 @@ export function Paragraph({ text }: { readonly text: string }) {
     return (
       <pre class="program">
         {lines.map((line, i) => (
-          <span key={i}>{inWholeWords(line)}</span>
+          <span key={i}>{keepWordsUnbroken(line)}</span>
         ))}
       </pre>
     )
@@ -18,7 +18,7 @@ export function Paragraph({ text }: { readonly text: string }) {
   return <p>{inline(text)}</p>
 }
 
-function inWholeWords(code: string): ComponentChildren[] {
+function keepWordsUnbroken(code: string): ComponentChildren[] {
   return code.split(/( +)/).map((word, i) =>
     word.includes('-') ? (
       <span key={i} class="hyphenated">
@@ -45,16 +45,16 @@ export function checkText(check: string): string {
 
 /** Returns the glossary terms that are marked in a text. */
 export function termsIn(text: string): TermName[] {
-  return text.split(MARKED).flatMap((part) => termOf(part)?.name ?? [])
+  return text.split(INLINE_MARKUP).flatMap((part) => termOf(part)?.name ?? [])
 }
 
-const MARKED = /(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/
+const INLINE_MARKUP = /(`[^`]+`|\*[^*]+\*|\[[^\]]+\])/
 
 /** Renders `code`, *UI labels*, and [terms] with their tooltips. */
 export function inline(text: string): ComponentChildren[] {
-  return text.split(MARKED).map((part, i) => {
+  return text.split(INLINE_MARKUP).map((part, i) => {
     if (i % 2 === 0) return part
-    if (part.startsWith('`')) return <code key={i}>{inWholeWords(part.slice(1, -1))}</code>
+    if (part.startsWith('`')) return <code key={i}>{keepWordsUnbroken(part.slice(1, -1))}</code>
     if (part.startsWith('*')) return <em key={i}>{part.slice(1, -1)}</em>
     const term = termOf(part)
     return term === undefined ? part : <Word key={i} {...term} />

@@ -37,7 +37,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
       data-step={step}
       data-done={isDone}
     >
-      <Dots course={course} lesson={lesson} />
+      <StepDots course={course} lesson={lesson} />
       <div class="step" ref={text}>
         <h1>{lesson.title}</h1>
         {step === 0 && <p class="about">{inline(lesson.about)}</p>}
@@ -56,7 +56,7 @@ export function LessonView({ course, lesson, isDemonstrating }: LessonProps) {
       </div>
       <StuckNotice course={course} />
       <div class="lesson-acts">
-        <Acts {...{ course, isDemonstrating }} step={shown} />
+        <StepActions {...{ course, isDemonstrating }} step={shown} />
         <StartOver course={course} />
         <button
           type="button"
@@ -102,7 +102,7 @@ function StuckNotice({ course }: Pick<LessonProps, 'course'>) {
   )
 }
 
-function Dots({ course, lesson }: Pick<LessonProps, 'course' | 'lesson'>) {
+function StepDots({ course, lesson }: Pick<LessonProps, 'course' | 'lesson'>) {
   const { step, reached } = course
   return (
     <ol class="dots" aria-label={t`Steps`}>
@@ -128,7 +128,11 @@ interface StepProps {
   readonly step: Step
 }
 
-function Acts({ course, step, isDemonstrating }: StepProps & Pick<LessonProps, 'isDemonstrating'>) {
+function StepActions({
+  course,
+  step,
+  isDemonstrating,
+}: StepProps & Pick<LessonProps, 'isDemonstrating'>) {
   const { isDone, isLast } = course
   return (
     <>

@@ -86,7 +86,7 @@ export function LogView(props: LogProps) {
       >
         {pinned !== undefined && cell(pinned)}
         {hasOlder && (
-          <Older
+          <OlderRecords
             count={Math.max(0, Math.min(from, log.end) - log.start - Number(pinned !== undefined))}
             signs={signs.filter(({ offset }) => offset < from)}
           />
@@ -122,7 +122,7 @@ function Role({ leads, isInSync, isDown }: RoleProps) {
  * Renders a placeholder for the older records that do not fit, with the consumer positions and
  * committed offsets that point into them.
  */
-function Older({
+function OlderRecords({
   count,
   signs,
 }: {
@@ -181,7 +181,7 @@ function Cell(props: CellProps) {
   const isWatermark = offset === log.highWatermark && offset > log.start
   const begins = log.segments.includes(offset) && offset > log.start ? 'segment' : ''
   const edge = `${isWatermark ? 'watermark' : ''} ${begins}`
-  if (record === undefined) return <Hole {...props} edge={edge} />
+  if (record === undefined) return <OffsetGap {...props} edge={edge} />
   const isOpen = record.isTransactional && offset >= log.lastStable
   const states = [
     offset < log.highWatermark ? 'committed' : 'pending',
@@ -213,7 +213,14 @@ function Cell(props: CellProps) {
 }
 
 /** Renders an offset without a record. A lost record is shown at its former offset. */
-function Hole({ offset, log, lost, isNext, signs, edge }: CellProps & { readonly edge: string }) {
+function OffsetGap({
+  offset,
+  log,
+  lost,
+  isNext,
+  signs,
+  edge,
+}: CellProps & { readonly edge: string }) {
   const unsynced = log.unsynced?.[offset]
   const gone = lost ?? unsynced
   if (gone === undefined) {

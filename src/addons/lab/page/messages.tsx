@@ -28,7 +28,7 @@ export function Messages({ view, time, selected, select, ...shows }: MessagesPro
   const layer = useRef<HTMLDivElement>(null)
   const shown = [...view.messages.values()].filter((message) => isShown(message, shows))
   const nodes = [...view.nodes.keys()]
-  usePlaces(layer, (places) => {
+  useMessagePositions(layer, (places) => {
     for (const element of layer.current!.querySelectorAll<HTMLElement>('[data-message]')) {
       const message = view.messages.get(element.dataset['message']!)
       const curve = message === undefined ? undefined : curveOf(message, places)
@@ -59,20 +59,24 @@ export function Messages({ view, time, selected, select, ...shows }: MessagesPro
       </svg>
       <div class="messages" ref={layer}>
         {shown.map((message) => (
-          <Parcel key={message.id} {...{ message, select }} isSelected={selected === message.id} />
+          <MessageMarker
+            key={message.id}
+            {...{ message, select }}
+            isSelected={selected === message.id}
+          />
         ))}
       </div>
     </>
   )
 }
 
-interface ParcelProps {
+interface MessageMarkerProps {
   readonly message: Message
   readonly isSelected: boolean
   readonly select: (message: Message) => void
 }
 
-function Parcel({ message, isSelected, select }: ParcelProps) {
+function MessageMarker({ message, isSelected, select }: MessageMarkerProps) {
   const { id, text, records, error, isRequest, isQuorum } = message
   const kind =
     error !== null ? 'wrong' : records.length > 0 ? 'carries' : isMain(message) ? 'main' : 'small'
@@ -86,12 +90,12 @@ function Parcel({ message, isSelected, select }: ParcelProps) {
       onClick={() => select(message)}
       title={`${message.api}: ${translated(text)}`}
     >
-      {kind !== 'small' && <span>{short(label)}</span>}
+      {kind !== 'small' && <span>{shortenLabel(label)}</span>}
     </button>
   )
 }
 
-function short(text: string): string {
+function shortenLabel(text: string): string {
   return text.length > MAX_LABEL_LENGTH ? `${text.slice(0, MAX_LABEL_LENGTH)}…` : text
 }
 
@@ -108,7 +112,7 @@ function isShown(
  * frame would cost more than all other work. They are measured again after a resize, or when `move`
  * returns false because a position is missing.
  */
-function usePlaces(
+function useMessagePositions(
   layer: RefObject<HTMLDivElement | null>,
   move: (places: ReadonlyMap<number, Point>) => boolean,
 ): void {

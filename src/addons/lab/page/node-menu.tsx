@@ -13,7 +13,7 @@ interface MenuProps {
   readonly showDisk?: (node: number) => void
 }
 
-const OF_A_PROCESS: readonly (readonly [NodeAction, string, string])[] = [
+const PROCESS_ACTIONS: readonly (readonly [NodeAction, string, string])[] = [
   [
     'stop',
     phrase('Stop'),
@@ -57,7 +57,7 @@ export function NodeMenu({ act, id, node, view, showDisk }: MenuProps) {
         >
           {t`Start`}
         </button>
-        <MoreActs {...{ act, id, node, view }} />
+        <MoreActions {...{ act, id, node, view }} />
       </div>
     )
   }
@@ -83,15 +83,18 @@ export function NodeMenu({ act, id, node, view, showDisk }: MenuProps) {
       >
         {t`Kill`}
       </button>
-      <MoreActs {...{ act, id, node, view }} />
+      <MoreActions {...{ act, id, node, view }} />
     </div>
   )
 }
 
-function MoreActs({ act, id, node, view }: MenuProps) {
+function MoreActions({ act, id, node, view }: MenuProps) {
   const others = [...view.nodes.keys()].map(Number).filter((other) => other !== id)
   const isDown = node.state === 'down' || node.state === 'failed'
-  const links = others.flatMap((other) => [linkAct(id, other, view), linkAct(other, id, view)])
+  const links = others.flatMap((other) => [
+    linkAction(id, other, view),
+    linkAction(other, id, view),
+  ])
   return (
     <Popover
       name={`node ${id}`}
@@ -107,7 +110,7 @@ function MoreActs({ act, id, node, view }: MenuProps) {
         }
         return (
           <div class="menu">
-            {(isDown ? [] : OF_A_PROCESS).map(([name, label, title]) => {
+            {(isDown ? [] : PROCESS_ACTIONS).map(([name, label, title]) => {
               const isFree = name === 'fill' && node.diskIsFull
               return (
                 <button
@@ -142,6 +145,10 @@ function MoreActs({ act, id, node, view }: MenuProps) {
   )
 }
 
-function linkAct(from: number, to: number, view: View): Extract<Action, { readonly from: number }> {
+function linkAction(
+  from: number,
+  to: number,
+  view: View,
+): Extract<Action, { readonly from: number }> {
   return { do: view.cuts.has(`${from}>${to}`) ? 'mend' : 'cut', from, to }
 }

@@ -10,7 +10,7 @@ import { LogView } from './log-row.tsx'
 import { NodeMenu } from './node-menu.tsx'
 
 /** The number of segment gaps that add up to the width of one record. */
-const GAPS_A_CELL = 4
+const GAPS_PER_CELL = 4
 
 /** How many records fit into a row, at normal width and at the narrow width used for long logs. */
 interface Columns {
@@ -23,6 +23,7 @@ interface NodesProps {
   readonly act: (act: Action) => void
   readonly columns: Columns
   readonly showsQuorum: boolean
+  /** The selected record, as NODE/PARTITION/OFFSET. */
   readonly selected: string | undefined
   readonly select: (record: string) => void
   readonly showDisk: (node: number) => void
@@ -48,7 +49,7 @@ export function Nodes({ view, act, columns, showsQuorum, selected, select, showD
             <NodeSigns id={Number(id)} node={node} view={view} />
             <NodeMenu act={act} id={Number(id)} node={node} view={view} showDisk={showDisk} />
           </header>
-          <Ballot node={node} view={view} />
+          <ElectionVotes node={node} view={view} />
           {logs.map((name) => (
             <LogView
               key={name}
@@ -136,7 +137,7 @@ function NodeSigns({ id, node, view }: SignsProps) {
 }
 
 /** Shows the votes that a node has received in an election, and why the election failed. */
-function Ballot({ node, view }: Omit<SignsProps, 'id'>) {
+function ElectionVotes({ node, view }: Omit<SignsProps, 'id'>) {
   const { votes, failedVotes = 0, state } = node
   const hasController = controllerOf(view) !== undefined
   if (votes === undefined || (state === 'starting' && hasController)) return null
@@ -195,7 +196,7 @@ function rangeOf(name: string, view: View, { usual, dense }: Columns, selected =
   const gaps = logs.map(
     ({ segments }) => segments.filter((base) => base > 0 && base > to - columns).length,
   )
-  const maxCells = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_A_CELL))
+  const maxCells = Math.max(3, columns - Math.floor((Math.max(0, ...gaps) + 1) / GAPS_PER_CELL))
   const hasOlder = logs.some(({ start }) => start < to - maxCells)
   const from = Math.max(0, to - maxCells + Number(hasOlder))
   const [, partition, offset] = selected.split('/')

@@ -15,17 +15,17 @@ export const SPEEDS = [0.02, 0.05, 0.1, 0.25, 1, 5] as const
 /** The minimum speed while the cluster is idle, if `skipsQuiet` is set. */
 const QUIET_SPEED = 0.7
 /** The virtual time between two actions of *Show me*. */
-const SHOWN_EVERY_MS = 400
+const DEMO_ACTION_INTERVAL_MS = 400
 const MAX_FRAME_MS = 100
 /**
  * The maximum virtual time per frame while *Show me* waits to drop a message. A message is in
  * flight for at least 40 ms.
  */
-const CATCHING_MS = 20
+const MAX_DROP_FRAME_MS = 20
 /** The number of runs is limited because each has a worker with its own cluster. */
 const MAX_RUNS = 6
 
-export interface Opening {
+export interface OpenOptions {
   readonly acts?: readonly RecordedAction[]
   readonly until?: number
   readonly steps?: readonly Step[]
@@ -51,18 +51,18 @@ export class Player {
   actCount = 0
   lastActAt = 0
   readonly #listeners = new Set<() => void>()
-  #spare: Worker | undefined
+  #spareWorker: Worker | undefined
   #lastFrame = 0
   /** The `do:` lines that *Show me* has yet to perform. */
   #pendingLines: string[] = []
   #shownAt = 0
   /** Whether the displayed time jumps to the end of the run when the worker reports. */
-  #follows = false
+  #followsEnd = false
 
-  open(setup: Setup, { acts = [], until = 0, steps = [], first }: Opening = {}): void {
+  open(setup: Setup, { acts = [], until = 0, steps = [], first }: OpenOptions = {}): void {
     for (const run of this.runs) {
       const worker = run.close()
-      if (this.#spare === undefined) this.#spare = worker
+      if (this.#spareWorker === undefined) this.#spareWorker = worker
       else worker?.terminate()
     }
     this.runs = []
@@ -71,7 +71,7 @@ export class Player {
     this.time = until
     this.selected = undefined
     this.#start({ setup, acts, until, steps, first })
-    this.#follows = steps.length > 0
+    this.#followsEnd = steps.length > 0
   }
 
   /** Registers a listener that is called after each change. Returns a function that removes it. */
@@ -88,7 +88,7 @@ export class Player {
     const frame = (now: number): void => {
       const passed = Math.min(MAX_FRAME_MS, now - this.#lastFrame)
       this.#lastFrame = now
-      this.#pass(passed)
+      this.#advanceTime(passed)
       requestAnimationFrame(frame)
     }
     requestAnimationFrame(frame)
@@ -110,7 +110,7 @@ export class Player {
 
   seek(time: number): void {
     this.isPlaying = false
-    this.#follows = false
+    this.#followsEnd = false
     this.#pendingLines = []
     for (const run of this.shown) run.isLive = false
     this.#show(Math.max(0, Math.min(time, this.end)))
@@ -130,7 +130,7 @@ export class Player {
       return this.#show(next.at)
     }
     if (!isBusy) {
-      this.#follows = true
+      this.#followsEnd = true
       this.run.step()
     }
     this.changed()
@@ -167,7 +167,7 @@ export class Player {
     this.lastActAt = this.time
     if (run !== this.run) this.choose(run)
     if (this.isAtEnd(run)) {
-      this.#follows = true
+      this.#followsEnd = true
       run.act(act)
       return
     }
@@ -201,16 +201,16 @@ export class Player {
     const used = new Set(this.runs.map(({ name }) => name))
     const names = Array.from({ length: 26 }, (_, i) => String.fromCharCode(65 + i))
     const name = names.find((one) => !used.has(one))!
-    const run = new Run({ ...options, name }, this.#spare, () => this.#onReport(run))
-    this.#spare = undefined
+    const run = new Run({ ...options, name }, this.#spareWorker, () => this.#onReport(run))
+    this.#spareWorker = undefined
     this.run = run
     this.runs = [...this.runs, run]
-    if (this.runs.length > MAX_RUNS) this.#forget()
+    if (this.runs.length > MAX_RUNS) this.#discardOldestRun()
     this.#show(this.time)
   }
 
   /** Discards the oldest run other than the parent of the active run. */
-  #forget(): void {
+  #discardOldestRun(): void {
     const oldest = this.runs.find((run) => run !== this.run.parent)!
     this.runs = this.runs.filter((run) => run !== oldest)
     oldest.close()?.terminate()
@@ -219,10 +219,10 @@ export class Player {
   #onReport(run: Run): void {
     // The next frame renders this anyway, and rendering twice would double the cost.
     const isAhead = run.recording.end > this.time && run.failure === undefined
-    if (isAhead && this.isPlaying && !this.#follows && !this.#isWaiting) return
+    if (isAhead && this.isPlaying && !this.#followsEnd && !this.#isWaiting) return
     if (run === this.run) {
-      if (this.#follows) this.time = run.recording.end
-      if (!run.isBusy) this.#follows = false
+      if (this.#followsEnd) this.time = run.recording.end
+      if (!run.isBusy) this.#followsEnd = false
     }
     if (this.shown.includes(run)) this.#show(this.time)
   }
@@ -240,14 +240,14 @@ export class Player {
     return this.shown.some(({ isReplaying: isComing }) => isComing)
   }
 
-  #pass(realMs: number): void {
+  #advanceTime(realMs: number): void {
     const shown = this.shown.filter(({ failure }) => failure === undefined)
     if (!this.isPlaying || shown.length === 0 || this.#isWaiting) return
     const chosen = SPEEDS[this.speed]!
     const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing
     const maxMs = standardAction(this.#pendingLines[0] ?? '').startsWith('drop ')
-      ? CATCHING_MS
+      ? MAX_DROP_FRAME_MS
       : Infinity
     const wanted = this.time + Math.min(maxMs, realMs * (isSkipping ? QUIET_SPEED : chosen))
     const known = Math.min(...shown.map(({ recording }) => recording.end))
@@ -265,7 +265,7 @@ export class Player {
     const act = actOf(next, run.recording.view)
     // If the action has to wait for a condition, perform it as soon as the condition is met.
     if (act === undefined) this.#shownAt = -Infinity
-    else if (this.time >= this.#shownAt + SHOWN_EVERY_MS) {
+    else if (this.time >= this.#shownAt + DEMO_ACTION_INTERVAL_MS) {
       this.#pendingLines.shift()
       this.#shownAt = this.time
       this.act(act)

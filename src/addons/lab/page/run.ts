@@ -48,12 +48,12 @@ export class Run {
   failure: string | undefined
   /** The worker. It is undefined until the page has rendered the precomputed state. */
   #worker: Worker | undefined
-  readonly #waiting: WorkerCommand[] = []
+  readonly #pendingCommands: WorkerCommand[] = []
   readonly #closing = new AbortController()
   readonly #onChange: () => void
   readonly #tableStore = new TableStore()
   readonly #pendingDecodes = new Map<number, (content: Content) => void>()
-  readonly #repeated: readonly RecordedAction[]
+  readonly #replayedActions: readonly RecordedAction[]
 
   /** `spare` is an idle worker to reuse. */
   constructor(options: RunOptions, spare: Worker | undefined, onChange: () => void) {
@@ -63,7 +63,7 @@ export class Run {
     this.parent = parent
     this.forkedAt = until
     this.hasPast = until > 0 || steps.length > 0
-    this.#repeated = acts
+    this.#replayedActions = acts
     this.#onChange = onChange
     this.#send({ kind: 'open', setup, acts, steps, until })
     if (first === undefined) this.#start(spare)
@@ -77,12 +77,12 @@ export class Run {
   /** All actions in this run, including those inherited from its parent. */
   get acts(): readonly RecordedAction[] {
     const { acts } = this.recording
-    return acts.length < this.#repeated.length ? this.#repeated : acts
+    return acts.length < this.#replayedActions.length ? this.#replayedActions : acts
   }
 
   /** The actions performed since this run branched. */
   get ownActs(): readonly RecordedAction[] {
-    return this.recording.acts.slice(this.#repeated.length)
+    return this.recording.acts.slice(this.#replayedActions.length)
   }
 
   /** The replay progress from 0 to 1, or undefined when replaying lesson steps. */
@@ -144,11 +144,11 @@ export class Run {
     worker.addEventListener('message', onMessage, { signal })
     worker.addEventListener('error', fail, { signal })
     this.#worker = worker
-    for (const order of this.#waiting.splice(0)) worker.postMessage(order)
+    for (const order of this.#pendingCommands.splice(0)) worker.postMessage(order)
   }
 
   #send(order: WorkerCommand): void {
-    if (this.#worker === undefined) this.#waiting.push(order)
+    if (this.#worker === undefined) this.#pendingCommands.push(order)
     else this.#worker.postMessage(order)
   }
 

@@ -17,7 +17,7 @@ import { TopicBar } from './topic-bar.tsx'
 
 const GAP_PX = 4
 /** How long an important event stays in the caption, in virtual time. */
-const NEWS_MS = 2500
+const CAPTION_MS = 2500
 
 interface StageProps {
   readonly player: Player
@@ -56,7 +56,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
   )
   return (
     <section class="stage" aria-label={t`Run ${run.name}`} data-run={run.name}>
-      {player.other !== undefined && <RunHead player={player} run={run} />}
+      {player.other !== undefined && <RunHeader player={player} run={run} />}
       <Caption run={run} time={time} />
       {disk}
       {topics}
@@ -78,7 +78,7 @@ export function Stage({ player, run, selected, select }: StageProps) {
 }
 
 /** Shows the name of a run and the action at which it branched. */
-function RunHead({ player, run }: { readonly player: Player; readonly run: Run }) {
+function RunHeader({ player, run }: { readonly player: Player; readonly run: Run }) {
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
   const since = t`branched at ${(forkedAt / 1000).toFixed(2)} s`
@@ -114,7 +114,7 @@ function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
   }
   if (last === undefined)
     return <p class="caption">{t`Nothing has happened in this cluster yet.`}</p>
-  const isNews = time - last.at < NEWS_MS
+  const isNews = time - last.at < CAPTION_MS
   return (
     <p class={`caption ${last.tone} ${isNews ? 'news' : ''}`} role="status">
       {last.text}
@@ -129,7 +129,7 @@ function Caption({ run, time }: { readonly run: Run; readonly time: number }) {
 function lastOf(moments: readonly Moment[], time: number): Moment | undefined {
   let last = moments.length - 1
   while (last >= 0 && moments[last]!.at > time) last--
-  for (let i = last; i >= 0 && time - moments[i]!.at < NEWS_MS; i--) {
+  for (let i = last; i >= 0 && time - moments[i]!.at < CAPTION_MS; i--) {
     if (moments[i]!.isNews) return moments[i]
     if (moments[i]!.tone === 'act') break
   }

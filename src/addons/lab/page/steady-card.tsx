@@ -6,7 +6,7 @@ import type { ClientRow } from '../tables.ts'
 import { Choice } from './choice.tsx'
 
 export const DEFAULT_INTERVAL_MS = 1000
-const EVERY_MS = [2000, DEFAULT_INTERVAL_MS, 500]
+const INTERVALS_MS = [2000, DEFAULT_INTERVAL_MS, 500]
 
 interface SteadyProps {
   readonly id: string
@@ -21,7 +21,7 @@ export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
   if (everyMs > 0) last.current = everyMs
   const change = (what: Partial<typeof flow>): void =>
     act({ topic, everyMs: last.current, hasHotKey, ...what, do: 'flow' })
-  const times = [...new Set([...EVERY_MS, last.current])].toSorted((a, b) => b - a)
+  const times = [...new Set([...INTERVALS_MS, last.current])].toSorted((a, b) => b - a)
   return (
     <article class="client steady" data-client="steady">
       <h2>

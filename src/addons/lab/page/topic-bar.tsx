@@ -8,7 +8,7 @@ import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { Popover } from './popover.tsx'
 import { topicsOf } from './topics.ts'
 
-const OF_TOPICS = [
+const TOPIC_SETTINGS = [
   'min.insync.replicas',
   'cleanup.policy',
   'retention.ms',
@@ -19,7 +19,7 @@ const OF_TOPICS = [
   'max.message.bytes',
   'unclean.leader.election.enable',
 ]
-const OF_BROKERS = [
+const BROKER_SETTINGS = [
   'min.insync.replicas',
   'log.retention.ms',
   'log.segment.bytes',
@@ -83,7 +83,7 @@ interface SettingsProps extends BarProps {
 }
 
 function Settings({ owner, view, act, close }: SettingsProps) {
-  const known = owner === null ? OF_BROKERS : OF_TOPICS
+  const known = owner === null ? BROKER_SETTINGS : TOPIC_SETTINGS
   const [name, setName] = useState(known[0]!)
   const [other, setOther] = useState('')
   const [value, setValue] = useState('')

@@ -45,7 +45,7 @@ export class ByteReader {
   varint(isSigned = false): Integer {
     const low = this.varint32()
     if (this.#high === 0 && low >= 0) return low
-    return joined(low, isSigned ? this.#high : this.#high >>> 0)
+    return joinHalves(low, isSigned ? this.#high : this.#high >>> 0)
   }
 
   zigzag(): Integer {
@@ -53,7 +53,7 @@ export class ByteReader {
     const high = this.#high
     const sign = -(low & 1)
     if (high === 0) return (low >>> 1) ^ sign
-    return joined(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign)
+    return joinHalves(((low >>> 1) | (high << 31)) ^ sign, (high >>> 1) ^ sign)
   }
 
   /** Reads an unsigned varint that is a length or a tag. Beyond 2^53, it is rounded. */
@@ -79,7 +79,7 @@ export class ByteReader {
     const start = this.skip(size)
     const last = this.bytes.readInt32LE(start + size - 4)
     const high = isSigned ? last : last >>> 0
-    return size === 4 ? high : joined(this.bytes.readInt32LE(start), high)
+    return size === 4 ? high : joinHalves(this.bytes.readInt32LE(start), high)
   }
 
   float(size: 4 | 8): number {
@@ -129,7 +129,7 @@ export class ByteReader {
 }
 
 /** Joins the halves of a 64-bit integer. The result has the sign of `high`. */
-function joined(low: number, high: number): Integer {
+function joinHalves(low: number, high: number): Integer {
   if (high === low >> 31) return low
   const value = high * TWO_TO_32 + (low >>> 0)
   return Number.isSafeInteger(value) ? value : (BigInt(high) << 32n) + BigInt(low >>> 0)
@@ -156,7 +156,7 @@ function shortAscii(bytes: Buffer, start: number, length: number): string | unde
 const INITIAL_BYTES = 1024
 const MAX_SPARE_BYTES = 64 * 1024
 /** The buffer of the last finished writer. The next writer takes it instead of allocating one. */
-let spare: Buffer | undefined
+let spareBuffer: Buffer | undefined
 
 export class ByteWriter {
   readonly cursor: RecordCursor
@@ -165,8 +165,8 @@ export class ByteWriter {
 
   constructor(cursor: RecordCursor, prefix?: Uint8Array) {
     this.cursor = cursor
-    this.#bytes = spare ?? Buffer.alloc(INITIAL_BYTES)
-    spare = undefined
+    this.#bytes = spareBuffer ?? Buffer.alloc(INITIAL_BYTES)
+    spareBuffer = undefined
     if (prefix !== undefined) this.put(prefix)
   }
 
@@ -258,7 +258,7 @@ export class ByteWriter {
     const copy = Buffer.allocUnsafe(length)
     if (length > MAX_LOOP_LENGTH) copy.set(new Uint8Array(bytes.buffer, bytes.byteOffset, length))
     else for (let at = 0; at < length; at++) copy[at] = bytes[at]!
-    if (bytes.length <= MAX_SPARE_BYTES) spare = bytes
+    if (bytes.length <= MAX_SPARE_BYTES) spareBuffer = bytes
     return copy
   }
 

@@ -29,7 +29,7 @@ export function dayText(days: number): string | undefined {
   const inYear = count - firstOfMarch(year)
   const month = Math.floor((5 * inYear + 2) / 153)
   const day = inYear - daysBefore(month) + 1
-  return `${padded(month < 10 ? year : year + 1, 4)}-${padded(((month + 2) % 12) + 1)}-${padded(day)}`
+  return `${zeroPad(month < 10 ? year : year + 1, 4)}-${zeroPad(((month + 2) % 12) + 1)}-${zeroPad(day)}`
 }
 
 export function parseDay(text: string): number | undefined {
@@ -42,8 +42,8 @@ export function timeText(count: Integer, digits: number): string | undefined {
   if (typeof count !== 'number' || count < 0 || count >= DAY_SECONDS * unit) return undefined
   const seconds = Math.floor(count / unit)
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor(seconds / 60) % 60]
-  const fraction = padded(count - seconds * unit, digits)
-  return `${padded(hours)}:${padded(minutes)}:${padded(seconds % 60)}.${fraction}`
+  const fraction = zeroPad(count - seconds * unit, digits)
+  return `${zeroPad(hours)}:${zeroPad(minutes)}:${zeroPad(seconds % 60)}.${fraction}`
 }
 
 /**
@@ -123,6 +123,6 @@ function daysBefore(month: number): number {
   return Math.floor((153 * month + 2) / 5)
 }
 
-function padded(value: number, width = 2): string {
+function zeroPad(value: number, width = 2): string {
   return String(value).padStart(width, '0')
 }

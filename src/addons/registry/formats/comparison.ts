@@ -66,7 +66,11 @@ export interface Mismatch {
 }
 
 /** Adds the mismatches of a nested type to those of its parent, with `step` before each path. */
-export function addBelow(whole: Mismatch[], step: string, part: readonly Mismatch[]): void {
+export function addNestedMismatches(
+  whole: Mismatch[],
+  step: string,
+  part: readonly Mismatch[],
+): void {
   for (const mismatch of part) {
     if (whole.length >= MAX_REASONS) return
     whole.push({ ...mismatch, path: step + mismatch.path })

@@ -1,6 +1,6 @@
 // The position in a record that is being read, written or validated.
 import { type Datum, describeDatum } from './datum.ts'
-import { InvalidRecord, MAX_NESTING, shortened } from './errors.ts'
+import { InvalidRecord, MAX_NESTING, truncateText } from './errors.ts'
 
 /**
  * The maximum number of values in one record. Without a limit, a few bytes could expand to billions
@@ -40,7 +40,7 @@ export class RecordCursor {
 
   /** Applies the limits to a value below the current one, without adding a step to the path. */
   countChild(): void {
-    if (this.#depth >= MAX_NESTING) this.#giveUp(`more than ${MAX_NESTING} levels of nesting`)
+    if (this.#depth >= MAX_NESTING) this.#rejectRecord(`more than ${MAX_NESTING} levels of nesting`)
     this.count()
   }
 
@@ -61,14 +61,15 @@ export class RecordCursor {
 
   count(values = 1): void {
     this.#values += values
-    if (this.#values > MAX_RECORD_VALUES) this.#giveUp(`more than ${MAX_RECORD_VALUES} values`)
+    if (this.#values > MAX_RECORD_VALUES)
+      this.#rejectRecord(`more than ${MAX_RECORD_VALUES} values`)
   }
 
   /** Returns an error message that consists of the current path followed by the given text. */
   describe(detail: string): string {
     const [root, ...steps] = this.#path.slice(0, this.#depth)
     const step = (each: string | number) =>
-      typeof each === 'number' ? `[${each}]` : `.${shortened(each)}`
+      typeof each === 'number' ? `[${each}]` : `.${truncateText(each)}`
     return `${root}${steps.map(step).join('')} ${detail}.`
   }
 
@@ -80,7 +81,7 @@ export class RecordCursor {
     this.fail(`must be ${what}, but is ${describeDatum(found)}`)
   }
 
-  #giveUp(what: string): never {
+  #rejectRecord(what: string): never {
     throw new InvalidRecord(`The record has ${what}.`)
   }
 }

@@ -26,9 +26,9 @@ const MAX_QUOTED_LENGTH = 120
 
 /** Quotes user input for an error message, on one line and truncated if it is long. */
 export function quoted(text: string): string {
-  return JSON.stringify(shortened(text))
+  return JSON.stringify(truncateText(text))
 }
 
-export function shortened(text: string): string {
+export function truncateText(text: string): string {
   return text.length > MAX_QUOTED_LENGTH ? `${text.slice(0, MAX_QUOTED_LENGTH)}...` : text
 }

@@ -140,7 +140,7 @@ class Parser {
     return true
   }
 
-  #takes(char: string): boolean {
+  #tryConsume(char: string): boolean {
     if (this.next() !== char) return false
     this.#at++
     return true
@@ -148,23 +148,23 @@ class Parser {
 
   #object(depth: number): JsonObject {
     const members: JsonObject = new Map()
-    if (this.#takes('}')) return members
+    if (this.#tryConsume('}')) return members
     do {
       if (this.next() !== '"') this.fail('a name in double quotes')
       const name = this.#string()
-      if (!this.#takes(':')) this.fail('":"')
+      if (!this.#tryConsume(':')) this.fail('":"')
       members.set(name, this.value(depth))
-    } while (this.#takes(','))
-    if (!this.#takes('}')) this.fail('"," or "}"')
+    } while (this.#tryConsume(','))
+    if (!this.#tryConsume('}')) this.fail('"," or "}"')
     return members
   }
 
   #array(depth: number): Json[] {
     const items: Json[] = []
-    if (this.#takes(']')) return items
+    if (this.#tryConsume(']')) return items
     do items.push(this.value(depth))
-    while (this.#takes(','))
-    if (!this.#takes(']')) this.fail('"," or "]"')
+    while (this.#tryConsume(','))
+    if (!this.#tryConsume(']')) this.fail('"," or "]"')
     return items
   }
 

@@ -19,7 +19,7 @@ import { Heights } from './heights.ts'
 import { memoized } from './memoized.ts'
 import { type Place, problemOf, UnmetConstraint } from './place.ts'
 import { bytesFor, fractionFor, integerFor, isFresh, isPlaceholder } from './scalars.ts'
-import { refreshed, textFor, variableBytesFor } from './scalars.ts'
+import { adaptSample, textFor, variableBytesFor } from './scalars.ts'
 
 export class AvroGenerator {
   readonly #samples = new Map<AvroField, readonly Json[]>()
@@ -63,7 +63,7 @@ export class AvroGenerator {
     let samples = this.#samples.get(field)
     if (samples === undefined) this.#samples.set(field, (samples = samplesOf(field, place)))
     if (samples.length > 0 && !place.fixed?.readings && place.fixedNames.length === 0) {
-      const sample = refreshed(draw.pick(samples), place, draw)
+      const sample = adaptSample(draw.pick(samples), place, draw)
       const encode = () => draw.count(place, avroEncoder(field.type)(sample).length)
       if (problemOf(encode) === undefined) return sample
     }

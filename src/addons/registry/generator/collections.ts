@@ -9,7 +9,7 @@ type Generate = (place: Place) => Json
 export function itemsFor(place: Place, draw: Draw, generate: Generate): Json[] {
   const item = place.item()
   const length = draw.size(place)
-  return draw.optional(item, () => repeated(length, () => generate(item))) ?? []
+  return draw.optional(item, () => createArray(length, () => generate(item))) ?? []
 }
 
 /** If the user has fixed some entries, the map has only those. */
@@ -20,7 +20,7 @@ export function entriesFor(
   newKey = (): string => textFor('word', draw),
 ): JsonObject {
   const { fixedNames } = place
-  const keys = fixedNames.length > 0 ? fixedNames : repeated(draw.size(place), newKey)
+  const keys = fixedNames.length > 0 ? fixedNames : createArray(draw.size(place), newKey)
   const entries = () => {
     const map: JsonObject = new Map()
     for (const key of keys) map.set(key, generate(place.entry(key)))
@@ -30,7 +30,7 @@ export function entriesFor(
 }
 
 /** The same as `Array.from({ length }, create)`, which is slow. */
-function repeated<Item>(length: number, create: () => Item): Item[] {
+function createArray<Item>(length: number, create: () => Item): Item[] {
   const items: Item[] = []
   while (items.length < length) items.push(create())
   return items

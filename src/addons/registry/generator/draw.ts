@@ -22,8 +22,8 @@ export class Draw {
   readonly #seed: number
   readonly #index: number
   // One generator has only 32 bits of state, with which UUIDs would repeat within a large run.
-  readonly #ofSeed: Random
-  readonly #ofIndex: Random
+  readonly #seedRandom: Random
+  readonly #indexRandom: Random
   #instant: string | undefined
   #values = 0
   #limit = MAX_VALUES
@@ -33,8 +33,8 @@ export class Draw {
     this.timeMs = timeMs
     this.#seed = seed
     this.#index = index
-    this.#ofSeed = randomOf(seed, 'values')
-    this.#ofIndex = seededRandom(index)
+    this.#seedRandom = randomOf(seed, 'values')
+    this.#indexRandom = seededRandom(index)
   }
 
   /** The time of the record, in ISO 8601. */
@@ -43,7 +43,7 @@ export class Draw {
   }
 
   uint32(): number {
-    return (this.#ofSeed.uint32() + this.#ofIndex.uint32()) >>> 0
+    return (this.#seedRandom.uint32() + this.#indexRandom.uint32()) >>> 0
   }
 
   /** Returns a number in [0, 1). */

@@ -1,5 +1,5 @@
 // The position of a value in a generated record, and the values that the user has fixed there.
-import { InvalidRecord, quoted, shortened } from '../formats/errors.ts'
+import { InvalidRecord, quoted, truncateText } from '../formats/errors.ts'
 import type { Json } from '../formats/json.ts'
 import { type Hint, hintOf, nameHintOf } from './hints.ts'
 
@@ -143,7 +143,7 @@ export class Place {
       return `${this.path === '' ? 'Its type' : quoted(this.path)} has no fields.`
     const all = names.join(', ')
     const nameList =
-      shortened(all) === all ? all : shortened(similarFirst(names, unknown).join(', '))
+      truncateText(all) === all ? all : truncateText(similarFirst(names, unknown).join(', '))
     return `Expected one of: ${nameList}.`
   }
 }

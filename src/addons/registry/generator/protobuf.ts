@@ -19,7 +19,7 @@ import { wellKnownValue } from './protobuf-well-known.ts'
 export class ProtobufGenerator {
   readonly #encoder: ProtobufEncoder
   /** For each field, a message type with only that field, with which a value can be checked. */
-  readonly #holders = new Map<LinkedField, MessageType>()
+  readonly #singleFieldTypes = new Map<LinkedField, MessageType>()
 
   constructor(schema: ProtoSchema) {
     this.#encoder = new ProtobufEncoder(schema)
@@ -92,11 +92,11 @@ export class ProtobufGenerator {
   }
 
   #check(owner: MessageType, field: LinkedField, value: Json): void {
-    if (!this.#holders.has(field)) {
+    if (!this.#singleFieldTypes.has(field)) {
       const [fields, names] = [new Map([[field.number, field]]), new Map([[field.name, field]])]
-      this.#holders.set(field, { ...owner, fields, names })
+      this.#singleFieldTypes.set(field, { ...owner, fields, names })
     }
-    this.#encoder.encode(this.#holders.get(field)!, new Map([[field.name, value]]))
+    this.#encoder.encode(this.#singleFieldTypes.get(field)!, new Map([[field.name, value]]))
   }
 }
 

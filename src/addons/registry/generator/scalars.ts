@@ -180,7 +180,7 @@ export function isPlaceholder(value: Json): boolean {
  * Adapts a default or an example to this record: an ID gets new digits, and a time becomes the
  * record's time in the same form. Other values are returned unchanged.
  */
-export function refreshed(sample: Json, place: Place, draw: Draw): Json {
+export function adaptSample(sample: Json, place: Place, draw: Draw): Json {
   const { hint } = place
   if (sample instanceof JsonNumber && isFresh(hint)) {
     if (hint === 'id') return integerFor(place, draw, 32)
@@ -196,12 +196,12 @@ export function refreshed(sample: Json, place: Place, draw: Draw): Json {
     return time.replace('T', separator) + (zone ? 'Z' : '')
   }
   if (isFresh(hint) && /^\d{4}-\d\d-\d\d$/.test(sample)) return dateFor(hint, draw)
-  const text = hint === 'id' ? renumbered(sample, draw) : sample
+  const text = hint === 'id' ? replaceDigits(sample, draw) : sample
   return isUuidText(sample) ? textFor('id', draw) : text
 }
 
 /** Replaces the digits, and extends the last number, because short IDs would soon repeat. */
-function renumbered(sample: string, draw: Draw): string {
+function replaceDigits(sample: string, draw: Draw): string {
   const missing = Math.max(0, MIN_ID_DIGITS - sample.replaceAll(/\D/g, '').length)
   return sample
     .replace(/\d(?=\D*$)/, '0'.repeat(missing + 1))

@@ -10,7 +10,7 @@ const INDENT = '  '
  */
 export function readableSchema(text: string): string {
   try {
-    return indented(parseJson(text, { hasComments: true }), '')
+    return formatIndented(parseJson(text, { hasComments: true }), '')
   } catch {
     return text.replaceAll('\r\n', '\n').trimEnd()
   }
@@ -20,12 +20,12 @@ export function readableSchema(text: string): string {
  * Formats a value as indented JSON. A short inner value without nested objects, such as a typical
  * Avro field, stays on one line.
  */
-function indented(value: Json, indent: string): string {
+function formatIndented(value: Json, indent: string): string {
   if (!Array.isArray(value) && !(value instanceof Map)) return jsonText(value)
   const inner = indent + INDENT
   const items = Array.isArray(value)
-    ? value.map((item) => indented(item, inner))
-    : Array.from(value, ([name, item]) => `${JSON.stringify(name)}: ${indented(item, inner)}`)
+    ? value.map((item) => formatIndented(item, inner))
+    : Array.from(value, ([name, item]) => `${JSON.stringify(name)}: ${formatIndented(item, inner)}`)
   const [open, close] = Array.isArray(value) ? '[]' : '{}'
   if (items.length === 0) return `${open}${close}`
   const line = Array.isArray(value) ? `[${items.join(', ')}]` : `{ ${items.join(', ')} }`

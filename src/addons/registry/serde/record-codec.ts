@@ -14,7 +14,7 @@ import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
 import { LOSSLESS, type Representation } from '../formats/representation.ts'
-import { quoted, shortened } from '../formats/errors.ts'
+import { quoted, truncateText } from '../formats/errors.ts'
 
 /**
  * Converts between payload bytes and JSON text. Both methods throw InvalidRecord. If the problem is
@@ -174,7 +174,7 @@ export function chooseMessage(
   const exact = all.find(({ type }) => type.fullName === name.replace(/^\./, ''))
   const ending = all.filter(({ type }) => type.fullName.endsWith(`.${name}`))
   if (exact !== undefined || ending.length === 1) return exact ?? ending[0]!
-  const names = shortened(
+  const names = truncateText(
     (ending.length > 0 ? ending : all).map(({ type }) => type.fullName).join(', '),
   )
   const problem = ending.length > 0 ? 'several messages' : 'no message'

@@ -14,7 +14,7 @@ import {
 } from '../formats/format.ts'
 import { parseProto } from '../formats/protobuf/syntax.ts'
 import { wellKnownFile } from '../formats/protobuf/well-known.ts'
-import { shortened } from '../formats/errors.ts'
+import { truncateText } from '../formats/errors.ts'
 import { contextPrefixOf, inContextOf, withoutContext } from './contexts.ts'
 import type { SchemaKey } from './wire.ts'
 
@@ -180,7 +180,7 @@ export class RegistryClient {
   }
 
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
-    const { id, schema } = await this.#parsed(
+    const { id, schema } = await this.#parseSchema(
       await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`),
       subject,
     )
@@ -202,7 +202,7 @@ export class RegistryClient {
         'GET',
         `${pathOf(subject)}/versions/${version}?deleted=true`,
       )
-      const { id, schema } = await this.#parsed(found, subject)
+      const { id, schema } = await this.#parseSchema(found, subject)
       versions.push({ id, schema, version, references: found.references ?? [] })
     }
     return versions
@@ -339,12 +339,15 @@ export class RegistryClient {
     if (typeof key !== 'number') {
       // A GUID belongs to no context, and the registry qualifies its references.
       const path = `/schemas/guids/${encodeURIComponent(key)}`
-      return this.#parsed(await this.#fetchSchema('GET', path), '')
+      return this.#parseSchema(await this.#fetchSchema('GET', path), '')
     }
     const context = contextPrefixOf(subject)
     const path = `/schemas/ids/${key}${subjectQuery(context || subject)}`
     const found = await this.#fetchSchema('GET', path)
-    return this.#parsed(found, context || (typeof found.subject === 'string' ? found.subject : ''))
+    return this.#parseSchema(
+      found,
+      context || (typeof found.subject === 'string' ? found.subject : ''),
+    )
   }
 
   #entry(key: SchemaKey): Entry | undefined {
@@ -366,7 +369,7 @@ export class RegistryClient {
   }
 
   /** Parses a schema. Its references are resolved in the context of `ownSubject`. */
-  async #parsed(response: SchemaResponse, ownSubject: string): Promise<ParsedSchema> {
+  async #parseSchema(response: SchemaResponse, ownSubject: string): Promise<ParsedSchema> {
     const type = SCHEMA_TYPES.find((each) => each === (response.schemaType ?? 'AVRO'))
     if (type === undefined)
       throw new InvalidSchema(
@@ -447,7 +450,7 @@ export class RegistryClient {
       send = (call: RestCall) => callRest(this.#options, call),
     } = this.#options
     const isSecure = url.protocol === 'https:'
-    const user = login ? `${login.username}:${login.password}` : loginOf(url)
+    const user = login ? `${login.username}:${login.password}` : credentialsOf(url)
     const response = await send({
       to: {
         host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
@@ -473,7 +476,7 @@ export class RegistryClient {
     const json = parsedOrNull(response.body) as { message?: unknown; error_code?: unknown } | null
     if (response.status >= 200 && response.status < 300) return json
     const message =
-      typeof json?.message === 'string' ? json.message.slice(0, 2000) : shortened(response.body)
+      typeof json?.message === 'string' ? json.message.slice(0, 2000) : truncateText(response.body)
     const hint =
       response.status === 401 && user === undefined
         ? ' Add credentials to the URL as USER:PASSWORD@HOST.'
@@ -520,7 +523,7 @@ function parseUrl(text: string): URL {
   )
 }
 
-function loginOf({ username, password }: URL): string | undefined {
+function credentialsOf({ username, password }: URL): string | undefined {
   if (username === '') return undefined
   const plain = (part: string) =>
     part.replaceAll(/(%[\da-f]{2})+/gi, (escapes) =>

@@ -22,33 +22,35 @@ const MAX_NAME_LENGTH = 1000
 const MAX_LISTED = 10_000
 const MAX_FETCH_MIN_BYTES = 10_000_000
 const MAX_OFFSET = Number.MAX_SAFE_INTEGER - 1
-const AT = '/consumers/{group}/instances/{name}'
+const INSTANCE_PATH = '/consumers/{group}/instances/{name}'
 
 export const CONSUMER_ROUTES: Routes = {
   'POST /consumers/{group}': create,
-  [`DELETE ${AT}`]: async ({ instances, session }, group, name) => {
+  [`DELETE ${INSTANCE_PATH}`]: async ({ instances, session }, group, name) => {
     await instances.delete(session, group, name)
     return NO_CONTENT
   },
-  [`POST ${AT}/subscription`]: updateRoute(subscribe),
-  [`GET ${AT}/subscription`]: instanceRoute(async (instance) =>
+  [`POST ${INSTANCE_PATH}/subscription`]: updateRoute(subscribe),
+  [`GET ${INSTANCE_PATH}/subscription`]: instanceRoute(async (instance) =>
     json({ topics: await instance.subscribed() }),
   ),
-  [`DELETE ${AT}/subscription`]: instanceRoute((instance) =>
+  [`DELETE ${INSTANCE_PATH}/subscription`]: instanceRoute((instance) =>
     instance.unsubscribe().then(() => NO_CONTENT),
   ),
-  [`POST ${AT}/assignments`]: updateRoute((instance, body) => instance.assign(partitionsIn(body))),
-  [`GET ${AT}/assignments`]: instanceRoute(({ consumer }) =>
+  [`POST ${INSTANCE_PATH}/assignments`]: updateRoute((instance, body) =>
+    instance.assign(partitionsIn(body)),
+  ),
+  [`GET ${INSTANCE_PATH}/assignments`]: instanceRoute(({ consumer }) =>
     json({
       partitions: consumer.assignment().map(({ topic, partition }) => ({ topic, partition })),
     }),
   ),
-  [`POST ${AT}/positions`]: updateRoute(seek),
-  [`POST ${AT}/positions/beginning`]: seekRoute('earliest'),
-  [`POST ${AT}/positions/end`]: seekRoute('latest'),
-  [`POST ${AT}/offsets`]: instanceRoute(commit),
-  [`GET ${AT}/offsets`]: instanceRoute(committed),
-  [`GET ${AT}/records`]: instanceRoute(read),
+  [`POST ${INSTANCE_PATH}/positions`]: updateRoute(seek),
+  [`POST ${INSTANCE_PATH}/positions/beginning`]: seekRoute('earliest'),
+  [`POST ${INSTANCE_PATH}/positions/end`]: seekRoute('latest'),
+  [`POST ${INSTANCE_PATH}/offsets`]: instanceRoute(commit),
+  [`GET ${INSTANCE_PATH}/offsets`]: instanceRoute(getCommitted),
+  [`GET ${INSTANCE_PATH}/records`]: instanceRoute(read),
 }
 
 function instanceRoute(
@@ -151,7 +153,7 @@ async function commit({ consumer }: Instance, request: ConsumerRequest): Promise
   return json([])
 }
 
-async function committed(
+async function getCommitted(
   { consumer }: Instance,
   request: ConsumerRequest,
 ): Promise<ServedResponse> {

@@ -6,7 +6,7 @@ import { requirePartition, requireTopic, offsetRange, reject } from '../call.ts'
 import { configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
 import { hasSchema, plainBytes } from '../payloads.ts'
-import { KAFKA_FAILED, NOT_AUTHORIZED, TRY_AGAIN } from '../errors.ts'
+import { KAFKA_FAILED, NOT_AUTHORIZED, KAFKA_RETRIABLE } from '../errors.ts'
 import type { Sent } from '../sender.ts'
 import { formatsIn, mediaTypeOf, V2_FORMATS, type V2Format } from './media-types.ts'
 
@@ -32,13 +32,15 @@ export const TOPIC_ROUTES: Routes = {
     return json({
       name,
       configs: Object.fromEntries(configs!.map((config) => [config.name, config.value])),
-      partitions: partitions.map(shown),
+      partitions: partitions.map(partitionJson),
     })
   },
   'GET /topics/{topic}/partitions': async ({ client }, name) =>
-    json((await requireTopic(client, name, NO_TOPIC)).partitions.map(shown)),
+    json((await requireTopic(client, name, NO_TOPIC)).partitions.map(partitionJson)),
   'GET /topics/{topic}/partitions/{id}': async ({ client }, name, id) =>
-    json(shown(requirePartition(await requireTopic(client, name, NO_TOPIC), id, NO_PARTITION))),
+    json(
+      partitionJson(requirePartition(await requireTopic(client, name, NO_TOPIC), id, NO_PARTITION)),
+    ),
   'GET /topics/{topic}/partitions/{id}/offsets': async ({ client }, name, id) => {
     requirePartition(await requireTopic(client, name, NO_TOPIC), id, NO_PARTITION)
     const [first, end] = await offsetRange(client, name, Number(id))
@@ -48,7 +50,12 @@ export const TOPIC_ROUTES: Routes = {
   'POST /topics/{topic}/partitions/{id}': (call, name, id) => produce(call, name, id),
 }
 
-function shown({ partitionIndex, leaderId, replicaNodes, isrNodes }: PartitionMetadata): object {
+function partitionJson({
+  partitionIndex,
+  leaderId,
+  replicaNodes,
+  isrNodes,
+}: PartitionMetadata): object {
   const replicas = replicaNodes.map((broker) => {
     return { broker, leader: broker === leaderId, in_sync: isrNodes.includes(broker) }
   })
@@ -144,7 +151,7 @@ interface Offset {
 function offsetOf(sent: Sent): Offset {
   if (!(sent instanceof RestError)) return { ...sent, error_code: null, error: null }
   const { errorCode, message } = sent
-  const other = [TRY_AGAIN, 40403, 50302].includes(errorCode) ? TRY_AGAIN : KAFKA_FAILED
+  const other = [KAFKA_RETRIABLE, 40403, 50302].includes(errorCode) ? KAFKA_RETRIABLE : KAFKA_FAILED
   const code = errorCode === NOT_AUTHORIZED ? errorCode : other
   return { partition: null, offset: null, error_code: code, error: message }
 }

@@ -36,7 +36,7 @@ export const ACL_ROUTES: ClusterRoutes = {
     const found = response.resources.flatMap((resource) =>
       resource.acls.map((acl) => ({ ...resource, ...acl })),
     )
-    return listOf(call, 'Acl', shown(call.cluster, found))
+    return listOf(call, 'Acl', aclsJson(call.cluster, found))
   },
   'POST /acls': async (call) => {
     const acl = aclIn(Fields.of(call.request.body))
@@ -51,7 +51,7 @@ export const ACL_ROUTES: ClusterRoutes = {
     const { filterResults } = await call.client.send(DeleteAcls, { filters: [filterIn(call)] })
     const result = filterResults[0]!
     for (const outcome of [result, ...result.matchingAcls]) check(outcome, 'ACLs')
-    return json({ data: shown(call.cluster, result.matchingAcls) })
+    return json({ data: aclsJson(call.cluster, result.matchingAcls) })
   },
 }
 
@@ -99,20 +99,20 @@ function filterIn({ request: { query } }: ClusterCall, usual?: number) {
   }
 }
 
-function shown(cluster: Cluster, acls: readonly Acl[]): object[] {
+function aclsJson(cluster: Cluster, acls: readonly Acl[]): object[] {
   return acls
     .map((acl) => {
       const metadata = { self: urlOf(cluster, acl) }
-      return { kind: 'KafkaAcl', metadata, cluster_id: cluster.id, ...wordsOf(acl) }
+      return { kind: 'KafkaAcl', metadata, cluster_id: cluster.id, ...aclFieldsOf(acl) }
     })
     .toSorted(byText(({ metadata }) => metadata.self))
 }
 
 function urlOf(cluster: Cluster, acl: Acl): string {
-  return `${cluster.url('acls')}?${new URLSearchParams(wordsOf(acl)).toString()}`
+  return `${cluster.url('acls')}?${new URLSearchParams(aclFieldsOf(acl)).toString()}`
 }
 
-function wordsOf(acl: Acl): Record<string, string> {
+function aclFieldsOf(acl: Acl): Record<string, string> {
   return {
     resource_type: RESOURCE_TYPES[acl.resourceType] ?? 'UNKNOWN',
     resource_name: acl.resourceName,

@@ -25,11 +25,11 @@ export const CONFIG_ROUTES: ClusterRoutes = {
     const { topics } = await call.client.metadata(null)
     const names = topics.flatMap(({ name, isInternal }) => (isInternal ? [] : [name!])).toSorted()
     const owners = names.map((name) => ({ kind: 'topic' as const, name }))
-    return listOf(call, 'TopicConfig', await shownConfigs(call, owners))
+    return listOf(call, 'TopicConfig', await listConfigs(call, owners))
   },
   'GET /brokers/-/configs': async (call) => {
     const requested = (await brokersOf(call)).map(({ nodeId }) =>
-      shownConfigs(call, [{ kind: 'broker', name: `${nodeId}` }]),
+      listConfigs(call, [{ kind: 'broker', name: `${nodeId}` }]),
     )
     return listOf(call, 'BrokerConfig', (await Promise.all(requested)).flat())
   },
@@ -56,7 +56,7 @@ function routesAt(
       serve(call, await ownerOf(call, values[0] ?? ''), values.at(-1) ?? '')
   return {
     [`GET ${path}`]: route(async (call, owner) =>
-      listOf(call, kindOf(owner), await shownConfigs(call, [owner])),
+      listOf(call, kindOf(owner), await listConfigs(call, [owner])),
     ),
     [`POST ${path}:alter`]: route((call, owner) => {
       const body = Fields.of(call.request.body).only('data', 'validate_only')
@@ -69,7 +69,7 @@ function routesAt(
     }),
     [`GET ${path}/{name}`]: route(async ({ client, cluster }, owner, name) => {
       const [configs] = await configsOf(client, [owner])
-      return json(shown(cluster, owner, requireConfig(configs!, name)))
+      return json(configJson(cluster, owner, requireConfig(configs!, name)))
     }),
     [`PUT ${path}/{name}`]: route((call, owner, name) => {
       const value = Fields.of(call.request.body).only('value').text('value') ?? null
@@ -103,9 +103,11 @@ function requireConfig(configs: readonly Config[], name: string): Config {
   )
 }
 
-async function shownConfigs(call: ClusterCall, owners: readonly ConfigOwner[]): Promise<object[]> {
+async function listConfigs(call: ClusterCall, owners: readonly ConfigOwner[]): Promise<object[]> {
   const all = await configsOf(call.client, owners)
-  return owners.flatMap((owner, i) => all[i]!.map((config) => shown(call.cluster, owner, config)))
+  return owners.flatMap((owner, i) =>
+    all[i]!.map((config) => configJson(call.cluster, owner, config)),
+  )
 }
 
 function kindOf(owner: ConfigOwner): string {
@@ -113,7 +115,7 @@ function kindOf(owner: ConfigOwner): string {
   return owner.kind === 'topic' ? 'TopicConfig' : 'BrokerConfig'
 }
 
-function shown(cluster: Cluster, owner: ConfigOwner, config: Config): object {
+function configJson(cluster: Cluster, owner: ConfigOwner, config: Config): object {
   const { name, value, readOnly, isSensitive, configSource, synonyms } = config
   const { kind } = owner
   const source = sourceOf(configSource)

@@ -11,7 +11,7 @@ import {
 import { hasCode } from '../../../client/errors.ts'
 import { committedOffsets } from '../../../client/group-offsets.ts'
 import { topicOffsets } from '../../../client/topic-offsets.ts'
-import { nameOf, type TopicPartition } from '../../../client/topic-partition.ts'
+import { formatTopicPartition, type TopicPartition } from '../../../client/topic-partition.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, reject } from '../call.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
@@ -48,7 +48,7 @@ export const GROUP_ROUTES: ClusterRoutes = {
     return listOf(call, 'ConsumerAssignment', shown)
   },
   [`GET ${MEMBER}/assignments/{topic}/partitions/{id}`]: async (call, id, memberId, ...place) => {
-    const found = among(assignedTo(await requireMember(call, id, memberId)), place)
+    const found = findPartition(assignedTo(await requireMember(call, id, memberId)), place)
     if (found === undefined)
       reject(404, `The partition ${place.join('-')} is not assigned to ${memberId}.`)
     return json(assignmentOf(call.cluster, id, memberId, found))
@@ -58,7 +58,7 @@ export const GROUP_ROUTES: ClusterRoutes = {
     return listOf(call, 'ConsumerLag', shown)
   },
   [`GET ${GROUP}/lags/{topic}/partitions/{id}`]: async (call, id, ...place) => {
-    const found = among(await lagsOf(call, id), place)
+    const found = findPartition(await lagsOf(call, id), place)
     if (found === undefined)
       reject(404, `The group ${id} has no committed offset for ${place.join('-')}.`)
     return json(lagOf(call.cluster, id, found))
@@ -71,7 +71,7 @@ export const GROUP_ROUTES: ClusterRoutes = {
  * such as Connect.
  */
 async function allGroups({ client }: ClusterCall): Promise<Group[]> {
-  const listedGroups = (await listGroups(client)).filter(isOfConsumers)
+  const listedGroups = (await listGroups(client)).filter(isConsumerGroup)
   const groups: Group[] = []
   for (const node of new Set(listedGroups.map((one) => one.node))) {
     for (const type of ['classic', 'consumer'] as const) {
@@ -87,7 +87,7 @@ async function allGroups({ client }: ClusterCall): Promise<Group[]> {
   return groups.toSorted(byText(({ groupId }) => groupId))
 }
 
-function isOfConsumers({ protocolType }: { readonly protocolType: string }): boolean {
+function isConsumerGroup({ protocolType }: { readonly protocolType: string }): boolean {
   return protocolType === '' || protocolType === 'consumer'
 }
 
@@ -95,7 +95,7 @@ async function requireGroup({ client }: ClusterCall, id: string): Promise<Group>
   const group = await describeConsumerGroup(client, id).catch((error: unknown) => {
     if (!hasCode(error, errors.GROUP_ID_NOT_FOUND)) throw error
   })
-  if (group && group.state !== 'Dead' && isOfConsumers(group)) return group
+  if (group && group.state !== 'Dead' && isConsumerGroup(group)) return group
   return reject(404, `The consumer group ${id} does not exist.`)
 }
 
@@ -114,7 +114,7 @@ function assignedTo({ assigned }: DescribedMember): TopicPartition[] {
   )
 }
 
-function among<Item extends TopicPartition>(
+function findPartition<Item extends TopicPartition>(
   items: readonly Item[],
   [topic, id]: readonly string[],
 ): Item | undefined {
@@ -129,7 +129,9 @@ async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
   const { client } = call
   const { members } = await requireGroup(call, id)
   const owners = new Map(
-    members.flatMap((member) => assignedTo(member).map((one) => [nameOf(one), member] as const)),
+    members.flatMap((member) =>
+      assignedTo(member).map((one) => [formatTopicPartition(one), member] as const),
+    ),
   )
   const committed = await committedOffsets(client, id)
   const { topics } = await client.metadata([...committed.keys()])
@@ -138,7 +140,7 @@ async function lagsOf(call: ClusterCall, id: string): Promise<Lag[]> {
     [...offsets].flatMap(([partition, current]) => {
       const end = ends.get(topic)?.get(partition)
       if (end === undefined || current < 0) return []
-      const owner = owners.get(nameOf({ topic, partition }))
+      const owner = owners.get(formatTopicPartition({ topic, partition }))
       return [{ topic, partition, current, end, lag: Math.max(end - current, 0), owner }]
     }),
   )

@@ -9,7 +9,7 @@ export class ObjectSplitter {
   #parts: Buffer[] = []
   #heldBytes = 0
   #depth = 0
-  #place: 'structure' | 'text' | 'escape' | 'lost' = 'structure'
+  #state: 'structure' | 'text' | 'escape' | 'lost' = 'structure'
 
   get heldBytes(): number {
     return this.#heldBytes
@@ -20,24 +20,24 @@ export class ObjectSplitter {
    * after that.
    */
   get isLost(): boolean {
-    return this.#place === 'lost'
+    return this.#state === 'lost'
   }
 
   /** Consumes a chunk and returns the objects that it completes. */
   take(chunk: Buffer): Buffer[] {
     const objects: Buffer[] = []
     let from = 0
-    for (let at = 0; at < chunk.length && this.#place !== 'lost'; at++) {
+    for (let at = 0; at < chunk.length && this.#state !== 'lost'; at++) {
       const byte = chunk[at]!
-      if (this.#place === 'escape') this.#place = 'text'
-      else if (this.#place === 'text') {
-        if (byte === BACKSLASH) this.#place = 'escape'
-        else if (byte === QUOTE) this.#place = 'structure'
+      if (this.#state === 'escape') this.#state = 'text'
+      else if (this.#state === 'text') {
+        if (byte === BACKSLASH) this.#state = 'escape'
+        else if (byte === QUOTE) this.#state = 'structure'
       } else if (byte === OPEN) {
         if (this.#depth++ === 0) from = at
       } else if (this.#depth === 0) {
-        if (!SPACES.includes(byte)) this.#place = 'lost'
-      } else if (byte === QUOTE) this.#place = 'text'
+        if (!SPACES.includes(byte)) this.#state = 'lost'
+      } else if (byte === QUOTE) this.#state = 'text'
       else if (byte === CLOSE && --this.#depth === 0) {
         objects.push(Buffer.concat([...this.#parts, chunk.subarray(from, at + 1)]))
         this.#parts = []

@@ -7,7 +7,7 @@ import { json, RestError, type ServedResponse } from '../../../net/rest/exchange
 import { MAX_BODY_BYTES, reject } from '../call.ts'
 import { Fields } from '../fields.ts'
 import { FORMATS, hasSchema, plainBytes, SCHEMA_FORMATS, timeIn } from '../payloads.ts'
-import { inV3, toRestError } from '../errors.ts'
+import { toV3Error, toRestError } from '../errors.ts'
 import { STRATEGIES } from '../schemas.ts'
 import { ObjectSplitter } from './object-splitter.ts'
 import type { ClusterCall, ClusterRoutes } from './resources.ts'
@@ -94,7 +94,7 @@ function lineOf(response: RecordResult): string {
 }
 
 function failureOf(error: RestError): object {
-  return { error_code: inV3(error).errorCode, message: error.message }
+  return { error_code: toV3Error(error).errorCode, message: error.message }
 }
 
 async function batch(call: ClusterCall, topic: string): Promise<ServedResponse> {
@@ -154,8 +154,8 @@ async function sendRecord(
     key: header.only('name', 'value').requireText('name'),
     value: plainBytes('BINARY', header, 'value'),
   }))
-  const key = await encoded(call, topic, 'key', fields)
-  const value = await encoded(call, topic, 'value', fields)
+  const key = await encodePart(call, topic, 'key', fields)
+  const value = await encodePart(call, topic, 'value', fields)
   const record = { partition, timestamp, headers, key: key.bytes, value: value.bytes }
   const response = call.session.sender.send(topic, [record]).then(([sent]): RecordResult => {
     if (sent instanceof RestError) return sent
@@ -176,7 +176,7 @@ async function sendRecord(
  * Encodes a record's key or value. Without a `type`, it uses a schema: the one that the request
  * specifies, or else the latest version of the subject.
  */
-async function encoded(
+async function encodePart(
   { session }: ClusterCall,
   topic: string,
   of: 'key' | 'value',

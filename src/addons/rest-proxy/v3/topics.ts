@@ -20,7 +20,7 @@ const PARTITION = '/topics/{topic}/partitions/{id}'
 
 export const TOPIC_ROUTES: ClusterRoutes = {
   'GET /topics': async (call) => {
-    const topics = await described(call, null, 'includeAuthorizedOperations')
+    const topics = await describeTopics(call, null, 'includeAuthorizedOperations')
     const shown = topics
       .filter(({ isInternal }) => !isInternal)
       .toSorted(byText(({ name }) => name!))
@@ -33,7 +33,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   'POST /topics': create,
   'GET /topics/{topic}': async (call, name) => {
     if (!isTopicName(name)) reject(NO_TOPIC, `The topic ${name} does not exist.`)
-    const [topic] = await described(call, [{ name }], 'include_authorized_operations')
+    const [topic] = await describeTopics(call, [{ name }], 'include_authorized_operations')
     check(topic!, `topic ${name}`)
     return json(topicOf(call.cluster, topic!))
   },
@@ -72,7 +72,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     const { partitionIndex } = await partitionNamed(call, name, id)
     const [first, end] = await offsetRange(call.client, name, partitionIndex)
     const at = { topic: name, partition: partitionIndex, path: ['offset'], name: '/offset' }
-    const resource = ofPartition(call.cluster, 'PartitionWithOffsets', at)
+    const resource = partitionResource(call.cluster, 'PartitionWithOffsets', at)
     return json({ ...resource, earliest_offset: first, latest_offset: end })
   },
   [`GET ${PARTITION}/replicas`]: async (call, name, id) => {
@@ -88,7 +88,7 @@ export const TOPIC_ROUTES: ClusterRoutes = {
   },
 }
 
-async function described(
+async function describeTopics(
   { client, request }: ClusterCall,
   topics: { name: string }[] | null,
   flag: string,
@@ -181,7 +181,7 @@ async function reassignments(
       partitions
         .filter(({ partitionIndex }) => isWanted(topic, partitionIndex))
         .map(({ partitionIndex: partition, addingReplicas, removingReplicas }) => ({
-          ...ofPartition(cluster, 'Reassignment', { topic, partition, ...last }),
+          ...partitionResource(cluster, 'Reassignment', { topic, partition, ...last }),
           adding_replicas: addingReplicas,
           removing_replicas: removingReplicas,
           replicas: cluster.related('topics', topic, 'partitions', partition, 'replicas'),
@@ -212,7 +212,7 @@ function topicOf(
  * Returns the common fields of a resource under a partition. `path` and `name` are appended to
  * those of the partition.
  */
-function ofPartition(
+function partitionResource(
   cluster: Cluster,
   kind: string,
   at: { topic: string; partition: number; path: (string | number)[]; name: string },
@@ -230,7 +230,7 @@ function partitionOf(cluster: Cluster, topic: string, found: PartitionMetadata):
   const { partitionIndex: partition, leaderId } = found
   const path = ['topics', topic, 'partitions', partition]
   return {
-    ...ofPartition(cluster, 'Partition', { topic, partition, path: [], name: '' }),
+    ...partitionResource(cluster, 'Partition', { topic, partition, path: [], name: '' }),
     ...(leaderId >= 0 && { leader: cluster.related(...path, 'replicas', leaderId) }),
     replicas: cluster.related(...path, 'replicas'),
     reassignment: cluster.related(...path, 'reassignment'),
@@ -245,7 +245,7 @@ export function replicaOf(
 ): object {
   const at = { topic, partition, path: ['replicas', broker], name: `/replica=${broker}` }
   return {
-    ...ofPartition(cluster, 'Replica', at),
+    ...partitionResource(cluster, 'Replica', at),
     broker_id: broker,
     is_leader: broker === leaderId,
     is_in_sync: isrNodes.includes(broker),

@@ -153,7 +153,7 @@ export function aggregateSessions<K, V, VR>(
       const merged = [...kept.findSessions(key, timestamp - gapMs, timestamp + gapMs)]
       for (const [i, [session, sum]] of merged.entries()) {
         aggregate = merge(key, aggregate, sum, i > 0)
-        window = spanning(window, session.window)
+        window = mergeWindows(window, session.window)
       }
       const isLate = window.end < time.ms - graceMs - gapMs
       if (isLate) context.reportLate(store.name, timestamp, time.ms)
@@ -241,6 +241,6 @@ export function aggregateTable<K, V, VR>(
   }
 }
 
-function spanning(one: Window, other: Window): Window {
+function mergeWindows(one: Window, other: Window): Window {
   return { start: Math.min(one.start, other.start), end: Math.max(one.end, other.end) }
 }

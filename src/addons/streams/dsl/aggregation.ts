@@ -1,6 +1,6 @@
 // The kinds of stream aggregation: unwindowed, in time windows, in sliding windows and in sessions.
 // Each kind provides a state store, and a processor for every input stream.
-import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'
 import { type Serde, Serdes } from '../serdes.ts'
@@ -41,14 +41,14 @@ export interface StorePlan<K, VR> {
 
 export type AggregationKind<K, KR, VR> = (plan: StorePlan<K, VR>) => Aggregation<K, KR, VR>
 
-export function overAllTime<K, VR>({ name, serdes }: StorePlan<K, VR>): Aggregation<K, K, VR> {
+export function unwindowedKind<K, VR>({ name, serdes }: StorePlan<K, VR>): Aggregation<K, K, VR> {
   const store = keyValueStoreBuilder(name, serdes)
   const view = new StoredView(store)
   const { key } = serdes
   return { store, view, key, processor: ({ fold }) => aggregateStream(store, fold, view) }
 }
 
-export function inWindows<K, VR>(
+export function windowedKind<K, VR>(
   windows: TimeWindows | SlidingWindows,
 ): AggregationKind<K, Windowed<K>, VR> {
   const isSliding = windows instanceof SlidingWindows
@@ -79,7 +79,7 @@ export function inWindows<K, VR>(
   }
 }
 
-export function inSessions<K, VR>(
+export function sessionKind<K, VR>(
   windows: SessionWindows,
   merge: Merge<K, VR>,
 ): AggregationKind<K, Windowed<K>, VR> {
@@ -120,8 +120,8 @@ export function foldOf<K, V, VR>(
   initializer: () => VR,
   aggregator: (key: K, value: V, aggregate: VR) => VR,
 ): Fold<K, V, VR> {
-  const first = synchronous('aggregate', initializer)
-  const add = synchronous('aggregate', aggregator)
+  const first = requireSynchronous('aggregate', initializer)
+  const add = requireSynchronous('aggregate', aggregator)
   return (key, value, sum, isMerged = false) =>
     add(key, value, isMerged ? sum! : (sum ?? first())) ?? null
 }
@@ -130,6 +130,6 @@ export function mergeOf<K, VR>(
   initializer: () => VR,
   merger: (key: K, one: VR, other: VR) => VR,
 ): Merge<K, VR> {
-  const merge = synchronous('aggregate', merger)
+  const merge = requireSynchronous('aggregate', merger)
   return (key, one, other, isMerged) => merge(key, isMerged ? one! : initializer(), other) ?? null
 }

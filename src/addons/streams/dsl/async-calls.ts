@@ -2,10 +2,10 @@
 // sequentially. Calls for different keys run concurrently, up to a limit. The task forwards the
 // results in the order of the input records.
 import { binaryString } from '../../../../protocol/records/binary.ts'
-import { callable } from '../arguments.ts'
+import { requireFunction } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { Serde } from '../serdes.ts'
-import { positive } from '../windows.ts'
+import { requirePositive } from '../windows.ts'
 
 /** Options of `mapValuesAsync` and `foreachAsync`. */
 export interface AsyncOptions {
@@ -49,9 +49,9 @@ export function asyncCalls<K, V, VR>(
   keys: Serde<K> | null,
   { concurrency = CONCURRENCY, timeoutMs = TIMEOUT_MS }: AsyncOptions,
 ): OperatorSupplier<K, V, K, VR> {
-  callable(operator, work)
-  positive(`timeoutMs of ${operator}`, timeoutMs)
-  const limited = limiter(positive(`concurrency of ${operator}`, concurrency))
+  requireFunction(operator, work)
+  requirePositive(`timeoutMs of ${operator}`, timeoutMs)
+  const limited = limiter(requirePositive(`concurrency of ${operator}`, concurrency))
   const idOf = (key: K) => (keys === null ? textOf(key) : binaryString(keys.serialize(key)))
   /** The decaying maximum duration of recent calls. Null until the first call has finished. */
   let slowestMs: number | null = null

@@ -1,5 +1,5 @@
 // KStream.split(): each record goes to the first branch whose predicate returns true.
-import { synchronous } from '../arguments.ts'
+import { requireSynchronous } from '../arguments.ts'
 import type { KStream } from './k-stream.ts'
 import type { Stage } from './stage.ts'
 
@@ -35,7 +35,7 @@ export class Branches<K, V, Names extends string = never> {
     predicate: (key: K, value: V) => boolean,
     name: Name,
   ): Branches<K, V, Names | Name> {
-    this.#branches.push({ child: this.#add(name), takes: synchronous('branch', predicate) })
+    this.#branches.push({ child: this.#add(name), takes: requireSynchronous('branch', predicate) })
     return this as unknown as Branches<K, V, Names | Name>
   }
 

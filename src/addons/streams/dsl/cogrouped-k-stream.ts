@@ -1,16 +1,16 @@
 // Implements cogroup, which aggregates several grouped streams into one value per key, in a single
 // state store.
-import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import { describeNamed } from '../describe.ts'
 import type { Windowed } from '../record.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import {
   type AggregationKind,
   foldOf,
-  inSessions,
-  inWindows,
+  sessionKind,
+  windowedKind,
   mergeOf,
-  overAllTime,
+  unwindowedKind,
   timeWindowsOf,
 } from './aggregation.ts'
 import type { KGroupedStream } from './k-grouped-stream.ts'
@@ -51,14 +51,14 @@ export class CogroupedKStream<K, VR> {
         `cogroup expects the result of groupByKey() or groupBy(), but got ${kindOf(grouped)}`,
       )
     }
-    const add = synchronous('cogroup', aggregator) as Member<K, VR>['aggregator']
+    const add = requireSynchronous('cogroup', aggregator) as Member<K, VR>['aggregator']
     this.#members.push({ ...grouped.grouping, aggregator: add })
     return this
   }
 
   /** Aggregates the values of each key, starting with `initializer()`. */
   aggregate(initializer: () => VR, materialized: MaterializedAnew<K, VR>): KTable<K, VR> {
-    return cogrouped(this.#members, overAllTime<K, VR>, initializer, materialized)
+    return cogrouped(this.#members, unwindowedKind<K, VR>, initializer, materialized)
   }
 
   /** Aggregates the records of each key separately per window or session. */
@@ -71,13 +71,13 @@ export class CogroupedKStream<K, VR> {
     if (windows instanceof SessionWindows) {
       const sessions: SessionWindowedCogroupedKStream<K, VR> = {
         aggregate(initializer, merger, materialized) {
-          const kind = inSessions(windows, mergeOf(initializer, merger))
+          const kind = sessionKind(windows, mergeOf(initializer, merger))
           return cogrouped(members, kind, initializer, materialized)
         },
       }
       return sessions
     }
-    const kind = inWindows<K, VR>(timeWindowsOf(windows))
+    const kind = windowedKind<K, VR>(timeWindowsOf(windows))
     const timed: TimeWindowedCogroupedKStream<K, VR> = {
       aggregate: (initializer, materialized) => cogrouped(members, kind, initializer, materialized),
     }

@@ -8,7 +8,7 @@
 // whether the foreign row exists.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
-import { packed, type Serde, Serdes } from '../serdes.ts'
+import { packFields, type Serde, Serdes } from '../serdes.ts'
 import { type KeyValueStore, keyValueStoreBuilder } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/state-store.ts'
 import {
@@ -49,7 +49,7 @@ export interface ForeignKeyJoin<K, V, KO, VO, VR> {
  * row.
  */
 type Subscriptions = StoreBuilder<KeyValueStore<Uint8Array, Subscription>>
-type Addressed<VO> = SubscriptionResponse<VO> & { readonly partition: number }
+type PartitionedResponse<VO> = SubscriptionResponse<VO> & { readonly partition: number }
 
 export function joinByForeignKey<K, V, KO, VO, VR>(
   rows: TableParts<K, V>,
@@ -85,7 +85,7 @@ export function joinByForeignKey<K, V, KO, VO, VR>(
     writtenKey: Serdes.bytes,
     value: responseSerde(valueSerde(others.stage, undefined, 'a foreign-key join')),
     partitions: null,
-    partitionOf: (response: unknown) => (response as Addressed<VO>).partition,
+    partitionOf: (response: unknown) => (response as PartitionedResponse<VO>).partition,
   }
   addRepartitionNodes(rows.stage, back, [names.receiver, names.notifier])
   const sources = meets(rows.stage, back.source)
@@ -204,7 +204,7 @@ function receive<KO, VO>(
   store: Subscriptions,
   others: TableView<KO, VO>,
   foreign: Serde<KO>,
-): OperatorSupplier<KO | null, Subscription, Uint8Array, Addressed<VO>> {
+): OperatorSupplier<KO | null, Subscription, Uint8Array, PartitionedResponse<VO>> {
   return (context) => {
     const subscriptions = context.getStateStore(store)
     const get = tolerantGetter(context, others)
@@ -213,7 +213,7 @@ function receive<KO, VO>(
       const { instruction, rowKey, partition, hash } = subscription
       const leaves = instruction === 'leave' || instruction === 'leave-and-answer'
       if (key !== null && instruction !== 'answer-if-missing') {
-        const id = Buffer.concat([packed([foreign.serialize(key)]), rowKey])
+        const id = Buffer.concat([packFields([foreign.serialize(key)]), rowKey])
         subscriptions.put(id, leaves ? null : subscription)
       }
       if (instruction === 'leave') return
@@ -229,12 +229,12 @@ function receive<KO, VO>(
 function notify<KO, VO>(
   store: Subscriptions,
   foreign: Serde<KO>,
-): OperatorSupplier<KO, Change<VO>, Uint8Array, Addressed<VO>> {
+): OperatorSupplier<KO, Change<VO>, Uint8Array, PartitionedResponse<VO>> {
   return (context) => {
     const subscriptions = context.getStateStore(store)
     return (record) => {
       const other = record.value.newValue
-      const prefix = packed([foreign.serialize(record.key)])
+      const prefix = packFields([foreign.serialize(record.key)])
       for (const [, { rowKey, hash, partition }] of subscriptions.prefixScan(prefix)) {
         context.forward({ ...record, key: rowKey, value: { hash, other, partition } })
       }

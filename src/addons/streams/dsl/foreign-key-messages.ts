@@ -1,7 +1,7 @@
 // The subscription and response messages of a foreign-key join, and their serdes. Embedded keys and
 // values stay serialized if the receiver does not need to read them.
 import { binaryString } from '../../../../protocol/records/binary.ts'
-import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
+import { packFields, compositePrepare, type Serde, Serdes, unpackFields } from '../serdes.ts'
 import { keyHash } from '../state/key-hash.ts'
 
 /**
@@ -52,14 +52,14 @@ export function hashOf(value: Uint8Array): Uint8Array {
 
 export const subscriptionSerde: Serde<Subscription> = {
   serialize: ({ instruction, rowKey, partition, hash }) =>
-    packed([
+    packFields([
       Buffer.of(INSTRUCTIONS.indexOf(instruction)),
       rowKey,
       Serdes.integer.serialize(partition),
       hash,
     ]),
   deserialize(bytes) {
-    const [instruction, rowKey, partition, hash = null] = unpacked(bytes)
+    const [instruction, rowKey, partition, hash = null] = unpackFields(bytes)
     const number = Serdes.integer.deserialize(partition!)
     return {
       instruction: INSTRUCTIONS[instruction![0]!]!,
@@ -72,10 +72,11 @@ export const subscriptionSerde: Serde<Subscription> = {
 
 export function responseSerde<VO>(value: Serde<VO>): Serde<SubscriptionResponse<VO>> {
   return {
-    ...preparedInParts([value], (bytes) => [[value, unpacked(bytes)[1] ?? null]]),
-    serialize: ({ hash, other }) => packed([hash, other === null ? null : value.serialize(other)]),
+    ...compositePrepare([value], (bytes) => [[value, unpackFields(bytes)[1] ?? null]]),
+    serialize: ({ hash, other }) =>
+      packFields([hash, other === null ? null : value.serialize(other)]),
     deserialize(bytes) {
-      const [hash = null, other = null] = unpacked(bytes)
+      const [hash = null, other = null] = unpackFields(bytes)
       return { hash, other: other === null ? null : value.deserialize(other) }
     },
   }

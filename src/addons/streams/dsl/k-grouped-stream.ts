@@ -1,6 +1,6 @@
 // Aggregates a stream by key: unwindowed, in time windows or in sessions. A stream whose keys may
 // have changed passes through a repartition topic first.
-import { synchronous } from '../arguments.ts'
+import { requireSynchronous } from '../arguments.ts'
 import { describeNamed } from '../describe.ts'
 import type { Windowed } from '../record.ts'
 import { Serdes } from '../serdes.ts'
@@ -9,10 +9,10 @@ import type { Fold, Merge } from './aggregate-processors.ts'
 import {
   type AggregationKind,
   foldOf,
-  inSessions,
-  inWindows,
+  sessionKind,
+  windowedKind,
   mergeOf,
-  overAllTime,
+  unwindowedKind,
   timeWindowsOf,
 } from './aggregation.ts'
 import { CogroupedKStream, type Grouping } from './cogrouped-k-stream.ts'
@@ -42,7 +42,7 @@ abstract class Aggregations<K, V, KR> {
     reducer: (aggregate: V, value: V) => V,
     materialized: Materialized<K, V> = {},
   ): KTable<KR, V> {
-    const reduce = synchronous('reduce', reducer)
+    const reduce = requireSynchronous('reduce', reducer)
     const fold: Fold<K, V, V> = (_key, value, sum) =>
       (sum === null ? value : reduce(sum, value)) ?? null
     const merge: Merge<K, V> = (_key, one, other) =>
@@ -113,7 +113,7 @@ export class KGroupedStream<K, V> extends Aggregations<K, V, K> {
   }
 
   protected override kind<VR>(): AggregationKind<K, K, VR> {
-    return overAllTime
+    return unwindowedKind
   }
 }
 
@@ -138,7 +138,7 @@ export class TimeWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>> {
   }
 
   protected override kind<VR>(): AggregationKind<K, Windowed<K>, VR> {
-    return inWindows(this.#windows)
+    return windowedKind(this.#windows)
   }
 }
 
@@ -168,6 +168,6 @@ export class SessionWindowedKStream<K, V> extends Aggregations<K, V, Windowed<K>
   }
 
   protected override kind<VR>(merge: Merge<K, VR>): AggregationKind<K, Windowed<K>, VR> {
-    return inSessions(this.#windows, merge)
+    return sessionKind(this.#windows, merge)
   }
 }

@@ -1,6 +1,6 @@
 // KGroupedTable: the rows of a table grouped by another key. When a row changes, its old value is
 // subtracted from the old group and its new value added to the new one.
-import { synchronous } from '../arguments.ts'
+import { requireSynchronous } from '../arguments.ts'
 import type { Change } from '../record.ts'
 import { type Serde, Serdes } from '../serdes.ts'
 import { aggregateTable, type Fold } from './aggregate-processors.ts'
@@ -40,7 +40,10 @@ export class KGroupedTable<K, V> {
     subtractor: (aggregate: V, value: V) => V,
     materialized: Materialized<K, V> = {},
   ): KTable<K, V> {
-    const [plus, minus] = [synchronous('reduce', adder), synchronous('reduce', subtractor)]
+    const [plus, minus] = [
+      requireSynchronous('reduce', adder),
+      requireSynchronous('reduce', subtractor),
+    ]
     const add: Fold<K, V, V> = (_key, value, sum) => (sum === null ? value : plus(sum, value))
     return this.#fold('KTABLE-REDUCE-', add, (_key, value, sum) => minus(sum, value), {
       value: this.#value,
@@ -58,10 +61,10 @@ export class KGroupedTable<K, V> {
     subtractor: (key: K, value: V, aggregate: VR) => VR,
     materialized: MaterializedAnew<K, VR>,
   ): KTable<K, VR> {
-    const first = synchronous('aggregate', initializer)
-    const plus = synchronous('aggregate', adder)
+    const first = requireSynchronous('aggregate', initializer)
+    const plus = requireSynchronous('aggregate', adder)
     const add: Fold<K, V, VR> = (key, value, sum) => plus(key, value, sum ?? first())
-    const subtract = synchronous('aggregate', subtractor)
+    const subtract = requireSynchronous('aggregate', subtractor)
     return this.#fold('KTABLE-AGGREGATE-', add, subtract, materialized)
   }
 

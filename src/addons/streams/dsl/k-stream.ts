@@ -1,6 +1,6 @@
 // KStream: a stream of records and its operators. An operator that can change keys marks the
 // stream; the next aggregation or join then sends the records through a repartition topic first.
-import { callable, invalid, kindOf, synchronous } from '../arguments.ts'
+import { requireFunction, invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import { pairOf, requireIterable } from '../callback-results.ts'
 import type { OperatorContext, OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import { type StreamRecord, withKeyValue, withValue } from '../record.ts'
@@ -69,15 +69,15 @@ export class KStream<K, V> {
   filter<VR extends V>(predicate: (key: K, value: V) => value is VR): KStream<K, VR>
   filter(predicate: (key: K, value: V) => boolean): KStream<K, V>
   filter(predicate: (key: K, value: V) => boolean): KStream<K, V> {
-    const isKept = synchronous('filter', predicate)
-    return this.#follow('KSTREAM-FILTER-', this.#stage, (record, context) => {
+    const isKept = requireSynchronous('filter', predicate)
+    return this.#addOperator('KSTREAM-FILTER-', this.#stage, (record, context) => {
       if (isKept(record.key, record.value)) context.forward(record)
     })
   }
 
   /** Drops the records for which `predicate` returns true. */
   filterNot(predicate: (key: K, value: V) => boolean): KStream<K, V> {
-    const isDropped = synchronous('filterNot', predicate)
+    const isDropped = requireSynchronous('filterNot', predicate)
     return this.filter((key, value) => !isDropped(key, value))
   }
 
@@ -88,8 +88,8 @@ export class KStream<K, V> {
     mapper: (key: K, value: V) => readonly [KR, VR],
     serdes: SerdeOptions<KR, VR> = {},
   ): KStream<KR, VR> {
-    const map = synchronous('map', mapper)
-    return this.#follow(
+    const map = requireSynchronous('map', mapper)
+    return this.#addOperator(
       'KSTREAM-MAP-',
       withNewKeysAndValues(this.#stage, serdes),
       (record, context) => {
@@ -101,9 +101,9 @@ export class KStream<K, V> {
 
   /** Replaces the value of each record. The keys stay, so no repartition topic is needed. */
   mapValues<VR>(mapper: (value: V, key: K) => VR, value?: Serde<VR>): KStream<K, VR> {
-    const map = synchronous('mapValues', mapper)
+    const map = requireSynchronous('mapValues', mapper)
     const to = { ...this.#stage, value: value ?? null }
-    return this.#follow<K, VR>('KSTREAM-MAPVALUES-', to, (record, context) =>
+    return this.#addOperator<K, VR>('KSTREAM-MAPVALUES-', to, (record, context) =>
       context.forward(withValue(record, map(record.value, record.key))),
     )
   }
@@ -119,7 +119,7 @@ export class KStream<K, V> {
     if ('serialize' in options)
       throw invalid('mapValuesAsync expects its serde in an options object: { value: serde }')
     const calls = asyncCalls('mapValuesAsync', mapper, this.#stage.key, options)
-    const name = this.#waitFor('KSTREAM-MAPVALUES-', calls)
+    const name = this.#addAsyncProcessor('KSTREAM-MAPVALUES-', calls)
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
 
@@ -131,8 +131,8 @@ export class KStream<K, V> {
     mapper: (key: K, value: V) => Iterable<readonly [KR, VR]>,
     serdes: SerdeOptions<KR, VR> = {},
   ): KStream<KR, VR> {
-    const map = synchronous('flatMap', mapper)
-    return this.#follow(
+    const map = requireSynchronous('flatMap', mapper)
+    return this.#addOperator(
       'KSTREAM-FLATMAP-',
       withNewKeysAndValues(this.#stage, serdes),
       (record, context) => {
@@ -153,9 +153,9 @@ export class KStream<K, V> {
    * same.
    */
   flatMapValues<VR>(mapper: (value: V, key: K) => Iterable<VR>, value?: Serde<VR>): KStream<K, VR> {
-    const map = synchronous('flatMapValues', mapper)
+    const map = requireSynchronous('flatMapValues', mapper)
     const to = { ...this.#stage, value: value ?? null }
-    return this.#follow<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
+    return this.#addOperator<K, VR>('KSTREAM-FLATMAPVALUES-', to, (record, context) => {
       const result = map(record.value, record.key)
       const values = requireIterable(result, 'flatMapValues expects its mapper to return an array')
       for (const each of values) context.forward(withValue(record, each))
@@ -164,17 +164,17 @@ export class KStream<K, V> {
 
   /** Replaces the key of each record. */
   selectKey<KR>(mapper: (key: K, value: V) => KR, key?: Serde<KR>): KStream<KR, V> {
-    const select = synchronous('selectKey', mapper)
+    const select = requireSynchronous('selectKey', mapper)
     const to = { ...this.#stage, key: key ?? null, isMisplaced: true }
-    return this.#follow<KR, V>('KSTREAM-KEY-SELECT-', to, (record, context) =>
+    return this.#addOperator<KR, V>('KSTREAM-KEY-SELECT-', to, (record, context) =>
       context.forward(withKeyValue(record, select(record.key, record.value), record.value)),
     )
   }
 
   /** Calls `action` for each record and passes the record on. */
   peek(action: (key: K, value: V) => void): KStream<K, V> {
-    callable('peek', action)
-    return this.#follow('KSTREAM-PEEK-', this.#stage, (record, context) => {
+    requireFunction('peek', action)
+    return this.#addOperator('KSTREAM-PEEK-', this.#stage, (record, context) => {
       action(record.key, record.value)
       context.forward(record)
     })
@@ -182,9 +182,9 @@ export class KStream<K, V> {
 
   /** Calls `action` for each record. Ends the stream. */
   foreach(action: (key: K, value: V) => void): void {
-    callable('foreach', action)
+    requireFunction('foreach', action)
     const act = (record: StreamRecord<K, V>) => action(record.key, record.value)
-    this.#follow('KSTREAM-FOREACH-', this.#stage, act)
+    this.#addOperator('KSTREAM-FOREACH-', this.#stage, act)
   }
 
   /**
@@ -195,9 +195,12 @@ export class KStream<K, V> {
     action: (key: K, value: V, call: AsyncCall) => unknown,
     options: AsyncOptions = {},
   ): void {
-    callable('foreachAsync', action)
+    requireFunction('foreachAsync', action)
     const act = (value: V, key: K, call: AsyncCall) => action(key, value, call)
-    this.#waitFor('KSTREAM-FOREACH-', asyncCalls('foreachAsync', act, this.#stage.key, options))
+    this.#addAsyncProcessor(
+      'KSTREAM-FOREACH-',
+      asyncCalls('foreachAsync', act, this.#stage.key, options),
+    )
   }
 
   /** Splits the stream into named branches. */
@@ -229,7 +232,7 @@ export class KStream<K, V> {
   /** Repartitions the records by key, through an internal repartition topic. */
   repartition(options: Repartitioned<K, V> = {}): KStream<K, V> {
     const name = options.name ?? this.#stage.graph.newName('KSTREAM-REPARTITION-')
-    return new KStream(this.#through('repartition', name, options))
+    return new KStream(this.#addRepartition('repartition', name, options))
   }
 
   /**
@@ -241,7 +244,7 @@ export class KStream<K, V> {
     const operator = typeof topic === 'string' ? `to('${topic}')` : 'to()'
     const key = keySerde(this.#stage, serdes.key, operator)
     const value = valueSerde(this.#stage, serdes.value, operator)
-    const target = (typeof topic === 'string' ? topic : synchronous('to', topic)) as
+    const target = (typeof topic === 'string' ? topic : requireSynchronous('to', topic)) as
       | string
       | TopicNameExtractor<unknown, unknown>
     const name = graph.newName('KSTREAM-SINK-')
@@ -255,7 +258,7 @@ export class KStream<K, V> {
     const name = graph.newName('KSTREAM-TOTABLE-')
     const storeName = materialized.as ?? graph.newStoreName('KSTREAM-TOTABLE-')
     const from = this.#stage.isMisplaced
-      ? this.#through('toTable', name, materialized)
+      ? this.#addRepartition('toTable', name, materialized)
       : this.#stage
     const store = tableStore(storeName, from, materialized, from.value)
     const isNamed = materialized.as !== undefined
@@ -280,7 +283,7 @@ export class KStream<K, V> {
     selector: (key: K, value: V) => KR,
     grouped: SerdeOptions<KR, V> & { readonly name?: string } = {},
   ): KGroupedStream<KR, V> {
-    return this.selectKey(synchronous('groupBy', selector), grouped.key).groupByKey(grouped)
+    return this.selectKey(requireSynchronous('groupBy', selector), grouped.key).groupByKey(grouped)
   }
 
   /**
@@ -355,7 +358,7 @@ export class KStream<K, V> {
   ): KStream<KR, VR> {
     const { graph } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSOR-')
-    const checked = customProcessor(synchronous('process', supplier))
+    const checked = customProcessor(requireSynchronous('process', supplier))
     graph.process(name, checked, [this.#stage.name], options.stores)
     return new KStream({ ...withNewKeysAndValues(this.#stage, options), name })
   }
@@ -370,7 +373,10 @@ export class KStream<K, V> {
   ): KStream<K, VR> {
     const { graph, key } = this.#stage
     const name = graph.newName('KSTREAM-PROCESSVALUES-')
-    const checked = withFixedKeys(customProcessor(synchronous('processValues', supplier)), key)
+    const checked = withFixedKeys(
+      customProcessor(requireSynchronous('processValues', supplier)),
+      key,
+    )
     graph.process(name, checked, [this.#stage.name], options.stores)
     return new KStream({ ...this.#stage, name, value: options.value ?? null })
   }
@@ -392,12 +398,12 @@ export class KStream<K, V> {
     const table = tableOf(operator, how) as KTable<K, unknown> | GlobalKTable<unknown, unknown>
     const isGlobal = !('source' in table)
     const select = isGlobal
-      ? synchronous(operator, how[1] as (key: K, value: V) => unknown)
+      ? requireSynchronous(operator, how[1] as (key: K, value: V) => unknown)
       : (key: K) => key
-    const joiner = synchronous(operator, how.at(-1) as Joiner)
+    const joiner = requireSynchronous(operator, how.at(-1) as Joiner)
     const from =
       this.#stage.isMisplaced && !isGlobal
-        ? this.#through('a join with a table', this.#stage.name, {})
+        ? this.#addRepartition('a join with a table', this.#stage.name, {})
         : this.#stage
     const name = graph.newName(isLeft || isGlobal ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-')
     let { sources } = from
@@ -419,7 +425,7 @@ export class KStream<K, V> {
     return new KStream({ ...from, name, value: null, sources })
   }
 
-  #through(operator: string, name: string, options: Repartitioned<K, V>): Stage<K, V> {
+  #addRepartition(operator: string, name: string, options: Repartitioned<K, V>): Stage<K, V> {
     const { partitions } = options
     const key = keySerde(this.#stage, options.key, operator)
     const value = valueSerde(this.#stage, options.value, operator)
@@ -427,7 +433,7 @@ export class KStream<K, V> {
   }
 
   /** Adds an asynchronous processor and returns the name of its node. */
-  #waitFor<VR>(prefix: string, calls: OperatorSupplier<K, V, K, VR>): string {
+  #addAsyncProcessor<VR>(prefix: string, calls: OperatorSupplier<K, V, K, VR>): string {
     const { graph } = this.#stage
     const name = graph.newName(prefix)
     const supplier = calls as OperatorSupplier<unknown, unknown>
@@ -435,7 +441,7 @@ export class KStream<K, V> {
     return name
   }
 
-  #follow<KR, VR>(
+  #addOperator<KR, VR>(
     prefix: string,
     to: Stage<KR, VR>,
     handle: Handle<K, V, KR, VR>,

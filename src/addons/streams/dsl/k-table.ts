@@ -1,5 +1,5 @@
 // KTable: a table with the latest value of each key, and its operators.
-import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import { isMissing, pairOf } from '../callback-results.ts'
 import { changeSerde, hasSameBytes, type Serde } from '../serdes.ts'
 import { type Change, withValue } from '../record.ts'
@@ -34,22 +34,22 @@ export class KTable<K, V> {
 
   /** Keeps the rows for which `predicate` returns true. Other keys are deleted from the result. */
   filter(predicate: (key: K, value: V) => boolean): KTable<K, V> {
-    const isKept = synchronous('filter', predicate)
+    const isKept = requireSynchronous('filter', predicate)
     const keep = (key: K, value: V) => (isKept(key, value) ? value : null)
-    return this.#follow('KTABLE-FILTER-', keep, this.#stage.value, true)
+    return this.#deriveTable('KTABLE-FILTER-', keep, this.#stage.value, true)
   }
 
   /** Keeps only the rows for which `predicate` returns false. */
   filterNot(predicate: (key: K, value: V) => boolean): KTable<K, V> {
-    const isDropped = synchronous('filterNot', predicate)
+    const isDropped = requireSynchronous('filterNot', predicate)
     return this.filter((key, value) => !isDropped(key, value))
   }
 
   /** Replaces the value of each row. */
   mapValues<VR>(mapper: (value: V, key: K) => VR, value?: Serde<VR>): KTable<K, VR> {
-    const change = synchronous('mapValues', mapper)
+    const change = requireSynchronous('mapValues', mapper)
     const map = (key: K, of: V) => change(of, key) ?? null
-    return this.#follow('KTABLE-MAPVALUES-', map, value ?? null, false)
+    return this.#deriveTable('KTABLE-MAPVALUES-', map, value ?? null, false)
   }
 
   /**
@@ -129,7 +129,7 @@ export class KTable<K, V> {
   ): KGroupedTable<KR, VR> {
     const { graph } = this.#stage
     const name = grouped.name ?? graph.newName('KTABLE-SELECT-')
-    const select = synchronous('groupBy', selector)
+    const select = requireSynchronous('groupBy', selector)
     const needs = { sendsOldValues: true, retractsFailedRows: true }
     graph.process<K, Change<V>, KR, Change<VR>>(
       name,
@@ -166,7 +166,7 @@ export class KTable<K, V> {
     return new KGroupedTable(stage, value, grouped.name ?? null)
   }
 
-  #follow<VR>(
+  #deriveTable<VR>(
     prefix: string,
     map: (key: K, value: V) => VR | null,
     value: Serde<VR> | null,
@@ -197,8 +197,8 @@ export class KTable<K, V> {
     const operator = kind === 'inner' ? 'join' : 'leftJoin'
     return joinByForeignKey<K, V, K, unknown, unknown>(this.source, other.source, {
       isLeft: kind === 'left',
-      foreignKey: synchronous(operator, first as (value: V, key: K) => K),
-      joiner: synchronous(operator, second),
+      foreignKey: requireSynchronous(operator, first as (value: V, key: K) => K),
+      joiner: requireSynchronous(operator, second),
       joined,
     })
   }
@@ -220,7 +220,7 @@ export class KTable<K, V> {
     const right = other.source
     const name = graph.newName('KTABLE-MERGE-')
     const sources = copartition(`the ${kind} join ${name}`, this.#stage, right.stage)
-    const join = synchronous(operator, joiner)
+    const join = requireSynchronous(operator, joiner)
     const table = joinTables(this.source, right, { name, kind, joiner: join })
     const graces = [this.#stage, right.stage].flatMap(({ closesAfterMs }) => closesAfterMs ?? [])
     const closesAfterMs = graces.length === 0 ? undefined : Math.max(...graces)

@@ -1,7 +1,7 @@
 // Implements stream-stream joins. Each side stores its records for the length of the join window,
 // and each new record is matched against the other side's store. In left and outer joins, an
 // unmatched record waits in a third store until its window closes.
-import { invalid, kindOf, synchronous } from '../arguments.ts'
+import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import { isMissing } from '../callback-results.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
@@ -58,7 +58,7 @@ export function joinStreams<K, V, VO, VR>(
   { kind, joiner, windows, joined }: StreamJoin<K, V, VO, VR>,
 ): Stage<K, VR> {
   const operator = kind === 'inner' ? 'join' : `${kind}Join`
-  const join = synchronous(operator, joiner) as Parts<K>['joiner']
+  const join = requireSynchronous(operator, joiner) as Parts<K>['joiner']
   if (!(windows instanceof JoinWindows)) {
     throw invalid(`${operator} of two streams expects JoinWindows, but got ${kindOf(windows)}`)
   }
@@ -123,7 +123,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
   const isLeft = side === 'left'
   const opposite = isLeft ? 'right' : 'left'
   const needsPartner = kind === 'inner' || (kind === 'left' && !isLeft)
-  const [backMs, aheadMs] = [reachOf(windows, opposite), reachOf(windows, side)]
+  const [backMs, aheadMs] = [maxMatchDelay(windows, opposite), maxMatchDelay(windows, side)]
   return (context) => {
     const mine = context.getStateStore(stores[side])
     const theirs = context.getStateStore(stores[opposite])
@@ -167,7 +167,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
 }
 
 /** Returns how much later than a record of this side a matching record may be. */
-function reachOf(windows: JoinWindows, side: 'left' | 'right'): number {
+function maxMatchDelay(windows: JoinWindows, side: 'left' | 'right'): number {
   return side === 'left' ? windows.afterMs : windows.beforeMs
 }
 
@@ -183,7 +183,7 @@ function sendUnmatched<K>(
   const unmatched = context.getStateStore(store!)
   const keys = context.getStateStore(stores.left).serdes.key
   const isClosed = (side: 'left' | 'right', timestamp: number) =>
-    timestamp + reachOf(windows, side) + windows.graceMs < latest.timestamp
+    timestamp + maxMatchDelay(windows, side) + windows.graceMs < latest.timestamp
   for (const place of unmatched.closed(isClosed)) {
     const { side, key, timestamp } = place
     const held = { serializeKey: () => keys.serialize(key), timestamp }

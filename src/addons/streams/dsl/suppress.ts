@@ -5,9 +5,9 @@ import { isStreamsError, StreamsError } from '../errors.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'
 import type { Serde } from '../serdes.ts'
-import { resumable, type StoreBuilder } from '../state/state-store.ts'
+import { markResumable, type StoreBuilder } from '../state/state-store.ts'
 import { SuppressBuffer } from '../state/suppress-buffer.ts'
-import { notNegative, positive } from '../windows.ts'
+import { requireNonNegative, requirePositive } from '../windows.ts'
 import type { KTable } from './k-table.ts'
 import { keySerde, valueSerde } from './stage.ts'
 import type { TableParts, TableView } from './table-view.ts'
@@ -36,8 +36,8 @@ export class Suppressed {
 
   private constructor(limitMs: number | null, buffer: BufferConfig) {
     const { maxRecords = 1, maxBytes = 1, whenFull = limitMs === null ? 'fail' : 'emit' } = buffer
-    positive('maxRecords of suppress', maxRecords)
-    positive('maxBytes of suppress', maxBytes)
+    requirePositive('maxRecords of suppress', maxRecords)
+    requirePositive('maxBytes of suppress', maxBytes)
     if (whenFull !== 'fail' && (whenFull !== 'emit' || limitMs === null)) {
       const allowed = limitMs === null ? "'fail' with untilWindowCloses" : "'emit' or 'fail'"
       throw invalid(`Invalid value for whenFull: expected ${allowed}, but got ${kindOf(whenFull)}`)
@@ -53,7 +53,7 @@ export class Suppressed {
 
   /** Emits the latest update of a key `limitMs` of stream time after its first buffered update. */
   static untilTimeLimit(limitMs: number, buffer: BufferConfig = {}): Suppressed {
-    return new Suppressed(notNegative('the time limit of suppress', limitMs), buffer)
+    return new Suppressed(requireNonNegative('the time limit of suppress', limitMs), buffer)
   }
 }
 
@@ -72,7 +72,7 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
     key: keySerde(stage, undefined, 'suppress'),
     value: valueSerde(stage, undefined, 'suppress'),
   }
-  const store = resumable('suppression', {
+  const store = markResumable('suppression', {
     name: storeName,
     retentionMs: null,
     build: (context) => new SuppressBuffer(storeName, serdes, context),
@@ -80,11 +80,11 @@ export function suppress<K, V>({ stage, view }: TableParts<K, V>, how: Suppresse
   view.sendOldValues(true)
   // The buffer measures time by the updates that it receives, so a cache would change its results.
   view.disableCache()
-  graph.process(name, holdBack(store, serdes.key, how, waitMs), [stage.name], [store])
+  graph.process(name, suppressProcessor(store, serdes.key, how, waitMs), [stage.name], [store])
   return graph.factories.table({ ...stage, name }, viewOf(view, store))
 }
 
-function holdBack<K, V>(
+function suppressProcessor<K, V>(
   store: StoreBuilder<SuppressBuffer<K, V>>,
   keys: Serde<K>,
   { limitMs, buffer: config }: Suppressed,

@@ -142,7 +142,7 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
       const one = left(key)
       const other = right(key)
       const value = computeRow(context, () => this.#join(one?.value ?? null, other?.value ?? null))
-      return value === null ? null : { value, timestamp: latest(one, other) }
+      return value === null ? null : { value, timestamp: latestTimestamp(one, other) }
     }
   }
 
@@ -223,7 +223,7 @@ function isEmpty({ newValue, oldValue }: Change<unknown>): boolean {
   return newValue === null && oldValue === null
 }
 
-function latest(
+function latestTimestamp(
   one: ValueAndTimestamp<unknown> | null,
   other: ValueAndTimestamp<unknown> | null,
 ): number {

@@ -20,7 +20,7 @@ export interface Member {
 }
 
 /** Reports an instance's local copies of state to the assignor, and receives its standby tasks. */
-export interface Copies {
+export interface LocalState {
   readonly standbys: number
   warm(): readonly string[]
   assigned(standbyTasks: readonly string[]): void
@@ -53,7 +53,7 @@ export function assignTasks(
     const order = members.toSorted(
       (a, b) => load(a.id) - load(b.id) || claims(b) - claims(a) || (a.id < b.id ? -1 : 1),
     )
-    for (const [id, mine] of share(part, order)) pushAll(given.get(id)!, mine)
+    for (const [id, mine] of assignEvenly(part, order)) pushAll(given.get(id)!, mine)
   }
   return given
 }
@@ -62,7 +62,7 @@ export function assignTasks(
  * Assigns the tasks of one sub-topology. If they do not divide evenly, the first members in `order`
  * get one more.
  */
-function share(tasks: readonly string[], order: readonly Member[]): Map<string, string[]> {
+function assignEvenly(tasks: readonly string[], order: readonly Member[]): Map<string, string[]> {
   const least = Math.floor(tasks.length / order.length)
   const withMore = tasks.length % order.length
   const left = new Set(tasks)
@@ -114,7 +114,7 @@ export function assignStandbys(
 export function taskAssignor(
   plan: () => Promise<Plan>,
   owned: () => readonly string[],
-  copies?: Copies,
+  copies?: LocalState,
   conflicts?: TopologyConflicts,
 ): Assignor {
   let unassigned: string[] = []
@@ -137,7 +137,7 @@ export function taskAssignor(
     assigned(userData, assignment) {
       const words = wordsOf(userData)
       copies?.assigned(words.filter((word) => !word.startsWith(UNASSIGNED)))
-      conflicts?.noteUnassigned(after(UNASSIGNED, words))
+      conflicts?.noteUnassigned(suffixesAfter(UNASSIGNED, words))
       conflicts?.noteAssigned([...assignment.keys()])
     },
     async assign(members) {
@@ -170,13 +170,13 @@ function memberOf(id: string, words: readonly string[]): Member {
   return {
     id,
     active: words,
-    warm: after(WARM, words),
-    standbys: Number(after(STANDBYS, words)[0] ?? 0),
+    warm: suffixesAfter(WARM, words),
+    standbys: Number(suffixesAfter(STANDBYS, words)[0] ?? 0),
   }
 }
 
 /** Returns the rest of each word that starts with `prefix`. */
-function after(prefix: string, words: readonly string[]): string[] {
+function suffixesAfter(prefix: string, words: readonly string[]): string[] {
   return words.filter((word) => word.startsWith(prefix)).map((word) => word.slice(prefix.length))
 }
 

@@ -43,7 +43,7 @@ export interface DropWarningsOptions {
 export class DropWarnings implements DropListener {
   readonly #options: DropWarningsOptions
   /** By cause. */
-  readonly #late = new Map<string, LateRecords>()
+  readonly #lateRecords = new Map<string, LateRecords>()
   /** The ID of each input topic, by its name on the cluster. */
   readonly #topicIds = new Map<string, string>()
 
@@ -61,7 +61,7 @@ export class DropWarnings implements DropListener {
     const isFuture = isFutureTime(streamTime, clock.now())
     const cause = `${isFuture ? 'future' : 'late'} ${store}`
     if (warnings.has(cause)) return
-    let late = this.#late.get(cause)
+    let late = this.#lateRecords.get(cause)
     if (late === undefined) {
       const remedy = isFuture
         ? this.#futureAdvice(streamTime)
@@ -69,7 +69,7 @@ export class DropWarnings implements DropListener {
           'until it has caught up'
       const advice = `The first was ${this.#describe(input())}. ${remedy}`
       const alarm = clock.at(clock.monotonic() + MAX_DELAY_MS, () => this.reportLate())
-      this.#late.set(cause, (late = { count: 0, maxBehindMs: 0, store, advice, alarm }))
+      this.#lateRecords.set(cause, (late = { count: 0, maxBehindMs: 0, store, advice, alarm }))
     }
     late.count++
     late.maxBehindMs = Math.max(late.maxBehindMs, streamTime - timestamp)
@@ -88,10 +88,10 @@ export class DropWarnings implements DropListener {
 
   /** Reports the late records that were counted so far. */
   reportLate(): void {
-    for (const [cause, { count, maxBehindMs, store, advice, alarm }] of this.#late) {
-      this.#late.delete(cause)
+    for (const [cause, { count, maxBehindMs, store, advice, alarm }] of this.#lateRecords) {
+      this.#lateRecords.delete(cause)
       alarm.cancel()
-      this.#once(
+      this.#warnOnce(
         cause,
         `${count} ${count === 1 ? 'record' : 'records'} arrived too late for the windows of store ` +
           `${store}, up to ${maxBehindMs} ms behind stream time, so results can be incomplete. ${advice}`,
@@ -102,7 +102,7 @@ export class DropWarnings implements DropListener {
   firstInput(input: TimedInput, eventTime: number): void {
     if (eventTime < MIN_EPOCH_SECONDS || eventTime >= MAX_EPOCH_SECONDS) return
     if (input.timestamp < MAX_EPOCH_SECONDS) return
-    this.#once(
+    this.#warnOnce(
       `seconds ${input.topic}`,
       `The timestamp extractor returned ${eventTime} for ${this.#describe(input)}. That looks like ` +
         'seconds, but is read as milliseconds, which gives a time in 1970. Windows will be wrong, ' +
@@ -123,14 +123,14 @@ export class DropWarnings implements DropListener {
         'that of mapValues, probably returned nothing. Check it for a missing return or a wrong ' +
         'field name',
     }[cause]
-    this.#once(
+    this.#warnOnce(
       `keyless ${input?.topic}`,
       `Dropping ${this.#describe(input)}, because ${why}, or filter such records out`,
     )
   }
 
   earlyJoin(input: TimedInput, row: TimedInput): void {
-    this.#once(
+    this.#warnOnce(
       `early ${input.topic} ${row.topic}`,
       `A join found no match for ${this.#describe(input)}, because its timestamp ` +
         `${describeTime(input.timestamp)} is before that of the table's first row in ${row.topic}, ` +
@@ -140,7 +140,7 @@ export class DropWarnings implements DropListener {
   }
 
   skipped(option: string, error: Error, topic: string, policy: ErrorPolicy): void {
-    this.#once(
+    this.#warnOnce(
       `${option} ${topic}`,
       typeof policy === 'object'
         ? `Sending a record to ${policy.deadLetterTopic}, because ${error.message}. ` +
@@ -178,7 +178,7 @@ export class DropWarnings implements DropListener {
     return describeRecord({ ...input, topic: this.#options.names.topic(input.topic) })
   }
 
-  #once(cause: string, message: string): void {
+  #warnOnce(cause: string, message: string): void {
     this.#options.warnings.raise(cause, `${message}. This warning is not repeated`)
   }
 }

@@ -14,7 +14,7 @@ import {
 import { leaveGroup } from '../../../client/group-member.ts'
 import { LEAVING } from '../../../client/member-epochs.ts'
 import type { Topology } from '../topology.ts'
-import { type Copies, taskAssignor } from './assignor.ts'
+import { type LocalState, taskAssignor } from './assignor.ts'
 import type { Names, Plan } from './plan.ts'
 import type { Planner } from './planner.ts'
 import type { Replicas } from './replicas.ts'
@@ -58,7 +58,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
       name: 'streams',
       memberId: randomUuid(systemRandom()),
       processId: randomUuid(systemRandom()),
-      topology: described(instance, planner.plan()),
+      topology: toStreamsTopology(instance, planner.plan()),
       async topicsOf(tasks) {
         const plan = await planner.refresh()
         return tasks.map((task) => plan.tasks.get(idOf(task))?.topics ?? [])
@@ -74,7 +74,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
     }
     return { protocol, standbyTasks }
   }
-  const copies: Copies = {
+  const copies: LocalState = {
     standbys: standbyReplicas,
     warm: () =>
       [...planner.plan().tasks.values()]
@@ -86,7 +86,7 @@ export function groupOf(options: GroupOptions, instance: Instance): Group {
   return { protocol: { name: 'classic', assignor, sessionTimeoutMs }, standbyTasks }
 }
 
-function described({ topology, names }: Instance, plan: Plan): StreamsTopology {
+function toStreamsTopology({ topology, names }: Instance, plan: Plan): StreamsTopology {
   const internal = (name: string, hasCount: boolean) => {
     const { partitions, configs } = plan.internalTopics.find((topic) => topic.name === name)!
     const topicConfigs = Object.entries(configs).map(([key, value]) => ({ key, value }))

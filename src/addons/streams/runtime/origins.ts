@@ -28,7 +28,7 @@ const BLOCK_OFFSETS = 256
 
 export class Origins {
   readonly #keepsInputs: boolean
-  readonly #kept: OutputOrigin[] = []
+  readonly #origins: OutputOrigin[] = []
   readonly #blocks: Block[] = []
   /** The latest block of each input, by partition and topic. */
   readonly #latest: Map<string, Block>[] = []
@@ -41,12 +41,12 @@ export class Origins {
   /** Returns the tag for a result. */
   tagOf(source: OutputSource | null, partition: number): number {
     return this.#keepsInputs
-      ? this.#keep(source, partition, false)
+      ? this.#addOrigin(source, partition, false)
       : this.positionTagOf(source, partition)
   }
 
   tagOfDeadLetter(source: OutputSource, partition: number): number {
-    return this.#keep(source, partition, true)
+    return this.#addOrigin(source, partition, true)
   }
 
   /** Returns the tag for a record that never becomes a dead letter. */
@@ -60,15 +60,15 @@ export class Origins {
   }
 
   get(tag: number): OutputOrigin {
-    if (tag < 0) return this.#kept[-tag - 1]!
+    if (tag < 0) return this.#origins[-tag - 1]!
     const { topic, partition, offset: first } = this.#blocks[Math.floor(tag / BLOCK_OFFSETS)]!
     const offset = first + (tag % BLOCK_OFFSETS)
     return { topic, partition, offset, input: null, held: undefined, isDeadLetter: false }
   }
 
-  #keep(source: OutputSource | null, partition: number, isDeadLetter: boolean): number {
+  #addOrigin(source: OutputSource | null, partition: number, isDeadLetter: boolean): number {
     const { topic = '', input = null, held } = source ?? {}
-    return -this.#kept.push({
+    return -this.#origins.push({
       topic,
       partition,
       offset: input?.offset ?? -1,

@@ -127,7 +127,7 @@ export class Outbox {
     const changes = [...this.#changelogs.values()].flatMap((changelog) => changelog.take() ?? [])
     this.#shared.targets.clear()
     this.#shared.lastTarget = null
-    this.#count(-this.bytes)
+    this.#addBytes(-this.bytes)
     return { results: results.filter(hasRecords), changes: changes.filter(hasRecords) }
   }
 
@@ -149,15 +149,15 @@ export class Outbox {
     if (headers.length !== 0) checkHeaders(buffer.topic, headers)
     buffer.add({ partition, keySuffixBytes, key, value, timestamp, headers, mayCreate, tag })
     const bytes = (key?.length ?? 0) + (value?.length ?? 0) + RECORD_BYTES
-    this.#count(buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes)
+    this.#addBytes(buffer.isPartitioned ? bytes : UNPARTITIONED_WEIGHT * bytes)
   }
 
   close(): void {
     this.isClosed = true
-    this.#count(-this.bytes)
+    this.#addBytes(-this.bytes)
   }
 
-  #count(bytes: number): void {
+  #addBytes(bytes: number): void {
     this.bytes += bytes
     this.#shared.bytes += bytes
   }
@@ -184,11 +184,11 @@ class ChangelogBuffer implements ChangelogWriter {
   put(key: string, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
     const record = { partition, key, value, timestamp, headers: NO_HEADERS }
-    this.#outbox.addTo(this.#begin(), record, this.#outbox.changeTag())
-    if (timestamp < this.#checkedBefore && value !== null) this.#checkOld(timestamp)
+    this.#outbox.addTo(this.#ensureTarget(), record, this.#outbox.changeTag())
+    if (timestamp < this.#checkedBefore && value !== null) this.#checkOldTimestamp(timestamp)
   }
 
-  #checkOld(timestamp: number): void {
+  #checkOldTimestamp(timestamp: number): void {
     const { names, stateWarnings } = this.#outbox.options
     const source = this.#outbox.task?.recordContext
     const input = source?.input ? rawOf(names.topic(source.topic), source.input) : null
@@ -203,7 +203,7 @@ class ChangelogBuffer implements ChangelogWriter {
     return buffer
   }
 
-  #begin(): Target {
+  #ensureTarget(): Target {
     if (this.#target !== null) return this.#target
     const { names, changing, stateWarnings } = this.#outbox.options
     changing(this.#store)

@@ -19,7 +19,7 @@ export type Prepare = (
  * Creates a Prepare function that retries after failures. `wait` is called between attempts and can
  * end them by throwing.
  */
-export function preparation(
+export function createPrepare(
   monitor: StallMonitor,
   wait: (error: unknown) => Promise<void>,
 ): Prepare {

@@ -50,7 +50,8 @@ export class Rejections {
     buffer.whenRejected((error, tag) => {
       const rejection = { tag, topic: buffer.topic, error: error as KafkaError }
       const kind = this.#kindOf(rejection, content)
-      if (kind !== 'result' || this.#options.failed === 'fail') return this.#fatal(rejection, kind)
+      if (kind !== 'result' || this.#options.failed === 'fail')
+        return this.#fatalError(rejection, kind)
       this.#tolerated.push(rejection)
       return null
     })
@@ -102,7 +103,7 @@ export class Rejections {
   }
 
   /** Returns a KafkaError with the broker's code, which applications check. */
-  #fatal(rejection: Rejection, kind: RecordKind): KafkaError {
+  #fatalError(rejection: Rejection, kind: RecordKind): KafkaError {
     const policy =
       kind === 'result'
         ? "To continue without such results, set failedRecords to 'skip' or { deadLetterTopic }"

@@ -198,9 +198,9 @@ export class Replicas {
   readonly #options: ReplicasOptions
   readonly #disk: Disk | null
   /** The open stores, by directory name. */
-  readonly #open = new Map<string, Replica>()
+  readonly #openStores = new Map<string, Replica>()
   /** The stores of the tasks assigned to this instance. Null before the first assignment. */
-  #wanted: ReadonlySet<string> | null = null
+  #assignedStores: ReadonlySet<string> | null = null
   readonly #unusedSince = new Map<string, number>()
   #isClosed = false
 
@@ -217,10 +217,10 @@ export class Replicas {
   take(store: string, partition: number | null, extent: TopicOffsets): Replica {
     if (this.#isClosed) throw new StreamsError('CLOSED', 'the application is closed')
     const name = nameOf(store, partition)
-    if (this.#open.get(name)?.isReusable === false) this.#close(name)
+    if (this.#openStores.get(name)?.isReusable === false) this.#close(name)
     let problem: string | null
     try {
-      const replica = this.#open.get(name) ?? this.#load(name, extent)
+      const replica = this.#openStores.get(name) ?? this.#load(name, extent)
       problem = replica.reasonNotResumable(extent)
       if (problem === null) return replica
     } catch (error) {
@@ -263,7 +263,8 @@ export class Replicas {
 
   /** Returns true if the task has stores and this instance has local state for all of them. */
   has({ part, partition }: PlannedTask): boolean {
-    const isHere = (name: string) => this.#open.has(name) || this.#options.directory?.has(name)
+    const isHere = (name: string) =>
+      this.#openStores.has(name) || this.#options.directory?.has(name)
     return (
       part.stores.length > 0 && part.stores.every(({ name }) => isHere(nameOf(name, partition)))
     )
@@ -279,8 +280,8 @@ export class Replicas {
         part.stores.map(({ name }) => nameOf(name, partition)),
       ),
     )
-    this.#wanted = wanted
-    for (const [name, replica] of this.#open) {
+    this.#assignedStores = wanted
+    for (const [name, replica] of this.#openStores) {
       if (wanted.has(name) || name.endsWith(GLOBAL)) continue
       replica.save()
       this.#close(name)
@@ -289,11 +290,11 @@ export class Replicas {
 
   removeUnused(): void {
     const { directory, clock } = this.#options
-    if (this.#wanted === null || this.#isClosed) return
+    if (this.#assignedStores === null || this.#isClosed) return
     for (const name of directory?.stores() ?? []) {
       const since = this.#unusedSince.get(name) ?? clock.monotonic()
       this.#unusedSince.delete(name)
-      if (this.#open.has(name) || this.#wanted.has(name)) continue
+      if (this.#openStores.has(name) || this.#assignedStores.has(name)) continue
       if (clock.monotonic() - since >= UNUSED_MS) {
         directory!.forgetKind(name)
         this.#remove(name)
@@ -303,7 +304,7 @@ export class Replicas {
 
   /** Saves all stores before shutdown. A failure slows down the next start but loses no state. */
   save(): void {
-    for (const [name, replica] of this.#open) {
+    for (const [name, replica] of this.#openStores) {
       try {
         replica.save()
       } catch (error) {
@@ -314,7 +315,7 @@ export class Replicas {
 
   close(): void {
     this.#isClosed = true
-    for (const name of this.#open.keys()) this.#close(name)
+    for (const name of this.#openStores.keys()) this.#close(name)
   }
 
   #load(name: string, { topicId, starts }: TopicOffsets): Replica {
@@ -323,19 +324,19 @@ export class Replicas {
     const replica = new Replica(disk, topicId, clock, () => this.#bufferedBytes())
     replica.isPartial =
       replica.offsets.size === 0 && [...starts.values()].some((start) => start > 0)
-    this.#open.set(name, replica)
+    this.#openStores.set(name, replica)
     return replica
   }
 
   #bufferedBytes(): number {
     let bytes = 0
-    for (const replica of this.#open.values()) bytes += replica.bufferedBytes
+    for (const replica of this.#openStores.values()) bytes += replica.bufferedBytes
     return bytes
   }
 
   #close(name: string): void {
-    this.#open.get(name)?.close()
-    this.#open.delete(name)
+    this.#openStores.get(name)?.close()
+    this.#openStores.delete(name)
   }
 
   #remove(name: string): void {

@@ -32,7 +32,7 @@ export async function restore(
 ): Promise<{ end: number; oldestTimestamp: number }> {
   let oldestTimestamp = Infinity
   const { store, replica } = kept
-  await prepareKept(prepare, store, topic)
+  await prepareExistingEntries(prepare, store, topic)
   let end = await endOf(client, { topic, partition })
   const from = replica.offsets.has(partition) ? new Map(replica.offsets) : 'earliest'
   const reset = () => 'earliest' as const
@@ -78,7 +78,11 @@ export function apply(
  * Prepares the serdes for entries that came from disk or from a standby. Serdes that fetch schemas
  * have not seen those yet.
  */
-async function prepareKept(prepare: Prepare, store: StateStore, topic: string): Promise<void> {
+async function prepareExistingEntries(
+  prepare: Prepare,
+  store: StateStore,
+  topic: string,
+): Promise<void> {
   if (store.serdes?.key.prepare === undefined && store.serdes?.value.prepare === undefined) return
   const entries: Serialized[] = []
   for (const entry of store.serialized?.() ?? []) {
@@ -112,7 +116,7 @@ export interface GlobalUpdates {
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
   const { store, replica } = to.kept
   const positions = new Map(replica.offsets)
-  await prepareKept(to.prepare, store, topic)
+  await prepareExistingEntries(to.prepare, store, topic)
   let isStalled = false
   const onRetriableError = (error: unknown) => {
     isStalled = error !== null

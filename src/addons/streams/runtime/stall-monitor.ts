@@ -18,6 +18,7 @@ const MAX_STEP_MS = 2000
 interface Entry {
   wait: Wait
   readonly isPolled: boolean
+  /** The latest error that is being retried. It is reported if the wait has no error of its own. */
   error: unknown
   /** Null until a check has seen the wait. */
   waitedMs: number | null
@@ -32,7 +33,7 @@ export class StallMonitor {
   readonly #warnings: Warnings
   readonly #entries = new Map<string, Entry>()
   /** The message for the end of each reported cause. */
-  readonly #endings = new Map<string, string>()
+  readonly #recoveryMessages = new Map<string, string>()
   /** The longest reported duration of the waits that can be routine, by their `what`. */
   readonly #routineMs = new Map<string, number>()
   #alarm: Alarm | null = null
@@ -64,7 +65,7 @@ export class StallMonitor {
 
   /** Begins a wait, or continues the one with the same ID, as after a failed attempt. */
   begin(wait: Wait): void {
-    this.#put(wait, false)
+    this.#trackWait(wait, false)
   }
 
   end(id: string): void {
@@ -83,7 +84,7 @@ export class StallMonitor {
       if (kinds.includes(entry.wait.kind)) entry.error = error
   }
 
-  #put(wait: Wait, isPolled: boolean): void {
+  #trackWait(wait: Wait, isPolled: boolean): void {
     const known = this.#entries.get(wait.id)
     if (known !== undefined && (wait.progress ?? 0) <= (known.wait.progress ?? 0)) known.wait = wait
     else {
@@ -93,7 +94,7 @@ export class StallMonitor {
   }
 
   #update(polled: readonly Wait[]): void {
-    for (const wait of polled) this.#put(wait, true)
+    for (const wait of polled) this.#trackWait(wait, true)
     const current = new Set(polled.map(({ id }) => id))
     // A rebalance revokes all partitions for a moment, which does not end their problems.
     const isOpening = [...this.#entries.values()].some(({ wait }) => wait.kind === 'open')
@@ -102,9 +103,9 @@ export class StallMonitor {
   }
 
   #reportEnds(): void {
-    for (const [cause, message] of this.#endings) {
+    for (const [cause, message] of this.#recoveryMessages) {
       if ([...this.#entries.values()].some(({ causes }) => causes.has(cause))) continue
-      this.#endings.delete(cause)
+      this.#recoveryMessages.delete(cause)
       this.#warnings.resolve(cause, message)
     }
   }
@@ -124,7 +125,7 @@ export class StallMonitor {
         topics.get(entry)!.some((topic) => topic === (cause.topic ?? topic)),
       )
       for (const entry of affected) explained.add(entry)
-      if (affected.length > 0) this.#raise(cause, affected)
+      if (affected.length > 0) this.#reportCause(cause, affected)
     }
     // While the processing loop is blocked, all other waits are only a consequence.
     const blocking = BLOCKING_KINDS.flatMap((kind) =>
@@ -133,12 +134,12 @@ export class StallMonitor {
     const blocker = blocking.find((entry) => explained.has(entry)) ?? blocking[0]
     for (const entry of stalled) {
       if (explained.has(entry) || entry !== (blocker ?? entry)) entry.explainedMs = entry.waitedMs!
-      else if (entry.waitedMs! - entry.explainedMs >= STALL_MS) this.#raiseUnexplained(entry)
+      else if (entry.waitedMs! - entry.explainedMs >= STALL_MS) this.#reportUnexplained(entry)
     }
   }
 
   /** Reports a wait whose cause does not show in the metadata. */
-  #raiseUnexplained(entry: Entry): void {
+  #reportUnexplained(entry: Entry): void {
     const { wait, waitedMs } = entry
     const error = wait.error ?? entry.error
     // The first error of a wait is news, even if the wait itself was reported.
@@ -149,15 +150,15 @@ export class StallMonitor {
       this.#routineMs.set(id, Math.max(longestMs, waitedMs!))
     }
     const problem = error === undefined ? null : messageOf(error)
-    this.#raise({ id, topic: null, problem, remedy: wait.remedy(error) }, [entry])
+    this.#reportCause({ id, topic: null, problem, remedy: wait.remedy(error) }, [entry])
   }
 
-  #raise({ id, problem, remedy }: Cause, affected: readonly Entry[]): void {
+  #reportCause({ id, problem, remedy }: Cause, affected: readonly Entry[]): void {
     for (const { causes } of affected) causes.add(id)
-    if (this.#endings.has(id)) return
+    if (this.#recoveryMessages.has(id)) return
     const what = listOf(affected.map(({ wait }) => wait.what()))
     const was = problem === null ? '' : ` (was: ${problem})`
-    this.#endings.set(id, `Resolved: no longer waiting ${what}${was}`)
+    this.#recoveryMessages.set(id, `Resolved: no longer waiting ${what}${was}`)
     this.#warnings.raise(id, `Waiting ${what}${problem === null ? '' : `: ${problem}`}. ${remedy}`)
   }
 }

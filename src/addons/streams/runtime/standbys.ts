@@ -22,7 +22,7 @@ export interface StandbysOptions {
   readonly fail: (error: unknown) => void
 }
 
-interface Followed extends Changelog {
+interface StandbyChangelog extends Changelog {
   readonly task: string
   readonly builder: StoreBuilder
   /** Null until the changelog's offsets have been fetched and the store is open. */
@@ -38,7 +38,7 @@ const RETRY_MS = 500
 
 export class Standbys {
   readonly #options: StandbysOptions
-  #followed: readonly Followed[] = []
+  #changelogs: readonly StandbyChangelog[] = []
   /** Created when the first standby task is assigned. */
   #consumer: Consumer | null = null
   /** Interrupts the current poll. */
@@ -57,7 +57,7 @@ export class Standbys {
    */
   follow(tasks: readonly PlannedTask[]): void {
     const { client, codecs, names } = this.#options
-    this.#followed = tasks.flatMap(({ id, part, partition }) =>
+    this.#changelogs = tasks.flatMap(({ id, part, partition }) =>
       part.stores.map((builder) => {
         const topic = names.changelog(builder.name)
         const fresh = { task: id, topic, partition, builder, kept: null, end: 0, next: 0 }
@@ -65,7 +65,7 @@ export class Standbys {
       }),
     )
     this.#interrupt.abort()
-    if (this.#consumer !== null || this.#followed.length === 0 || this.#isClosed) return
+    if (this.#consumer !== null || this.#changelogs.length === 0 || this.#isClosed) return
     const reset = () => 'earliest' as const
     this.#consumer = new Consumer({ client, codecs, onlyCommitted: true, reset })
     void this.#run(this.#consumer)
@@ -73,15 +73,15 @@ export class Standbys {
 
   waits(): Wait[] {
     if (this.#consumer === null) return []
-    const unopened = this.#followed.filter(({ kept }) => kept === null).map(({ topic }) => topic)
+    const unopened = this.#changelogs.filter(({ kept }) => kept === null).map(({ topic }) => topic)
     return unopened.length > 0
       ? [readWait('standbys', unopened, this.#error)]
       : fetchWaits(this.#consumer)
   }
 
   lags(): { id: string; lag: number | null }[] {
-    return Array.from(new Set(this.#followed.map(({ task }) => task)), (id) => {
-      const own = this.#followed.filter(({ task }) => task === id)
+    return Array.from(new Set(this.#changelogs.map(({ task }) => task)), (id) => {
+      const own = this.#changelogs.filter(({ task }) => task === id)
       if (own.some(({ kept }) => kept === null)) return { id, lag: null }
       return { id, lag: own.reduce((sum, { end, next }) => sum + Math.max(0, end - next), 0) }
     })
@@ -89,12 +89,12 @@ export class Standbys {
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#followed = []
+    this.#changelogs = []
     await this.#consumer?.close()
   }
 
-  #find({ topic, partition }: Changelog): Followed | undefined {
-    return this.#followed.find((one) => one.topic === topic && one.partition === partition)
+  #find({ topic, partition }: Changelog): StandbyChangelog | undefined {
+    return this.#changelogs.find((one) => one.topic === topic && one.partition === partition)
   }
 
   /** Polls the changelogs until `close` is called. Never rejects. */
@@ -122,14 +122,14 @@ export class Standbys {
   async #openAssigned(consumer: Consumer): Promise<void> {
     const { client, replicas } = this.#options
     const assign = () => {
-      const read = this.#followed.filter(({ kept }) => kept?.replica.isReusable === true)
+      const read = this.#changelogs.filter(({ kept }) => kept?.replica.isReusable === true)
       consumer.assign(read.map(({ topic, partition }) => ({ topic, partition })))
     }
     assign()
-    for (const one of this.#followed.filter(({ kept }) => kept === null)) {
+    for (const one of this.#changelogs.filter(({ kept }) => kept === null)) {
       const { topic, partition, builder } = one
       const extent = await fetchTopicOffsets(client, topic, partition)
-      if (!this.#followed.includes(one)) continue
+      if (!this.#changelogs.includes(one)) continue
       replicas.requireKind(builder, partition, extent)
       const replica = replicas.take(builder.name, partition, extent)
       one.kept = { replica, store: replica.build(builder) }

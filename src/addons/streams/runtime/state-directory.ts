@@ -41,7 +41,7 @@ export class StateDirectory {
       }
       throw new Error(`it is already in use by ${MAX_INSTANCES} instances`)
     } catch (error) {
-      throw unusable(root, error)
+      throw unusableDirectoryError(root, error)
     }
   }
 
@@ -62,20 +62,20 @@ export class StateDirectory {
 
   /** Returns the kind of the store that last used the changelog with this topic ID. */
   kindOf(store: string, topicId: string): string | undefined {
-    const bytes = this.#guarded(() => readFile(this.fs, join(this.pathOf(store), KIND)))
+    const bytes = this.#wrapErrors(() => readFile(this.fs, join(this.pathOf(store), KIND)))
     const found = /^(\S+) (\S+)\n$/.exec(bytes?.toString() ?? '')
     return found?.[1] === topicId ? found[2] : undefined
   }
 
   noteKind(store: string, topicId: string, kind: string): void {
-    this.#guarded(() => {
+    this.#wrapErrors(() => {
       this.fs.mkdir(this.pathOf(store))
       writeFile(this.fs, join(this.pathOf(store), KIND), Buffer.from(`${topicId} ${kind}\n`))
     })
   }
 
   forgetKind(store: string): void {
-    this.#guarded(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
+    this.#wrapErrors(() => removeFile(this.fs, join(this.pathOf(store), KIND)))
   }
 
   /**
@@ -83,7 +83,8 @@ export class StateDirectory {
    * stopped, because it no longer holds the lock.
    */
   lastMember(): Membership | null {
-    const text = this.#guarded(() => readFile(this.fs, join(this.#path, MEMBER)))?.toString() ?? ''
+    const text =
+      this.#wrapErrors(() => readFile(this.fs, join(this.#path, MEMBER)))?.toString() ?? ''
     const found = /^(\w+) (.+)\n$/.exec(text)
     return found && { protocol: found[1]!, memberId: found[2]! }
   }
@@ -91,7 +92,7 @@ export class StateDirectory {
   noteMember({ protocol, memberId }: Membership): void {
     const text = `${protocol} ${memberId}\n`
     if (text === this.#member || this.#lock === null) return
-    this.#guarded(() => writeFile(this.fs, join(this.#path, MEMBER), Buffer.from(text)))
+    this.#wrapErrors(() => writeFile(this.fs, join(this.#path, MEMBER), Buffer.from(text)))
     this.#member = text
   }
 
@@ -100,16 +101,16 @@ export class StateDirectory {
     this.#lock = null
   }
 
-  #guarded<T>(work: () => T): T {
+  #wrapErrors<T>(work: () => T): T {
     try {
       return work()
     } catch (error) {
-      throw unusable(this.#path, error)
+      throw unusableDirectoryError(this.#path, error)
     }
   }
 }
 
-function unusable(path: string, error: unknown): StreamsError {
+function unusableDirectoryError(path: string, error: unknown): StreamsError {
   const what = `stateDir ${path} cannot be used: ${(error as Error).message}`
   return new StreamsError('STATE', what, error)
 }

@@ -121,7 +121,8 @@ export class TaskGroup {
 
   /** Returns the wall-clock time at which `run` must be called even if no records arrive. */
   nextWork(): number {
-    if (this.#isBehind || (this.#heldTime !== null && this.#heldTime <= this.#horizon())) return 0
+    if (this.#isBehind || (this.#heldTime !== null && this.#heldTime <= this.#upstreamWatermark()))
+      return 0
     return minOf(this.#tasks.map(({ active }) => active.task.nextPunctuation()))
   }
 
@@ -162,7 +163,7 @@ export class TaskGroup {
   async #process(deadline: number): Promise<BatchEnd> {
     const { clock } = this.#options
     const tasks = this.#openTasks().map(({ active }) => active)
-    const horizon = this.#horizon()
+    const horizon = this.#upstreamWatermark()
     const mayWait = horizon < Infinity || tasks.some((active) => active.awaitsWritten())
     const isReleased = mayWait && this.#hasReleased()
     const merge = new TimestampMerge(tasks, (active) => active.nextTimestamp(isReleased))
@@ -206,7 +207,7 @@ export class TaskGroup {
    * Returns the timestamp up to which the upstream groups have written their backlog. One input of
    * a join must not get ahead of it, although the other input's repartition topic may look empty.
    */
-  #horizon(): number {
+  #upstreamWatermark(): number {
     if (this.#tasks.every(({ active }) => active.topics.length === 1)) return Infinity
     const busy = this.#options.upstream().filter((group) => group.#isBusy())
     return minOf(busy.map((group) => group.#deliveredTime))

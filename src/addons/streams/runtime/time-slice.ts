@@ -6,14 +6,14 @@ import type { Clock } from '../../../../base/clock.ts'
 const FAST_STEPS = 32
 const FAST_MS = 1
 /** A fast loop that suddenly becomes slow overruns its time by fewer than this many steps. */
-const STEPS_PER_READING = 4
+const STEPS_PER_CLOCK_READ = 4
 
 export class TimeSlice {
   readonly #clock: Clock
   readonly #startMs: number
   readonly #ms: number
   #steps = 0
-  #nextReading = 1
+  #nextClockRead = 1
 
   constructor(clock: Clock, ms: number) {
     this.#clock = clock
@@ -23,10 +23,10 @@ export class TimeSlice {
 
   /** Counts a step, and returns true if the time is up. */
   isOverAfterStep(): boolean {
-    if (++this.#steps < this.#nextReading) return false
+    if (++this.#steps < this.#nextClockRead) return false
     const elapsedMs = this.#clock.monotonic() - this.#startMs
     const isFast = this.#steps >= FAST_STEPS && elapsedMs * FAST_STEPS <= this.#steps * FAST_MS
-    this.#nextReading = this.#steps + (isFast ? STEPS_PER_READING : 1)
+    this.#nextClockRead = this.#steps + (isFast ? STEPS_PER_CLOCK_READ : 1)
     return elapsedMs > this.#ms
   }
 }

@@ -9,8 +9,8 @@ import { StreamsError } from '../errors.ts'
  * The number of metadata checks before a topic counts as deleted in a multi-broker cluster. One
  * broker may not know about a new topic yet, so others are asked too.
  */
-const LOOKS = 3
-const LOOK_AGAIN_MS = 500
+const METADATA_CHECKS = 3
+const RECHECK_MS = 500
 
 export class TopicWatch {
   readonly #client: Client
@@ -57,14 +57,15 @@ export class TopicWatch {
           : errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION,
       )
       if (gone.length === 0) return
-      if (brokers.length === 1 || look === LOOKS) throw deleted(gone.map(({ name }) => name!))
+      if (brokers.length === 1 || look === METADATA_CHECKS)
+        throw topicsDeletedError(gone.map(({ name }) => name!))
       this.#client.rotateBroker()
-      await this.#client.sleep(LOOK_AGAIN_MS)
+      await this.#client.sleep(RECHECK_MS)
     }
   }
 }
 
-function deleted(topics: readonly string[]): StreamsError {
+function topicsDeletedError(topics: readonly string[]): StreamsError {
   const what = `these topics were deleted while the application was running: ${topics.join(', ')}`
   const hint =
     'its state is now outdated. Restart it to continue from the data that remains on the cluster'

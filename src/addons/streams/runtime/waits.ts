@@ -27,7 +27,7 @@ export interface Wait {
 
 const MAX_LISTED = 5
 /** Starting, joining and restoring are one wait, because no record is processed in between. */
-export const OPENING = 'open'
+export const STARTUP_WAIT_ID = 'open'
 
 export function listOf(items: readonly string[]): string {
   return joinShortened([...new Set(items)], MAX_LISTED)
@@ -44,9 +44,9 @@ function brokerRemedy(error: unknown): string {
   return 'Check that all brokers are running and reachable. The application keeps retrying'
 }
 
-function opening(what: string, topics: readonly string[], usually: string | null): Wait {
+function startupWait(what: string, topics: readonly string[], usually: string | null): Wait {
   const remedy = (error: unknown) => (error === undefined ? usually : null) ?? brokerRemedy(error)
-  return { id: OPENING, kind: 'open', what: () => what, topics: () => topics, remedy }
+  return { id: STARTUP_WAIT_ID, kind: 'open', what: () => what, topics: () => topics, remedy }
 }
 
 export function startWait(topology: Topology, names: Names): Wait {
@@ -55,19 +55,19 @@ export function startWait(topology: Topology, names: Names): Wait {
     ...topology.globalTables.flatMap(({ source }) => source.topics),
     ...topology.stores().map(({ name }) => names.changelog(name)),
   ]
-  return opening('to start', topics, null)
+  return startupWait('to start', topics, null)
 }
 
 export function joinWait(group: string, topics: readonly string[]): Wait {
   const usually =
     'Another instance may be busy, or the group coordinator unavailable. If an instance has ' +
     'crashed, the group continues after its session timeout (sessionTimeoutMs)'
-  return opening(`for group ${group} to assign ${listOf(topics) || 'tasks'}`, topics, usually)
+  return startupWait(`for group ${group} to assign ${listOf(topics) || 'tasks'}`, topics, usually)
 }
 
 export function restoreWait(topics: readonly string[]): Wait {
   const usually = 'Check that all brokers are running. If the state is large, set stateDir'
-  return opening(`to restore the state and offsets of ${listOf(topics)}`, topics, usually)
+  return startupWait(`to restore the state and offsets of ${listOf(topics)}`, topics, usually)
 }
 
 export function requestWait(what: string, topics: readonly string[]): Wait {

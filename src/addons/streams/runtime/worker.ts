@@ -88,7 +88,7 @@ export class Worker {
   /** The groups of the last assignment. A failed delivery remains a wait while its group stays. */
   #assignedKeys = new Set<number | string>()
   /** The output topics that are known to exist. */
-  readonly #targets = new Set<string>()
+  readonly #knownOutputTopics = new Set<string>()
   #purgedAt: number
   /** The number of successful calls of `work`. */
   #round = 0
@@ -196,7 +196,7 @@ export class Worker {
       return topics.length === task.topics.length ? [task] : []
     })
     for (const id of this.#tasks.keys()) {
-      if (!assigned.some((task) => task.id === id)) await this.#drop(id)
+      if (!assigned.some((task) => task.id === id)) await this.#dropTask(id)
     }
     const keys = new Set(assigned.map((task) => this.#groupKey(task)))
     for (const key of this.#assignedKeys)
@@ -308,10 +308,10 @@ export class Worker {
 
   /** Closes all tasks. Deliveries in progress reject. */
   async close(): Promise<void> {
-    await Promise.all(this.owned().map((id) => this.#drop(id)))
+    await Promise.all(this.owned().map((id) => this.#dropTask(id)))
   }
 
-  async #drop(id: string): Promise<void> {
+  async #dropTask(id: string): Promise<void> {
     const task = this.#tasks.get(id)
     this.#tasks.delete(id)
     if (task === undefined) return
@@ -327,15 +327,15 @@ export class Worker {
    * is sent before that, because each failed attempt would duplicate the results for other topics.
    */
   async #awaitTarget(topic: string): Promise<void> {
-    if (this.#targets.has(topic)) return
+    if (this.#knownOutputTopics.has(topic)) return
     const { client, persist, watch } = this.#options
     if (watch.has(topic)) await persist(() => watch.check())
     else await persist(() => requireOutputTopic(client, topic))
-    this.#targets.add(topic)
+    this.#knownOutputTopics.add(topic)
   }
 
   async #open(planned: PlannedTask): Promise<OpenTask> {
-    await this.#drop(planned.id)
+    await this.#dropTask(planned.id)
     const { names, client } = this.#options
     // Open the output first, so that with exactly-once processing the previous owner is fenced
     // before the state is restored.
@@ -394,17 +394,17 @@ export class Worker {
       upstream: () => writers.flatMap((id) => this.#groups.get(id) ?? []),
       groupCount: () => this.#groups.size,
       awaitTopic: (topic) => this.#awaitTarget(topic),
-      wrote: (results) => this.#announce(results),
+      wrote: (results) => this.#notifyReaders(results),
       failed: async (lost) => {
-        this.#targets.clear()
+        this.#knownOutputTopics.clear()
         // Their next flush would commit offsets past results that were never written.
-        await Promise.all(lost.map(({ active }) => this.#drop(active.id)))
+        await Promise.all(lost.map(({ active }) => this.#dropTask(active.id)))
       },
     })
   }
 
   /** Notifies the tasks that read these records, because the consumer may not know of them yet. */
-  #announce(results: RecordBuffer): void {
+  #notifyReaders(results: RecordBuffer): void {
     for (const { active } of this.#tasks.values()) {
       const end = results.endOffset(active.partition)
       if (end > 0) active.expect(results.topic, end)

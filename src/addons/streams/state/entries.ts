@@ -5,7 +5,7 @@ import type { Binary } from '../../../../protocol/records/binary.ts'
 import { int32In, int32String } from '../binary-serde.ts'
 import { EntryTable, NO_ROW } from './entry-table.ts'
 import { RecentEntries } from './recent-entries.ts'
-import { detached, lowerBound, type Stored } from './state-store.ts'
+import { detachString, lowerBound, type Stored } from './state-store.ts'
 
 /** A map that is sorted by key. Keys are binary strings. */
 export interface Entries {
@@ -41,7 +41,7 @@ export class MemoryEntries implements Entries {
    * it.
    */
   #chunks: (readonly string[])[] | null = null
-  #timed: RecentEntries | null = null
+  #recentEntries: RecentEntries | null = null
 
   get size(): number {
     return this.table.size
@@ -79,7 +79,7 @@ export class MemoryEntries implements Entries {
     const at = Math.max(0, Math.min(chunkOf(this.#chunks, key), this.#chunks.length - 1))
     const chunk = this.#chunks[at] ?? []
     const place = lowerBound(chunk, (each) => each < key)
-    const next = isAdded ? chunk.toSpliced(place, 0, detached(key)) : chunk.toSpliced(place, 1)
+    const next = isAdded ? chunk.toSpliced(place, 0, detachString(key)) : chunk.toSpliced(place, 1)
     if (next.length > 0 && next.length < 2 * CHUNK_KEYS) this.#chunks[at] = next
     else replaceRange(this.#chunks, at, 1, chunksOf(next))
   }
@@ -91,7 +91,7 @@ export class MemoryEntries implements Entries {
   }
 
   timed(retentionMs: number): RecentEntries {
-    return (this.#timed ??= new RecentEntries(retentionMs, null))
+    return (this.#recentEntries ??= new RecentEntries(retentionMs, null))
   }
 
   #keys(): string[] {

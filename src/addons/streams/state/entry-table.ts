@@ -114,7 +114,7 @@ export class EntryTable<Value extends Binary | null> {
   set(key: string, value: Value, timestamp: number): void {
     const slot = this.#slotOf(key)
     const row = this.#slots[slot + 1]!
-    const fits = row !== NO_ROW && (!isCopied(value) || value.length <= this.#roomOf(row))
+    const fits = row !== NO_ROW && (!isCopied(value) || value.length <= this.#capacityOf(row))
     if (fits) this.#write(row, value, timestamp)
     else this.#append(slot, key, value, timestamp)
   }
@@ -206,7 +206,7 @@ export class EntryTable<Value extends Binary | null> {
 
   #write(row: number, value: Value, timestamp: number): void {
     const wasReference = this.#release(row)
-    const flags = IS_CHANGED | (this.#roomOf(row) << LENGTH_BITS)
+    const flags = IS_CHANGED | (this.#capacityOf(row) << LENGTH_BITS)
     this.#floats[row] = timestamp
     if (isCopied(value)) {
       if (wasReference) this.#references.set(row, null)
@@ -236,12 +236,12 @@ export class EntryTable<Value extends Binary | null> {
     return (this.#words[2 * row + 3]! & IS_REMOVED) !== 0
   }
 
-  #roomOf(row: number): number {
+  #capacityOf(row: number): number {
     return (this.#words[2 * row + 3]! >>> LENGTH_BITS) & LENGTH_MASK
   }
 
   #unitsOf(row: number): number {
-    return (HEAD_BYTES + this.keyLength(row) + this.#roomOf(row)) >>> 3
+    return (HEAD_BYTES + this.keyLength(row) + this.#capacityOf(row)) >>> 3
   }
 
   #resizeSlots(length: number): void {

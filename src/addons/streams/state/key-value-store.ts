@@ -4,7 +4,7 @@ import { type Entries, MemoryEntries } from './entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
-  resumable,
+  markResumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -115,18 +115,18 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
   range(from: K, to: K): IterableIterator<[K, V]> {
     const low = this.codec.idOf(from)
     const high = this.codec.idOf(to)
-    return this.#decoded(this.#entries.range(low, `${high}\0`))
+    return this.#decodeEntries(this.#entries.range(low, `${high}\0`))
   }
 
   all(): IterableIterator<[K, V]> {
-    return this.#decoded(this.#entries.range('', null))
+    return this.#decodeEntries(this.#entries.range('', null))
   }
 
   /** Returns the entries whose serialized key starts with these bytes. */
   prefixScan(prefix: Uint8Array): IterableIterator<[K, V]> {
     const low = binaryString(prefix)
     // This character sorts after every byte value.
-    return this.#decoded(this.#entries.range(low, `${low}\u0100`))
+    return this.#decodeEntries(this.#entries.range(low, `${low}\u0100`))
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
@@ -138,7 +138,7 @@ export class KeyValueStore<K, V> implements StateStore, ReadOnlyKeyValueStore<K,
       yield { key: bytesOf(id), value: bytesOf(value) }
   }
 
-  *#decoded(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
+  *#decodeEntries(entries: Iterable<[string, Stored]>): IterableIterator<[K, V]> {
     for (const [id, stored] of entries) {
       const { value } = this.#cached?.get(id)?.after ?? stored
       yield [this.codec.key(id), this.codec.value(value)]
@@ -151,7 +151,7 @@ export function keyValueStoreBuilder<K, V>(
   name: string,
   serdes: StoreSerdes<K, V>,
 ): StoreBuilder<KeyValueStore<K, V>> {
-  return resumable('key-value', {
+  return markResumable('key-value', {
     name,
     retentionMs: null,
     build: (context) => new KeyValueStore(name, serdes, context),

@@ -11,7 +11,7 @@ export function keyValueReader<K, V>(
   serdes: StoreSerdes<K, V>,
 ): ReadOnlyKeyValueStore<K, V> {
   if (store instanceof KeyValueStore) return store.reader(serdes)
-  throw noSuch('key-value', store)
+  throw noSuchStoreError('key-value', store)
 }
 
 export function windowReader<K, V>(
@@ -19,7 +19,7 @@ export function windowReader<K, V>(
   serdes: StoreSerdes<K, V>,
 ): ReadOnlyWindowStore<K, V> {
   if (store instanceof WindowStore) return store.reader(serdes)
-  throw noSuch('window', store)
+  throw noSuchStoreError('window', store)
 }
 
 export function sessionReader<K, V>(
@@ -27,7 +27,7 @@ export function sessionReader<K, V>(
   serdes: StoreSerdes<K, V>,
 ): ReadOnlySessionStore<K, V> {
   if (store instanceof SessionStore) return store.reader(serdes)
-  throw noSuch('session', store)
+  throw noSuchStoreError('session', store)
 }
 
 /** Returns the partitions of a store that the instance currently has. */
@@ -38,7 +38,7 @@ export function mergedKeyValueReader<K, V>(
   stores: Parts,
   serdes: StoreSerdes<K, V>,
 ): ReadOnlyKeyValueStore<K, V> {
-  const { parts, first, each } = merged(stores, (store) => keyValueReader(store, serdes))
+  const { parts, first, each } = mergeReaders(stores, (store) => keyValueReader(store, serdes))
   return {
     get: (key) => first((part) => part.get(key)),
     range: (from, to) => each((part) => part.range(from, to)),
@@ -53,7 +53,7 @@ export function mergedWindowReader<K, V>(
   stores: Parts,
   serdes: StoreSerdes<K, V>,
 ): ReadOnlyWindowStore<K, V> {
-  const { first, each } = merged(stores, (store) => windowReader(store, serdes))
+  const { first, each } = mergeReaders(stores, (store) => windowReader(store, serdes))
   return {
     fetch: (key, start) => first((part) => part.fetch(key, start)),
     fetchRange: (key, from, to) => each((part) => part.fetchRange(key, from, to)),
@@ -66,7 +66,7 @@ export function mergedSessionReader<K, V>(
   stores: Parts,
   serdes: StoreSerdes<K, V>,
 ): ReadOnlySessionStore<K, V> {
-  const { each } = merged(stores, (store) => sessionReader(store, serdes))
+  const { each } = mergeReaders(stores, (store) => sessionReader(store, serdes))
   return {
     fetch: (key) => each((part) => part.fetch(key)),
     findSessions: (key, end, start) => each((part) => part.findSessions(key, end, start)),
@@ -74,7 +74,7 @@ export function mergedSessionReader<K, V>(
   }
 }
 
-function merged<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) {
+function mergeReaders<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) {
   const parts = () => stores().map(readerOf)
   // Create the readers once now, so that a store of the wrong kind is rejected immediately.
   parts()
@@ -88,7 +88,7 @@ function merged<Reader>(stores: Parts, readerOf: (store: StateStore) => Reader) 
   return { parts, first, each }
 }
 
-function noSuch(kind: string, store: StateStore | undefined): StreamsError {
+function noSuchStoreError(kind: string, store: StateStore | undefined): StreamsError {
   const what =
     store === undefined
       ? 'there is no store with that name'

@@ -4,7 +4,7 @@
 // the older ones in TimedEntries. An entry that expires before the next save never reaches the
 // disk.
 import { SortedList } from './sorted-list.ts'
-import { detached, type Stored } from './state-store.ts'
+import { detachString, type Stored } from './state-store.ts'
 import type { TimedEntries, TimedEntry, TimedKey } from './timed-entries.ts'
 
 interface RecentEntry extends TimedEntry {
@@ -39,11 +39,11 @@ export class RecentEntries {
    */
   lastTie: number
   readonly #retentionMs: number
-  readonly #older: TimedEntries | null
+  readonly #olderEntries: TimedEntries | null
   #byId = new Map<string, EntryList>()
   #byTime = newList()
-  /** Entries from this time on are in memory. Earlier ones are only in `#older`. */
-  #since: number
+  /** Entries from this time on are in memory. Earlier ones are only in `#olderEntries`. */
+  #inMemorySince: number
   #newest: number
   #serial = 0
   #bytes = 0
@@ -51,9 +51,9 @@ export class RecentEntries {
 
   constructor(retentionMs: number, older: TimedEntries | null) {
     this.#retentionMs = retentionMs
-    this.#older = older
+    this.#olderEntries = older
     this.#newest = older?.newest ?? -Infinity
-    this.#since = this.#newest + 1
+    this.#inMemorySince = this.#newest + 1
     this.lastTie = older?.lastTie ?? 0
   }
 
@@ -69,21 +69,23 @@ export class RecentEntries {
 
   get(key: TimedKey): Stored | null {
     if (key.time < this.expiredBefore) return null
-    return key.time < this.#since ? this.#older!.get(key) : (this.#find(key)?.stored ?? null)
+    return key.time < this.#inMemorySince
+      ? this.#olderEntries!.get(key)
+      : (this.#find(key)?.stored ?? null)
   }
 
   /** Sets an entry, or deletes it if `stored` is null. Times and tie-breakers are integers. */
   set(key: TimedKey, stored: Stored | null): void {
     if (key.time < this.expiredBefore) return
     if (stored !== null && key.time > this.#newest) this.#newest = key.time
-    if (key.time < this.#since) return this.#older!.set(key, stored)
+    if (key.time < this.#inMemorySince) return this.#olderEntries!.set(key, stored)
     const siblings = this.#byId.get(key.id)
-    const known = siblings && exactly(siblings, key)
+    const known = siblings && findExact(siblings, key)
     if (known === undefined) {
       if (stored !== null) this.#add(key, stored, siblings)
     } else if (stored === null) {
       this.#remove(known)
-      if (known.state !== 'new') this.#older!.set(key, null)
+      if (known.state !== 'new') this.#olderEntries!.set(key, null)
     } else {
       this.#count(known, -1)
       known.stored = stored
@@ -97,7 +99,9 @@ export class RecentEntries {
   listOfKey(id: string, from: number, to: number): TimedEntry[] {
     const time = Math.max(from, this.expiredBefore)
     const found =
-      time < this.#since ? [...this.#older!.ofKey(id, time, Math.min(to, this.#since - 1))] : []
+      time < this.#inMemorySince
+        ? [...this.#olderEntries!.ofKey(id, time, Math.min(to, this.#inMemorySince - 1))]
+        : []
     const low = { id, time, tie: -Infinity }
     this.#byId.get(id)?.collect(low, { id, time: to, tie: Infinity }, found)
     return found
@@ -106,7 +110,7 @@ export class RecentEntries {
   /** Like `listOfKey`, but lazily. Entries that are deleted in the meantime are skipped. */
   ofKey(id: string, from: number, to: number): IterableIterator<TimedEntry> {
     return this.#iterate({ id, time: from, tie: -Infinity }, to, {
-      older: (low, high) => this.#older!.ofKey(id, low, high),
+      older: (low, high) => this.#olderEntries!.ofKey(id, low, high),
       recent: () => this.#byId.get(id),
     })
   }
@@ -114,21 +118,21 @@ export class RecentEntries {
   /** Returns the entries between two times, both inclusive, ordered by time and then by key. */
   byTime(from: number, to: number): IterableIterator<TimedEntry> {
     return this.#iterate({ id: '', time: from, tie: -Infinity }, to, {
-      older: (low, high) => this.#older!.byTime(low, high),
+      older: (low, high) => this.#olderEntries!.byTime(low, high),
       recent: () => this.#byTime,
     })
   }
 
   /** Returns all entries, ordered by key and then by time. */
   *byKey(): IterableIterator<TimedEntry> {
-    if (this.#older === null) {
+    if (this.#olderEntries === null) {
       for (const id of [...this.#byId.keys()].sort()) yield* this.ofKey(id, -Infinity, Infinity)
       return
     }
     this.writeBack()
-    for (const entry of this.#older.byKey()) {
+    for (const entry of this.#olderEntries.byKey()) {
       const stored =
-        entry.time < this.#since && entry.time >= this.expiredBefore
+        entry.time < this.#inMemorySince && entry.time >= this.expiredBefore
           ? entry.stored
           : this.get(entry)
       if (stored !== null) yield { ...entry, stored }
@@ -140,7 +144,7 @@ export class RecentEntries {
    * memory until the rest fit into RECENT_BYTES.
    */
   writeBack(): void {
-    const older = this.#older!
+    const older = this.#olderEntries!
     this.#removeBefore(this.expiredBefore, Infinity)
     older.advanceTo(this.#newest)
     if (older.lastTie !== this.lastTie) older.lastTie = this.lastTie
@@ -153,14 +157,14 @@ export class RecentEntries {
     }
     this.#unsavedBytes = 0
     while (this.#bytes > RECENT_BYTES) {
-      this.#since = this.#byTime.first()!.time + 1
-      this.#removeBefore(this.#since, Infinity)
+      this.#inMemorySince = this.#byTime.first()!.time + 1
+      this.#removeBefore(this.#inMemorySince, Infinity)
     }
   }
 
   /** Discards the entries in memory, so that all further calls go to the closed on-disk store. */
   close(): void {
-    this.#since = Infinity
+    this.#inMemorySince = Infinity
     this.#byId = new Map()
     this.#byTime = newList()
     this.#bytes = this.#unsavedBytes = 0
@@ -175,7 +179,7 @@ export class RecentEntries {
     const serial = this.#serial
     let next = { ...start, time: Math.max(start.time, this.expiredBefore) }
     while (next.time <= to) {
-      const since = this.#since
+      const since = this.#inMemorySince
       if (next.time < since) {
         for (const entry of from.older(next.time, Math.min(to, since - 1))) {
           if (compareKeys(entry, next) >= 0) yield entry
@@ -193,12 +197,12 @@ export class RecentEntries {
 
   #find(key: TimedKey): RecentEntry | undefined {
     const siblings = this.#byId.get(key.id)
-    return siblings && exactly(siblings, key)
+    return siblings && findExact(siblings, key)
   }
 
   #add({ id: given, time, tie }: TimedKey, stored: Stored, known?: EntryList): void {
     // The entries of a key share one string.
-    const id = known?.first()!.id ?? detached(given)
+    const id = known?.first()!.id ?? detachString(given)
     const siblings = known ?? newList()
     if (known === undefined) this.#byId.set(id, siblings)
     const entry: RecentEntry = {
@@ -254,7 +258,7 @@ function newList(): EntryList {
   return new SortedList(compareKeys)
 }
 
-function exactly(list: EntryList, key: TimedKey): RecentEntry | undefined {
+function findExact(list: EntryList, key: TimedKey): RecentEntry | undefined {
   const found = list.ceiling(key)
   return found?.time === key.time && found.tie === key.tie ? found : undefined
 }

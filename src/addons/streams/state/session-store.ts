@@ -9,7 +9,7 @@ import type { RecentEntries } from './recent-entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
-  resumable,
+  markResumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -138,7 +138,7 @@ export function sessionStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   retentionMs: number,
 ): StoreBuilder<SessionStore<K, V>> {
-  return resumable('session', {
+  return markResumable('session', {
     name,
     retentionMs,
     build: (context) => new SessionStore(name, serdes, retentionMs, context),

@@ -90,7 +90,7 @@ const RESUMABLE = new WeakMap<StoreBuilder['build'], StoreKind>()
  * Marks a builder as resumable. Its store keeps all state in the entries from its context and logs
  * every change, so saved entries can be reused after a restart.
  */
-export function resumable<S extends StateStore>(
+export function markResumable<S extends StateStore>(
   kind: StoreKind,
   builder: StoreBuilder<S>,
 ): StoreBuilder<S> {
@@ -206,14 +206,14 @@ const scratch = Buffer.alloc(MAX_STRING_BYTES)
 export function storedOf(value: Binary | null, timestamp: number): Stored | null {
   if (value === null) return null
   if (value.length > MAX_STRING_BYTES) return { value: new Uint8Array(bytesOf(value)), timestamp }
-  return { value: typeof value === 'string' ? detached(value) : binaryString(value), timestamp }
+  return { value: typeof value === 'string' ? detachString(value) : binaryString(value), timestamp }
 }
 
 /**
  * Returns a binary string that is safe to keep. A string from the user's code may be a slice of a
  * much longer one, which it would keep in memory.
  */
-export function detached(text: string): string {
+export function detachString(text: string): string {
   if (text.length < MIN_SLICED_LENGTH) return text
   if (text.length > scratch.length) return binaryString(bytesOf(text))
   return binaryString(scratch, 0, putBinary(scratch, 0, text))

@@ -2,7 +2,7 @@
 // is due.
 import { binaryString, bytesOf } from '../../../../protocol/records/binary.ts'
 import type { Change, StreamRecord } from '../record.ts'
-import { packed, preparedInParts, Serdes, unpacked } from '../serdes.ts'
+import { packFields, compositePrepare, Serdes, unpackFields } from '../serdes.ts'
 import {
   type Entries,
   MemoryEntries,
@@ -34,21 +34,21 @@ const MARK = numberEntry(0)
 export class SuppressBuffer<K, V> implements StateStore {
   readonly name: string
   readonly serdes: NonNullable<StateStore['serdes']>
-  readonly #of: StoreSerdes<K, V>
+  readonly #serdes: StoreSerdes<K, V>
   readonly #codec: StoreCodec<K, V>
   readonly #context: StoreContext
   readonly #entries: Entries
   /** A lower bound for the keys of the time index. */
-  #first = BY_TIME + timeKey(-Infinity)
+  #minTimeKey = BY_TIME + timeKey(-Infinity)
 
   constructor(name: string, serdes: StoreSerdes<K, V>, context: StoreContext) {
     this.name = name
-    this.#of = serdes
+    this.#serdes = serdes
     this.#codec = new StoreCodec(name, serdes)
     this.#context = context
     this.#entries = context.entries?.(name) ?? new MemoryEntries()
-    const value = preparedInParts([serdes.value], (bytes) =>
-      unpacked(bytes)
+    const value = compositePrepare([serdes.value], (bytes) =>
+      unpackFields(bytes)
         .slice(1, 3)
         .map((part) => [serdes.value, part]),
     )
@@ -70,15 +70,15 @@ export class SuppressBuffer<K, V> implements StateStore {
    * downstream operators have not seen a later one.
    */
   hold(time: number, { key, value, timestamp, headers }: StreamRecord<K, Change<V>>): void {
-    const keyBytes = this.#of.key.serialize(key)
-    const serialize = (of: V | null) => (of === null ? null : this.#of.value.serialize(of))
+    const keyBytes = this.#serdes.key.serialize(key)
+    const serialize = (of: V | null) => (of === null ? null : this.#serdes.value.serialize(of))
     const held = this.#entries.get(BY_KEY + binaryString(keyBytes))
     const first =
       held === null
         ? [Serdes.long.serialize(Math.floor(time)), serialize(value.oldValue)]
-        : unpacked(bytesOf(held.value)).slice(0, 2)
+        : unpackFields(bytesOf(held.value)).slice(0, 2)
     const named = headers.flatMap((header) => [Buffer.from(header.key), header.value])
-    this.#write(keyBytes, packed([...first, serialize(value.newValue), ...named]), timestamp)
+    this.#write(keyBytes, packFields([...first, serialize(value.newValue), ...named]), timestamp)
   }
 
   /**
@@ -86,15 +86,15 @@ export class SuppressBuffer<K, V> implements StateStore {
    * before `latestTime`.
    */
   takeFirst(latestTime: number): StreamRecord<K, Change<V>> | null {
-    if (timeAt(this.#first, 1) > latestTime) return null
-    const [found] = this.#entries.range(this.#first, null)
+    if (timeAt(this.#minTimeKey, 1) > latestTime) return null
+    const [found] = this.#entries.range(this.#minTimeKey, null)
     if (found === undefined) return null
-    this.#first = found[0]
-    if (timeAt(this.#first, 1) > latestTime) return null
-    const id = this.#first.slice(1 + TIME_KEY_LENGTH)
+    this.#minTimeKey = found[0]
+    if (timeAt(this.#minTimeKey, 1) > latestTime) return null
+    const id = this.#minTimeKey.slice(1 + TIME_KEY_LENGTH)
     const { value, timestamp } = this.#entries.get(BY_KEY + id)!
     this.#write(bytesOf(id), null, this.#context.timestamp())
-    const [, old, fresh, ...named] = unpacked(bytesOf(value))
+    const [, old, fresh, ...named] = unpackFields(bytesOf(value))
     const headers = Array.from({ length: named.length / 2 }, (_, i) => ({
       key: Serdes.string.deserialize(named[2 * i]!),
       value: named[2 * i + 1] ?? null,
@@ -109,8 +109,8 @@ export class SuppressBuffer<K, V> implements StateStore {
    * update is buffered for the key.
    */
   oldValue(key: K): V | null | undefined {
-    const held = this.#entries.get(BY_KEY + binaryString(this.#of.key.serialize(key)))
-    return held === null ? undefined : this.#read(unpacked(bytesOf(held.value))[1])
+    const held = this.#entries.get(BY_KEY + binaryString(this.#serdes.key.serialize(key)))
+    return held === null ? undefined : this.#read(unpackFields(bytesOf(held.value))[1])
   }
 
   restore(key: Uint8Array, value: Uint8Array | null, timestamp: number): void {
@@ -124,7 +124,7 @@ export class SuppressBuffer<K, V> implements StateStore {
     if (oldPlace !== null) this.#entries.set(oldPlace, null)
     if (place === null) return
     this.#entries.set(place, MARK)
-    if (place < this.#first) this.#first = place
+    if (place < this.#minTimeKey) this.#minTimeKey = place
   }
 
   *serialized(): IterableIterator<Serialized> {
@@ -146,5 +146,5 @@ export class SuppressBuffer<K, V> implements StateStore {
 /** Returns an entry's key in the time index. */
 function timeIndexKey(id: string, stored: Stored | null): string | null {
   if (stored === null) return null
-  return BY_TIME + timeKey(Serdes.long.deserialize(unpacked(bytesOf(stored.value))[0]!)) + id
+  return BY_TIME + timeKey(Serdes.long.deserialize(unpackFields(bytesOf(stored.value))[0]!)) + id
 }

@@ -35,7 +35,7 @@ export class TimedEntries {
   readonly #retentionMs: number
   #newest: number
   /** The time index has no entries before this key. */
-  #swept = BY_TIME
+  #sweptUpTo = BY_TIME
   /** The next sweep is due when the oldest retained time passes this value. */
   #sweepAt = -Infinity
 
@@ -60,23 +60,23 @@ export class TimedEntries {
   }
 
   get(key: TimedKey): Stored | null {
-    return key.time < this.#oldest() ? null : this.#entries.get(keyFirst(key))
+    return key.time < this.#oldest() ? null : this.#entries.get(keyIndexKey(key))
   }
 
   set(key: TimedKey, stored: Stored | null): void {
     if (key.time < this.#oldest()) return
     if (stored !== null) this.advanceTo(key.time)
     const { size } = this.#entries
-    this.#entries.set(keyFirst(key), stored)
-    if (this.#entries.size !== size) this.#entries.set(timeFirst(key), stored && MARK)
+    this.#entries.set(keyIndexKey(key), stored)
+    if (this.#entries.size !== size) this.#entries.set(timeIndexKey(key), stored && MARK)
     if (this.#oldest() > this.#sweepAt) this.#sweep()
   }
 
   /** A faster alternative to `set` for a key that is known to have no entry. */
   add(key: TimedKey, stored: Stored): void {
     this.advanceTo(key.time)
-    this.#entries.add(keyFirst(key), stored)
-    this.#entries.add(timeFirst(key), MARK)
+    this.#entries.add(keyIndexKey(key), stored)
+    this.#entries.add(timeIndexKey(key), MARK)
     if (this.#oldest() > this.#sweepAt) this.#sweep()
   }
 
@@ -89,8 +89,8 @@ export class TimedEntries {
 
   /** Returns the entries of a key between two times, both inclusive, earliest first. */
   *ofKey(id: string, from: number, to: number): IterableIterator<TimedEntry> {
-    const prefix = BY_KEY + closed(id)
-    const [low, high] = this.#span(from, to)
+    const prefix = BY_KEY + escapeKey(id)
+    const [low, high] = this.#timeKeyRange(from, to)
     for (const [key, stored] of this.#entries.range(prefix + low, prefix + high)) {
       const time = timeAt(key, prefix.length)
       yield { id, time, tie: timeAt(key, prefix.length + TIME_KEY_LENGTH), stored }
@@ -103,15 +103,20 @@ export class TimedEntries {
       const at = key.length - 2 * TIME_KEY_LENGTH
       const time = timeAt(key, at)
       if (time < this.#oldest()) continue
-      yield { id: opened(key.slice(1, at)), time, tie: timeAt(key, at + TIME_KEY_LENGTH), stored }
+      yield {
+        id: unescapeKey(key.slice(1, at)),
+        time,
+        tie: timeAt(key, at + TIME_KEY_LENGTH),
+        stored,
+      }
     }
   }
 
   /** Returns the entries between two times, both inclusive, ordered by time and then by key. */
   *byTime(from: number, to: number): IterableIterator<TimedEntry> {
-    const [low, high] = this.#span(from, to)
+    const [low, high] = this.#timeKeyRange(from, to)
     for (const [text] of this.#entries.range(BY_TIME + low, BY_TIME + high)) {
-      const key = ofTimeFirst(text)
+      const key = parseTimeIndexKey(text)
       const stored = this.get(key)
       if (stored !== null) yield { ...key, stored }
     }
@@ -121,34 +126,37 @@ export class TimedEntries {
     return this.#newest - this.#retentionMs
   }
 
-  #span(from: number, to: number): [low: string, high: string] {
+  #timeKeyRange(from: number, to: number): [low: string, high: string] {
     return [timeKey(Math.ceil(Math.max(from, this.#oldest()))), timeKey(Math.floor(to) + 1)]
   }
 
   #sweep(): void {
     const oldest = this.#oldest()
     let left = SWEEP_ENTRIES
-    for (const [text] of this.#entries.range(this.#swept, BY_TIME + timeKey(Math.ceil(oldest)))) {
-      this.#entries.set(keyFirst(ofTimeFirst(text)), null)
+    for (const [text] of this.#entries.range(
+      this.#sweptUpTo,
+      BY_TIME + timeKey(Math.ceil(oldest)),
+    )) {
+      this.#entries.set(keyIndexKey(parseTimeIndexKey(text)), null)
       this.#entries.set(text, null)
-      this.#swept = text
+      this.#sweptUpTo = text
       if (--left === 0) return
     }
     this.#sweepAt = oldest + this.#retentionMs / SWEEPS_PER_RETENTION
   }
 }
 
-function keyFirst({ id, time, tie }: TimedKey): string {
-  return BY_KEY + closed(id) + timeKey(time) + timeKey(tie)
+function keyIndexKey({ id, time, tie }: TimedKey): string {
+  return BY_KEY + escapeKey(id) + timeKey(time) + timeKey(tie)
 }
 
-function timeFirst({ id, time, tie }: TimedKey): string {
-  return BY_TIME + timeKey(time) + closed(id) + timeKey(tie)
+function timeIndexKey({ id, time, tie }: TimedKey): string {
+  return BY_TIME + timeKey(time) + escapeKey(id) + timeKey(tie)
 }
 
-function ofTimeFirst(key: string): TimedKey {
+function parseTimeIndexKey(key: string): TimedKey {
   const at = key.length - TIME_KEY_LENGTH
-  const id = opened(key.slice(1 + TIME_KEY_LENGTH, at))
+  const id = unescapeKey(key.slice(1 + TIME_KEY_LENGTH, at))
   return { id, time: timeAt(key, 1), tie: timeAt(key, at) }
 }
 
@@ -156,10 +164,10 @@ function ofTimeFirst(key: string): TimedKey {
  * Escapes a key and appends a terminator, so that more fields can follow it without changing the
  * sort order.
  */
-function closed(id: string): string {
+function escapeKey(id: string): string {
   return `${id.includes('\0') ? id.replaceAll('\0', '\0\x01') : id}\0\0`
 }
 
-function opened(text: string): string {
+function unescapeKey(text: string): string {
   return text.slice(0, -2).replaceAll('\0\x01', '\0')
 }

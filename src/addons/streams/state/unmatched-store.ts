@@ -1,9 +1,9 @@
 // Stores the records of a left or outer stream-stream join that have no match yet, ordered by
 // timestamp.
-import { packed, preparedInParts, type Serde, Serdes, unpacked } from '../serdes.ts'
+import { packFields, compositePrepare, type Serde, Serdes, unpackFields } from '../serdes.ts'
 import { KeyValueStore } from './key-value-store.ts'
 import {
-  resumable,
+  markResumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -49,8 +49,8 @@ export class UnmatchedStore<K> implements StateStore {
     this.#values = values
     const serdes = { key: unmatchedKeySerde(key), value: Serdes.bytes }
     this.#records = new KeyValueStore(name, serdes, context)
-    const value = preparedInParts([values.left, values.right], (bytes) =>
-      unpacked(bytes.subarray(1)).map((part) => [values[SIDES[bytes[0]!]!], part]),
+    const value = compositePrepare([values.left, values.right], (bytes) =>
+      unpackFields(bytes.subarray(1)).map((part) => [values[SIDES[bytes[0]!]!], part]),
     )
     this.serdes = { key: serdes.key, value }
   }
@@ -60,7 +60,7 @@ export class UnmatchedStore<K> implements StateStore {
     const earlier = this.#records.get(place) ?? Buffer.of(SIDES.indexOf(side))
     this.#records.put(
       place,
-      Buffer.concat([earlier, packed([this.#values[side].serialize(value)])]),
+      Buffer.concat([earlier, packFields([this.#values[side].serialize(value)])]),
     )
     this.lookedTo = this.lookedTo === -Infinity ? timestamp : Math.min(this.lookedTo, timestamp)
   }
@@ -71,7 +71,7 @@ export class UnmatchedStore<K> implements StateStore {
     const found = this.#records.delete(place)
     if (found === null) return []
     const codec = new StoreCodec(this.name, { key: Serdes.bytes, value: this.#values[place.side] })
-    return unpacked(found.subarray(1)).map((part) => () => codec.value(part!))
+    return unpackFields(found.subarray(1)).map((part) => () => codec.value(part!))
   }
 
   /** Yields the keys whose window has closed, earliest first. */
@@ -86,7 +86,7 @@ export class UnmatchedStore<K> implements StateStore {
       // Once it has seen an open window on both sides, Kafka Streams stops its scan at the next
       // value. If that value belongs to this key, stop here so that `lookedTo` is the same as in
       // Kafka Streams.
-      if (open.size === SIDES.length && unpacked(values.subarray(1)).length > 1) return
+      if (open.size === SIDES.length && unpackFields(values.subarray(1)).length > 1) return
     }
   }
 
@@ -101,7 +101,7 @@ export class UnmatchedStore<K> implements StateStore {
 
 function unmatchedKeySerde<K>(key: Serde<K>): Serde<UnmatchedKey<K>> {
   return {
-    ...preparedInParts([key], (bytes) => [[key, bytes.subarray(KEY_AT)]]),
+    ...compositePrepare([key], (bytes) => [[key, bytes.subarray(KEY_AT)]]),
     serialize: (place) =>
       Buffer.concat([
         Serdes.long.serialize(place.timestamp),
@@ -122,5 +122,5 @@ export function unmatchedStoreBuilder<K>(
   values: Sides<Serde<unknown>>,
 ): StoreBuilder<UnmatchedStore<K>> {
   const build = (context: StoreContext) => new UnmatchedStore(name, key, values, context)
-  return resumable('outer-join', { name, retentionMs: null, build })
+  return markResumable('outer-join', { name, retentionMs: null, build })
 }

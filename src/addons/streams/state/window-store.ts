@@ -9,7 +9,7 @@ import type { RecentEntries } from './recent-entries.ts'
 import {
   type ChangelogWriter,
   changelogOf,
-  resumable,
+  markResumable,
   type Serialized,
   type StateStore,
   type StoreBuilder,
@@ -193,7 +193,7 @@ export function windowStoreBuilder<K, V>(
   serdes: StoreSerdes<K, V>,
   options: WindowStoreOptions,
 ): StoreBuilder<WindowStore<K, V>> {
-  return resumable('window', {
+  return markResumable('window', {
     name,
     retentionMs: options.retentionMs,
     build: (context) => new WindowStore(name, serdes, options, context),

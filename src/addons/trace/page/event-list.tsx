@@ -1,7 +1,7 @@
 // The list of a timeline's events. Rows have one height, and only those in view are rendered.
 import { useId, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks'
 import { keyText, type ShownEvent, type ShownRecord, textOf, type Timeline } from '../document.ts'
-import { clipped, positionText } from '../events.ts'
+import { truncateText, positionText } from '../events.ts'
 import { badgesOf, elapsedText, isProblem, labelOf, laneColor, toneOf } from './wording.ts'
 
 /** A list narrower than this gives each row two lines. */
@@ -155,7 +155,7 @@ function Preview({ record }: { readonly record: ShownRecord }) {
     <span class="mono">
       <b>{positionText(record)}</b>{' '}
       {key !== null && <span class="key">{keyText(key, MAX_PREVIEW_LENGTH)} </span>}
-      {value === null ? <i>tombstone</i> : clipped(value, MAX_PREVIEW_LENGTH)}
+      {value === null ? <i>tombstone</i> : truncateText(value, MAX_PREVIEW_LENGTH)}
     </span>
   )
 }

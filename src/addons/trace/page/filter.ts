@@ -17,7 +17,7 @@ export const NO_FILTER: Filter = { text: '', lane: '', topic: '', onlyProblems: 
 const searchTexts = new WeakMap<Timeline, readonly string[]>()
 
 /** Returns the indexes of the matching events. Every word of the text must occur. */
-export function filtered(timeline: Timeline, filter: Filter): number[] {
+export function filterEvents(timeline: Timeline, filter: Filter): number[] {
   const { lane, topic, onlyProblems } = filter
   const words = filter.text.toLowerCase().split(/\s+/).filter(Boolean)
   const texts = words.length === 0 ? [] : searchTextsOf(timeline)

@@ -8,7 +8,7 @@ import { durationText } from '../events.ts'
 import { pathOf } from '../record-path.ts'
 import { Details } from './details.tsx'
 import { EventList } from './event-list.tsx'
-import { type Filter, filtered, NO_FILTER, topicsOf } from './filter.ts'
+import { type Filter, filterEvents, NO_FILTER, topicsOf } from './filter.ts'
 import { Lanes } from './lanes.tsx'
 
 export interface Selection {
@@ -46,7 +46,8 @@ export function Viewer({ timelines, selection, select, isGrowing = false }: View
     [path],
   )
   useLayoutEffect(() => {
-    if (selection && !filtered(timeline!, filter).includes(selection.event)) setFilter(NO_FILTER)
+    if (selection && !filterEvents(timeline!, filter).includes(selection.event))
+      setFilter(NO_FILTER)
   }, [selection])
   return (
     <div class="viewer">
@@ -163,7 +164,7 @@ interface PaneProps {
 
 function Pane({ timeline, filter, selection, path, select, isGrowing }: PaneProps) {
   const { label = 'Timeline', events } = timeline
-  const rows = useMemo(() => filtered(timeline, filter), [timeline, filter])
+  const rows = useMemo(() => filterEvents(timeline, filter), [timeline, filter])
   const totals = useMemo(() => {
     const count = (kind: string): number =>
       events.filter((event) => event.kind === kind && event.error === undefined).length

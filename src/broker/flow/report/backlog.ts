@@ -2,7 +2,7 @@
 import type { Claim } from '../../consumers/attribution.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { batchesBetween } from './logs.ts'
-import type { Standing } from './group-positions.ts'
+import type { PartitionPosition } from './group-positions.ts'
 
 /** Times are monotonic. */
 export interface Backlog {
@@ -16,7 +16,7 @@ export interface Backlog {
 const checks = new WeakMap<Claim, { offset: number; end: number; backlog: Backlog | undefined }>()
 
 /** Returns undefined unless a record is known to be waiting, whatever the isolation level. */
-export function backlogOf(standing: Standing, now: number): Backlog | undefined {
+export function backlogOf(standing: PartitionPosition, now: number): Backlog | undefined {
   const { partition, tracked, claim, offset, hasLag } = standing
   if (claim === undefined) return undefined
   if (!hasLag || offset === undefined) return void checks.delete(claim)

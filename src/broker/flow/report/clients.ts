@@ -65,7 +65,7 @@ export class Clients {
     )
     for (const reader of readers) {
       reader.partition.attribution.settleSurvivor(reader)
-      settleByService(reader)
+      assignByService(reader)
     }
     const pools = new Map(readers.map((reader) => [reader.pool, reader]))
     for (const reader of pools.values()) this.#addToGroups(reader)
@@ -81,7 +81,7 @@ export class Clients {
         listIn(this.#addSource(source).writes, topic).push(meter)
       }
     }
-    this.all = this.#named()
+    this.all = this.#numberDuplicateIds()
     numberServices(this.all)
   }
 
@@ -90,7 +90,7 @@ export class Clients {
   }
 
   #addGroup(group: Group, image: MetadataImage): void {
-    const client = this.#ofGroup(group.id)
+    const client = this.#clientOfGroup(group.id)
     client.group = group
     client.isConnected = group.members.length > 0
     for (const { topic } of group.positions) {
@@ -118,7 +118,7 @@ export class Clients {
 
   #addToGroups({ pool, partition }: Reader): void {
     for (const { by } of pool.claims) {
-      const client = this.#ofGroup(by.group)
+      const client = this.#clientOfGroup(by.group)
       listIn(client.reads, partition.topic).push(pool)
       if (!client.identities.has(by.peer)) this.#uses(client, by.peer.clientId)
       client.identities.add(by.peer)
@@ -165,7 +165,7 @@ export class Clients {
       : undefined
   }
 
-  #ofGroup(id: string): Client {
+  #clientOfGroup(id: string): Client {
     const client = this.#groups.get(id) ?? newClient(`group:${id}`, id, id)
     this.#groups.set(id, client)
     return client
@@ -178,7 +178,7 @@ export class Clients {
   }
 
   /** Numbers the clients that share an ID, in the order in which they first connected. */
-  #named(): Client[] {
+  #numberDuplicateIds(): Client[] {
     const byName = new Map<string, Client[]>()
     for (const [, client] of [...this.#sources].toSorted(([one], [other]) => one.id - other.id)) {
       if (client.groupId === null) listIn(byName, client.name).push(client)
@@ -204,7 +204,7 @@ function hasSameOrigin(one: Identity, other: Identity): boolean {
 }
 
 /** Gives a reader to the only one of its candidate groups that can be in its process. */
-function settleByService(reader: Reader): void {
+function assignByService(reader: Reader): void {
   const { peer, pool, partition } = reader
   if (peer.service === undefined || pool.claims.size < 2 || pool.hasRivals) return
   const own = reader.claims.filter(({ by }) => mayBeSameClient(by.peer, peer))
@@ -240,15 +240,15 @@ export function byNames(one: { readonly name: string }, other: { readonly name: 
   return one.name < other.name ? -1 : Number(one.name > other.name)
 }
 
-export type Summer = (pools: readonly Pool[]) => { readonly min: number; readonly max: number }
+export type SumBounds = (pools: readonly Pool[]) => { readonly min: number; readonly max: number }
 
 /**
  * Returns a function for the bounds of a sum over a client's readers. They differ if it is
  * undecided which readers belong to the group. Groups that share a pool share its result.
  */
-export function summing(valueOf: (reader: Reader) => number): Summer {
-  const known = new Map<Pool, ReturnType<Summer>>()
-  const boundsOf = ({ readers, claims, hasRivals }: Pool): ReturnType<Summer> => {
+export function sumBoundsOf(valueOf: (reader: Reader) => number): SumBounds {
+  const known = new Map<Pool, ReturnType<SumBounds>>()
+  const boundsOf = ({ readers, claims, hasRivals }: Pool): ReturnType<SumBounds> => {
     const values = Array.from(readers, valueOf).sort((one, other) => one - other)
     if (claims.size <= Number(!hasRivals)) return { min: sum(values), max: sum(values) }
     // With fewer readers than groups, a group may not have fetched at all. With more, it may have

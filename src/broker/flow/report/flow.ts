@@ -12,12 +12,12 @@ import {
   listIn,
   SHARED_ID_NOTE,
   sum,
-  type Summer,
-  summing,
+  type SumBounds,
+  sumBoundsOf,
 } from './clients.ts'
 import { diagnose } from './diagnosis.ts'
 import { lagAt } from './logs.ts'
-import { groupProblems, shownProblem, useProblem } from './problems.ts'
+import { groupProblems, toFlowProblem, useProblem } from './problems.ts'
 import type { Survey } from './survey.ts'
 import { isComplete, topicUses } from './topic-uses.ts'
 
@@ -25,14 +25,14 @@ interface Draft extends FlowClient {
   problems: FlowProblem[]
 }
 
-type Sums = Readonly<Record<'records' | 'rate' | 'lastAt', Summer>>
+type Sums = Readonly<Record<'records' | 'rate' | 'lastAt', SumBounds>>
 
 export function flowReport(survey: Survey): FlowReport {
   const { traffic, now } = survey
   const sums = {
-    records: summing(({ meter }) => meter.records),
-    rate: summing(({ meter }) => meter.perSecond(now)),
-    lastAt: summing(({ meter }) => meter.lastAt),
+    records: sumBoundsOf(({ meter }) => meter.records),
+    rate: sumBoundsOf(({ meter }) => meter.perSecond(now)),
+    lastAt: sumBoundsOf(({ meter }) => meter.lastAt),
   }
   const clients = survey.clients.all.map((client) => describeClient(survey, client, sums))
   const uses = topicUses(survey)
@@ -42,7 +42,7 @@ export function flowReport(survey: Survey): FlowReport {
   for (const use of uses) {
     const own = problems.filter(({ topic }) => topic === use.name)
     const missing = own.filter((one) => one.kind === 'missing-topic' && one.severity === 'warning')
-    ofTopics.set(use.name, missing.map(shownProblem))
+    ofTopics.set(use.name, missing.map(toFlowProblem))
     if (missing.length > 0 || own.some(({ kind }) => kind === 'unassigned-topic')) continue
     const problem = isComplete(survey) || use.partitions === 0 ? useProblem(use, uses) : undefined
     if (problem !== undefined) listIn(ofTopics, use.name).push(problem)
@@ -65,8 +65,8 @@ export function flowReport(survey: Survey): FlowReport {
       // Producers and librdkafka's consumers only ask for the metadata of a missing topic.
       topics.set(topic, { partitions: 0, offsets: 0 })
     }
-    const client = culpritOf(clients, problem)
-    const shown = shownProblem(problem)
+    const client = responsibleClient(clients, problem)
+    const shown = toFlowProblem(problem)
     client?.problems.unshift(shown)
     if (client === undefined || group === undefined || kind === 'unassigned-topic') {
       listIn(ofTopics, topic).unshift(shown)
@@ -75,7 +75,10 @@ export function flowReport(survey: Survey): FlowReport {
   const listedTopics = Array.from(topics, ([name, sizes]) => {
     return { name, ...sizes, problems: ofTopics.get(name) ?? [] }
   }).sort(byNames)
-  const notes = [...unplaced(problems, [...listedTopics, ...clients]), ...notesOf(survey, sums)]
+  const notes = [
+    ...unattributedNotes(problems, [...listedTopics, ...clients]),
+    ...notesOf(survey, sums),
+  ]
   return { since: traffic.since, at: now, topics: listedTopics, clients, groups, notes }
 }
 
@@ -110,7 +113,7 @@ function writeOf(topic: string, meters: readonly Meter[], now: number): FlowTraf
   return {
     topic,
     records: sum(meters.map(({ records }) => records)),
-    recordsPerSecond: rounded(sum(meters.map((meter) => meter.perSecond(now)))),
+    recordsPerSecond: roundRate(sum(meters.map((meter) => meter.perSecond(now)))),
     lastAt: lastOf(meters),
   }
 }
@@ -131,7 +134,7 @@ function readOf({ node }: Survey, client: Client, topic: string, sums: Sums): Fl
   return {
     topic,
     records,
-    recordsPerSecond: rounded(sums.rate(pools).min),
+    recordsPerSecond: roundRate(sums.rate(pools).min),
     lastAt: records === 0 ? null : lastOf(lastAts),
     lag: positions.length === 0 ? null : sum(positions.map((one) => lagAt(node, one))),
     ...(isLagPartial && { isLagPartial }),
@@ -154,7 +157,7 @@ function currentProblems(survey: Survey, all: readonly Problem[]): Problem[] {
 }
 
 /** Returns undefined if no client fits, or if several do. */
-function culpritOf(
+function responsibleClient(
   clients: readonly Draft[],
   { kind, clientId, group, topic }: Problem,
 ): Draft | undefined {
@@ -173,7 +176,7 @@ function culpritOf(
 }
 
 /** Returns a note for each warning that belongs to no topic or client of the report. */
-function unplaced(
+function unattributedNotes(
   all: readonly Problem[],
   nodes: readonly Pick<FlowClient, 'problems'>[],
 ): string[] {
@@ -220,6 +223,6 @@ function lastOf(meters: readonly Pick<Meter, 'lastAt'>[]): number | null {
   return meters.reduce((last, { lastAt }) => Math.max(last, lastAt), 0) || null
 }
 
-function rounded(rate: number): number {
+function roundRate(rate: number): number {
   return Math.round(rate * 100) / 100
 }

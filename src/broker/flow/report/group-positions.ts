@@ -8,7 +8,7 @@ import type { Group, Member, Position } from './groups.ts'
 import { lagAt } from './logs.ts'
 import type { Survey } from './survey.ts'
 
-export interface Standing {
+export interface PartitionPosition {
   readonly topic: string
   readonly partition: Partition
   readonly tracked: TrackedPartition | undefined
@@ -29,14 +29,14 @@ export interface Standing {
 }
 
 /** Covers the assigned partitions or, in a group without members, those that have an offset. */
-export function standingsOf(survey: Survey, group: Group): Standing[] {
+export function positionsOf(survey: Survey, group: Group): PartitionPosition[] {
   const byTopic = new Map<string, Position[]>()
   for (const one of group.positions) {
     const positions = byTopic.get(one.topic) ?? []
     positions[one.partition] = one
     byTopic.set(one.topic, positions)
   }
-  const standingIn = (topic: string, index: number, member?: Member): Standing[] => {
+  const standingIn = (topic: string, index: number, member?: Member): PartitionPosition[] => {
     const partition = survey.node.partitions.get(topic, index)
     if (partition === undefined) return []
     const tracked = survey.tracker.partitions.find(topic, index)
@@ -61,7 +61,7 @@ export function standingsOf(survey: Survey, group: Group): Standing[] {
   )
 }
 
-export function placeOf({ topic, partition, offset }: Standing): string {
+export function positionText({ topic, partition, offset }: PartitionPosition): string {
   return `offset ${offset} of ${topic}-${partition.index}`
 }
 

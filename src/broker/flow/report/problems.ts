@@ -40,7 +40,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
       severity: 'notice',
       title: TITLES['missing-topic'],
       message: `Topic ${topic} does not exist. It is requested by ${namesOf(readers)}.`,
-      fix: `Check the name, or create the topic.${similar(topic, all, 'existing')}`,
+      fix: `Check the name, or create the topic.${similarTopicsHint(topic, all, 'existing')}`,
       topic,
     }
   }
@@ -50,7 +50,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
       severity: 'notice',
       title: 'No reader',
       message: `No client reads ${topic}, which is written by ${namesOf(writers)}.`,
-      fix: `If it should have a consumer, check its topic name.${similar(topic, all, 'unwritten')}`,
+      fix: `If it should have a consumer, check its topic name.${similarTopicsHint(topic, all, 'unwritten')}`,
       topic,
     }
   }
@@ -65,7 +65,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
     message: `No client has written to ${topic}${since}. It is read by ${namesOf(readers)}.`,
     fix:
       'If it should have a producer, check that it sends records, uses this topic name, and ' +
-      `flushes before it exits.${similar(topic, all, 'unread')}`,
+      `flushes before it exits.${similarTopicsHint(topic, all, 'unread')}`,
     topic,
   }
 }
@@ -79,7 +79,11 @@ const COUNTERPARTS = {
 /** Each name is compared with this many others at most, because the broker does it in one tick. */
 const MAX_COMPARED_TOPICS = 200
 
-function similar(topic: string, all: readonly TopicUse[], kind: keyof typeof COUNTERPARTS): string {
+function similarTopicsHint(
+  topic: string,
+  all: readonly TopicUse[],
+  kind: keyof typeof COUNTERPARTS,
+): string {
   if (all.length > MAX_COMPARED_TOPICS) return ''
   const [fits, text] = COUNTERPARTS[kind]
   const names = all.filter(fits).map(({ name }) => name)
@@ -104,7 +108,7 @@ export function groupProblems({ group, reads, isConnected }: FlowClient): FlowPr
   return []
 }
 
-export function shownProblem(problem: Problem): FlowProblem {
+export function toFlowProblem(problem: Problem): FlowProblem {
   const { kind, severity, error, message, fix, topic, partition, offset } = problem
   return { kind, severity, title: error ?? TITLES[kind], message, fix, topic, partition, offset }
 }

@@ -15,8 +15,8 @@ import {
   isOwnTopic,
   readersIn,
   SHARED_ID_NOTE,
-  type Summer,
-  summing,
+  type SumBounds,
+  sumBoundsOf,
 } from './clients.ts'
 import { batchesBetween } from './logs.ts'
 import type { Survey } from './survey.ts'
@@ -41,7 +41,7 @@ interface FoundRecord extends RecordPlace {
   readonly pools: ReadonlySet<Pool>
   /** The readers without a group that have received the record. */
   readonly strays: readonly Reader[]
-  readonly deliveries: Summer
+  readonly deliveries: SumBounds
   /** Whether the broker has watched all consumers since the record was written. */
   readonly isWatched: boolean
 }
@@ -77,7 +77,7 @@ export function recordWay(survey: Survey, place: RecordPlace): RecordWayReport {
   const all = tracked?.readers ?? []
   const pools = new Set(all.map(({ pool }) => pool))
   const strays = all.filter((one) => one.pool.claims.size === 0 && countOf(one) > 0)
-  const record = { ...place, pools, strays, deliveries: summing(countOf), isWatched }
+  const record = { ...place, pools, strays, deliveries: sumBoundsOf(countOf), isWatched }
   const reading = clients.all.filter(({ reads }) => reads.has(place.topic))
   const readers = reading.map((client) => readerOf(client, record, notes))
   return { writer, readers, notes: [...notes, ...reading.flatMap((one) => ownerNote(one, place))] }

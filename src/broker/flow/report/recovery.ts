@@ -15,7 +15,7 @@ const MIN_RESTART_MS = 10_000
 const REFETCH_MS = 5000
 
 /** The time of the occurrence from which each event has recovered. New lag does not undo that. */
-const recovered = new WeakMap<object, number>()
+const recoveredOccurrences = new WeakMap<object, number>()
 
 export class Recovery {
   readonly #survey: Survey
@@ -39,14 +39,16 @@ export class Recovery {
     const at = this.#survey.lastTimeOf(finding)
     if (kind === 'too-slow' || kind === 'commit-beyond-fetched') {
       const isBack = kind === 'too-slow' || this.#hasJoined(group!, at)
-      return this.#latch(finding, at, isBack && this.#isWorking(group!, at)) || this.#isOld(at)
+      return (
+        this.#latchRecovery(finding, at, isBack && this.#isWorking(group!, at)) || this.#isOld(at)
+      )
     }
     // The detectors withdraw the other findings themselves, unless the client never returns.
     if (!this.#isOld(at)) return false
     const isGone =
       group === undefined ? this.#connectionsOf(clientId).length === 0 : !this.#members.has(group)
     // A later consumer that is stuck too is reported again.
-    return kind === 'stuck-on-record' ? this.#latch(finding, at, isGone) : isGone
+    return kind === 'stuck-on-record' ? this.#latchRecovery(finding, at, isGone) : isGone
   }
 
   fromLoss(loss: Timed<LostMember>): boolean {
@@ -56,13 +58,17 @@ export class Recovery {
     const isHanging = this.#members
       .get(group)
       ?.some(({ peer }) => ![...peer.members].some(({ memberId }) => current.has(memberId)))
-    return this.#latch(loss, at, !isHanging && (this.#isWorking(group, at) || this.#isOld(at)))
+    return this.#latchRecovery(
+      loss,
+      at,
+      !isHanging && (this.#isWorking(group, at) || this.#isOld(at)),
+    )
   }
 
   fromError(rejection: Rejection): boolean {
     return (
       this.#isOld(rejection.lastAt) ||
-      this.#latch(rejection, rejection.lastAt, this.#hasSucceeded(rejection))
+      this.#latchRecovery(rejection, rejection.lastAt, this.#hasSucceeded(rejection))
     )
   }
 
@@ -123,8 +129,8 @@ export class Recovery {
     return this.#survey.now - at >= RECENT_PROBLEM_MS
   }
 
-  #latch(event: object, at: number, hasRecovered: boolean): boolean {
-    if (hasRecovered) recovered.set(event, at)
-    return recovered.get(event) === at
+  #latchRecovery(event: object, at: number, hasRecovered: boolean): boolean {
+    if (hasRecovered) recoveredOccurrences.set(event, at)
+    return recoveredOccurrences.get(event) === at
   }
 }

@@ -3,7 +3,7 @@ import type { Problem } from '../../../telemetry/problem.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
 import { joinNames, listIn } from './clients.ts'
 import type { Member } from './groups.ts'
-import { placeOf, type Standing } from './group-positions.ts'
+import { positionText, type PartitionPosition } from './group-positions.ts'
 import type { Survey } from './survey.ts'
 
 const NOT_FETCHING_MS = 60_000
@@ -19,36 +19,37 @@ const NOT_COMMITTING_FIX =
   "Check the consumer's log. It may hang or retry on this record or a later one, or it may " +
   'commit rarely, or one offset too low.'
 
-interface Waiting extends Standing {
+interface PositionWithBacklog extends PartitionPosition {
   readonly backlog: Backlog
 }
 
 export function stallOf(
   survey: Survey,
   group: string,
-  all: readonly Standing[],
+  all: readonly PartitionPosition[],
 ): Problem | undefined {
   const now = survey.tracker.clock.monotonic()
-  const byMember = new Map<Member, Standing[]>()
+  const byMember = new Map<Member, PartitionPosition[]>()
   for (const one of all) if (one.member && one.claim) listIn(byMember, one.member).push(one)
   for (const [{ clientId }, own] of byMember) {
     // A member that advances in one partition may be working through them in turn.
     const committedAt = latest(own.map(({ claim }) => Math.max(claim!.at, claim!.committedAt)))
     const activeAt = Math.max(committedAt, latest(own.map(servedAt)))
     const waiting = own
-      .flatMap((one) => waitingIn(one, now))
+      .flatMap((one) => withBacklog(one, now))
       .sort((one, other) => servedAt(one) - servedAt(other))
     const unfetched = waiting.filter(
       (one) => now - activeAt >= NOT_FETCHING_MS && hasStoppedFetching(one, now),
     )
-    const sinceOf = (one: Waiting): number => Math.max(committedAt, uncommittedSince(one, now))
+    const sinceOf = (one: PositionWithBacklog): number =>
+      Math.max(committedAt, uncommittedSince(one, now))
     const isFetching = unfetched.length === 0
     const stalled = isFetching
       ? waiting.filter((one) => one.isCommitting && now - sinceOf(one) >= NOT_COMMITTING_MS)
       : unfetched
     const [first] = stalled
     if (first === undefined) continue
-    const places = joinNames(stalled.map(placeOf))
+    const places = joinNames(stalled.map(positionText))
     // Without a commit, any record of the last response may be the cause.
     const what = first.isCommitting ? places : `the records from ${places} on`
     return {
@@ -71,13 +72,13 @@ export function stallOf(
   return undefined
 }
 
-function waitingIn(standing: Standing, now: number): Waiting[] {
+function withBacklog(standing: PartitionPosition, now: number): PositionWithBacklog[] {
   if (standing.claim!.pool.isCrowded || RETRY_TOPIC.test(standing.topic)) return []
   const backlog = backlogOf(standing, now)
   return backlog === undefined ? [] : [{ ...standing, backlog }]
 }
 
-function hasStoppedFetching(standing: Waiting, now: number): boolean {
+function hasStoppedFetching(standing: PositionWithBacklog, now: number): boolean {
   const { partition, readers, isCommitting, backlog } = standing
   if (now - backlog.since < NOT_FETCHING_MS) return false
   return readers.every(({ fetchOffset, firstServedFrom }) => {
@@ -87,14 +88,14 @@ function hasStoppedFetching(standing: Waiting, now: number): boolean {
   })
 }
 
-function uncommittedSince(standing: Waiting, now: number): number {
+function uncommittedSince(standing: PositionWithBacklog, now: number): number {
   const { backlog, offset, readers } = standing
   if (readers.some(({ reached }) => reached <= offset!)) return now
   // The last response may have had only a transaction marker at this offset.
   return (backlog.receivedAt ??= Math.max(backlog.since, servedAt(standing)))
 }
 
-function servedAt({ readers }: Standing): number {
+function servedAt({ readers }: PartitionPosition): number {
   return latest(readers.map((one) => one.servedAt))
 }
 

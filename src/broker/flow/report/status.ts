@@ -4,7 +4,7 @@ import type { Problem } from '../../../telemetry/problem.ts'
 import { clientName, joinNames } from './clients.ts'
 import type { Group } from './groups.ts'
 import { stallOf } from './stalls.ts'
-import { placeOf, type Standing, standingsOf } from './group-positions.ts'
+import { positionText, type PartitionPosition, positionsOf } from './group-positions.ts'
 import type { Survey } from './survey.ts'
 import { blockingTransaction, OLD_TRANSACTION_MS } from './transactions.ts'
 
@@ -17,11 +17,11 @@ interface Verdict extends Pick<GroupStatus, 'kind' | 'message'> {
 
 export interface Assessment extends Verdict {
   readonly group: Group
-  readonly standings: readonly Standing[]
+  readonly standings: readonly PartitionPosition[]
 }
 
 export function assess(survey: Survey, group: Group): Assessment {
-  const standings = standingsOf(survey, group)
+  const standings = positionsOf(survey, group)
   const verdict =
     membershipOf(survey, group, standings) ??
     obstacleOf(survey, group.id, standings) ??
@@ -45,13 +45,13 @@ export function statusOf(assessment: Assessment, warnings: readonly Problem[]): 
 function membershipOf(
   { tracker }: Survey,
   { id, members, isStable }: Group,
-  standings: readonly Standing[],
+  standings: readonly PartitionPosition[],
 ): Verdict | undefined {
   if (members.length === 0) {
     // A consumer with a manual assignment is no member.
     if (standings.some((one) => one.claim?.isAssigned === false && one.readers.length > 0))
       return undefined
-    const waiting = standings.filter(({ hasLag }) => hasLag).map(placeOf)
+    const waiting = standings.filter(({ hasLag }) => hasLag).map(positionText)
     const more = waiting.length > 0 ? ` Records are waiting from ${joinNames(waiting)}.` : ''
     return { kind: 'no-members', message: `Group ${id} has no members.${more}` }
   }
@@ -77,7 +77,7 @@ function membershipOf(
 function obstacleOf(
   survey: Survey,
   group: string,
-  standings: readonly Standing[],
+  standings: readonly PartitionPosition[],
 ): Verdict | undefined {
   if (!standings.some(({ hasLag }) => hasLag)) return undefined
   const stall = stallOf(survey, group, standings)
@@ -92,7 +92,7 @@ function obstacleOf(
   const offset = partition.lastStableOffset
   const age = isOld ? `, which has been open for over ${OLD_TRANSACTION_MS / 1000} seconds` : ''
   const message =
-    `Group ${group} is waiting at ${placeOf({ ...first, offset })} for the transaction of ` +
+    `Group ${group} is waiting at ${positionText({ ...first, offset })} for the transaction of ` +
     `${transactionalId}${age}.`
   const problem: Problem = {
     kind: 'open-transaction',
@@ -111,9 +111,9 @@ function obstacleOf(
   return { kind: 'waiting-for-transaction', message, ...(isOld && { problem }) }
 }
 
-function progressOf(group: string, standings: readonly Standing[]): Verdict {
+function progressOf(group: string, standings: readonly PartitionPosition[]): Verdict {
   const lagging = standings.filter(({ hasLag }) => hasLag)
-  const places = new Set(lagging.filter(({ offset }) => offset !== undefined).map(placeOf))
+  const places = new Set(lagging.filter(({ offset }) => offset !== undefined).map(positionText))
   if (places.size > 0) {
     const message = `Group ${group} has records to read or commit from ${joinNames([...places])}.`
     return { kind: 'behind', message }
@@ -127,7 +127,7 @@ function progressOf(group: string, standings: readonly Standing[]): Verdict {
   if (oneBehind !== undefined) {
     const offset = oneBehind.claim!.committedOffset
     const message =
-      `Group ${group} has committed ${placeOf({ ...oneBehind, offset })}, so it receives that last ` +
+      `Group ${group} has committed ${positionText({ ...oneBehind, offset })}, so it receives that last ` +
       `record again at each start. If it has processed the record, it has to commit ${offset + 1}.`
     return { kind: 'behind', message }
   }
@@ -148,7 +148,7 @@ function progressOf(group: string, standings: readonly Standing[]): Verdict {
   return { kind: 'caught-up', message: `Group ${group} ${what}${after}.${hint}` }
 }
 
-function hasCommittedLastRecord({ claim, tracked }: Standing): boolean {
+function hasCommittedLastRecord({ claim, tracked }: PartitionPosition): boolean {
   if (claim === undefined || claim.committedOffset < 0 || tracked!.isLastInTransaction) return false
   return claim.committedOffset === tracked!.lastRecordOffset
 }

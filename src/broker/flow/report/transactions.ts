@@ -1,6 +1,6 @@
 // Finds the open transactions that keep read_committed consumers from reading on.
 import type { Node } from '../../handlers/node.ts'
-import type { Standing } from './group-positions.ts'
+import type { PartitionPosition } from './group-positions.ts'
 
 /** A busy producer always has a younger transaction open. */
 const MIN_AGE_MS = 3000
@@ -32,7 +32,7 @@ export async function openTransactions(node: Node): Promise<Map<number, OpenTran
 
 /** Returns the transaction at whose first record the group's reader has stopped. */
 export function blockingTransaction(
-  { partition, readers }: Standing,
+  { partition, readers }: PartitionPosition,
   open: ReadonlyMap<number, OpenTransaction>,
 ): OpenTransaction | undefined {
   const { lastStableOffset: offset, highWatermark, log } = partition

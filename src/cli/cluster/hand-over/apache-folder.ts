@@ -128,7 +128,7 @@ export async function settingsFindings(
   apache: Installation,
   settings: ApacheSettings,
 ): Promise<PreflightFinding[]> {
-  const words = [...toolWords(apache), 'kafka.tools.StorageTool', 'info', '--config']
+  const words = [...toolCommand(apache), 'kafka.tools.StorageTool', 'info', '--config']
   const ran = await tools.run(words, settingsText(settings, 'To be checked.'))
   // Ignore what the tool finds in the log directories, because the data may not have been moved
   // there yet.
@@ -150,7 +150,7 @@ export async function unknownKeyFindings(
 ): Promise<PreflightFinding[]> {
   if (names.length === 0) return []
   // The main method of KafkaConfig prints the documentation of all keys.
-  const ran = await tools.run([...toolWords(apache), 'kafka.server.KafkaConfig'])
+  const ran = await tools.run([...toolCommand(apache), 'kafka.server.KafkaConfig'])
   if (ran?.isOk !== true) return []
   const unknown = names.filter((name) => !ran.printed.includes(`"brokerconfigs_${name}"`))
   if (unknown.length === 0) return []
@@ -165,7 +165,7 @@ export async function unknownKeyFindings(
  * Returns the Java command for a tool. It omits the agents and ports in KAFKA_OPTS, which a running
  * node may be using.
  */
-function toolWords({ java, folder, options }: Installation): string[] {
+function toolCommand({ java, folder, options }: Installation): string[] {
   const ofJvm = options.filter((option) => option.startsWith('-X'))
   return [java, ...ofJvm, '-cp', path.join(folder, 'libs', '*')]
 }

@@ -60,7 +60,7 @@ export function apacheSettings(text: string, read: ReadFile): ApacheSettings {
     settings.set('authorizer.class.name', STANDARD_AUTHORIZER)
   }
   nameInterBrokerListener(config, settings)
-  findings.push(...nameStores(settings, read), ...loginFindings(settings))
+  findings.push(...setStoreTypes(settings, read), ...loginFindings(settings))
   const profile = profileOf(config, settings)
   const jaasFile = config.get('samsa.jaas.file')
   return {
@@ -127,7 +127,7 @@ const STORE = /^((?:listener\.name\.[^.]+\.)?ssl\.(?:key|trust)store\.)(location
  * Sets the type of each keystore and truststore in `settings`. Samsa detects the format from the
  * content, but Apache Kafka needs it configured.
  */
-function nameStores(settings: Map<string, string>, read: ReadFile): PreflightFinding[] {
+function setStoreTypes(settings: Map<string, string>, read: ReadFile): PreflightFinding[] {
   return [...settings].flatMap(([name, value]) => {
     const [, store, part] = STORE.exec(name) ?? []
     if (store === undefined || value.trim() === '') return []

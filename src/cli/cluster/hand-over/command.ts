@@ -37,7 +37,7 @@ import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals
 import { reportNodesLeft, untilInterrupted } from './interruption.ts'
 import { serversOf, stepsText } from './move-files.ts'
 import { machinesIn, moveFindings, moveOf, newNodesOn, writeMove } from './move-plan.ts'
-import { clusterFindings, nodesLeft, roll, type HandOverContext, statusOf } from './rolling.ts'
+import { clusterFindings, remainingNodes, roll, type HandOverContext, statusOf } from './rolling.ts'
 import { nodesNamed, surveyOf } from './survey.ts'
 import { localTools } from './tools.ts'
 
@@ -129,7 +129,7 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
       `Node ${invalid} does not exist. The node IDs are ${nodeIds(plan).join(', ')}.`,
     )
   }
-  const moving = nodesLeft(plan, goal, chosen)
+  const moving = remainingNodes(plan, goal, chosen)
   if (moving.length === 0) {
     on.report({ event: 'nothing to do' }, `There are no nodes left to move to ${goal.name}.`)
     if (hasLauncher && !options['dry-run']) await finish(run, true)
@@ -174,10 +174,10 @@ async function inPlace(run: Run, goal: Goal): Promise<number> {
       latest.filter(({ text }) => !findings.some((reported) => reported.text === text)),
     )
   }
-  if (goal.takesEnded) takeEnded(run, moving)
+  if (goal.takesEnded) reassignStoppedNodes(run, moving)
   let working: Promise<void> | undefined
   const whenReady = (): Promise<void> => {
-    working = options.back ? work(on).catch((error: unknown) => keepNodes(run, error)) : work(on)
+    working = options.back ? work(on).catch((error: unknown) => keepRunning(run, error)) : work(on)
     return working
   }
   const exitCode = await launch(context, {
@@ -293,7 +293,7 @@ async function untilStopped({ on, context }: Run): Promise<void> {
  * Reassigns stopped nodes to Samsa without starting Apache Kafka first, because that start may be
  * what is failing.
  */
-function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): void {
+function reassignStoppedNodes({ on: { fs, directory } }: Run, moving: readonly number[]): void {
   const ended = moving.filter((id) => runningApache(directory, id) === undefined)
   if (ended.length === 0) return
   const plan = ended.reduce(
@@ -313,7 +313,7 @@ function takeEnded({ on: { fs, directory } }: Run, moving: readonly number[]): v
  * before this command, and its Samsa nodes would exit with the launcher. Rethrows the error if no
  * node has moved to Samsa yet.
  */
-async function keepNodes({ context, on }: Run, error: unknown): Promise<void> {
+async function keepRunning({ context, on }: Run, error: unknown): Promise<void> {
   if (!(error instanceof StartFailure) || isHandedOver(readPlan(on.fs, on.directory)!)) throw error
   const found = (await sendCommand(on.directory, { name: 'status' })) as LauncherStatus | undefined
   // The hand-over was interrupted by Ctrl-C.

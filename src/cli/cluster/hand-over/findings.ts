@@ -10,7 +10,7 @@ import {
 } from '../../../broker/controller/releases.ts'
 import { directoryOfEntry } from '../../../config/directory-list.ts'
 import { hasPosixTools } from '../../../platform/spawn.ts'
-import type { PartitionFacts, Survey } from './survey.ts'
+import type { PartitionInfo, Survey } from './survey.ts'
 
 export interface PreflightFinding {
   /**
@@ -101,7 +101,7 @@ export function levelFindings(
 }
 
 /** Reports how clients are affected while one of the `moving` nodes is down. */
-export function absenceFindings(
+export function downtimeFindings(
   survey: Survey,
   moving: readonly number[],
   nodeCount: number,
@@ -189,7 +189,7 @@ export function diskFindings(directory: string, usableBytes: number): PreflightF
   ]
 }
 
-function topicsOf(partitions: readonly PartitionFacts[]): string {
+function topicsOf(partitions: readonly PartitionInfo[]): string {
   return joinNames([...new Set(partitions.map(({ topic }) => topic))].toSorted())
 }
 

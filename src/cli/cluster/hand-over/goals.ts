@@ -16,7 +16,7 @@ import {
   type ClusterPlan,
   hostOf,
   nodeIds,
-  openWarning,
+  exposureWarning,
   programName,
   SAMSA,
   settingsOf,
@@ -226,7 +226,7 @@ export function toHost(
           ),
         )
       }
-      const warning = openWarning(plan, place.directory, host)
+      const warning = exposureWarning(plan, place.directory, host)
       return warning === undefined ? findings : [...findings, risk(warning)]
     },
     checkLevels: (levels) =>

@@ -3,7 +3,7 @@
 import { StartFailure } from '../../../config/start-failure.ts'
 import { nodeIds, programName, readPlan } from '../plan.ts'
 import type { Goal } from './goals.ts'
-import { nodesLeft, type HandOverContext } from './rolling.ts'
+import { remainingNodes, type HandOverContext } from './rolling.ts'
 import { nodesNamed } from './survey.ts'
 
 export interface Resumption {
@@ -52,7 +52,7 @@ export function reportNodesLeft(
   { goal, chosen, command }: Resumption,
 ): boolean {
   const plan = readPlan(on.fs, on.directory)
-  const left = plan === undefined ? [] : nodesLeft(plan, goal, chosen)
+  const left = plan === undefined ? [] : remainingNodes(plan, goal, chosen)
   if (plan === undefined || left.length === 0) return false
   const nodes = nodeIds(plan).map((id) => ({ id, program: programName(plan.apache?.[id]) }))
   const lines = [

@@ -154,7 +154,7 @@ function portsOf({ address, controller }: MovingNode): string {
 
 function nodeSettings(move: Move, { id, address, controller }: MovingNode): string {
   const settings = new Map(move.settings.settings)
-  for (const name of OF_ONE_NODE) settings.delete(name)
+  for (const name of PER_NODE_KEYS) settings.delete(name)
   const listeners = [`PLAINTEXT://${addressText(address)}`]
   if (controller !== undefined) listeners.push(`CONTROLLER://${addressText(controller)}`)
   // List both old and new voters, because a controller that knows only dead addresses cannot find
@@ -171,7 +171,7 @@ function nodeSettings(move: Move, { id, address, controller }: MovingNode): stri
   return settingsText(all, `Node ${id}, on ${address.host}.`)
 }
 
-const OF_ONE_NODE = [
+const PER_NODE_KEYS = [
   'advertised.listeners',
   'broker.id',
   'controller.quorum.voters',

@@ -27,7 +27,7 @@ import {
   MAX_NODES,
   nodeIds,
   SECURE_LISTENER,
-  votes,
+  isVotingNode,
 } from '../plan.ts'
 import { retirementMarker } from '../retirement.ts'
 import { settingsIn } from './apache-settings.ts'
@@ -173,7 +173,7 @@ export function moveOf(
   const stop = (words: string): string =>
     `${program} --version >/dev/null\nif ${cluster('status')} >/dev/null 2>&1; then\n  ${cluster(words)}\nfi`
   const oldNodes = nodeIds(plan).map((id): OldNode => {
-    const controller = votes(plan, id) ? controllerAddress(plan, id) : undefined
+    const controller = isVotingNode(plan, id) ? controllerAddress(plan, id) : undefined
     const directoryId = directoryIdOf(place, id)
     return {
       id,

@@ -1,7 +1,7 @@
 // Plans the reassignment of all partitions to other brokers, in the format of
 // kafka-reassign-partitions.sh. It is split into steps, so that clients keep their bandwidth and
 // few leaders change at a time.
-import type { PartitionFacts } from './survey.ts'
+import type { PartitionInfo } from './survey.ts'
 
 export interface ReassignmentStep {
   readonly bytes: number
@@ -23,7 +23,7 @@ export const MAX_STEP_BYTES = 1024 * 1024 * 1024
  * waits for it.
  */
 export function reassignmentSteps(
-  all: readonly PartitionFacts[],
+  all: readonly PartitionInfo[],
   brokers: readonly number[],
 ): ReassignmentStep[] {
   // Consecutive partitions get different leaders, which spreads each topic across the brokers.

@@ -6,7 +6,7 @@ import { StartFailure } from '../../../config/start-failure.ts'
 import type { Command } from '../control.ts'
 import type { LauncherStatus } from '../launcher.ts'
 import { type ClusterPlan, nodeIds, readPlan } from '../plan.ts'
-import { absenceFindings, type PreflightFinding, obstacle } from './findings.ts'
+import { downtimeFindings, type PreflightFinding, obstacle } from './findings.ts'
 import type { Goal, ClusterDirectory } from './goals.ts'
 import {
   describeStoppedNode,
@@ -28,7 +28,7 @@ export interface HandOverContext extends ClusterDirectory, NetworkAccess {
 }
 
 /** Returns the `chosen` nodes that have not moved yet. An empty `chosen` means all nodes. */
-export function nodesLeft(plan: ClusterPlan, goal: Goal, chosen: readonly number[]): number[] {
+export function remainingNodes(plan: ClusterPlan, goal: Goal, chosen: readonly number[]): number[] {
   const ids = nodeIds(plan).filter((id) => chosen.length === 0 || chosen.includes(id))
   return ids.filter((id) => !goal.isReached(plan, id))
 }
@@ -53,7 +53,7 @@ export async function clusterFindings(
       ),
     ]
   }
-  const ended = endedOf(status, goal, moving)
+  const ended = stoppedNodesOf(status, goal, moving)
   const down = describeStoppedNode({
     ...status,
     nodes: status.nodes.filter(({ id }) => !ended.includes(id)),
@@ -65,7 +65,7 @@ export async function clusterFindings(
   const survey = await surveyOf(on, status)
   return [
     ...goal.checkLevels(survey.levels),
-    ...absenceFindings(survey, moving, status.nodes.length),
+    ...downtimeFindings(survey, moving, status.nodes.length),
   ]
 }
 
@@ -75,7 +75,7 @@ export async function roll(
   goal: Goal,
   chosen: readonly number[],
 ): Promise<void> {
-  const left = (): number[] => nodesLeft(readPlan(on.fs, on.directory)!, goal, chosen)
+  const left = (): number[] => remainingNodes(readPlan(on.fs, on.directory)!, goal, chosen)
   const count = left().length
   try {
     for (let next = await nextNode(on, goal, left); next !== undefined;) {
@@ -86,7 +86,7 @@ export async function roll(
         { event: 'moving', node, to: goal.name, step, of: count },
         `Moving node ${node} to ${goal.name} (${step} of ${count}) ...`,
       )
-      const target = await prepared(on, goal, node)
+      const target = await prepareNode(on, goal, node)
       await on.send({ name: 'swap', node, ...target })
       next = await nextNode(on, goal, left)
       const took = Math.round(on.clock.monotonic() - startedAt)
@@ -103,7 +103,7 @@ export async function roll(
   }
 }
 
-async function prepared(on: HandOverContext, goal: Goal, id: number): Promise<Partial<Command>> {
+async function prepareNode(on: HandOverContext, goal: Goal, id: number): Promise<Partial<Command>> {
   try {
     return await goal.prepare(readPlan(on.fs, on.directory)!, id)
   } catch (error) {
@@ -136,7 +136,7 @@ async function nextNode(
   let lastReport = { lack: '', at: clock.monotonic() }
   for (;;) {
     const status = await statusOf(on)
-    const [ended] = endedOf(status, goal, left())
+    const [ended] = stoppedNodesOf(status, goal, left())
     if (ended !== undefined) return ended
     const standing = await checkHealth(on, status, goal.host)
     // Move the active controller last, so that only one election is needed.
@@ -159,7 +159,11 @@ async function nextNode(
   }
 }
 
-function endedOf({ nodes }: LauncherStatus, goal: Goal, moving: readonly number[]): number[] {
+function stoppedNodesOf(
+  { nodes }: LauncherStatus,
+  goal: Goal,
+  moving: readonly number[],
+): number[] {
   const ended = nodes.filter(
     ({ id, pid }) => goal.takesEnded && pid === null && moving.includes(id),
   )

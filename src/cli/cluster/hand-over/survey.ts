@@ -13,7 +13,7 @@ import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { RESOURCE_TOPIC } from '../../../broker/controller/image.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
-import { nameOf } from '../../../client/topic-partition.ts'
+import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
 import type { Network } from '../../../net/network.ts'
 import { PeerError } from '../../../net/peer.ts'
@@ -57,7 +57,7 @@ export async function checkHealth(
       return checkQuorumHealth(client, status, newHost)
     })
   } catch (error) {
-    if (!isOfCluster(error)) throw error
+    if (!isClusterError(error)) throw error
     return { lack: `a node is not responding (${error.message}).` }
   }
 }
@@ -142,7 +142,7 @@ export function nodesNamed(ids: readonly number[]): string {
   return `nodes ${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`
 }
 
-export interface PartitionFacts {
+export interface PartitionInfo {
   readonly topic: string
   readonly index: number
   readonly isInternal: boolean
@@ -159,7 +159,7 @@ export interface Survey {
   /** Finalized feature levels. */
   readonly levels: ReadonlyMap<string, number>
   readonly voters: readonly number[]
-  readonly partitions: readonly PartitionFacts[]
+  readonly partitions: readonly PartitionInfo[]
   /** Topics that exist on disk but that this user is not authorized to describe. */
   readonly hidden: readonly string[]
 }
@@ -180,12 +180,12 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
       const { topics } = await client.metadata(null)
       const moves = new Map([...earlier, ...(await reassignmentsOf(client))])
       const names = topics.map(({ name }) => name!)
-      const minimums = await minimumsOf(client, names)
+      const minimums = await minIsrByTopic(client, names)
       const partitions = topics.flatMap(({ name, isInternal, partitions: all }) =>
         all.map(({ partitionIndex: index, replicaNodes: replicas }) => {
           const bytes = sizes.get(name!)?.get(index) ?? 0
           const minInsyncReplicas = minimums.get(name!) ?? 1
-          const move = moves.get(nameOf({ topic: name!, partition: index }))
+          const move = moves.get(formatTopicPartition({ topic: name!, partition: index }))
           return { topic: name!, index, isInternal, replicas, minInsyncReplicas, bytes, ...move }
         }),
       )
@@ -198,7 +198,7 @@ export async function surveyOf(reach: NetworkAccess, status: LauncherStatus): Pr
       }
     })
   } catch (error) {
-    if (!isOfCluster(error)) throw error
+    if (!isClusterError(error)) throw error
     const advice = isMissingBroker(error)
       ? 'Check the log of that node, and run the command again.'
       : 'If it requires authentication, use --command-config with a user who may describe ' +
@@ -219,7 +219,7 @@ async function reassignmentsOf(client: Client) {
     topics.flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partitionIndex: partition, replicas: all, removingReplicas: leaving }) => {
         const replicas = all.filter((id) => !leaving.includes(id))
-        return [nameOf({ topic, partition }), { replicas, leaving }] as const
+        return [formatTopicPartition({ topic, partition }), { replicas, leaving }] as const
       }),
     ),
   )
@@ -241,7 +241,10 @@ async function sizesOf(client: Client, { nodes }: LauncherStatus) {
   return sizes
 }
 
-async function minimumsOf(client: Client, topics: readonly string[]): Promise<Map<string, number>> {
+async function minIsrByTopic(
+  client: Client,
+  topics: readonly string[],
+): Promise<Map<string, number>> {
   const configurationKeys = ['min.insync.replicas']
   const resources = topics.map((resourceName) => {
     return { resourceType: RESOURCE_TOPIC, resourceName, configurationKeys }
@@ -267,7 +270,7 @@ async function withErrorContext<Value>(
   }
 }
 
-function isOfCluster(error: unknown): error is Error {
+function isClusterError(error: unknown): error is Error {
   return error instanceof KafkaError || error instanceof ClientError || error instanceof PeerError
 }
 

@@ -12,13 +12,13 @@ const MAX_OUTPUT_BYTES = 16 * 1024 * 1024
 export function localTools(): Tools {
   return {
     async run(words, input) {
-      if (input === undefined) return ran(words)
+      if (input === undefined) return runProgram(words)
       const machine = thisMachine()
       const folder = machine.temporary()
       try {
         const file = path.join(folder.path, 'server.properties')
         machine.writePrivateFile(file, input)
-        return await ran([...words, file])
+        return await runProgram([...words, file])
       } finally {
         folder.remove()
       }
@@ -28,7 +28,7 @@ export function localTools(): Tools {
   }
 }
 
-function ran([program, ...words]: readonly string[]): Promise<ProgramResult | undefined> {
+function runProgram([program, ...words]: readonly string[]): Promise<ProgramResult | undefined> {
   const limits = { timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES }
   return new Promise((resolve) => {
     execFile(program!, words, limits, (error, out, errors) => {

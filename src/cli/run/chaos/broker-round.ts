@@ -1,6 +1,6 @@
 // Runs a round that the broker judges. 'failed-send' takes one execution for each output that the
 // calm round has recorded, because a second rejection could hit the write that saves the first.
-import { comparedWithCalm } from '../../../testing/hazards/sends/calm-comparison.ts'
+import { compareWithCalm } from '../../../testing/hazards/sends/calm-comparison.ts'
 import { isDeadLetterTopic } from '../../../testing/hazards/sends/rescues.ts'
 import { MAX_OUTPUTS, type SendSetup } from '../../../testing/hazards/sends/send-plan.ts'
 import type { SendRecording, TopicPair } from '../../../testing/hazards/sends/send-recording.ts'
@@ -28,7 +28,7 @@ export interface BrokerRoundOptions {
 }
 
 /** `executions` starts with one that has shown new harm, if any has. */
-export async function playBrokerRound(
+export async function runBrokerRound(
   round: PlannedRound,
   options: BrokerRoundOptions,
 ): Promise<{ readonly result: RoundResult; readonly executions: readonly Execution[] }> {
@@ -40,7 +40,7 @@ export async function playBrokerRound(
   ]
   // Without a recorded output, one execution shows why the hazard cannot fire.
   const trials =
-    planned.length > 0 ? [] : [await confirmed(round, isSend ? {} : undefined, options)]
+    planned.length > 0 ? [] : [await executeAndConfirm(round, isSend ? {} : undefined, options)]
   const outputs: OutputTrial[] = []
   for (const recording of planned) {
     if (isInterrupted()) break
@@ -56,7 +56,7 @@ export async function playBrokerRound(
     if (notTried === null) {
       print(`Output ${outputs.length + 1} of ${planned.length}: ${name}`)
       trials.push(
-        await confirmed(
+        await executeAndConfirm(
           round,
           { target: { input: recording.input, output, index, knownTopics } },
           options,
@@ -75,7 +75,7 @@ export async function playBrokerRound(
 }
 
 /** Executes the command, and repeats it if it has shown new harm. */
-async function confirmed(
+async function executeAndConfirm(
   { name }: PlannedRound,
   sends: SendSetup | undefined,
   { evidence, execute, isInterrupted, print }: BrokerRoundOptions,
@@ -83,19 +83,19 @@ async function confirmed(
   const calm = (evidence.calm.sends ?? []).filter(
     (one) => sends?.target && isSamePair(one, sends.target),
   )
-  const first = compared(await execute(sends), calm)
+  const first = compareExecution(await execute(sends), calm)
   if (isInterrupted() || !brokerVerdicts(first, evidence).some(isNewHarm)) return [first]
   print(`Round ${name} failed. Repeating it to confirm the result.`)
-  return [first, compared(await execute(sends), calm)]
+  return [first, compareExecution(await execute(sends), calm)]
 }
 
-function compared(execution: Execution, calm: readonly SendRecording[]): Execution {
+function compareExecution(execution: Execution, calm: readonly SendRecording[]): Execution {
   const hazards = execution.hazards.map((report) => {
     const events = report.events.map((event) => {
       // Parallel workers have brokers of their own, which may fire in the same millisecond.
       const own = (execution.sends ?? []).filter(({ rejectedAt }) => rejectedAt === event.time)
       const isKnown = own.length === 1 && [...own, ...calm].every(isCurrent)
-      return comparedWithCalm(event, isKnown ? own[0] : undefined, calm)
+      return compareWithCalm(event, isKnown ? own[0] : undefined, calm)
     })
     return { ...report, events }
   })

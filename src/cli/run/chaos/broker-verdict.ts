@@ -66,7 +66,8 @@ export function brokerResult(
   const unconfirmed = first.filter((one) => isNewHarm(one) && !confirmed.includes(one))
   const [doubted] = unconfirmed
   const [, repeated] = judged.find(([verdicts]) => doubted && verdicts!.includes(doubted)) ?? []
-  const doubt = doubted === undefined ? null : doubtAbout(doubted.topic, repeated?.length === 0)
+  const doubt =
+    doubted === undefined ? null : unconfirmedText(doubted.topic, repeated?.length === 0)
   const harmful = confirmed.filter(isNewHarm).map(({ event }) => event)
   if (harmful.length > 0)
     return { ...result('failed', doubt), failure: failureOf(harmful, [], repeat) }
@@ -81,7 +82,7 @@ export function brokerResult(
   return result(first.some(({ accepted }) => accepted) ? 'accepted' : 'passed')
 }
 
-function doubtAbout(topic: string, wasNotTried: boolean): string {
+function unconfirmedText(topic: string, wasNotTried: boolean): string {
   return wasNotTried
     ? `The result for ${topic} is unconfirmed, because the hazard did not fire in the repetition. ` +
         'Treat it as a lead, and run the round again.'

@@ -11,7 +11,7 @@ import type { Supervisor } from '../attempt.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import { seconds } from '../summary.ts'
 import { type AcceptedEntry, AcceptedFile } from './accepted-file.ts'
-import { playBrokerRound } from './broker-round.ts'
+import { runBrokerRound } from './broker-round.ts'
 import { type CalmNotes, calmNotes } from './calm-notes.ts'
 import {
   type ChaosPlan,
@@ -32,7 +32,7 @@ import {
 import { type PlayedRound, staleEntries, type StaleEntry } from './stale-entries.ts'
 import { type StallEvents, watchForStall } from './stall-watch.ts'
 import { suggestionsFor } from './suggestions.ts'
-import { reconsidered } from './unrelated-failures.ts'
+import { reassessFailures } from './unrelated-failures.ts'
 import { type Execution, EXIT_SIGNAL, firedIn, judge, type Judgement } from './verdict.ts'
 
 export interface RoundsOptions {
@@ -69,14 +69,14 @@ const MAX_BASIC_EXECUTIONS = 6
 export class ChaosRounds {
   readonly #context: CommandContext
   readonly #options: RoundsOptions
-  readonly #accepted: AcceptedFile
+  readonly #acceptedFile: AcceptedFile
   readonly #results: RoundResult[] = []
-  readonly #played: PlayedRound[] = []
+  readonly #playedRounds: PlayedRound[] = []
   /** The executions that the broker has judged. They may reproduce the calm output of a topic. */
-  readonly #witnesses: Execution[] = []
+  readonly #judgedExecutions: Execution[] = []
   /** Every execution after the first. */
   readonly #executions: Execution[] = []
-  #calm!: ProbedResult
+  #calmResult!: ProbedResult
   #interruption: number | undefined
 
   /** Throws StartFailure if the accepted file is invalid. */
@@ -84,7 +84,7 @@ export class ChaosRounds {
     this.#context = context
     this.#options = options
     const { file, isRequired } = options.plan.acceptance
-    this.#accepted = new AcceptedFile(context, file, isRequired)
+    this.#acceptedFile = new AcceptedFile(context, file, isRequired)
   }
 
   /** The exit code for the signal that has interrupted the rounds, if one has. */
@@ -104,32 +104,35 @@ export class ChaosRounds {
     const total = 1 + alone.length + Math.min(1, together.length)
     this.#print(`Round 1 of ${total}: calm (baseline, no simulated delivery problems)`)
     const observed = plan.rounds.find(({ hazard }) => hazard === 'failed-send')?.rules
-    this.#calm = await this.#attempt(
+    this.#calmResult = await this.#attempt(
       { rules: [], traffic: plan.traffic, ...(observed && { sends: { observed } }) },
       (start) => start().exited,
     )
-    this.#finish(calmResult(attemptOf(this.#calm), this.#interruption !== undefined))
+    this.#finish(calmResult(attemptOf(this.#calmResult), this.#interruption !== undefined))
     for (const [index, round] of alone.entries()) {
       await this.#plainRound(round, `Round ${index + 2} of ${total}`)
     }
     if (together.length > 0) await this.#combinedRound(together, `Round ${total} of ${total}`)
 
     const outputWarnings = await this.#outputWarnings()
-    const executions = [{ ...this.#calm, stalled: false }, ...this.#executions]
+    const executions = [{ ...this.#calmResult, stalled: false }, ...this.#executions]
     for (const [index, result] of this.#interruption === undefined ? this.#results.entries() : []) {
-      this.#finish(reconsidered(result, executions), index)
+      this.#finish(reassessFailures(result, executions), index)
     }
-    const { path: file, added, entries } = this.#accepted
+    const { path: file, added, entries } = this.#acceptedFile
     const stale =
-      this.#interruption === undefined ? staleEntries(entries, this.#calm, this.#played) : []
-    const notes = this.#obstacle() === undefined && calmNotes(plan, this.#calm.topicUses ?? [])
+      this.#interruption === undefined
+        ? staleEntries(entries, this.#calmResult, this.#playedRounds)
+        : []
+    const notes =
+      this.#reasonToSkip() === undefined && calmNotes(plan, this.#calmResult.topicUses ?? [])
     return { outputWarnings, accepted: { file, added, stale }, ...notes }
   }
 
   async #plainRound(round: PlannedRound, title: string): Promise<RoundResult> {
-    const obstacle = this.#obstacle()
+    const obstacle = this.#reasonToSkip()
     if (obstacle !== undefined) return this.#finish(untriedResult(round, obstacle))
-    const missing = missingTraffic(round, this.#calm.traffic)
+    const missing = missingTraffic(round, this.#calmResult.traffic)
     if (missing !== undefined) {
       this.#print(`${title}: ${round.name} (skipped: the calm round had no traffic for it)`)
       return this.#finish(untriedResult(round, missing))
@@ -146,15 +149,15 @@ export class ChaosRounds {
       .filter((one) => one.hazard === null || one.hazard === 'redeliver')
       .flatMap(({ attempts }) => attempts).length
     this.#print('Tests may fail in this round. Samsa judges it by the requests of your clients.')
-    const { result, executions } = await playBrokerRound(round, {
-      evidence: { calm: this.#calm, accepted: this.#accepted },
+    const { result, executions } = await runBrokerRound(round, {
+      evidence: { calm: this.#calmResult, accepted: this.#acceptedFile },
       repeat: repeatCommand(hazard),
       maxExecutions: plan.isBasic ? MAX_BASIC_EXECUTIONS - spent : Infinity,
       execute: (sends) => this.#watchedAttempt({ ...round, sends }),
       isInterrupted: () => this.#interruption !== undefined,
       print: (text) => this.#print(text),
     })
-    for (const execution of executions) this.#witnesses.push(execution)
+    for (const execution of executions) this.#judgedExecutions.push(execution)
     if (this.#interruption === undefined) return this.#withSuggestions(result, executions[0]!)
     return { name, hazard, outcome: 'interrupted', reason: null, attempts: result.attempts }
   }
@@ -162,17 +165,21 @@ export class ChaosRounds {
   #withSuggestions(result: RoundResult, first: Execution): RoundResult {
     if (result.failure === undefined) return result
     const { output } = this.#options.plan
-    return { ...result, suggestions: suggestionsFor(first, this.#calm, output) }
+    return { ...result, suggestions: suggestionsFor(first, this.#calmResult, output) }
   }
 
   /** Tries several hazards at once, and one by one only if something new fails. */
   async #combinedRound(all: readonly PlannedRound[], title: string): Promise<void> {
     const parts = all.filter(
-      (part) => (this.#obstacle() ?? missingTraffic(part, this.#calm.traffic)) === undefined,
+      (part) =>
+        (this.#reasonToSkip() ?? missingTraffic(part, this.#calmResult.traffic)) === undefined,
     )
     for (const part of all.filter((one) => !parts.includes(one))) {
       this.#finish(
-        untriedResult(part, this.#obstacle() ?? missingTraffic(part, this.#calm.traffic)!),
+        untriedResult(
+          part,
+          this.#reasonToSkip() ?? missingTraffic(part, this.#calmResult.traffic)!,
+        ),
       )
     }
     if (parts.length === 0) return
@@ -230,20 +237,24 @@ export class ChaosRounds {
       const changed = failedTests.filter(
         (test) => test.verdict === 'changed' && !test.accepted && !test.cannotAccept,
       )
-      this.#accepted.add(
+      this.#acceptedFile.add(
         changed.map((test) => test.name),
         hazard,
       )
       judged = judged.map(({ execution }) => this.#judge(round, execution))
     }
-    this.#played.push({ round, judged })
+    this.#playedRounds.push({ round, judged })
     return this.#withSuggestions(hazardResult(round, judged, repeat), first.execution)
   }
 
   async #outputWarnings(): Promise<OutputWarning[]> {
-    if (this.#obstacle() !== undefined) return []
+    if (this.#reasonToSkip() !== undefined) return []
     const { isQuick, isBasic, output } = this.#options.plan
-    let candidates = outputCandidates([this.#calm], this.#played, this.#witnesses)
+    let candidates = outputCandidates(
+      [this.#calmResult],
+      this.#playedRounds,
+      this.#judgedExecutions,
+    )
     // These runs spend no execution on this, and instead trust the clearest kinds of difference.
     if (isQuick || isBasic) {
       const mayRepeat = matcher(output.mayRepeat)
@@ -262,15 +273,15 @@ export class ChaosRounds {
       const calm = this.#results[0]!
       this.#finish({ ...calm, attempts: [...calm.attempts, attemptOf(again)] }, 0)
       if (again.exitCode === 0 && !again.stalled && this.#interruption === undefined) {
-        candidates = outputCandidates([this.#calm, again], this.#played)
+        candidates = outputCandidates([this.#calmResult, again], this.#playedRounds)
       }
     }
     return candidates.filter(({ isRepeatable }) => isRepeatable).map(warningOf)
   }
 
-  #obstacle(): string | undefined {
+  #reasonToSkip(): string | undefined {
     if (this.#interruption !== undefined) return 'The run was interrupted.'
-    return this.#calm.exitCode === 0 ? undefined : 'The calm round failed.'
+    return this.#calmResult.exitCode === 0 ? undefined : 'The calm round failed.'
   }
 
   #finish(result: RoundResult, index = this.#results.length): RoundResult {
@@ -281,10 +292,10 @@ export class ChaosRounds {
 
   #judge(round: PlannedRound, execution: Execution): Judgement {
     const { isStrict, acceptance } = this.#options.plan
-    const accepted = this.#accepted
+    const accepted = this.#acceptedFile
     // Acceptance can require a build that ignores failed tests, as in Maven with several modules.
     const countsIgnoredFailures = isStrict || acceptance.isAdding || accepted.existed
-    return judge(execution, { round, calm: this.#calm, accepted, countsIgnoredFailures })
+    return judge(execution, { round, calm: this.#calmResult, accepted, countsIgnoredFailures })
   }
 
   async #execute(round: PlannedRound, only?: readonly string[]): Promise<Judgement> {
@@ -295,7 +306,7 @@ export class ChaosRounds {
     { name, rules, sends }: Pick<PlannedRound & RoundSetup, 'name' | 'rules' | 'sends'>,
     only?: readonly string[],
   ): Promise<Execution> {
-    const calmMs = this.#calm.durationMs
+    const calmMs = this.#calmResult.durationMs
     let stalled = false
     const events: StallEvents = {
       slow: (elapsedMs, untilStopMs, limit) =>
@@ -317,7 +328,11 @@ export class ChaosRounds {
       },
     }
     let readTests = (): TestRun => NO_TESTS
-    const watched = { clock: this.#context.clock, calm: this.#calm, testsSoFar: () => readTests() }
+    const watched = {
+      clock: this.#context.clock,
+      calm: this.#calmResult,
+      testsSoFar: () => readTests(),
+    }
     const supervise: Supervisor = (start) => watchForStall(start(), watched, events)
     const result = await this.#attempt({ rules, ...(sends && { sends }) }, supervise, {
       watch: (read) => (readTests = read),

@@ -92,7 +92,7 @@ function testLines(test: FailedTest, next: FailedTest | undefined, detail: Detai
   const width = TERMINAL_COLUMNS - label.length
   if (name.length > width) return [`${label}...${name.slice(3 - width)}`]
   if (name.length + MIN_MESSAGE_COLUMNS > width) return [label + name]
-  return [label + clipped(`${name} | ${printable(firstLine(message))}`, width)]
+  return [label + truncateLine(`${name} | ${printable(firstLine(message))}`, width)]
 }
 
 function causeLines(
@@ -150,14 +150,14 @@ function messageLines(message: string, { quotedLines }: Detail): string[] {
     .flatMap((line) => wrapText(printable(line.replaceAll('\t', ' ').trimEnd()), width))
   const shown = lines.slice(0, quotedLines)
   if (lines.length > shown.length) shown[shown.length - 1] += ' ...'
-  return shown.map((line) => indent + clipped(line, width))
+  return shown.map((line) => indent + truncateLine(line, width))
 }
 
 function firstLine(message: string): string {
   return message.trimStart().split(/\r?\n/, 1)[0]!
 }
 
-function clipped(line: string, width: number): string {
+function truncateLine(line: string, width: number): string {
   return line.length > width ? `${line.slice(0, width - 3)}...` : line
 }
 

@@ -2,7 +2,7 @@
 // reports, so passwords are replaced.
 import { isSecret } from '../../../config/describe.ts'
 import { PASSWORD_PLACEHOLDER as PLACEHOLDER } from '../../../testing/trace/password-mask.ts'
-import { quoted } from '../../../platform/shell.ts'
+import { quoteForShell } from '../../../platform/shell.ts'
 
 /** The arguments of `samsa run`, split at `--`. */
 export interface RunArguments {
@@ -45,7 +45,7 @@ const POWERSHELL_SPECIAL = /[$`"\u201C-\u201E]|\\$/
  */
 export function repeatCommand(given: RunArguments, hazard: string): string {
   const quote = (word: string): string => {
-    const text = quoted(given.platform, word)
+    const text = quoteForShell(given.platform, word)
     const needsMore = given.platform === 'win32' && text === word && POWERSHELL_PARAMETER.test(word)
     return needsMore ? `"${word}"` : text
   }
@@ -66,7 +66,7 @@ export function powerShellCommand(given: RunArguments, hazard: string): string |
 }
 
 function powerShellWord(word: string): string {
-  if (quoted('win32', word) === word && !POWERSHELL_PARAMETER.test(word)) return word
+  if (quoteForShell('win32', word) === word && !POWERSHELL_PARAMETER.test(word)) return word
   // PowerShell also accepts typographic quotes as delimiters.
   return `'${word.replaceAll(/['\u2018-\u201B]/g, '$&$&')}'`
 }

@@ -21,9 +21,9 @@ import {
   type RoundResult,
   wasTried,
 } from './round-result.ts'
-import { type Detail, fitted, FULL_DETAIL } from './screen.ts'
+import { type Detail, fitToScreen, FULL_DETAIL } from './screen.ts'
 import { flagText, notesText, suggestionLines } from './suggestions-text.ts'
-import type { Reach } from './test-events.ts'
+import type { HazardCoverage } from './test-events.ts'
 
 export interface ResultsOptions extends ChaosSummary {
   /** The command with which the user starts Samsa. */
@@ -68,7 +68,7 @@ export function resultsText(results: readonly RoundResult[], options: ResultsOpt
       notice(`${problem} Make the command pass without chaos options first. ${advice}`)
     )
   }
-  return fitted((detail) => screenText(results, options, detail))
+  return fitToScreen((detail) => screenText(results, options, detail))
 }
 
 function screenText(
@@ -166,19 +166,21 @@ function headlines(result: RoundResult, detail: Detail): string[] {
   }
   const isListed = attempts.length > 1 && ['flaky', 'inconclusive', 'not-tried'].includes(outcome)
   const [first] = attempts
-  const facts = first === undefined || isListed ? [] : [factsOf(first, hazard)]
+  const facts = first === undefined || isListed ? [] : [attemptSummary(first, hazard)]
   if (isListed || (attempts.length > 1 && first?.tests === undefined)) {
     facts.push(`${attempts.length} attempts`)
   }
   const head = label + facts.join(', ')
   const attemptLines = (isListed && detail.hasBackground ? attempts : []).flatMap((attempt, i) => {
     const scope = attempt.only === undefined ? '' : ' (failed tests only)'
-    return paragraph(`Attempt ${i + 1}${scope}: ${endingOf(attempt)}, ${factsOf(attempt, hazard)}`)
+    return paragraph(
+      `Attempt ${i + 1}${scope}: ${exitText(attempt)}, ${attemptSummary(attempt, hazard)}`,
+    )
   })
   return [head.trimEnd(), ...attemptLines]
 }
 
-function factsOf({ durationMs, fired, tests }: Attempt, hazard: RoundHazard | null): string {
+function attemptSummary({ durationMs, fired, tests }: Attempt, hazard: RoundHazard | null): string {
   const time = seconds(durationMs)
   if (hazard === null) {
     const ignored = tests?.failed ? `, ${plural(tests.failed, 'ignored failure')}` : ''
@@ -188,16 +190,16 @@ function factsOf({ durationMs, fired, tests }: Attempt, hazard: RoundHazard | nu
     hazard === 'combined' || isJudgedByBroker(hazard) || fired === 0
       ? undefined
       : tests?.reached[hazard]
-  if (reach) return `${time}, reached ${reachText(reach, tests!.ran)}`
+  if (reach) return `${time}, reached ${coverageText(reach, tests!.ran)}`
   return `${time}, fired ${plural(fired, 'time')}`
 }
 
-function reachText({ tests, bound }: Reach, ran: number): string {
+function coverageText({ tests, bound }: HazardCoverage, ran: number): string {
   const prefix = { exact: '', 'at-most': 'up to ', 'at-least': 'at least ' }[bound]
   return `${prefix}${tests} of ${plural(ran, 'test')}`
 }
 
-function endingOf({ stalled, exitCode, tests }: Attempt): string {
+function exitText({ stalled, exitCode, tests }: Attempt): string {
   if (stalled) return 'stopped by Samsa'
   if (exitCode !== 0) return `failed with exit code ${exitCode}`
   return tests?.failed ? `${plural(tests.failed, 'test')} failed` : 'passed'
@@ -225,7 +227,7 @@ function details(result: RoundResult, { causes }: Detail): string[] {
   }
   const reached = Object.entries(last.tests?.reached ?? {})
   for (const [kind, reach] of hazard === 'combined' ? reached : []) {
-    if (reach) texts.push(`${kind} reached ${reachText(reach, last.tests!.ran)}.`)
+    if (reach) texts.push(`${kind} reached ${coverageText(reach, last.tests!.ran)}.`)
   }
   if (wasTried(last) && reached.length > 0 && reached.every(([, reach]) => reach?.tests === 0)) {
     texts.push('The hazard fired only outside the tests, for example during their setup.')

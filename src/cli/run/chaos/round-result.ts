@@ -11,11 +11,11 @@ import type { PlannedRound, RoundHazard } from './chaos-options.ts'
 import { HAZARD_TEXTS, type HazardText } from './hazard-texts.ts'
 import type { Suggestions } from './suggestions.ts'
 import {
-  bySuspicion,
+  sortByLikelyCause,
   eventsIn,
   eventsOfTest,
-  type Reach,
-  reachOf,
+  type HazardCoverage,
+  coverageOf,
   SUSPECTS,
   type TestEvents,
 } from './test-events.ts'
@@ -26,7 +26,7 @@ import {
   type Judgement,
   type Problem,
   type Verdict,
-  worse,
+  worseFailure,
 } from './verdict.ts'
 
 /**
@@ -75,7 +75,7 @@ export interface TestCounts {
   readonly ran: number
   readonly failed: number
   /** For each hazard of the round. Null if the runner reports no times. */
-  readonly reached: Readonly<Partial<Record<HazardKind, Reach | null>>>
+  readonly reached: Readonly<Partial<Record<HazardKind, HazardCoverage | null>>>
 }
 
 export interface RoundResult {
@@ -150,9 +150,9 @@ export function wasTried({ fired, events, notTried }: Attempt): boolean {
 
 function testCounts(result: ProbedResult): TestCounts {
   const { runners, tests } = result.tests
-  const reached = result.hazards.map(({ kind }): [HazardKind, Reach | null] => {
+  const reached = result.hazards.map(({ kind }): [HazardKind, HazardCoverage | null] => {
     const hazards = result.hazards.filter((one) => one.kind === kind)
-    return [kind, reachOf({ ...result, hazards })]
+    return [kind, coverageOf({ ...result, hazards })]
   })
   return {
     runners,
@@ -227,7 +227,7 @@ function failedTestsOf(judged: readonly Judgement[]): FailedTest[] {
   const names = new Set(judged.flatMap(({ tests }) => tests.map(({ test }) => test.name)))
   const failed = [...names].map((name): FailedTest => {
     const failures = judged.flatMap(({ tests }) => tests.filter(({ test }) => test.name === name))
-    const worst = failures.reduce(worse)
+    const worst = failures.reduce(worseFailure)
     const { execution } = judged.find(({ tests }) => tests.includes(worst))!
     const { events, ...origin } = eventsOfTest(worst.test, execution)
     return {
@@ -265,13 +265,13 @@ export function failureOf(
   repeat: string,
 ): Failure {
   const distinct = new Map(events.map((event) => [event.message, event]))
-  const shown = bySuspicion([...distinct.values()]).slice(0, MAX_EVENTS_IN_FAILURE)
+  const shown = sortByLikelyCause([...distinct.values()]).slice(0, MAX_EVENTS_IN_FAILURE)
   // Harmless events add no advice if there is a suspect one.
   const suspect = shown.filter(({ outcome }) => SUSPECTS.includes(outcome))
   const { lesson, guide } = HAZARD_TEXTS[shown[0]!.kind]
   const advice = [...new Set((suspect.length > 0 ? suspect : shown).map((one) => one.advice))]
   // If a later test polls the same consumer, the broker cannot see that the error was not caught.
-  if (tests.some(diedOfCommit) && !advice.some((text) => text.startsWith(CATCH_COMMIT))) {
+  if (tests.some(failedOnRejectedCommit) && !advice.some((text) => text.startsWith(CATCH_COMMIT))) {
     advice.unshift(`${CATCH_COMMIT} and keep polling.`)
   }
   return {
@@ -283,7 +283,7 @@ export function failureOf(
   }
 }
 
-function diedOfCommit({ verdict, accepted, message, events }: FailedTest): boolean {
+function failedOnRejectedCommit({ verdict, accepted, message, events }: FailedTest): boolean {
   const wasRejected = events.some(({ commitError }) => commitError !== undefined)
   return verdict === 'broke' && !accepted && wasRejected && /commit|unknown.?member/i.test(message)
 }

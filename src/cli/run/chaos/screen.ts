@@ -34,7 +34,7 @@ const REDUCED_DETAILS: readonly Detail[] = [
 ]
 
 /** Returns the most detailed text that fits, or else the shortest. */
-export function fitted(format: (detail: Detail) => string): string {
+export function fitToScreen(format: (detail: Detail) => string): string {
   let text = format(FULL_DETAIL)
   for (const detail of REDUCED_DETAILS) if (rowsOf(text) > SCREEN_ROWS) text = format(detail)
   return text

@@ -2,7 +2,7 @@
 import process from 'node:process'
 import { joinShortened } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
-import { quoted } from '../../../platform/shell.ts'
+import { quoteForShell } from '../../../platform/shell.ts'
 import { notice } from '../../shared/notice.ts'
 import type { CalmNotes } from './calm-notes.ts'
 import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
@@ -89,5 +89,7 @@ export function notesText({
 }
 
 export function flagText(option: string, value: string): string {
-  return printable(option + (value.startsWith('-') ? '=' : ' ') + quoted(process.platform, value))
+  return printable(
+    option + (value.startsWith('-') ? '=' : ' ') + quoteForShell(process.platform, value),
+  )
 }

@@ -1,6 +1,6 @@
 // Suggests options after a failed round. Samsa can rarely tell the tests' consumers from those of
 // the application, so it lists the groups that the hazard hit, and the user chooses.
-import { onlyWatches } from '../../../testing/hazards/sends/send-verdict.ts'
+import { isObserver } from '../../../testing/hazards/sends/send-verdict.ts'
 import { matcher, SparedReaders } from '../../../testing/hazards/spared-readers.ts'
 import { maskedTopic } from '../../../testing/output/masking.ts'
 import { compareOutput } from '../../../testing/output/output-comparison.ts'
@@ -96,7 +96,7 @@ function applicationGroups({ sends = [] }: ProbedResult): Subscriptions {
   // A fixture from an older installation of Samsa records no writers.
   const outputs = sends.filter((one) => 'writers' in one && one.doubt === undefined)
   return outputs.flatMap(({ writers }) => {
-    const [writer, ...others] = writers.filter((one) => !onlyWatches(one))
+    const [writer, ...others] = writers.filter((one) => !isObserver(one))
     if (writer === undefined || others.length > 0 || !writer.history.hasCommitted) return []
     const { group: name, topic } = writer
     return outputs.some(({ output }) => output === maskedTopic(topic)) ? [] : [{ name, topic }]

@@ -23,7 +23,7 @@ export interface TestEvents {
 }
 
 /** How many tests were running when a hazard fired. A test that passed needs a real redelivery. */
-export interface Reach {
+export interface HazardCoverage {
   readonly tests: number
   /** 'at-most' if tests overlapped, and 'at-least' if the oldest events were dropped. */
   readonly bound: 'exact' | 'at-most' | 'at-least'
@@ -42,10 +42,10 @@ const MAX_EARLIER_EVENTS = 3
 
 export function eventsOfTest({ span }: TestResult, result: ProbedResult): TestEvents {
   const all = eventsIn(result)
-  const unknown = { attribution: 'unknown', events: bySuspicion(all) } as const
+  const unknown = { attribution: 'unknown', events: sortByLikelyCause(all) } as const
   if (span === undefined || !all.every(hasTime)) return unknown
   const isDuring = (time = NaN): boolean => span.start <= time && time <= span.end
-  const own = bySuspicion(all.filter(({ time }) => isDuring(time)))
+  const own = sortByLikelyCause(all.filter(({ time }) => isDuring(time)))
   const isShared = own.some(({ time }) => testsAt(result.tests.tests, time).length > 1)
   const attribution = own.length === 0 ? 'earlier' : isShared ? 'overlapping' : 'exact'
   for (const event of all.filter(({ redeliveredAt }) => isDuring(redeliveredAt))) {
@@ -57,11 +57,11 @@ export function eventsOfTest({ span }: TestResult, result: ProbedResult): TestEv
   if (own.length > 0) return { attribution, events: own }
   const earlier = all.filter(({ time }) => time < span.start).sort((a, b) => b.time - a.time)
   if (earlier.length === 0 && firedIn(result) > all.length) return unknown
-  return { attribution: 'earlier', events: bySuspicion(earlier.slice(0, MAX_EARLIER_EVENTS)) }
+  return { attribution: 'earlier', events: sortByLikelyCause(earlier.slice(0, MAX_EARLIER_EVENTS)) }
 }
 
 /** Returns null if the times are unknown. */
-export function reachOf(result: ProbedResult): Reach | null {
+export function coverageOf(result: ProbedResult): HazardCoverage | null {
   const { tests } = result.tests
   const events = eventsIn(result)
   if (tests.some(({ span }) => span === undefined) || !events.every(hasTime)) return null
@@ -81,7 +81,7 @@ export function eventsIn({ hazards }: ProbedResult): HazardEvent[] {
   return hazards.flatMap(({ events }) => events)
 }
 
-export function bySuspicion(events: readonly HazardEvent[]): HazardEvent[] {
+export function sortByLikelyCause(events: readonly HazardEvent[]): HazardEvent[] {
   const rank = ({ outcome }: HazardEvent): number =>
     SUSPECTS.includes(outcome) ? SUSPECTS.indexOf(outcome) : SUSPECTS.length
   const sorted = events.toSorted((a, b) => rank(a) - rank(b))

@@ -7,7 +7,10 @@ import { type Execution, firedIn } from './verdict.ts'
 const MIN_ALTERNATING_EXECUTIONS = 6
 
 /** `executions` are all executions of the run, in order. */
-export function reconsidered(result: RoundResult, executions: readonly Execution[]): RoundResult {
+export function reassessFailures(
+  result: RoundResult,
+  executions: readonly Execution[],
+): RoundResult {
   const { name, hazard, outcome, attempts, failedTests = [], problems = [] } = result
   const fresh = failedTests.filter(({ accepted }) => !accepted)
   if (

@@ -82,7 +82,7 @@ export function judge(execution: Execution, baseline: Baseline): Judgement {
       ({ name }) => name === test.name || isSubtest(name, test.name),
     )
     const judged = { test, failure, verdict, isAccepted, isNew }
-    tests.set(test.name, worse(tests.get(test.name) ?? judged, judged))
+    tests.set(test.name, worseFailure(tests.get(test.name) ?? judged, judged))
   }
   const failed = [...tests.values()]
   if (hasSucceeded && failed.length === 0 && !hasIgnoredSetupFailure(execution, baseline.calm)) {
@@ -112,7 +112,7 @@ export function hasFailedTwice(first: Judgement, last: Judgement): boolean {
 }
 
 /** Returns the second of two failures of a test, unless the first is more serious. */
-export function worse(first: JudgedTest, second: JudgedTest): JudgedTest {
+export function worseFailure(first: JudgedTest, second: JudgedTest): JudgedTest {
   const rank = ({ verdict, failure }: JudgedTest): number =>
     failure.kind === 'crash' ? 2 : verdict === 'broke' ? 1 : 0
   return rank(first) > rank(second) ? first : second

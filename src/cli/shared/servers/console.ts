@@ -7,7 +7,7 @@ import { portNumber } from '../configuration.ts'
 import type { QueryNodes } from '../../process/ipc-queries.ts'
 import type { ConsolePort } from '../../process/console-port.ts'
 import type { CommandContext } from '../context.ts'
-import { bracketed } from '../hints.ts'
+import { bracketIpv6 } from '../hints.ts'
 import { CLUSTER_NODE_VARIABLE } from '../../process/process-life.ts'
 
 export const CONSOLE_OPTIONS = {
@@ -55,7 +55,7 @@ export async function openConsole(
   }
   const port = text === undefined ? undefined : portNumber('--console-port', text)
   const bootstrap = addresses
-    .map((each) => `${each.host === '' ? 'localhost' : bracketed(each.host)}:${each.port}`)
+    .map((each) => `${each.host === '' ? 'localhost' : bracketIpv6(each.host)}:${each.port}`)
     .join(',')
   try {
     return await context.openConsole?.({ ...looked, port, bootstrap })

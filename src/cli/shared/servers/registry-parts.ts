@@ -13,7 +13,7 @@ import type { RestPort } from '../../../net/rest/port.ts'
 import { REGISTRY_CLIENT_ID } from '../../../telemetry/own-clients.ts'
 import { builtFiles } from '../built-files.ts'
 import type { CommandContext } from '../context.ts'
-import { taken } from './rest-ports.ts'
+import { awaitPortOpen } from './rest-ports.ts'
 import { version } from '../version.ts'
 
 /** The defaults of Confluent Schema Registry. */
@@ -34,7 +34,7 @@ export function takePort(
   options: Parameters<typeof openRegistryPort>[0],
   option: string,
 ): Promise<RestPort> {
-  return taken(
+  return awaitPortOpen(
     openRegistryPort(options),
     `the schema registry on port ${options.address.port}`,
     option,

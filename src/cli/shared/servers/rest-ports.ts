@@ -3,13 +3,13 @@ import { createHmac } from 'node:crypto'
 import { EXIT_FAILURE, StartFailure } from '../../../config/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
 import type { CommandContext } from '../context.ts'
-import { bracketed } from '../hints.ts'
+import { bracketIpv6 } from '../hints.ts'
 
 /**
  * Waits for a port to open and converts an error that has a `code` into StartFailure. `what` names
  * the service and its port, and `option` is the option that changes the port.
  */
-export async function taken<Port>(
+export async function awaitPortOpen<Port>(
   opening: Promise<Port>,
   what: string,
   option: string,
@@ -32,7 +32,7 @@ export function isWildcard(host: string): boolean {
 /** Returns the URL to print for users on this machine. */
 export function localUrl(scheme: string, { host, port }: Address): string {
   const isHere = isWildcard(host) || host === '127.0.0.1'
-  return `${scheme}://${isHere ? 'localhost' : bracketed(host)}:${port}`
+  return `${scheme}://${isHere ? 'localhost' : bracketIpv6(host)}:${port}`
 }
 
 /**

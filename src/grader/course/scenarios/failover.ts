@@ -2,7 +2,7 @@
 import { TOPIC } from '../cluster.ts'
 import { epochEnd, expectEpochEnd } from '../epoch-end.ts'
 import { batchOf, LONG_MS, Orders } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { checkSegments } from '../segment-checks.ts'
 import {
@@ -69,7 +69,7 @@ async function doubleFailover(setup: Setup): Promise<void> {
   cluster.cut(2)
   run.note('Node 2 has "b", but cannot learn that it gets committed')
   cluster.link(3, 1).release()
-  plain.expectError('The write of "b"', await pending.response(), 'NONE')
+  noHint.expectError('The write of "b"', await pending.response(), 'NONE')
   await cluster.kill(1)
 
   const link = cluster.link(2, 3)
@@ -103,29 +103,29 @@ async function replacedLeader(setup: Setup): Promise<void> {
   run.note('Node 1 learned of the election')
   await cluster.announce([1])
   const late = await orders.send(1, 'y', LEADER_ONLY).response()
-  plain.expectError('The write of "y"', late, 'NOT_LEADER_OR_FOLLOWER')
+  noHint.expectError('The write of "y"', late, 'NOT_LEADER_OR_FOLLOWER')
   cluster.heal()
   await orders.expectStored(ALL, 'abc')
   await cluster.setIsr(ALL)
   const result = await FAIL_WAITING.explains(pending.response(), 'hung')
   orders.expectNoLoss()
   FAIL_WAITING.expectError('The write of "x"', result, 'NOT_LEADER_OR_FOLLOWER')
-  plain.expectError(
+  noHint.expectError(
     'The Fetch that was waiting on node 1',
     await reading.response(),
     'NOT_LEADER_OR_FOLLOWER',
   )
-  plain.expectError(
+  noHint.expectError(
     'OffsetForLeaderEpoch on the follower node 1',
     await epochEnd(cluster, { leaderEpoch: 0 }, 1),
     'NOT_LEADER_OR_FOLLOWER',
   )
-  plain.expectError(
+  noHint.expectError(
     'OffsetForLeaderEpoch with currentLeaderEpoch -1',
     await epochEnd(cluster, { leaderEpoch: 0, currentLeaderEpoch: -1 }),
     'NONE',
   )
-  plain.expectError(
+  noHint.expectError(
     'A Fetch v9 with currentLeaderEpoch -1',
     await orders.fetch(2, 3, { replicaId: 3, currentLeaderEpoch: -1 }),
     'NONE',
@@ -246,7 +246,7 @@ async function reelection(setup: Setup): Promise<void> {
   await untilFetch(setup, 3, 3)
   run.note('A Fetch of node 2 from epoch 0 arrived late, with offset 3')
   const late = await orders.fetch(1, 3, { replicaId: 2, currentLeaderEpoch: 0 })
-  plain.expectError('A Fetch from epoch 0', late, 'FENCED_LEADER_EPOCH')
+  noHint.expectError('A Fetch from epoch 0', late, 'FENCED_LEADER_EPOCH')
   await noReceipt.explains(expectUncommitted(setup, 2), 'uncommitted-read')
 }
 
@@ -277,7 +277,7 @@ async function sameLeader(setup: Setup): Promise<void> {
   ]
   await cluster.announce()
   cluster.heal()
-  plain.expectError('The write of "d"', await unaffected.response(), 'NONE')
+  noHint.expectError('The write of "d"', await unaffected.response(), 'NONE')
   const second = new Orders(cluster, 1)
   await second.write(2, 'y')
   expectEpochs({ ...setup, orders: second }, 2, [5])
@@ -301,7 +301,7 @@ async function inheritedWatermark(setup: Setup): Promise<void> {
       'starts with that value, and advances it only to the lowest log end offset in the ISR.',
   )
   const fetched = await orders.fetch(2, 0)
-  plain.expectError('A Fetch on node 2', fetched, 'NONE')
+  noHint.expectError('A Fetch on node 2', fetched, 'NONE')
   const { highWatermark } = fetched
   inherited.expect(
     'The highWatermark of node 2',
@@ -347,7 +347,7 @@ function expectEpochs(
   { orders }: Setup,
   nodeId: number,
   expected: readonly number[],
-  rule = plain,
+  rule = noHint,
 ): void {
   const epochs = orders.stored(nodeId).map(({ leaderEpoch }) => leaderEpoch)
   rule.expect(`The epochs of the records on node ${nodeId}`, epochs, expected, 'wrong-files')

@@ -5,7 +5,7 @@ import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import { CheckFailure } from '../../failure.ts'
 import { GroupMember } from '../group-member.ts'
 import { HOST } from '../ports.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Run } from '../run.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
@@ -34,7 +34,7 @@ async function membership(setup: Setup): Promise<void> {
   await expectAdvertised(setup, 4)
   const coordinator = new Rule("FindCoordinator returns the first broker of the controller's list.")
   const found = await cluster.call(1, FindCoordinator, { key: 'billing' })
-  plain.expectError('FindCoordinator', found, 'NONE')
+  noHint.expectError('FindCoordinator', found, 'NONE')
   coordinator.expect(
     'The coordinator',
     [found.nodeId, found.host, found.port],
@@ -226,7 +226,7 @@ async function keepSession(
   await a.heartbeatUntilRebalance()
   await outwait()
   const joined = await a.sendJoin().response()
-  plain.expect('The number of members', joined.members.length, 2)
+  noHint.expect('The number of members', joined.members.length, 2)
   await joining.response()
   await run.pause(BRIEF_MS)
   const syncing = b.sendSync()
@@ -388,9 +388,9 @@ function expectLeader(
     'The oldest member is the group leader. Choose its first protocol that all members offer.',
   )
   const ids = new Set(members.map(({ memberId }) => memberId))
-  plain.expect('The number of different member IDs', ids.size, members.length)
+  noHint.expect('The number of different member IDs', ids.size, members.length)
   if (!ids.has(joined.leader))
-    throw plain.failure(
+    throw noHint.failure(
       'wrong-response',
       `The leader "${joined.leader}" is not a member of the group.`,
     )
@@ -400,7 +400,7 @@ function expectLeader(
     (one) => `${nameOf(one.memberId)}: ${Buffer.from(one.metadata).toString()}`,
   )
   const expected = members.map(({ name }) => `${name}: ${name}/${protocol}`)
-  plain.expect('The members and their metadata', actual.sort(), expected)
+  noHint.expect('The members and their metadata', actual.sort(), expected)
 }
 
 /** Measures how long a member can have seemed silent to the broker. */

@@ -9,7 +9,7 @@ import {
 import { LENGTH_AT } from '../../../../protocol/records/batch.ts'
 import { type Cluster, TOPIC } from '../cluster.ts'
 import { batchOf, EARLIEST, LATEST, formatRecords, LONG_MS, NO_OFFSETS, Orders } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
@@ -31,7 +31,7 @@ async function offsets(setup: Setup): Promise<void> {
   )
   const request = { transactionalId: null, transactionTimeoutMs: 60_000 }
   const producer = await cluster.call(1, InitProducerId, request)
-  plain.expectError('InitProducerId', producer, 'NONE')
+  noHint.expectError('InitProducerId', producer, 'NONE')
   producerIds.expect('Whether producerId is negative', producer.producerId < 0, false)
   producerIds.expect('producerEpoch', producer.producerEpoch, 0)
 
@@ -64,7 +64,7 @@ async function offsets(setup: Setup): Promise<void> {
     [LATEST, 5],
   ] as const) {
     const result = await orders.listOffset(1, timestamp)
-    plain.expectError('ListOffsets', result, 'NONE')
+    noHint.expectError('ListOffsets', result, 'NONE')
     listing.expect(`The offset for the timestamp ${timestamp}`, result.offset, offset)
   }
 
@@ -118,7 +118,7 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
   const read = fetched.responses
     .flatMap((topic) => topic.partitions)
     .map(({ partitionIndex, records }) => `partition ${partitionIndex} [${formatRecords(records)}]`)
-  plain.expect('The records', read.sort(), ['partition 0 []', 'partition 1 [0:x]'])
+  noHint.expect('The records', read.sort(), ['partition 0 []', 'partition 1 [0:x]'])
   const latest = [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: LATEST }))
   const found = await cluster.call(1, ListOffsets, {
     replicaId: -1,
@@ -127,7 +127,7 @@ async function severalPartitions({ run, cluster, orders }: Setup): Promise<void>
   const ends = found.topics
     .flatMap((topic) => topic.partitions)
     .map(({ partitionIndex, offset }) => `partition ${partitionIndex} at ${offset}`)
-  plain.expect('The latest offsets', ends.sort(), ['partition 0 at 2', 'partition 1 at 1'])
+  noHint.expect('The latest offsets', ends.sort(), ['partition 0 at 2', 'partition 1 at 1'])
 
   await partialFailure(cluster)
 }
@@ -253,7 +253,7 @@ async function longPolling({ run, cluster, orders }: Setup): Promise<void> {
   )
   run.note(`A consumer fetched from the empty log, with maxWaitMs ${SHORT_WAIT_MS}`)
   const sentAt = run.nowMs
-  plain.expectError('The Fetch', await orders.fetch(1, 0, { maxWaitMs: SHORT_WAIT_MS }), 'NONE')
+  noHint.expectError('The Fetch', await orders.fetch(1, 0, { maxWaitMs: SHORT_WAIT_MS }), 'NONE')
   // Timers can be coarse, and fire a little early.
   if (run.nowMs - sentAt < 0.9 * SHORT_WAIT_MS) {
     throw holding.failure('wrong-response', 'Node 1 responded before maxWaitMs had passed.')
@@ -281,7 +281,7 @@ async function longPolling({ run, cluster, orders }: Setup): Promise<void> {
   await new Orders(cluster, 1).write(1, 'x')
   await orders.write(1, 'a')
   for (const pending of waiting) {
-    plain.expect(
+    noHint.expect(
       'The records of a waiting Fetch',
       formatRecords((await wakeUp.explains(pending.response(), 'hung')).records),
       '0:a',

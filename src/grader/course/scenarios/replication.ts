@@ -4,7 +4,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import { expectBackoff } from '../backoff.ts'
 import { TOPIC } from '../cluster.ts'
 import { LATEST, formatRecords, LONG_MS, Orders } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { expectAdvertised } from './wire-protocol.ts'
 
@@ -12,7 +12,7 @@ export const ALL = [1, 2, 3]
 const WRITE_TIMEOUT_MS = 700
 
 export const REPLICATION: Scenarios = {
-  'Followers copy the log': copying,
+  'Followers copy the log': basicReplication,
   'A follower is cut off': slowFollower,
   'A follower restarts, and then the leader': catchUp,
   "A follower's Fetch waits": waitingFollower,
@@ -24,7 +24,7 @@ export async function commitFirstRecord(setup: Setup): Promise<void> {
   const pending = orders.send(1, 'a')
   await orders.expectStored(ALL, 'a')
   for (const id of [2, 3]) await untilFetch(setup, id, 1)
-  plain.expectError('The write of "a"', await pending.response(), 'NONE')
+  noHint.expectError('The write of "a"', await pending.response(), 'NONE')
 }
 
 export async function untilFetch({ run, cluster }: Setup, from: number, offset: number) {
@@ -38,16 +38,16 @@ export async function expectTimeout({ run, orders }: Setup, letter: string, lagg
   const sentAt = run.nowMs
   const result = await orders.send(1, letter, { timeoutMs: WRITE_TIMEOUT_MS }).response()
   if (result.errorCode === errors.NONE) {
-    throw plain.failure(
+    throw noHint.failure(
       'acknowledged-early',
       `Node 1 acknowledged "${letter}", but node ${lagging} is in the ISR and does not have it. ` +
         `If node ${lagging} became the leader now, the record would be lost.`,
       { id: letter, record: { topic: TOPIC, partition: 0, offset: result.baseOffset } },
     )
   }
-  plain.expectError(`The write of "${letter}"`, result, 'REQUEST_TIMED_OUT')
+  noHint.expectError(`The write of "${letter}"`, result, 'REQUEST_TIMED_OUT')
   if (run.nowMs - sentAt < 0.9 * WRITE_TIMEOUT_MS) {
-    throw plain.failure(
+    throw noHint.failure(
       'wrong-response',
       `The write of "${letter}" timed out before its timeoutMs had passed.`,
     )
@@ -57,12 +57,12 @@ export async function expectTimeout({ run, orders }: Setup, letter: string, lagg
 /** Checks that node 1 does not yet show a consumer its record at `offset`. */
 export async function expectUncommitted({ orders }: Setup, offset: number) {
   const fetched = await orders.fetch(1, offset)
-  plain.expectError(`A Fetch from offset ${offset}`, fetched, 'NONE')
+  noHint.expectError(`A Fetch from offset ${offset}`, fetched, 'NONE')
   const what = `The records that a consumer reads from offset ${offset}`
-  plain.expect(what, formatRecords(fetched.records), '', 'uncommitted-read')
+  noHint.expect(what, formatRecords(fetched.records), '', 'uncommitted-read')
 }
 
-async function copying(setup: Setup): Promise<void> {
+async function basicReplication(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   await expectAdvertised(setup, 2)
   const clientPorts = new Rule("Metadata has each broker's port for clients, and not its peerPort.")
@@ -74,13 +74,13 @@ async function copying(setup: Setup): Promise<void> {
     ALL.map((id) => cluster.portOf(id)),
   )
   const { nodeId, port } = await cluster.call(2, FindCoordinator, { key: 'billing' })
-  plain.expect(
+  noHint.expect(
     'The ID and port of the coordinator, according to node 2',
     [nodeId, port],
     [1, cluster.portOf(1)],
   )
   const asFollower = { replicaId: 2, currentLeaderEpoch: 0 }
-  plain.expectError('Fetch v9', await orders.fetch(1, 0, asFollower), 'NONE')
+  noHint.expectError('Fetch v9', await orders.fetch(1, 0, asFollower), 'NONE')
 
   await commitFirstRecord(setup)
   await orders.write(1, 'bc d')
@@ -154,12 +154,12 @@ async function slowFollower(setup: Setup): Promise<void> {
   cluster.cut(2)
   await run.pause()
   await cluster.setIsr([1])
-  plain.expectError(
+  noHint.expectError(
     'The write of "d"',
     await shrinking.explains(writing.response(), 'hung'),
     'NONE',
   )
-  plain.expect(
+  noHint.expect(
     'The records of the waiting Fetch',
     formatRecords((await shrinking.explains(reading.response(), 'hung')).records),
     '1:b',
@@ -209,11 +209,11 @@ async function waitingFollower(setup: Setup): Promise<void> {
     "An append wakes up a follower's Fetch, even if the high watermark stays.",
   )
   const copied = await wakeUp.explains(copy.response(), 'hung')
-  plain.expect('The records for node 3', formatRecords(copied.records), '1:b 2:c')
-  plain.expect('The highWatermark for node 3', copied.highWatermark, 1)
+  noHint.expect('The records for node 3', formatRecords(copied.records), '1:b 2:c')
+  noHint.expect('The highWatermark for node 3', copied.highWatermark, 1)
   await expectUncommitted(setup, 1)
   const { records } = await orders.fetch(1, 1, { replicaId: -1 })
-  plain.expect(
+  noHint.expect(
     'The records of a Fetch v9 with replicaId -1',
     formatRecords(records),
     '',
@@ -226,12 +226,12 @@ async function waitingFollower(setup: Setup): Promise<void> {
   )
   run.note('Samsa fetched as node 3 from offset 3')
   orders.sendFetch(1, 3, asFollower)
-  plain.expectError(
+  noHint.expectError(
     'The write of "b", "c"',
     await receipt.explains(writing.response(), 'hung'),
     'NONE',
   )
-  plain.expect(
+  noHint.expect(
     'The records of a waiting consumer',
     formatRecords((await reading.response()).records),
     '1:b 2:c',

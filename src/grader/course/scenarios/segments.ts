@@ -5,7 +5,7 @@ import { BatchView } from '../../../../protocol/records/batch.ts'
 import { TOPIC } from '../cluster.ts'
 import { logDirOf, readIn, recordsIn, segmentNames, unreadableIn } from '../log-files.ts'
 import { batchOf, LATEST, Orders } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { checkSegments, ENTRY_BYTES, fileName, ROLLING } from '../segment-checks.ts'
 
@@ -15,13 +15,13 @@ const BATCHES = 'a b c d e f g h ij kl mno p'
 const LETTERS = BATCHES.replaceAll(' ', '')
 
 export const SEGMENTS: Scenarios = {
-  'A full segment is rolled': rolling,
+  'A full segment is rolled': segmentRolling,
   'The log survives a restart': restart,
   'A crash tears the last write': tornWrites,
   'A crash tears the first write of a segment': tornSegment,
 }
 
-async function rolling(setup: Setup): Promise<void> {
+async function segmentRolling(setup: Setup): Promise<void> {
   const { run, cluster, orders } = setup
   const { segmentBytes, indexIntervalBytes } = cluster.options
   run.note(`SEGMENT_BYTES is ${segmentBytes}, and INDEX_INTERVAL_BYTES is ${indexIntervalBytes}`)
@@ -56,7 +56,7 @@ async function restart(setup: Setup): Promise<void> {
   run.note('The first index file was deleted')
   await cluster.restart(1)
   await orders.expectConsumed(1, LETTERS)
-  plain.expect('The next base offsets', await orders.write(1, 'q r s t'), [16, 17, 18, 19])
+  noHint.expect('The next base offsets', await orders.write(1, 'q r s t'), [16, 17, 18, 19])
   expectSegments(setup, [0, 8, 19])
   checkSegments(cluster, 1, LOG)
   await expectLookups(setup, `${LETTERS}qrst`)
@@ -68,7 +68,7 @@ async function restart(setup: Setup): Promise<void> {
   )
   run.note('The second index file was replaced by one with a wrong entry')
   await cluster.restart(1)
-  plain.expect('The latest offset', (await orders.listOffset(1, LATEST)).offset, 20)
+  noHint.expect('The latest offset', (await orders.listOffset(1, LATEST)).offset, 20)
   checkSegments(cluster, 1, LOG)
   await expectLookups(setup, `${LETTERS}qrst`)
 }
@@ -141,10 +141,10 @@ function unacknowledgedBatch(baseOffset: number): Uint8Array {
   return batch.buffer
 }
 
-function expectSegments({ cluster }: Setup, baseOffsets: readonly number[], rule = plain): void {
+function expectSegments({ cluster }: Setup, baseOffsets: readonly number[], rule = noHint): void {
   const unreadable = unreadableIn(logDirOf(cluster, 1))
   if (unreadable !== undefined) {
-    throw plain.failure('wrong-files', `${path.basename(unreadable)} has no read permission.`, {
+    throw noHint.failure('wrong-files', `${path.basename(unreadable)} has no read permission.`, {
       hint: 'Create directories with the octal mode 755, and files with the octal mode 644.',
     })
   }
@@ -157,6 +157,6 @@ export async function expectLookups({ orders }: Setup, letters: string): Promise
   for (const [offset, letter] of letters.split('').entries()) {
     const { records } = await orders.fetch(1, offset, { partitionMaxBytes: 1 })
     const found = recordsIn(records!).find((record) => record.offset === offset)
-    plain.expect(`The record that a Fetch finds at offset ${offset}`, found?.value, letter)
+    noHint.expect(`The record that a Fetch finds at offset ${offset}`, found?.value, letter)
   }
 }

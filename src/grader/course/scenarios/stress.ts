@@ -8,7 +8,7 @@ import { Client } from '../stress/client.ts'
 import { Commits } from '../stress/commits.ts'
 import { History } from '../stress/history.ts'
 import { raceRebalances } from '../stress/rebalances.ts'
-import { playRound, raceFirstWrites, racePartitions, raceWakeUps } from '../stress/traffic.ts'
+import { runRound, raceFirstWrites, racePartitions, raceWakeUps } from '../stress/traffic.ts'
 
 export const STRESS = 'Stress: many clients at once'
 /** Segments roll every few dozen batches, and have many index entries. */
@@ -43,7 +43,7 @@ const WORKLOADS: Readonly<Record<number, Workload>> = {
     wakeUps: 150,
     groups: 1,
     coordinatorKills: 0,
-    faults: [cutFollower, cutFollower, killFollower, killLeader],
+    faults: [disconnectFollower, disconnectFollower, killFollower, killLeader],
   },
   6: {
     rounds: 0,
@@ -51,7 +51,7 @@ const WORKLOADS: Readonly<Record<number, Workload>> = {
     groups: 1,
     coordinatorKills: 0,
     faults: [
-      cutFollower,
+      disconnectFollower,
       isolateLeader,
       isolateLeader,
       replaceDeadLeader,
@@ -124,7 +124,7 @@ async function growCluster(
       const lines = setup.cluster.links.length > 0 ? 1 : pipelineDepth / 4
       for (let i = 0; i < lines; i++) setup.cluster.repeatState()
     }
-    await playRound(setup, current, {
+    await runRound(setup, current, {
       requestsPerProducer: CALM_REQUESTS,
       pipelineDepth,
       onSend,
@@ -137,7 +137,7 @@ async function growCluster(
 async function killLeader(setup: Setup, histories: readonly History[]): Promise<void> {
   const { cluster } = setup
   const { leader } = cluster.state
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: CALM_REQUESTS,
     ending: 'kill',
     disturb: () => cluster.kill(leader),
@@ -145,15 +145,15 @@ async function killLeader(setup: Setup, histories: readonly History[]): Promise<
   await cluster.restart(leader)
 }
 
-async function cutFollower(setup: Setup, histories: readonly History[]): Promise<void> {
+async function disconnectFollower(setup: Setup, histories: readonly History[]): Promise<void> {
   const { cluster } = setup
   const follower = anyFollower(setup)
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: FAULT_REQUESTS,
     async disturb(untilAppended) {
       cluster.cut(follower)
       await untilAppended()
-      await cluster.setIsr(allBut(setup, follower))
+      await cluster.setIsr(nodesExcept(setup, follower))
       cluster.heal()
     },
   })
@@ -162,11 +162,11 @@ async function cutFollower(setup: Setup, histories: readonly History[]): Promise
 async function killFollower(setup: Setup, histories: readonly History[]): Promise<void> {
   const { cluster } = setup
   const follower = anyFollower(setup)
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: FAULT_REQUESTS,
     async disturb() {
       await cluster.kill(follower)
-      await cluster.setIsr(allBut(setup, follower))
+      await cluster.setIsr(nodesExcept(setup, follower))
     },
   })
   await cluster.restart(follower)
@@ -177,7 +177,7 @@ async function moveLeader(setup: Setup, histories: readonly History[]): Promise<
   const { cluster, random } = setup
   const [successor, order] = [anyFollower(setup), shuffled(random, cluster.nodeIds)]
   const disturb = () => cluster.elect(successor, cluster.nodeIds, order)
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: CALM_REQUESTS,
     ending: 'election',
     disturb,
@@ -188,13 +188,13 @@ async function moveLeader(setup: Setup, histories: readonly History[]): Promise<
 async function isolateLeader(setup: Setup, histories: readonly History[]): Promise<void> {
   const { cluster, random } = setup
   const [{ leader }, successor] = [cluster.state, anyFollower(setup)]
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: FAULT_REQUESTS,
     ending: 'election',
     async disturb(untilAppended) {
       cluster.cut(leader)
       await untilAppended()
-      await cluster.elect(successor, allBut(setup, leader))
+      await cluster.elect(successor, nodesExcept(setup, leader))
     },
   })
   const client = (await Client.open(cluster, 1))[0]!
@@ -206,20 +206,20 @@ async function isolateLeader(setup: Setup, histories: readonly History[]): Promi
 async function replaceDeadLeader(setup: Setup, histories: readonly History[]): Promise<void> {
   const { cluster } = setup
   const [{ leader }, successor] = [cluster.state, anyFollower(setup)]
-  await playRound(setup, histories, {
+  await runRound(setup, histories, {
     requestsPerProducer: FAULT_REQUESTS,
     ending: 'election',
     disturb: () => cluster.kill(leader),
   })
-  await cluster.elect(successor, allBut(setup, leader))
+  await cluster.elect(successor, nodesExcept(setup, leader))
   await cluster.restart(leader)
 }
 
 function anyFollower(setup: Setup): number {
-  const followers = allBut(setup, setup.cluster.state.leader)
+  const followers = nodesExcept(setup, setup.cluster.state.leader)
   return followers[randomBelow(setup.random, followers.length)]!
 }
 
-function allBut({ cluster }: Setup, nodeId: number): number[] {
+function nodesExcept({ cluster }: Setup, nodeId: number): number[] {
   return cluster.nodeIds.filter((id) => id !== nodeId)
 }

@@ -2,7 +2,7 @@
 import { ApiVersions, Metadata } from '../../../../protocol/api/index.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import { HOST } from '../ports.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Scenarios, Setup } from '../scenario.ts'
 import { COURSE_REQUESTS } from '../versions.ts'
 
@@ -21,7 +21,7 @@ export const WIRE_PROTOCOL: Scenarios = {
 /** Checks that ApiVersions lists the requests that the stage adds. */
 export async function expectAdvertised({ cluster }: Setup, stage: number) {
   const response = await cluster.call(1, ApiVersions, {})
-  plain.expectError('ApiVersions v0', response, 'NONE')
+  noHint.expectError('ApiVersions v0', response, 'NONE')
   expectListed(response, stage)
   return response.apiKeys
 }
@@ -30,7 +30,7 @@ function expectListed({ apiKeys }: ResponseOf<typeof ApiVersions>, stage: number
   for (const [{ key, name }, version] of COURSE_REQUESTS.filter(([, , from]) => from === stage)) {
     const range = apiKeys.find(({ apiKey }) => apiKey === key)
     if (range?.minVersion === version && range.maxVersion === version) continue
-    throw plain.failure(
+    throw noHint.failure(
       'wrong-response',
       `ApiVersions does not list ${name} v${version} (key ${key}) as both minVersion and maxVersion.`,
     )
@@ -94,8 +94,8 @@ async function metadata({ run, cluster }: Setup): Promise<void> {
   const sorted = topics.toSorted((a, b) => (a.name! < b.name! ? -1 : 1))
   const counts = sorted.map(({ name, partitions }) => `${name}: ${partitions.length}`)
   lookup.expect('The topics and their partition counts', counts, ['payments: 1', 'refunds: 0'])
-  plain.expectError('The topic payments', sorted[0]!, 'NONE')
-  plain.expectError('The partition payments-0', sorted[0]!.partitions[0]!, 'NONE')
+  noHint.expectError('The topic payments', sorted[0]!, 'NONE')
+  noHint.expectError('The partition payments-0', sorted[0]!.partitions[0]!, 'NONE')
   lookup.expectError('The topic refunds', sorted[1]!, 'UNKNOWN_TOPIC_OR_PARTITION')
 
   const nullable = new Rule(
@@ -149,7 +149,7 @@ async function framing({ run, cluster }: Setup): Promise<void> {
     Array.from({ length: 100 }, async (_, i) => {
       const name = `${'é'.repeat(i + 1)}-${client}`
       const named = await connection.send(Metadata, { topics: [{ name }] }).response()
-      plain.expect(
+      noHint.expect(
         'The topics',
         named.topics.map((topic) => topic.name),
         [name],

@@ -2,7 +2,7 @@
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import { expectEpochEnd } from '../epoch-end.ts'
 import { ACKS_ALL, MAX_FETCH_BYTES } from '../orders.ts'
-import { plain } from '../rule.ts'
+import { noHint } from '../rule.ts'
 import type { Setup } from '../scenario.ts'
 import { checkSegments } from '../segment-checks.ts'
 import { Client } from './client.ts'
@@ -59,7 +59,7 @@ function checkReplica({ cluster, stage }: Setup, history: History, nodeId: numbe
   history.stored(batches, nodeId)
   for (const batch of stage >= FIRST_STAGE_WITH_EPOCHS ? batches : []) {
     const { leaderEpoch } = history.writeAt(batch.baseOffset)!
-    plain.expect(
+    noHint.expect(
       `The epoch at ${placeOf(batch)}`,
       batch.partitionLeaderEpoch,
       leaderEpoch,
@@ -71,7 +71,7 @@ function checkReplica({ cluster, stage }: Setup, history: History, nodeId: numbe
   for (const [i, [first]] of segments.slice(1).entries()) {
     const size = segments[i]!.reduce((sum, { sizeInBytes }) => sum + sizeInBytes, 0)
     if (first === undefined || size + first.sizeInBytes > cluster.options.segmentBytes) continue
-    throw plain.failure(
+    throw noHint.failure(
       'wrong-files',
       `A segment starts at ${placeOf(first)}, although that batch fits into the previous one.`,
     )

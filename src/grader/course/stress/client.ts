@@ -5,7 +5,7 @@ import type { Api, RequestDraft, ResponseOf } from '../../../../protocol/schema/
 import type { Cluster } from '../cluster.ts'
 import type { Connection } from '../connection.ts'
 import { ACKS_ALL, LATEST, LONG_MS } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { History, Query, Write } from './history.ts'
 
 const KEEP_WAITING = new Rule(
@@ -56,8 +56,8 @@ export class Client {
     const results = response.responses.flatMap(({ name, partitionResponses }) =>
       partitionResponses.map((one) => [`${name}-${one.index}`, one] as const),
     )
-    for (const [write, result] of this.#paired('Produce', writes, results)) {
-      plain.expectError(`The write of batch ${write.id}`, result, 'NONE')
+    for (const [write, result] of this.#pairWithResults('Produce', writes, results)) {
+      noHint.expectError(`The write of batch ${write.id}`, result, 'NONE')
       if (acks === ACKS_ALL || !this.expectsElection)
         write.history.acknowledged(write, result.baseOffset, this.#nodeId)
     }
@@ -78,7 +78,7 @@ export class Client {
     const results = response.responses.flatMap(({ topic, partitions }) =>
       partitions.map((one) => [`${topic}-${one.partitionIndex}`, one] as const),
     )
-    const offsets = this.#paired('Fetch', queries, results).map(([query, result]) =>
+    const offsets = this.#pairWithResults('Fetch', queries, results).map(([query, result]) =>
       query.history.fetched(query, result, this.#nodeId),
     )
     if (this.isStale) return undefined
@@ -88,7 +88,7 @@ export class Client {
     ) {
       const message = `Node ${this.#nodeId} returned no records to a Fetch with a maxWaitMs of one hour.`
       const isEmpty = results.every(([, { highWatermark }], i) => highWatermark === offsets[i])
-      throw (isEmpty ? KEEP_WAITING : plain).failure('wrong-response', message)
+      throw (isEmpty ? KEEP_WAITING : noHint).failure('wrong-response', message)
     }
     return offsets[0]
   }
@@ -101,9 +101,9 @@ export class Client {
     const results = response.topics.flatMap(({ name, partitions }) =>
       partitions.map((one) => [`${name}-${one.partitionIndex}`, one] as const),
     )
-    for (const [, result] of this.#paired('ListOffsets', [{ history }], results)) {
+    for (const [, result] of this.#pairWithResults('ListOffsets', [{ history }], results)) {
       const what = `ListOffsets for ${history.name}`
-      plain.expectError(what, result, 'NONE')
+      noHint.expectError(what, result, 'NONE')
       history.reported(`${what} returned the latest offset`, result.offset, committed)
     }
   }
@@ -115,7 +115,7 @@ export class Client {
     const found = response.topics
       .flatMap((one) => (one.name === topic ? one.partitions : []))
       .filter(({ partitionIndex }) => partitionIndex === partition)
-    plain.expect(`The number of entries for ${name} in Metadata`, found.length, 1)
+    noHint.expect(`The number of entries for ${name} in Metadata`, found.length, 1)
   }
 
   get #isDeposed(): boolean {
@@ -131,7 +131,7 @@ export class Client {
   }
 
   /** Finds the result for each item, and omits those that a former leader has rightly rejected. */
-  #paired<
+  #pairWithResults<
     Item extends { readonly history: History },
     Result extends { readonly errorCode: number },
   >(
@@ -140,7 +140,7 @@ export class Client {
     results: readonly (readonly [string, Result])[],
   ): (readonly [Item, Result])[] {
     const expected = items.map(({ history }) => history.name).sort()
-    plain.expect(
+    noHint.expect(
       `The partitions in a ${api} response`,
       results.map(([name]) => name).sort(),
       expected,

@@ -3,7 +3,7 @@
 import { randomBelow, type Random, seededRandom } from '../../../../base/random.ts'
 import { OffsetCommit, OffsetFetch } from '../../../../protocol/api/index.ts'
 import type { Connection } from '../connection.ts'
-import { plain } from '../rule.ts'
+import { noHint } from '../rule.ts'
 import type { Setup } from '../scenario.ts'
 import type { History } from './history.ts'
 
@@ -113,7 +113,7 @@ export class Commits {
       const what = `The OffsetFetch of ${groupId} for ${history.name}`
       const { committedOffset } = onlyResult(what, response.topics)
       if (!candidates.includes(committedOffset)) {
-        throw plain.failure(
+        throw noHint.failure(
           'lost',
           `${what} returned ${committedOffset}, but the last commit was ${candidates.join(' or ')}.`,
         )
@@ -129,7 +129,7 @@ function onlyResult<Result extends { readonly errorCode: number }>(
   topics: readonly { readonly partitions: readonly Result[] }[],
 ): Result {
   const results = topics.flatMap(({ partitions }) => partitions)
-  plain.expect(`${what}, number of results`, results.length, 1)
-  plain.expectError(what, results[0]!, 'NONE')
+  noHint.expect(`${what}, number of results`, results.length, 1)
+  noHint.expectError(what, results[0]!, 'NONE')
   return results[0]!
 }

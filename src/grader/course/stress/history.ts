@@ -5,8 +5,8 @@ import { type BatchView, intactBatches, MAGIC_AT } from '../../../../protocol/re
 import { buildBatch } from '../../../../protocol/records/index.ts'
 import { type CheckFailure, partitionName, type Reason } from '../../failure.ts'
 import type { Cluster } from '../cluster.ts'
-import { ACKS_ALL, type Fetched, TIMESTAMP } from '../orders.ts'
-import { plain } from '../rule.ts'
+import { ACKS_ALL, type FetchResult, TIMESTAMP } from '../orders.ts'
+import { noHint } from '../rule.ts'
 
 export interface Write {
   readonly history: History
@@ -81,29 +81,29 @@ export class History {
 
   acknowledged(write: Write, offset: number, nodeId: number): void {
     const acks = write.acks === ACKS_ALL ? 'all' : write.acks
-    const event = `Node ${nodeId} acknowledged ${described(write, offset)} (acks=${acks})`
-    this.#place(write, offset, event)
+    const event = `Node ${nodeId} acknowledged ${describeBatch(write, offset)} (acks=${acks})`
+    this.#recordOffset(write, offset, event)
     if (write.acks !== ACKS_ALL && this.#cluster.links.length > 0) return
     this.#checkReplicated(write, offset, 'acknowledged-early', event)
     this.committed = Math.max(this.committed, offset + write.count)
   }
 
   /** Checks a consumer's result, and returns the offset after its records. */
-  fetched(query: Query, result: Fetched, nodeId: number): number {
+  fetched(query: Query, result: FetchResult, nodeId: number): number {
     const { fetchOffset, partitionMaxBytes } = query
     const what = `A Fetch of ${this.name} from offset ${fetchOffset} on node ${nodeId}`
     const wrong = (problem: string) =>
-      plain.failure('wrong-response', `${what} returned ${problem}.`)
-    plain.expectError(what, result, 'NONE')
+      noHint.failure('wrong-response', `${what} returned ${problem}.`)
+    noHint.expectError(what, result, 'NONE')
     if (result.records === null) throw wrong('null records')
     let [next, size] = [fetchOffset, 0]
     for (const batch of intactBatches(result.records)) {
       const { baseOffset, lastOffset } = batch
       const write = this.#identify(batch, `${what} returned`)
-      const event = `A consumer read ${described(write, baseOffset)} from node ${nodeId}`
-      this.#place(write, baseOffset, event)
+      const event = `A consumer read ${describeBatch(write, baseOffset)} from node ${nodeId}`
+      this.#recordOffset(write, baseOffset, event)
       if (size === 0 ? baseOffset > next || lastOffset < next : baseOffset !== next) {
-        throw wrong(`${described(write, baseOffset)}, instead of the batch with offset ${next}`)
+        throw wrong(`${describeBatch(write, baseOffset)}, instead of the batch with offset ${next}`)
       }
       if (size > 0 && size + batch.sizeInBytes > partitionMaxBytes) {
         throw wrong(`several batches that exceed partitionMaxBytes ${partitionMaxBytes}`)
@@ -130,7 +130,7 @@ export class History {
         offset < atLeast
           ? `the broker has shown that it is at least ${atLeast}`
           : `at most ${this.#recordCount} records were sent`
-      throw plain.failure('wrong-response', `${what} ${offset}, but ${fact}.`)
+      throw noHint.failure('wrong-response', `${what} ${offset}, but ${fact}.`)
     }
     this.committed = Math.max(this.committed, offset)
   }
@@ -142,7 +142,7 @@ export class History {
       const [write, offset] = [this.#identify(batch, subject), batch.baseOffset]
       const expected = this.#byOffset.get(offset)
       if (write === expected) continue
-      const message = `${subject} ${described(write, offset)}, but consumers read ${expected?.id ?? 'nothing'} there.`
+      const message = `${subject} ${describeBatch(write, offset)}, but consumers read ${expected?.id ?? 'nothing'} there.`
       throw this.#failure('diverged', message, write, offset)
     }
     this.endsAt(batches.at(-1)?.nextOffset ?? 0, `the files of node ${nodeId}`)
@@ -168,11 +168,11 @@ export class History {
     )
       return write
     const message = `${subject} a batch at offset ${batch.baseOffset} that no producer sent to ${this.name}.`
-    throw plain.failure('wrong-response', message)
+    throw noHint.failure('wrong-response', message)
   }
 
   /** An offset belongs to one batch, and a batch has one offset, because no producer retries. */
-  #place(write: Write, offset: number, event: string): void {
+  #recordOffset(write: Write, offset: number, event: string): void {
     if (write.place?.offset === offset) return
     if (write.place !== undefined) {
       throw this.#failure(
@@ -211,13 +211,13 @@ export class History {
   }
 
   #failure(reason: Reason, message: string, { id }: Write, offset: number): CheckFailure {
-    return plain.failure(reason, message, {
+    return noHint.failure(reason, message, {
       id,
       record: { topic: this.topic, partition: this.partition, offset },
     })
   }
 }
 
-function described({ id, count }: Write, offset: number): string {
+function describeBatch({ id, count }: Write, offset: number): string {
   return `batch ${id} at ${count === 1 ? `offset ${offset}` : `offsets ${offset} to ${offset + count - 1}`}`
 }

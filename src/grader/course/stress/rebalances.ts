@@ -7,7 +7,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import type { Connection } from '../connection.ts'
 import { LONG_MS } from '../orders.ts'
-import { plain, Rule } from '../rule.ts'
+import { noHint, Rule } from '../rule.ts'
 import type { Run } from '../run.ts'
 import type { Setup } from '../scenario.ts'
 
@@ -68,7 +68,7 @@ class RacingGroup {
           const left = await connection
             .send(LeaveGroup, { groupId: this.#groupId, memberId })
             .response()
-          plain.expectError(`A LeaveGroup for ${this.#groupId}`, left, 'NONE')
+          noHint.expectError(`A LeaveGroup for ${this.#groupId}`, left, 'NONE')
           members[i] = newMember(connection)
         }
         await this.#joinUntilComplete(members[i]!, `subscription ${wave}.${i}`)
@@ -97,8 +97,8 @@ class RacingGroup {
         .get(generationId)!
         .some(({ joined }) => joined.members.length >= MEMBERS)
       if (!isComplete && synced.errorCode === errors.REBALANCE_IN_PROGRESS) continue
-      plain.expectError(`The SyncGroup of ${who}`, synced, 'NONE')
-      plain.expect(
+      noHint.expectError(`The SyncGroup of ${who}`, synced, 'NONE')
+      noHint.expect(
         `The assignment of ${who}`,
         Buffer.from(synced.assignment).toString(),
         shareOf(memberId),
@@ -108,13 +108,13 @@ class RacingGroup {
         async () => {
           const response = await connection.send(Heartbeat, identity).response()
           if (!isComplete && response.errorCode === errors.REBALANCE_IN_PROGRESS) return true
-          plain.expectError(`The Heartbeat of ${who}`, response, 'NONE')
+          noHint.expectError(`The Heartbeat of ${who}`, response, 'NONE')
           return isComplete
         },
       )
       if (isComplete) return
     }
-    throw plain.failure(
+    throw noHint.failure(
       'wrong-response',
       `${groupId} keeps rebalancing, and no generation has all ${MEMBERS} members.`,
     )
@@ -132,12 +132,12 @@ class RacingGroup {
     }
     const joined = await member.connection.send(JoinGroup, request).response()
     const { memberId, generationId } = joined
-    plain.expectError(`A JoinGroup for ${groupId}`, joined, 'NONE')
+    noHint.expectError(`A JoinGroup for ${groupId}`, joined, 'NONE')
     const peers = this.#generations.get(generationId) ?? []
     if (member.memberId === '') {
       if (this.#usedIds.has(memberId)) {
         // In generation 1, the broker may instead have created the group twice.
-        throw (generationId > 1 ? UNIQUE_ID : plain).failure(
+        throw (generationId > 1 ? UNIQUE_ID : noHint).failure(
           'wrong-response',
           `Two members of ${groupId} got the ID "${memberId}".`,
         )
@@ -146,15 +146,15 @@ class RacingGroup {
       member.memberId = memberId
       member.firstGeneration = generationId
     }
-    plain.expect(`The ID of a member that joined ${groupId} again`, memberId, member.memberId)
+    noHint.expect(`The ID of a member that joined ${groupId} again`, memberId, member.memberId)
     if (generationId <= member.generationId) {
-      throw plain.failure(
+      throw noHint.failure(
         'wrong-response',
         `${memberId} of ${groupId} got generation ${generationId} after ${member.generationId}.`,
       )
     }
     member.generationId = generationId
-    plain.expect(
+    noHint.expect(
       `The leader of generation ${generationId} of ${groupId}`,
       joined.leader,
       peers[0]?.joined.leader ?? joined.leader,
@@ -172,7 +172,7 @@ class RacingGroup {
       const listedMembers = joined.members.map(
         (one) => `${one.memberId}: ${Buffer.from(one.metadata).toString()}`,
       )
-      plain.expect(
+      noHint.expect(
         `The members that ${joined.memberId} got in ${where}`,
         listedMembers.sort(),
         joined.memberId === leader ? all : [],

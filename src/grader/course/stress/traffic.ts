@@ -29,7 +29,7 @@ export interface Round {
 }
 
 /** Most requests go to the first of `histories`. All earlier writes must be committed. */
-export async function playRound(
+export async function runRound(
   setup: Setup,
   histories: readonly History[],
   round: Round,
@@ -55,7 +55,12 @@ export async function playRound(
       follow(client, histories[Math.max(0, i - 1) % histories.length]!, writes),
     ),
     ...readers.map((client) =>
-      browse(client, histories[0]!, seededRandom(random.uint32()), round.requestsPerProducer),
+      readRandomOffsets(
+        client,
+        histories[0]!,
+        seededRandom(random.uint32()),
+        round.requestsPerProducer,
+      ),
     ),
   ]
   const firstRequests: Promise<void>[] = []
@@ -93,7 +98,7 @@ async function follow(client: Client, history: History, writes: readonly Write[]
 }
 
 /** Reads from random offsets, half of them in the part of the log that is being written. */
-async function browse(
+async function readRandomOffsets(
   client: Client,
   history: History,
   random: Random,

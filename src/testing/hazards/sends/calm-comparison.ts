@@ -2,10 +2,10 @@
 import type { HazardEvent } from '../hazard.ts'
 import { describeEvent } from '../wording.ts'
 import type { SendRecording } from './send-recording.ts'
-import { agreed, judgeSend, type SendVerdict } from './send-verdict.ts'
+import { unanimousVerdict, judgeSend, type SendVerdict } from './send-verdict.ts'
 
 /** `calm` has the calm recordings of the same output. `own` is undefined if it is unknown. */
-export function comparedWithCalm(
+export function compareWithCalm(
   event: HazardEvent,
   own: SendRecording | undefined,
   calm: readonly SendRecording[],
@@ -17,7 +17,7 @@ export function comparedWithCalm(
   const ofSameTest = calm.filter(({ firstInput }) => firstInput === own.firstInput)
   const verdicts = (ofSameTest.length > 0 ? ofSameTest : calm).map((one) => judgeSend(own, one))
   // If it is unknown which test to compare with, the verdict must hold for all.
-  return withVerdict(event, agreed(verdicts))
+  return withVerdict(event, unanimousVerdict(verdicts))
 }
 
 function withVerdict(event: HazardEvent, verdict: SendVerdict): HazardEvent {

@@ -51,7 +51,7 @@ export function outputsIn(records: readonly StoredRecord[]): StoredRecord[] {
 }
 
 /** Returns a function that says how many of the items have a label. */
-export function tally<Item>(
+export function labelCounter<Item>(
   items: readonly Item[],
   labelOf: (item: Item) => string,
 ): (label: string) => number {

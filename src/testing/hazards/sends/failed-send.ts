@@ -20,32 +20,32 @@ import { judgeSend } from './send-verdict.ts'
 
 export class FailedSend implements Behavior {
   readonly #context: HazardContext
-  readonly #held: HeldRecords
-  readonly #recent: RecentCommits
+  readonly #heldRecords: HeldRecords
+  readonly #recentCommits: RecentCommits
   readonly #readers: InputReaders
   readonly #finder: OutputFinder
   readonly #recorder: SendRecorder
   /** Present in a chaos run. */
   readonly #plan: SendPlan | undefined
   /** The indexes of the plan's outputs that this cluster has recorded. */
-  readonly #recorded = new Set<number>()
+  readonly #recordedOutputs = new Set<number>()
   readonly #triedGroups = new Set<string>()
-  readonly #commits = new Commits((commit) => this.#committed(commit))
+  readonly #commits = new Commits((commit) => this.#onCommit(commit))
   /** The rejected writes whose groups may still be reacting. */
   #trials: OpenRecording[] = []
   /** The writes that count as test input once an unspared group reads their topic. */
-  #doubts: { readonly topic: string; readonly confirm: () => void }[] = []
+  #possibleTestInputs: { readonly topic: string; readonly confirm: () => void }[] = []
   /** The request whose response is being observed. */
-  #responding: ArrivedRequest | undefined
-  readonly #delayed = new WeakSet<ArrivedRequest>()
+  #currentRequest: ArrivedRequest | undefined
+  readonly #delayedRequests = new WeakSet<ArrivedRequest>()
 
   constructor(context: HazardContext, plan?: SendPlan) {
     this.#context = context
-    this.#held = new HeldRecords(context.cluster)
-    this.#recent = new RecentCommits(context.cluster)
+    this.#heldRecords = new HeldRecords(context.cluster)
+    this.#recentCommits = new RecentCommits(context.cluster)
     this.#readers = new InputReaders(context)
-    this.#finder = new OutputFinder(context, this.#held, this.#recent)
-    this.#recorder = new SendRecorder(context.cluster, this.#held)
+    this.#finder = new OutputFinder(context, this.#heldRecords, this.#recentCommits)
+    this.#recorder = new SendRecorder(context.cluster, this.#heldRecords)
     this.#plan = plan
   }
 
@@ -64,8 +64,10 @@ export class FailedSend implements Behavior {
     if (context.sparesClient(read)) return
     const groups = context.cluster.members.groupsOf(read).filter((one) => context.selectsGroup(one))
     if (groups.length > 0) {
-      for (const { topic, confirm } of this.#doubts) if (topic === read.topic) confirm()
-      this.#doubts = this.#doubts.filter(({ topic }) => topic !== read.topic)
+      for (const { topic, confirm } of this.#possibleTestInputs) if (topic === read.topic) confirm()
+      this.#possibleTestInputs = this.#possibleTestInputs.filter(
+        ({ topic }) => topic !== read.topic,
+      )
     }
     if (read.isEmpty) return
     this.#readers.add(read)
@@ -73,7 +75,7 @@ export class FailedSend implements Behavior {
     const { shareGroup } = read.source
     if (shareGroup !== undefined) return context.skipShareGroup(shareGroup, 'which has no commits')
     for (const group of groups) {
-      const { fresh, again } = this.#held.deliver(group, read)
+      const { fresh, again } = this.#heldRecords.deliver(group, read)
       if (fresh + again > 0)
         this.#recorder.delivered(group, read, read.visibleRecords().slice(again))
     }
@@ -87,7 +89,7 @@ export class FailedSend implements Behavior {
     }
     const isLeaving = name === 'LeaveGroup' || (name.endsWith('Heartbeat') && memberEpoch < 0)
     if (isLeaving && this.#context.cluster.members.inGroup(groupId).length === 0) {
-      this.#held.release(groupId)
+      this.#heldRecords.release(groupId)
       this.#recorder.left(groupId)
     }
     const end = onTransactionEnd(arrived, (id, isCommitted) =>
@@ -96,13 +98,13 @@ export class FailedSend implements Behavior {
     const commit = this.#commits.observe(arrived)
     if (commit === undefined) return undefined
     return (response) => {
-      this.#responding = arrived
+      this.#currentRequest = arrived
       return commit(end ? end(response) : response)
     }
   }
 
   delayMs(arrived: ArrivedRequest): number {
-    return this.#delayed.has(arrived) ? COMMIT_DELAY_MS : 0
+    return this.#delayedRequests.has(arrived) ? COMMIT_DELAY_MS : 0
   }
 
   write(write: PartitionWrite): void {
@@ -114,11 +116,12 @@ export class FailedSend implements Behavior {
     else this.#followPlan(output, this.#plan)
   }
 
-  #committed(commit: Commit): void {
-    const request = this.#responding!
+  #onCommit(commit: Commit): void {
+    const request = this.#currentRequest!
     const mayDelay = this.#plan?.isDone === false && request.api.name === 'OffsetCommit'
-    if (this.#recent.add(commit, this.#held.all(), mayDelay)) this.#delayed.add(request)
-    this.#held.commit(commit)
+    if (this.#recentCommits.add(commit, this.#heldRecords.all(), mayDelay))
+      this.#delayedRequests.add(request)
+    this.#heldRecords.commit(commit)
     this.#recorder.committed(commit)
   }
 
@@ -137,30 +140,31 @@ export class FailedSend implements Behavior {
     this.#trials.push(open)
     this.#reject(write, open)
     // A test that adds this hazard expects an output, and often reads it afterwards.
-    if (maskedTopic(write.topic) === maskedTopic(input.topic)) this.#watchDoubt(output, open)
+    if (maskedTopic(write.topic) === maskedTopic(input.topic))
+      this.#watchPossibleTestInput(output, open)
   }
 
   #followPlan(output: Output, plan: SendPlan): void {
     const chosen = plan.choose(output)
-    if (chosen === undefined || this.#recorded.has(chosen.index)) return
-    this.#recorded.add(chosen.index)
+    if (chosen === undefined || this.#recordedOutputs.has(chosen.index)) return
+    this.#recordedOutputs.add(chosen.index)
     const open = this.#record(output, chosen.input, chosen.index)
     plan.recordings.push(open.recording)
     if (plan.setup.observed === undefined) this.#reject(output.write, open)
-    this.#watchDoubt(output, open)
+    this.#watchPossibleTestInput(output, open)
   }
 
   #record(output: Output, input: HeldRange, index: number): OpenRecording {
     return this.#recorder.start(output, input, index, this.#readers.hasUngrouped(input.topic))
   }
 
-  #watchDoubt({ write, doubt }: Output, open: OpenRecording): void {
+  #watchPossibleTestInput({ write, doubt }: Output, open: OpenRecording): void {
     if (doubt === undefined) return
     const confirm = (): void => {
       open.recording.doubt = doubt
       open.onChange?.()
     }
-    this.#doubts.push({ topic: write.topic, confirm })
+    this.#possibleTestInputs.push({ topic: write.topic, confirm })
   }
 
   #reject(write: PartitionWrite, open: OpenRecording): void {

@@ -1,17 +1,17 @@
 // Proves that a rejected write is lost: its input is committed, and each record that was stored
 // after the write has another explanation than a retry or a dead letter.
 import { maskedTopic } from '../../output/masking.ts'
-import { outputsIn, possibleRescues, tally, type Trial } from './comparison.ts'
+import { outputsIn, possibleRescues, labelCounter, type Trial } from './comparison.ts'
 import type { Period, StoredRecord } from './send-recording.ts'
 
-type Labelled = Pick<StoredRecord, 'role' | 'topic' | 'likeness' | 'isBinary'>
+type RecordLabels = Pick<StoredRecord, 'role' | 'topic' | 'likeness' | 'isBinary'>
 
 /** The writer must have committed the write's own input. */
 export function isLost(trial: Trial): boolean {
   const { own, writer } = trial
   // The second processing of an input may rightly write nothing, as after a transient failure.
   if (own.hasPendingWrites || own.hasUngroupedReader || writer.isReread) return false
-  const horizon = horizonOf(trial)
+  const horizon = lastComparablePeriod(trial)
   const compared = new Set(own.stored.slice(0, horizon.stored))
   const isInCalmRound = calmMatcher(trial, horizon)
   return possibleRescues(trial).every(
@@ -22,7 +22,7 @@ export function isLost(trial: Trial): boolean {
 }
 
 /** Returns the last period that the calm round can explain, but none before the input's commit. */
-function horizonOf({ writer, calm }: Trial): Period {
+function lastComparablePeriod({ writer, calm }: Trial): Period {
   const calmInputs = calm?.periods.at(-1)?.inputs ?? 0
   return writer.periods.findLast(
     ({ inputs, isCommitted }, index) =>
@@ -45,7 +45,7 @@ function isForLaterInput(record: StoredRecord, { own, calm }: Trial): boolean {
  * Returns a test for the records that the calm round wrote at least as often for the same inputs.
  * The rejected records count as written, so a retry is one record too many.
  */
-function calmMatcher(trial: Trial, horizon: Period): (one: Labelled) => boolean {
+function calmMatcher(trial: Trial, horizon: Period): (one: RecordLabels) => boolean {
   const { own, calm } = trial
   // The calm round's records for an input that this execution has not finished explain nothing.
   const finished = horizon.isCommitted ? horizon.inputs : 0
@@ -53,11 +53,11 @@ function calmMatcher(trial: Trial, horizon: Period): (one: Labelled) => boolean 
   if (calm === undefined || period === undefined) return () => false
   const known = new Set(outputsIn(calm.stored).map(({ likeness }) => likeness))
   const isRandom = own.sent.some(({ likeness }) => !known.has(likeness))
-  const labelOf = ({ role, topic, likeness }: Labelled): string =>
+  const labelOf = ({ role, topic, likeness }: RecordLabels): string =>
     [role === 'other' ? maskedTopic(topic) : role, isRandom ? '' : likeness].join(' ')
-  const sent = own.sent.map((one): Labelled => ({ ...one, role: 'output', topic: own.output }))
-  const written = tally([...own.stored.slice(0, horizon.stored), ...sent], labelOf)
-  const expected = tally(calm.stored.slice(0, period.stored), labelOf)
+  const sent = own.sent.map((one): RecordLabels => ({ ...one, role: 'output', topic: own.output }))
+  const written = labelCounter([...own.stored.slice(0, horizon.stored), ...sent], labelOf)
+  const expected = labelCounter(calm.stored.slice(0, period.stored), labelOf)
   const mayHaveMerged = hasWithheldCommit(trial)
   return (record) => {
     const surplus = written(labelOf(record)) - expected(labelOf(record))

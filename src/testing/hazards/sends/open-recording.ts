@@ -15,7 +15,7 @@ const MAX_PERIODS = 200
 const STOPPING_MS = 1000
 const MAX_LATE_FETCHES = 2
 
-export interface Written extends Fingerprints {
+export interface WrittenRecord extends Fingerprints {
   readonly topic: string
   readonly partition: number
   readonly clientId: string
@@ -25,7 +25,7 @@ export interface Written extends Fingerprints {
   readonly time: number
 }
 
-export interface RecordedWrite extends Pick<Written, 'topic' | 'clientId' | 'request'> {
+export interface RecordedWrite extends Pick<WrittenRecord, 'topic' | 'clientId' | 'request'> {
   readonly keyTexts: readonly string[]
   /** One for each of the recording's writers. */
   readonly inputs: readonly OwnInput[]
@@ -33,7 +33,7 @@ export interface RecordedWrite extends Pick<Written, 'topic' | 'clientId' | 'req
   readonly ignored: readonly ReadonlySet<string>[]
 }
 
-interface Followed {
+interface TrackedWriter {
   readonly writer: Writer
   readonly input: readonly HeldRange[]
   readonly ignored: ReadonlySet<string>
@@ -50,8 +50,8 @@ export class OpenRecording {
   onChange: (() => void) | undefined
   readonly #cluster: ClusterView
   readonly #write: RecordedWrite
-  readonly #followed: readonly Followed[]
-  readonly #stopsBy: number
+  readonly #trackedWriters: readonly TrackedWriter[]
+  readonly #stopDeadline: number
   readonly #checksums: { readonly keys: Set<string>; readonly values: Set<string> }
   #testStart = 0
 
@@ -59,8 +59,8 @@ export class OpenRecording {
     this.recording = recording
     this.#cluster = cluster
     this.#write = write
-    this.#stopsBy = cluster.now() + STOPPING_MS
-    this.#followed = recording.writers.map((writer, index) => {
+    this.#stopDeadline = cluster.now() + STOPPING_MS
+    this.#trackedWriters = recording.writers.map((writer, index) => {
       const input = write.inputs[index]!.ranges
       return {
         writer,
@@ -82,31 +82,31 @@ export class OpenRecording {
   /** Must be called before the other methods, with the real time at which the latest test began. */
   advance(testStart: number): void {
     this.#testStart = testStart
-    for (const { writer } of this.#followed) {
+    for (const { writer } of this.#trackedWriters) {
       if (this.#cluster.members.inGroup(writer.group).length === 0) writer.isGone = true
     }
     // A rejection changes what the later tests do. They matter only if they bring the commit.
-    const hasEnded = ({ writer, since }: Followed): boolean =>
+    const hasEnded = ({ writer, since }: TrackedWriter): boolean =>
       since < testStart && (writer.isGone === true || writer.commit !== undefined)
-    if (this.recording.rejectedAt !== undefined && this.#followed.every(hasEnded))
+    if (this.recording.rejectedAt !== undefined && this.#trackedWriters.every(hasEnded))
       this.isClosed = true
   }
 
   fetched(groups: readonly string[]): void {
-    if (this.#cluster.now() <= this.#stopsBy) return
-    for (const one of this.#followed.filter(({ writer }) => groups.includes(writer.group))) {
+    if (this.#cluster.now() <= this.#stopDeadline) return
+    for (const one of this.#trackedWriters.filter(({ writer }) => groups.includes(writer.group))) {
       if (++one.lateFetches > MAX_LATE_FETCHES) one.writer.hasContinued = true
     }
   }
 
   /** `keys` has an entry for each record that the group did not hold already. */
   delivered(group: string, read: PartitionRead, keys: readonly string[]): void {
-    for (const one of this.#followed) {
+    for (const one of this.#trackedWriters) {
       const { writer } = one
       const isSuccessor =
         writer.group === group ||
         (maskedTopic(read.topic) === maskedTopic(writer.topic) &&
-          !this.#followed.some((other) => other.writer.group === group))
+          !this.#trackedWriters.some((other) => other.writer.group === group))
       // The next consumer may belong to another test, so it says nothing about this write.
       if (writer.isGone && isSuccessor) {
         writer.hasContinued = true
@@ -126,7 +126,7 @@ export class OpenRecording {
 
   /** `held` has the records that the group still holds. */
   committed(commit: Commit, held: readonly HeldRange[]): void {
-    const one = this.#followed.find(({ writer }) => writer.group === commit.group)
+    const one = this.#trackedWriters.find(({ writer }) => writer.group === commit.group)
     if (one === undefined) return
     const { writer } = one
     // A commit can move backwards, as when a consumer seeks and then auto-commits on close.
@@ -146,13 +146,13 @@ export class OpenRecording {
 
   /** Called for the writes of all clients, including the fixture. */
   offered(topic: string): void {
-    for (const { writer } of this.#followed) {
+    for (const { writer } of this.#trackedWriters) {
       if (writer.isGone && writer.topic === topic) writer.hasMissedInput = true
     }
   }
 
   /** `texts` has the values of the records, if they arrived after the write. */
-  stored(records: readonly Written[], texts: readonly string[] = []): void {
+  stored(records: readonly WrittenRecord[], texts: readonly string[] = []): void {
     const { stored } = this.recording
     if (stored.length + records.length > MAX_RECORDS) return this.#truncate()
     const { keys, values } = this.#checksums
@@ -176,7 +176,7 @@ export class OpenRecording {
           this.#write.keyTexts.some((one) => texts[index]?.includes(one)),
       })
     }
-    for (const { writer, since } of this.#followed) {
+    for (const { writer, since } of this.#trackedWriters) {
       const period = writer.periods.at(-1)!
       const isOver = since < this.#testStart && (period.isCommitted || writer.isGone)
       if (!isOver) period.stored = stored.length
@@ -188,14 +188,14 @@ export class OpenRecording {
     if (topic === this.#write.topic) return 'output'
     if (isDeadLetterTopic(topic, input)) return 'dead-letter'
     const isRead = this.#cluster.members.topicsOf(group).has(topic)
-    return isRead && !this.#followed[0]!.ignored.has(topic) ? 'input' : 'other'
+    return isRead && !this.#trackedWriters[0]!.ignored.has(topic) ? 'input' : 'other'
   }
 
   /** The records of the current period are incomplete, so it proves nothing. */
   #truncate(): void {
     this.isClosed = true
     this.recording.isTruncated = true
-    for (const { writer } of this.#followed) {
+    for (const { writer } of this.#trackedWriters) {
       writer.periods.at(-1)!.isCommitted = false
       if (writer.commit?.period === writer.periods.length - 1) delete writer.commit
     }

@@ -47,16 +47,16 @@ interface TopicWriters {
 
 export class OutputFinder {
   readonly #context: HazardContext
-  readonly #held: HeldRecords
-  readonly #recent: RecentCommits
+  readonly #heldRecords: HeldRecords
+  readonly #recentCommits: RecentCommits
   readonly #topics = new Map<string, TopicWriters>()
   readonly #connections = new WeakMap<object, ProducerHistory>()
   readonly #readTopics = new Set<string>()
 
   constructor(context: HazardContext, held: HeldRecords, recent: RecentCommits) {
     this.#context = context
-    this.#held = held
-    this.#recent = recent
+    this.#heldRecords = held
+    this.#recentCommits = recent
   }
 
   /** Called when a consumer that is not spared has received records, with or without a group. */
@@ -72,11 +72,11 @@ export class OutputFinder {
     const writers = this.#writersOf(topic)
     if (writers === undefined) return undefined
     const { held, commits, isLate } = this.#possibleInputs(write)
-    const inputs = this.#ofCurrentTest(write, held)
+    const inputs = this.#rangesOfCurrentTest(write, held)
     const [input] = inputs
     const unprompted = writers.connections.get(source.arrived.connection) ?? 0
     writers.connections.set(source.arrived.connection, unprompted + (input ? 0 : 1))
-    const history = this.#remember(write, writers, input !== undefined, held)
+    const history = this.#addToHistory(write, writers, input !== undefined, held)
     // On a pooled connection, only the topic tells the application's writer from the test's.
     const producer = mayPoolConnections(clientId) ? { writesUnprompted: unprompted > 0 } : history
     if (!context.selectsClient(write) || !context.selectsTopic(topic)) return undefined
@@ -104,7 +104,7 @@ export class OutputFinder {
       otherOutputs,
       doubt,
     }
-    const skip = this.#obstacle(output, writers)
+    const skip = this.#reasonToSkip(output, writers)
     const inputWriters = this.#writersOf(input.topic)
     if (inputWriters !== undefined) inputWriters.isPaired = true
     if (skip !== undefined) {
@@ -121,7 +121,7 @@ export class OutputFinder {
   }
 
   /** Returns the history of the write's connection, including this write. */
-  #remember(
+  #addToHistory(
     write: PartitionWrite,
     writers: TopicWriters,
     hasInput: boolean,
@@ -172,10 +172,10 @@ export class OutputFinder {
   /** `isLate` is true if nothing shows that the send began before the commit. */
   #possibleInputs(write: PartitionWrite): Pick<Output, 'held' | 'commits'> & { isLate: boolean } {
     const { members } = this.#context.cluster
-    const open = this.#held.all().filter(({ group }) => members.inGroup(group).length > 0)
-    const overtaking = this.#recent.heldAt(write.batch()?.baseTimestamp ?? -1)
-    const isLate = overtaking.length === 0 && this.#ofCurrentTest(write, open).length === 0
-    const recent = isLate ? this.#recent.pending() : overtaking
+    const open = this.#heldRecords.all().filter(({ group }) => members.inGroup(group).length > 0)
+    const overtaking = this.#recentCommits.heldAt(write.batch()?.baseTimestamp ?? -1)
+    const isLate = overtaking.length === 0 && this.#rangesOfCurrentTest(write, open).length === 0
+    const recent = isLate ? this.#recentCommits.pending() : overtaking
     // The timestamp may be inherited from an earlier stage, as in Kafka Streams, so the groups
     // that have not committed are more likely.
     const rank = ({ group }: HeldRange): number =>
@@ -187,7 +187,10 @@ export class OutputFinder {
     }
   }
 
-  #ofCurrentTest({ topic, clientId }: PartitionWrite, held: readonly HeldRange[]): HeldRange[] {
+  #rangesOfCurrentTest(
+    { topic, clientId }: PartitionWrite,
+    held: readonly HeldRange[],
+  ): HeldRange[] {
     const { cluster } = this.#context
     const ofOthers = held.filter((one) => !readsBoth(cluster.members, one, topic))
     if (ofOthers.length === 0) return []
@@ -222,7 +225,7 @@ export class OutputFinder {
     return `${readerName(clientId)} wrote to ${topic} only after the commit of ${input.topic}`
   }
 
-  #obstacle(output: Output, writers: TopicWriters): HazardSkip | undefined {
+  #reasonToSkip(output: Output, writers: TopicWriters): HazardSkip | undefined {
     const { write, inputs, held, isProducerShared, doubt } = output
     const { topic, clientId, source } = write
     const context = this.#context

@@ -20,7 +20,7 @@ export interface RecentCommit {
 
 export class RecentCommits {
   readonly #cluster: ClusterView
-  readonly #recent: RecentCommit[] = []
+  readonly #commits: RecentCommit[] = []
   /** The number of delayed commits, by topic and group. */
   readonly #delayedCounts = new Map<string, number>()
 
@@ -41,14 +41,14 @@ export class RecentCommits {
       mayDelay && count < DELAYED_COMMITS_PER_TOPIC && this.#delayedCounts.size < MAX_TRACKED
     if (isDelayed) this.#delayedCounts.set(`${topic}:${group}`, count + 1)
     const respondsAt = this.#cluster.now() + (isDelayed ? COMMIT_DELAY_MS : 0)
-    this.#recent.push({ commit, ranges, time: this.#cluster.realTime(), respondsAt })
-    if (this.#recent.length > MAX_RECENT_COMMITS) this.#recent.shift()
+    this.#commits.push({ commit, ranges, time: this.#cluster.realTime(), respondsAt })
+    if (this.#commits.length > MAX_RECENT_COMMITS) this.#commits.shift()
     return isDelayed
   }
 
   /** Returns the commits of the input that was held when a record got this timestamp. */
   heldAt(timestamp: number): RecentCommit[] {
-    return this.#recent.filter(
+    return this.#commits.filter(
       ({ ranges, time }) => ranges[0]!.time <= timestamp && timestamp < time,
     )
   }
@@ -56,6 +56,6 @@ export class RecentCommits {
   /** Returns the commits whose response is being delayed. */
   pending(): RecentCommit[] {
     const now = this.#cluster.now()
-    return this.#recent.filter(({ respondsAt }) => now < respondsAt)
+    return this.#commits.filter(({ respondsAt }) => now < respondsAt)
   }
 }

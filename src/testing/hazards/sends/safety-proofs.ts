@@ -5,7 +5,7 @@ import {
   outputsIn,
   possibleRescues,
   sharedCheckpoints,
-  tally,
+  labelCounter,
   type Trial,
 } from './comparison.ts'
 import type { Fingerprints } from './rescues.ts'
@@ -19,7 +19,7 @@ export function isResent(trial: Trial): boolean {
   if (own.hasDiscardedRecord || (last !== undefined && missingAt(last) > 0)) return false
   // An application that has read its input again may give the record a new ID.
   const labelOf = (one: Fingerprints): string => (writer.isReread ? one.likeness : one.exact)
-  const later = tally(outputsIn(possibleRescues(trial)), ({ likeness }) => likeness)
+  const later = labelCounter(outputsIn(possibleRescues(trial)), ({ likeness }) => likeness)
   if (own.sent.some(({ likeness }) => later(likeness) === 0)) return false
   if (last !== undefined && checkpoints.every((one) => isComplete(own.sent, one))) return true
   return (
@@ -60,8 +60,8 @@ function isComplete(sent: readonly Fingerprints[], checkpoint: Checkpoint): bool
   const missing = missingAt(checkpoint)
   // Binary records all look alike, so unrelated ones could make up the number.
   if (missing > 0 || (missing < 0 && sent.some(({ isBinary }) => isBinary))) return false
-  const own = tally(outputsIn(checkpoint.own), ({ likeness }) => likeness)
-  const calm = tally(outputsIn(checkpoint.calm), ({ likeness }) => likeness)
+  const own = labelCounter(outputsIn(checkpoint.own), ({ likeness }) => likeness)
+  const calm = labelCounter(outputsIn(checkpoint.calm), ({ likeness }) => likeness)
   return sent.every(({ likeness }) => calm(likeness) > 0 && own(likeness) >= calm(likeness))
 }
 
@@ -69,7 +69,7 @@ function isComplete(sent: readonly Fingerprints[], checkpoint: Checkpoint): bool
 function hasCopies(trial: Trial, period: Period, labelOf: (one: Fingerprints) => string): boolean {
   const { own, writer } = trial
   const outputs = outputsIn(possibleRescues(trial, period.stored))
-  const [sent, stored] = [tally(own.sent, labelOf), tally(outputs, labelOf)]
+  const [sent, stored] = [labelCounter(own.sent, labelOf), labelCounter(outputs, labelOf)]
   const isUnique = (label: string): boolean => stored(label) === Math.max(1, sent(label))
   const keys = new Set(own.sent.map(({ key }) => key))
   const inputs = inputsUntil(trial, period)
@@ -103,9 +103,11 @@ function hasMatchingDeadLetters(trial: Trial, period: Period): boolean {
   const { own, writer } = trial
   const deadLetters = deadLettersIn(trial, period.stored)
   const inputs = inputsUntil(trial, period)
-  const withKey = tally(writer.keys.slice(0, inputs), (key) => key)
+  const withKey = labelCounter(writer.keys.slice(0, inputs), (key) => key)
   const isMatchedBy = (part: 'key' | 'value'): ((record: Fingerprints) => boolean) => {
-    const [sent, found] = [own.sent, deadLetters].map((list) => tally(list, (one) => one[part]))
+    const [sent, found] = [own.sent, deadLetters].map((list) =>
+      labelCounter(list, (one) => one[part]),
+    )
     // One dead letter covers all outputs of its input.
     const inputsOf = (label: string): number => (part === 'key' && withKey(label)) || Infinity
     return ({ [part]: label }) =>

@@ -8,7 +8,7 @@ import type { Commit } from '../commits.ts'
 import { type HeldRange, type HeldRecords, recordsIn } from '../held-records.ts'
 import type { PartitionRead } from '../partition-read.ts'
 import type { PartitionWrite } from '../partition-write.ts'
-import { MAX_RECORDS, OpenRecording, type Written } from './open-recording.ts'
+import { MAX_RECORDS, OpenRecording, type WrittenRecord } from './open-recording.ts'
 import type { Output } from './output-finder.ts'
 import { keyTextsOf, type OwnInput, OwnInputs } from './own-input.ts'
 import { checksumOf, fingerprintsOf } from './rescues.ts'
@@ -21,7 +21,7 @@ const NO_BYTES = new Uint8Array(0)
 const MAX_EARLIER_RECORDS = 800
 
 /** The input that a group has received in one test. */
-interface Episode {
+interface GroupInput {
   readonly time: number
   readonly firstInput: string
   /** The number of records, by topic. */
@@ -30,19 +30,19 @@ interface Episode {
 
 export class SendRecorder {
   readonly #cluster: ClusterView
-  readonly #held: HeldRecords
+  readonly #heldRecords: HeldRecords
   readonly #ownInputs: OwnInputs
   readonly #writes = new StoredWrites()
-  readonly #episodes = new Map<string, Episode>()
+  readonly #groupInputs = new Map<string, GroupInput>()
   readonly #histories = new Map<string, GroupHistory>()
-  #open: OpenRecording[] = []
+  #openRecordings: OpenRecording[] = []
   /** The latest records of the current test. */
-  #ofTest: Written[] = []
-  #latest: { readonly arrived?: ArrivedRequest; readonly request: number } = { request: 0 }
+  #testRecords: WrittenRecord[] = []
+  #latestRequest: { readonly arrived?: ArrivedRequest; readonly request: number } = { request: 0 }
 
   constructor(cluster: ClusterView, held: HeldRecords) {
     this.#cluster = cluster
-    this.#held = held
+    this.#heldRecords = held
     this.#ownInputs = new OwnInputs(cluster)
   }
 
@@ -60,12 +60,12 @@ export class SendRecorder {
         topic,
       ),
     )
-    const isPartial = this.#ofTest.length > MAX_EARLIER_RECORDS
+    const isPartial = this.#testRecords.length > MAX_EARLIER_RECORDS
     const recording: SendRecording = {
       input: maskedTopic(input.topic),
       output: maskedTopic(topic),
       index,
-      firstInput: this.#episodes.get(input.group)?.firstInput ?? '',
+      firstInput: this.#groupInputs.get(input.group)?.firstInput ?? '',
       sent: sent.slice(0, MAX_RECORDS + 1).map(fingerprintsOf),
       isTransactional: write.batch()?.isTransactional === true,
       sharesData: inputs.some(({ sharesData }) => sharesData),
@@ -76,12 +76,12 @@ export class SendRecorder {
       ...(isPartial && { isPartial }),
       ...(hasUngrouped && !inputs.some(({ isNamed }) => isNamed) && { hasUngroupedReader: true }),
     }
-    const { request } = this.#latest
+    const { request } = this.#latestRequest
     const facts = { topic, clientId, request, keyTexts: keyTextsOf(sent), inputs, ignored }
     const open = new OpenRecording(this.#cluster, recording, facts)
-    if (!isPartial) open.stored(this.#ofTest)
-    for (const commit of commits) open.committed(commit, this.#heldBy(commit.group))
-    this.#open.push(open)
+    if (!isPartial) open.stored(this.#testRecords)
+    for (const commit of commits) open.committed(commit, this.#rangesHeldBy(commit.group))
+    this.#openRecordings.push(open)
     // A consumer that exits sends no further request.
     for (const { connection } of inputs.flatMap((it) => this.#cluster.members.inGroup(it.group))) {
       connection.whenClosed(() => this.#update())
@@ -90,21 +90,28 @@ export class SendRecorder {
   }
 
   fetched(groups: readonly string[]): void {
-    for (const open of this.#open) open.fetched(groups)
+    for (const open of this.#openRecordings) open.fetched(groups)
   }
 
   /** `fresh` has the records that the group did not hold already. */
   delivered(group: string, read: PartitionRead, fresh: readonly DecodedRecord[]): void {
     this.#ownInputs.add(read, fresh)
-    const keys = this.#open.length === 0 ? [] : fresh.map(({ key }) => checksumOf(key))
+    const keys = this.#openRecordings.length === 0 ? [] : fresh.map(({ key }) => checksumOf(key))
     this.#update((open) => open.delivered(group, read, keys))
     if (fresh.length === 0) return
     const testStart = this.#testStart()
-    if ((this.#episodes.get(group)?.time ?? -1) < testStart && this.#episodes.size < MAX_TRACKED) {
+    if (
+      (this.#groupInputs.get(group)?.time ?? -1) < testStart &&
+      this.#groupInputs.size < MAX_TRACKED
+    ) {
       const firstInput = fingerprintsOf(fresh[0]!).likeness
-      this.#episodes.set(group, { time: this.#cluster.realTime(), firstInput, inputs: new Map() })
+      this.#groupInputs.set(group, {
+        time: this.#cluster.realTime(),
+        firstInput,
+        inputs: new Map(),
+      })
     }
-    const episode = this.#episodes.get(group)
+    const episode = this.#groupInputs.get(group)
     episode?.inputs.set(read.topic, (episode.inputs.get(read.topic) ?? 0) + fresh.length)
   }
 
@@ -112,31 +119,36 @@ export class SendRecorder {
   written(write: PartitionWrite, isSpared: boolean): void {
     const { topic, partition, clientId, source } = write
     const { arrived } = source
-    if (arrived !== this.#latest.arrived)
-      this.#latest = { arrived, request: this.#latest.request + 1 }
+    if (arrived !== this.#latestRequest.arrived)
+      this.#latestRequest = { arrived, request: this.#latestRequest.request + 1 }
     this.#update((open) => open.offered(topic))
     const testStart = this.#testStart()
-    this.#ofTest = this.#ofTest.filter(({ time }) => time >= testStart)
+    this.#testRecords = this.#testRecords.filter(({ time }) => time >= testStart)
     // No recording could include these records, and fingerprints are expensive.
-    if (isSpared || (this.#open.length === 0 && this.#ofTest.length > MAX_EARLIER_RECORDS)) return
+    if (
+      isSpared ||
+      (this.#openRecordings.length === 0 && this.#testRecords.length > MAX_EARLIER_RECORDS)
+    )
+      return
     const origin = { topic, partition, clientId, time: this.#cluster.realTime() }
-    const { request } = this.#latest
+    const { request } = this.#latestRequest
     const decoded = write.records().slice(0, MAX_RECORDS + 1)
     const records = decoded.map((one) => ({ ...fingerprintsOf(one), ...origin, request }))
-    const texts = this.#open.length === 0 ? [] : decoded.map((it) => latin1(it.value ?? NO_BYTES))
+    const texts =
+      this.#openRecordings.length === 0 ? [] : decoded.map((it) => latin1(it.value ?? NO_BYTES))
     const stored = (): void => {
-      this.#ofTest = [...this.#ofTest, ...records].slice(-MAX_RECORDS)
+      this.#testRecords = [...this.#testRecords, ...records].slice(-MAX_RECORDS)
       this.#update((open) => open.stored(records, texts))
     }
-    this.#writes.whenStored(write, stored, () => this.#discarded(records))
+    this.#writes.whenStored(write, stored, () => this.#onDiscarded(records))
     write.onAcknowledged(() => this.#update())
   }
 
   /** Must be called after HeldRecords has seen the commit. */
   committed(commit: Commit): void {
     if (commit.offset > 0) this.#historyOf(commit.group).hasCommitted = true
-    if (this.#open.length === 0) return
-    const held = this.#heldBy(commit.group)
+    if (this.#openRecordings.length === 0) return
+    const held = this.#rangesHeldBy(commit.group)
     this.#update((open) => open.committed(commit, held))
   }
 
@@ -152,35 +164,36 @@ export class SendRecorder {
   }
 
   end(): void {
-    this.#open = []
-    this.#ofTest = []
+    this.#openRecordings = []
+    this.#testRecords = []
     this.#ownInputs.clear()
   }
 
   /** Applies a change to each open recording. */
   #update(change?: (open: OpenRecording) => void): void {
-    if (this.#open.length === 0) return
+    if (this.#openRecordings.length === 0) return
     const testStart = this.#testStart()
-    for (const open of this.#open) {
+    for (const open of this.#openRecordings) {
       if (!open.isClosed) open.advance(testStart)
       if (!open.isClosed) change?.(open)
       open.recording.hasPendingWrites = this.#writes.isIncomplete
       open.onChange?.()
     }
-    this.#open = this.#open.filter(({ isClosed }) => !isClosed)
+    this.#openRecordings = this.#openRecordings.filter(({ isClosed }) => !isClosed)
   }
 
   #testStart(): number {
     return this.#cluster.tests()?.latestStart ?? 0
   }
 
-  #discarded(records: readonly Written[]): void {
+  #onDiscarded(records: readonly WrittenRecord[]): void {
     const isRetry = records.every(({ exact, topic, partition }) =>
-      this.#ofTest.some(
+      this.#testRecords.some(
         (one) => one.exact === exact && one.topic === topic && one.partition === partition,
       ),
     )
-    if (!isRetry) for (const { recording } of this.#open) recording.hasDiscardedRecord = true
+    if (!isRetry)
+      for (const { recording } of this.#openRecordings) recording.hasDiscardedRecord = true
   }
 
   #writerOf(
@@ -190,7 +203,7 @@ export class SendRecorder {
   ): Writer {
     const testStart = this.#testStart()
     const { topic, partition, offset } = ranges.find(({ time }) => time >= testStart) ?? ranges[0]!
-    const inputs = [...(this.#episodes.get(group)?.inputs ?? [])].reduce(
+    const inputs = [...(this.#groupInputs.get(group)?.inputs ?? [])].reduce(
       (sum, [name, count]) => sum + (ignored.has(name) ? 0 : count),
       0,
     )
@@ -213,7 +226,7 @@ export class SendRecorder {
     return history
   }
 
-  #heldBy(group: string): HeldRange[] {
-    return this.#held.all().filter((one) => one.group === group)
+  #rangesHeldBy(group: string): HeldRange[] {
+    return this.#heldRecords.all().filter((one) => one.group === group)
   }
 }

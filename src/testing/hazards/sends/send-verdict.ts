@@ -17,7 +17,7 @@ type SendDetail = 'deadLetterTopic' | 'isCommitted' | 'hasConsumerLeft' | 'mayHa
 export function judgeSend(own: SendRecording, calm?: SendRecording): SendVerdict {
   const writers = possibleWriters(own, calm)
   if (hasInput(own, calm)) {
-    return agreed(writers.map((writer) => verdictOf(trialOf(own, writer, calm))))
+    return unanimousVerdict(writers.map((writer) => verdictOf(trialOf(own, writer, calm))))
   }
   return { ...inputOf(writers[0]!), outcome: 'undecided', mayHaveNoInput: true }
 }
@@ -39,7 +39,7 @@ export function possibleWriters(own: SendRecording, calm?: SendRecording): reado
 }
 
 /** Returns the first verdict if all have its outcome, and otherwise 'undecided'. */
-export function agreed(verdicts: readonly SendVerdict[]): SendVerdict {
+export function unanimousVerdict(verdicts: readonly SendVerdict[]): SendVerdict {
   const first = verdicts[0]!
   const shares = (field: 'outcome' | SendDetail): boolean =>
     verdicts.every((one) => one[field] === first[field])
@@ -73,7 +73,7 @@ function verdictOf(trial: Trial): SendVerdict {
 
 function trialOf(own: SendRecording, writer: Writer, calm: SendRecording | undefined): Trial {
   if (calm === undefined) return { own, writer, calm: undefined }
-  const twin = twinsOf(writer, calm)[0] ?? readersLike(writer, calm)[0]
+  const twin = calmCounterparts(writer, calm)[0] ?? readersOfSameInput(writer, calm)[0]
   const periods = twin === undefined || own.isPartial || calm.isPartial ? [] : twin.periods
   const committedAt = periods[twin?.commit?.period ?? -1]?.inputs
   return { own, writer, calm: { ...calm, periods, committedAt } }
@@ -83,24 +83,24 @@ function trialOf(own: SendRecording, writer: Writer, calm: SendRecording | undef
  * A group that reads an output and shuts down without ever committing only watches, as a test's
  * reader does. On any other topic, it may be an application that rereads its input at each start.
  */
-export function onlyWatches({ readsOutput, history }: Writer): boolean {
+export function isObserver({ readsOutput, history }: Writer): boolean {
   return readsOutput && history.hasClosed && !history.hasCommitted
 }
 
 function isBystander(writer: Writer, calm: SendRecording | undefined): boolean {
-  const twins = calm === undefined ? [] : twinsOf(writer, calm)
-  return twins.length > 0 && twins.every(onlyWatches)
+  const twins = calm === undefined ? [] : calmCounterparts(writer, calm)
+  return twins.length > 0 && twins.every(isObserver)
 }
 
-function twinsOf(writer: Writer, calm: SendRecording): Writer[] {
-  const readers = readersLike(writer, calm)
+function calmCounterparts(writer: Writer, calm: SendRecording): Writer[] {
+  const readers = readersOfSameInput(writer, calm)
   const same = readers.filter(({ group }) => group === writer.group)
   if (same.length > 0) return same
   return readers.filter(({ group }) => maskedTopic(group) === maskedTopic(writer.group))
 }
 
 /** Masking misses random letters, so an input topic also matches if it is the only one. */
-function readersLike({ topic }: Writer, { writers }: SendRecording): readonly Writer[] {
+function readersOfSameInput({ topic }: Writer, { writers }: SendRecording): readonly Writer[] {
   const same = writers.filter((one) => maskedTopic(one.topic) === maskedTopic(topic))
   return same.length === 0 && writers.length === 1 ? writers : same
 }

@@ -5,11 +5,11 @@ import type { PartitionWrite } from '../partition-write.ts'
 export class StoredWrites {
   /** Whether a write went unreported, because too many were in open transactions. */
   hasOverflowed = false
-  #pending: { readonly transactionalId: string; readonly stored: () => void }[] = []
+  #pendingTxnWrites: { readonly transactionalId: string; readonly stored: () => void }[] = []
 
   /** Whether a write may have taken effect, or may still do so, without having been reported. */
   get isIncomplete(): boolean {
-    return this.hasOverflowed || this.#pending.length > 0
+    return this.hasOverflowed || this.#pendingTxnWrites.length > 0
   }
 
   /** Calls `discarded` instead if the broker acknowledges the batch as a duplicate. */
@@ -21,14 +21,17 @@ export class StoredWrites {
     write.onAcknowledged((baseOffset) => {
       if (baseOffset < logEndOffset) discarded?.()
       else if (!isTransactional) stored()
-      else if (this.#pending.length < MAX_TRACKED) this.#pending.push({ transactionalId, stored })
+      else if (this.#pendingTxnWrites.length < MAX_TRACKED)
+        this.#pendingTxnWrites.push({ transactionalId, stored })
       else this.hasOverflowed = true
     })
   }
 
   transactionEnded(id: string, isCommitted: boolean): void {
-    const ended = this.#pending.filter(({ transactionalId }) => transactionalId === id)
-    this.#pending = this.#pending.filter(({ transactionalId }) => transactionalId !== id)
+    const ended = this.#pendingTxnWrites.filter(({ transactionalId }) => transactionalId === id)
+    this.#pendingTxnWrites = this.#pendingTxnWrites.filter(
+      ({ transactionalId }) => transactionalId !== id,
+    )
     if (isCommitted) for (const { stored } of ended) stored()
   }
 }

@@ -4,19 +4,19 @@ import { useLayoutEffect, useRef, useState } from 'preact/hooks'
 import { Failure } from '../dialog.tsx'
 import { FilterField } from '../filter-field.tsx'
 import { count, time } from '../format.ts'
-import { useKeys } from '../hooks.ts'
+import { useShortcuts } from '../hooks.ts'
 import { pathTo, pathToGroup, updateQuery, withQuery } from '../routing.ts'
 import { NodeDetails, useFlow } from './details.tsx'
 import {
   changelogsOf,
-  filtered,
+  filterGraph,
   type Graph,
   type MapNode,
   neighbourhood,
   resolveId,
   servicesOnly,
-  stacked,
-  without,
+  stackTopics,
+  withoutNodes,
   warningCount,
 } from './graph.ts'
 import { FlowMap } from './map.tsx'
@@ -143,7 +143,7 @@ function MapAndPanel({ graph, query, zoom }: Props & { readonly zoom: number }) 
     const start = link.current ?? frame.current!.querySelector('.map-node')
     start?.scrollIntoView({ block: 'nearest', inline: 'center' })
   }, [width > 0, query.get('focus'), query.get('q'), query.get('problems'), query.get('services')])
-  useKeys({ Escape: closePanel })
+  useShortcuts({ Escape: closePanel })
   return (
     <div ref={frame} class={`split flow ${node === undefined ? '' : 'open'}`}>
       <div class="list map" role="region" aria-label="Topics and clients" tabIndex={0}>
@@ -171,8 +171,8 @@ function visiblePart(graph: Graph, query: URLSearchParams): Graph {
   const showsAll = query.has('changelogs') || filter.text !== ''
   const hidden = showsAll ? new Set<string>() : changelogsOf(graph)
   if (filter.focus !== null) hidden.delete(filter.focus)
-  const shown = filtered(without(graph, hidden), filter)
-  if (!query.has('services')) return stacked(shown)
+  const shown = filterGraph(withoutNodes(graph, hidden), filter)
+  if (!query.has('services')) return stackTopics(shown)
   // A service's direct neighbours are topics, so it takes another step to reach other services.
   const isFiltered = filter.text !== '' || filter.onlyProblems
   const topics = shown.nodes.flatMap(({ kind, id }) => (kind === 'topic' ? id : []))

@@ -56,11 +56,17 @@ export function graphOf({ topics, clients, notes }: FlowReport): Graph {
   const edges: MapEdge[] = []
   for (const topic of topics) {
     const { name } = topic
-    nodes.push({ kind: 'topic', id: topicNodeId(name), name, topic, problems: ranked(topic) })
+    nodes.push({
+      kind: 'topic',
+      id: topicNodeId(name),
+      name,
+      topic,
+      problems: warningsFirst(topic),
+    })
   }
   for (const client of combineServices(clients)) {
     const id = clientNodeId(client.id)
-    nodes.push({ kind: 'client', id, name: client.name, client, problems: ranked(client) })
+    nodes.push({ kind: 'client', id, name: client.name, client, problems: warningsFirst(client) })
     for (const write of client.writes) {
       edges.push({ ...write, from: id, to: topicNodeId(write.topic), lag: null })
     }
@@ -76,7 +82,7 @@ export function graphOf({ topics, clients, notes }: FlowReport): Graph {
   }
 }
 
-function ranked({ problems }: FlowTopic | FlowClient): FlowProblem[] {
+function warningsFirst({ problems }: FlowTopic | FlowClient): FlowProblem[] {
   return problems.toSorted((one, other) => Number(isWarning(other)) - Number(isWarning(one)))
 }
 
@@ -101,7 +107,7 @@ export interface Filter {
 const FOCUS_STEPS = 2
 
 /** Keeps the nodes that match the filter, and their direct neighbours. */
-export function filtered(graph: Graph, { text, onlyProblems, focus }: Filter): Graph {
+export function filterGraph(graph: Graph, { text, onlyProblems, focus }: Filter): Graph {
   const scope = focus === null ? graph : neighbourhood(graph, [focus], FOCUS_STEPS)
   const wanted = text.trim().toLowerCase()
   const matches = scope.nodes.filter((node) => {
@@ -159,7 +165,7 @@ export function changelogsOf(graph: Graph): Set<string> {
   return found
 }
 
-export function without({ nodes, edges }: Graph, ids: ReadonlySet<string>): Graph {
+export function withoutNodes({ nodes, edges }: Graph, ids: ReadonlySet<string>): Graph {
   return {
     nodes: nodes.filter(({ id }) => !ids.has(id)),
     edges: edges.filter(({ from, to }) => !ids.has(from) && !ids.has(to)),
@@ -195,7 +201,7 @@ const MIN_STACKED_TOPICS = 8
  * Replaces many topics that have the same writers, readers and notices with one node, and adds up
  * their edges. A topic with a warning always keeps its own node.
  */
-export function stacked(graph: Graph): Graph {
+export function stackTopics(graph: Graph): Graph {
   const edgesOf = edgesByNode(graph)
   const similar = new Map<string, MapNode[]>()
   for (const node of graph.nodes) {
@@ -215,7 +221,7 @@ export function stacked(graph: Graph): Graph {
   const idOf = (id: string): string => stackOf.get(id)?.id ?? id
   const edges = graph.edges.map((edge) => ({ ...edge, from: idOf(edge.from), to: idOf(edge.to) }))
   const nodes = new Set(graph.nodes.map((node) => stackOf.get(node.id) ?? node))
-  return { nodes: [...nodes], edges: summed(edges) }
+  return { nodes: [...nodes], edges: mergeEdges(edges) }
 }
 
 /** A topic that would need more edges than this keeps its node. */
@@ -244,12 +250,12 @@ export function servicesOnly(graph: Graph): Graph {
       }
     }
   }
-  const { nodes, edges } = without(graph, replaced)
-  return { nodes, edges: [...edges, ...summed(direct)] }
+  const { nodes, edges } = withoutNodes(graph, replaced)
+  return { nodes, edges: [...edges, ...mergeEdges(direct)] }
 }
 
 /** Adds up the edges that connect the same two nodes. */
-function summed(all: readonly MapEdge[]): MapEdge[] {
+function mergeEdges(all: readonly MapEdge[]): MapEdge[] {
   const edges = new Map<string, MapEdge>()
   for (const edge of all) {
     const before = edges.get(edgeId(edge))

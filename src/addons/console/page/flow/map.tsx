@@ -21,7 +21,7 @@ const MAX_COMPONENT_EDGES = 200
 const MAX_COMPONENTS = 150
 const MAX_LISTED_NODES = 300
 const MAX_EXPANDED_UNUSED = 12
-const MAX_SPOKEN_EDGES = 6
+const MAX_SCREEN_READER_EDGES = 6
 
 interface MapProps {
   readonly graph: Graph
@@ -133,7 +133,7 @@ function Component({ graph, selected, width, zoom }: MapProps) {
             class="map-label"
             title={edge.topics?.join(', ')}
             aria-hidden="true"
-            style={placed(layout.edges.get(edgeId(edge))!)}
+            style={positionStyle(layout.edges.get(edgeId(edge))!)}
           >
             {trafficOf(edge)}
             {edge.lag ? <b>lag {lagOf(edge)}</b> : null}
@@ -144,8 +144,8 @@ function Component({ graph, selected, width, zoom }: MapProps) {
             key={id}
             node={nodes.get(id)!}
             selected={selected}
-            style={placed(corner)}
-            connections={spokenEdges(id, edgesOf.get(id)!, nodes)}
+            style={positionStyle(corner)}
+            connections={screenReaderEdges(id, edgesOf.get(id)!, nodes)}
           />
         ))}
       </div>
@@ -153,17 +153,17 @@ function Component({ graph, selected, width, zoom }: MapProps) {
   )
 }
 
-function placed({ x, y }: { readonly x: number; readonly y: number }) {
+function positionStyle({ x, y }: { readonly x: number; readonly y: number }) {
   return { position: 'absolute', left: `${x}px`, top: `${y}px` }
 }
 
 /** Describes a node's edges without their numbers, which a screen reader would keep repeating. */
-function spokenEdges(
+function screenReaderEdges(
   id: string,
   edges: readonly MapEdge[],
   nodes: ReadonlyMap<string, MapNode>,
 ): string {
-  if (edges.length > MAX_SPOKEN_EDGES) return plural(edges.length, 'connection')
+  if (edges.length > MAX_SCREEN_READER_EDGES) return plural(edges.length, 'connection')
   const words = nodes.get(id)!.kind === 'client' ? ['reads', 'writes'] : ['written by', 'read by']
   return edges
     .map(({ from, to, topics }) => {
@@ -176,7 +176,7 @@ function spokenEdges(
 interface NodeProps {
   readonly node: MapNode
   readonly selected: string | null
-  readonly style?: ReturnType<typeof placed>
+  readonly style?: ReturnType<typeof positionStyle>
   readonly connections?: string
 }
 

@@ -8,7 +8,7 @@ import { textOf } from '../log-row.tsx'
 
 interface StepProps {
   readonly file: SegmentFile
-  /** The way to `offset`. Without it, each step only describes what it lists. */
+  /** The result of looking up `offset`. Without it, each step only describes what it lists. */
   readonly lookup: Lookup | undefined
   readonly offset: number
   readonly find: (offset: number) => void

@@ -3,8 +3,8 @@
 // SchemaCompatibility.
 import { ownValue } from '../../../../../base/own-value.ts'
 import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
-import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
-import { shortened } from '../errors.ts'
+import { addNestedMismatches, asIncompatibilities, WorkBudget } from '../comparison.ts'
+import { truncateText } from '../errors.ts'
 import type { AvroEnum, AvroNamed, AvroRecord, AvroType, AvroUnion } from './schema.ts'
 import { branchName, isNamed } from './schema.ts'
 
@@ -32,29 +32,30 @@ const PROMOTIONS: Readonly<Record<string, readonly string[]>> = {
 const NONE: readonly Mismatch[] = []
 
 class Comparison {
-  readonly #sides: ComparisonLabels
+  readonly #labels: ComparisonLabels
   readonly #budget = new WorkBudget()
-  readonly #known = new Map<AvroNamed, Map<AvroNamed, readonly Mismatch[]>>()
+  readonly #results = new Map<AvroNamed, Map<AvroNamed, readonly Mismatch[]>>()
   readonly #unions = new Map<AvroUnion, Map<string, AvroType[]>>()
 
   constructor(sides: ComparisonLabels) {
-    this.#sides = sides
+    this.#labels = sides
   }
 
   compare(reader: AvroType, writer: AvroType): readonly Mismatch[] {
     return this.#budget.descend(() => {
       const found: Mismatch[] = []
       if (writer.kind === 'union') {
-        for (const branch of writer.branches) addBelow(found, '', this.compare(reader, branch))
+        for (const branch of writer.branches)
+          addNestedMismatches(found, '', this.compare(reader, branch))
       } else if (reader.kind === 'union') return this.#intoUnion(reader, writer)
       else if (reader.kind === 'array' && writer.kind === 'array') {
-        addBelow(found, '[]', this.compare(reader.items, writer.items))
+        addNestedMismatches(found, '[]', this.compare(reader.items, writer.items))
       } else if (reader.kind === 'map' && writer.kind === 'map') {
-        addBelow(found, '{}', this.compare(reader.values, writer.values))
+        addNestedMismatches(found, '{}', this.compare(reader.values, writer.values))
       } else if (reader.kind !== writer.kind) {
         if (promotes(writer.kind, reader.kind)) return NONE
-        return [this.#differs('TYPE_MISMATCH', 'is', label(reader), label(writer))]
-      } else if (isNamed(reader) && isNamed(writer)) return this.#once(reader, writer)
+        return [this.#difference('TYPE_MISMATCH', 'is', label(reader), label(writer))]
+      } else if (isNamed(reader) && isNamed(writer)) return this.#compareOnce(reader, writer)
       return found
     })
   }
@@ -71,7 +72,7 @@ class Comparison {
     // A branch with the same kind and name gives the most precise error, because it names the
     // incompatible field.
     if (nearest !== undefined) return nearest
-    const { reader: reading, writer: writing } = this.#sides
+    const { reader: reading, writer: writing } = this.#labels
     const detail = `can be ${label(writer)} in ${writing}, but the union in ${reading} has no matching branch`
     return [{ code: 'MISSING_UNION_BRANCH', path: '', detail }]
   }
@@ -98,9 +99,9 @@ class Comparison {
    * Compares each pair of named types only once. A recursive reference to a pair that is still
    * being compared counts as compatible.
    */
-  #once(reader: AvroNamed, writer: AvroNamed): readonly Mismatch[] {
-    const ofReader = this.#known.get(reader) ?? new Map<AvroNamed, readonly Mismatch[]>()
-    this.#known.set(reader, ofReader)
+  #compareOnce(reader: AvroNamed, writer: AvroNamed): readonly Mismatch[] {
+    const ofReader = this.#results.get(reader) ?? new Map<AvroNamed, readonly Mismatch[]>()
+    this.#results.set(reader, ofReader)
     if (!ofReader.has(writer)) {
       ofReader.set(writer, NONE)
       ofReader.set(writer, this.#named(reader, writer))
@@ -114,11 +115,11 @@ class Comparison {
     const found: Mismatch[] = []
     this.#budget.spend(reader.aliases.length)
     if (reader.name !== writer.name && !reader.aliases.includes(writer.fullName)) {
-      found.push(this.#differs('NAME_MISMATCH', 'is named', reader.fullName, writer.fullName))
+      found.push(this.#difference('NAME_MISMATCH', 'is named', reader.fullName, writer.fullName))
     }
     if (reader.kind === 'fixed' && writer.kind === 'fixed' && reader.size !== writer.size) {
       found.push(
-        this.#differs('FIXED_SIZE_MISMATCH', 'has', `${reader.size} bytes`, `${writer.size}`),
+        this.#difference('FIXED_SIZE_MISMATCH', 'has', `${reader.size} bytes`, `${writer.size}`),
       )
     }
     if (reader.kind === 'enum' && writer.kind === 'enum') this.#symbols(reader, writer, found)
@@ -131,13 +132,13 @@ class Comparison {
     const missing = writer.symbols.filter((symbol) => !reader.indexes.has(symbol))
     if (missing.length === 0 || reader.default !== undefined) return
     const detail =
-      `can be ${shortened(missing.join(', '))} in ${this.#sides.writer}, but the enum in ` +
-      `${this.#sides.reader} lacks these symbols and has no default`
+      `can be ${truncateText(missing.join(', '))} in ${this.#labels.writer}, but the enum in ` +
+      `${this.#labels.reader} lacks these symbols and has no default`
     found.push({ code: 'MISSING_ENUM_SYMBOLS', path: '', detail })
   }
 
   #fields(reader: AvroRecord, writer: AvroRecord, found: Mismatch[]): void {
-    const { reader: reading, writer: writing } = this.#sides
+    const { reader: reading, writer: writing } = this.#labels
     for (const field of reader.fields.values()) {
       this.#budget.spend(1 + field.aliases.length)
       const step = `.${field.name}`
@@ -147,17 +148,19 @@ class Comparison {
       if (written === undefined) {
         if (field.default !== undefined) continue
         const detail = `has no default in ${reading} and is missing from ${writing}`
-        addBelow(found, step, [{ code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', detail }])
+        addNestedMismatches(found, step, [
+          { code: 'READER_FIELD_MISSING_DEFAULT_VALUE', path: '', detail },
+        ])
       } else if (second !== undefined) {
         const detail =
           `matches two fields in ${writing} through its aliases: ${written.name} and ` + second.name
-        addBelow(found, step, [{ code: 'NAME_MISMATCH', path: '', detail }])
-      } else addBelow(found, step, this.compare(field.type, written.type))
+        addNestedMismatches(found, step, [{ code: 'NAME_MISMATCH', path: '', detail }])
+      } else addNestedMismatches(found, step, this.compare(field.type, written.type))
     }
   }
 
-  #differs(code: string, verb: string, read: string, written: string): Mismatch {
-    const { reader, writer } = this.#sides
+  #difference(code: string, verb: string, read: string, written: string): Mismatch {
+    const { reader, writer } = this.#labels
     return { code, path: '', detail: `${verb} ${read} in ${reader} and ${written} in ${writer}` }
   }
 }

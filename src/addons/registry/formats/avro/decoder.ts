@@ -197,7 +197,7 @@ class Plan {
     const branches = branchesOf(union)
     const kind = jsonKindOfType(branch)
     if (this.#isStandard || !branches.isOnly(kind, index)) return (input) => wrap(read(input))
-    const canBeBare = bareTest(branch, union)
+    const canBeBare = unwrappedPredicate(branch, union)
     if (canBeBare === undefined) return read
     return (input) => {
       const value = read(input)
@@ -321,7 +321,10 @@ function readField({ name, nameCost, read }: WrittenField, index: number, input:
  * branch's name, or undefined if every value can. The caller must ensure that no other branch has
  * the same JSON type.
  */
-function bareTest(branch: AvroType, union: AvroUnion): ((value: unknown) => boolean) | undefined {
+function unwrappedPredicate(
+  branch: AvroType,
+  union: AvroUnion,
+): ((value: unknown) => boolean) | undefined {
   // NaN and the infinities are strings, and a time that is out of range is a number.
   if (branch.kind === 'float' || branch.kind === 'double')
     return (value) => typeof value !== 'string'

@@ -4,7 +4,7 @@
 import { ByteWriter, fromBase64 } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { type Datum, datumOf, internedName, Members } from '../datum.ts'
-import { type InvalidRecord, quoted, shortened } from '../errors.ts'
+import { type InvalidRecord, quoted, truncateText } from '../errors.ts'
 import { floatOf, integerOf, wrapInteger } from '../numbers.ts'
 import { decimalBytes, decimalOf, isFixedUuid, isUuid, isUuidText } from './logical.ts'
 import { timeFormOf, uuidBytes } from './logical.ts'
@@ -162,7 +162,9 @@ function fromLatin1(datum: Datum): Buffer | undefined {
 function enumWriter({ indexes, symbols }: AvroEnum): Write {
   return (datum, output) => {
     const index = typeof datum === 'string' ? indexes.get(datum) : undefined
-    output.zigzag(index ?? output.cursor.expected(`one of ${shortened(symbols.join(', '))}`, datum))
+    output.zigzag(
+      index ?? output.cursor.expected(`one of ${truncateText(symbols.join(', '))}`, datum),
+    )
   }
 }
 
@@ -291,6 +293,6 @@ function unionWriter(type: AvroUnion, isStandard: boolean): Write {
       first ??= error
     }
     if (first !== undefined) throw first
-    output.cursor.expected(shortened(type.branches.map(branchName).join(' or ')), datum)
+    output.cursor.expected(truncateText(type.branches.map(branchName).join(' or ')), datum)
   }
 }

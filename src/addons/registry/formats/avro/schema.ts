@@ -134,7 +134,7 @@ class Parser {
     const kind = json.get('type')
     if (typeof kind !== 'string')
       this.#fail(`Expected a type name as the value of "type" but found ${describeJson(kind)}`)
-    const properties = others(json, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS)
+    const properties = otherProperties(json, kind === 'enum' ? ENUM_KEYS : TYPE_KEYS)
     if (isPrimitive(kind)) return { kind, properties }
     const part = (key: string) =>
       json.has(key)
@@ -159,7 +159,7 @@ class Parser {
 
   #find(name: string, namespace: string): AvroType {
     const found =
-      PLAIN.get(name) ?? this.#names.get(qualified(name, namespace)) ?? this.#names.get(name)
+      PLAIN.get(name) ?? this.#names.get(qualifyName(name, namespace)) ?? this.#names.get(name)
     return found ?? this.#fail(`The type ${quoted(name)} is not defined`)
   }
 
@@ -167,7 +167,7 @@ class Parser {
     const branches = json.map((each) => this.type(each, namespace))
     if (branches.some(({ kind }) => kind === 'union'))
       this.#fail('A union cannot directly contain another union')
-    const twice = repeated(branches.map(branchName))
+    const twice = firstDuplicate(branches.map(branchName))
     if (twice !== undefined) this.#fail(`The union contains ${quoted(twice)} more than once`)
     return { kind: 'union', branches, properties: NO_PROPERTIES }
   }
@@ -175,7 +175,7 @@ class Parser {
   #named(json: JsonObject, enclosing: string, properties: JsonObject): Named {
     const given =
       textOf(json, 'name') ?? this.#fail(`The ${textOf(json, 'type')} type has no "name" attribute`)
-    const fullName = qualified(given, textOf(json, 'namespace') ?? enclosing)
+    const fullName = qualifyName(given, textOf(json, 'namespace') ?? enclosing)
     if (fullName.length > MAX_NAME_LENGTH) {
       this.#fail(`The name ${quoted(fullName)} exceeds the limit of ${MAX_NAME_LENGTH} characters`)
     }
@@ -187,7 +187,7 @@ class Parser {
     if (isPrimitive(fullName))
       this.#fail(`The name ${quoted(fullName)} is reserved for a primitive type`)
     if (this.#names.has(fullName)) this.#fail(`The type ${quoted(fullName)} is defined twice`)
-    const aliases = [...new Set(this.#aliases(json).map((alias) => qualified(alias, namespace)))]
+    const aliases = [...new Set(this.#aliases(json).map((alias) => qualifyName(alias, namespace)))]
     return { name, namespace, fullName, doc: textOf(json, 'doc'), aliases, properties }
   }
 
@@ -221,7 +221,7 @@ class Parser {
       default: json.get('default'),
       order,
       aliases: [...new Set(this.#aliases(json))],
-      properties: others(json, FIELD_KEYS),
+      properties: otherProperties(json, FIELD_KEYS),
     }
   }
 
@@ -230,7 +230,7 @@ class Parser {
     if (!isTexts(symbols))
       this.#fail(`The enum ${named.name} must have a "symbols" array of strings`)
     for (const symbol of symbols) this.#checkName(symbol)
-    const twice = repeated(symbols)
+    const twice = firstDuplicate(symbols)
     if (twice !== undefined)
       this.#fail(`The enum ${named.name} has a duplicate symbol ${quoted(twice)}`)
     const indexes = new Map(symbols.map((symbol, index) => [symbol, index]))
@@ -270,7 +270,7 @@ class Parser {
   }
 }
 
-function qualified(name: string, namespace: string): string {
+function qualifyName(name: string, namespace: string): string {
   if (name.includes('.')) return name.lastIndexOf('.') === 0 ? name.slice(1) : name
   return namespace === '' ? name : `${namespace}.${name}`
 }
@@ -284,13 +284,13 @@ function isTexts(json: Json | undefined): json is string[] {
   return Array.isArray(json) && json.every((each) => typeof each === 'string')
 }
 
-function others(json: JsonObject, known: ReadonlySet<string>): JsonObject {
+function otherProperties(json: JsonObject, known: ReadonlySet<string>): JsonObject {
   let found: JsonObject | undefined
   for (const [key, value] of json) if (!known.has(key)) (found ??= new Map()).set(key, value)
   return found ?? NO_PROPERTIES
 }
 
-function repeated(names: readonly string[]): string | undefined {
+function firstDuplicate(names: readonly string[]): string | undefined {
   const seen = new Set<string>()
   return names.find((name) => seen.size === seen.add(name).size)
 }

@@ -14,7 +14,7 @@ export function avroText(
   form: 'canonical' | 'normalized' | 'resolved',
 ): string {
   const writer = new Writer(form === 'resolved' ? [] : schema.imported, form === 'normalized')
-  return jsonText(writer.type(schema.root, '', 0), { number: asInJava })
+  return jsonText(writer.type(schema.root, '', 0), { number: javaNumberText })
 }
 
 const FIRST_PROPERTIES = ['logicalType', 'precision', 'scale']
@@ -45,7 +45,7 @@ class Writer {
   }
 
   #named(type: AvroNamed, namespace: string, depth: number): Json {
-    if (this.#written.has(type.fullName)) return relative(type.fullName, namespace)
+    if (this.#written.has(type.fullName)) return relativeName(type.fullName, namespace)
     this.#written.add(type.fullName)
     const json: JsonObject = new Map()
     json.set('type', type.kind === 'record' && type.isError ? 'error' : type.kind)
@@ -61,7 +61,9 @@ class Writer {
       if (type.default !== undefined) json.set('default', type.default)
     } else json.set('size', new JsonNumber(String(type.size)))
     this.#addProperties(json, type.properties)
-    const aliases = this.#ordered(type.aliases).map((alias) => relative(alias, type.namespace, '.'))
+    const aliases = this.#sortIfNormalized(type.aliases).map((alias) =>
+      relativeName(alias, type.namespace, '.'),
+    )
     if (aliases.length > 0) json.set('aliases', aliases)
     return json
   }
@@ -72,8 +74,8 @@ class Writer {
     if (field.doc !== undefined) json.set('doc', field.doc)
     if (field.default !== undefined) json.set('default', this.#value(field.default))
     if (field.order !== 'ascending') json.set('order', field.order)
-    if (field.aliases.length > 0) json.set('aliases', this.#ordered(field.aliases))
-    for (const key of this.#ordered(field.properties.keys())) {
+    if (field.aliases.length > 0) json.set('aliases', this.#sortIfNormalized(field.aliases))
+    for (const key of this.#sortIfNormalized(field.properties.keys())) {
       json.set(key, this.#value(field.properties.get(key)!))
     }
     return json
@@ -81,7 +83,7 @@ class Writer {
 
   #addProperties(json: JsonObject, properties: JsonObject): void {
     const first = this.#isNormalized && properties.has('logicalType') ? FIRST_PROPERTIES : []
-    for (const key of [...first, ...this.#ordered(properties.keys())]) {
+    for (const key of [...first, ...this.#sortIfNormalized(properties.keys())]) {
       if (properties.has(key)) json.set(key, this.#value(properties.get(key)!))
     }
   }
@@ -90,10 +92,12 @@ class Writer {
     if (!this.#isNormalized) return value
     if (Array.isArray(value)) return value.map((each) => this.#value(each))
     if (!(value instanceof Map)) return value
-    return new Map(this.#ordered(value.keys()).map((key) => [key, this.#value(value.get(key)!)]))
+    return new Map(
+      this.#sortIfNormalized(value.keys()).map((key) => [key, this.#value(value.get(key)!)]),
+    )
   }
 
-  #ordered(names: Iterable<string>): string[] {
+  #sortIfNormalized(names: Iterable<string>): string[] {
     return this.#isNormalized ? [...names].sort() : [...names]
   }
 }
@@ -102,7 +106,7 @@ class Writer {
  * Shortens a full name relative to `namespace`. `outside` is prefixed to a name without a namespace
  * that would otherwise be read as part of `namespace`.
  */
-function relative(fullName: string, namespace: string, outside = ''): string {
+function relativeName(fullName: string, namespace: string, outside = ''): string {
   const dot = fullName.lastIndexOf('.')
   if (dot === -1) return namespace === '' ? fullName : outside + fullName
   const name = fullName.slice(dot + 1)
@@ -113,7 +117,7 @@ function relative(fullName: string, namespace: string, outside = ''): string {
  * Formats a number as Java does after reading it as a double: 1.50 becomes 1.5, and 1e7 becomes
  * 1.0E7. Integers are unchanged.
  */
-function asInJava(number: JsonNumber): string {
+function javaNumberText(number: JsonNumber): string {
   const value = Number(number.text)
   if (number.isWrittenAsInteger || !Number.isFinite(value)) return number.text
   if (value === 0) return Object.is(value, -0) ? '-0.0' : '0.0'

@@ -6,11 +6,11 @@ import { JsonNumber } from '../json.ts'
 import { decimalOf, timeFormOf } from './logical.ts'
 import { type AvroType, type AvroUnion, branchName, isNamed } from './schema.ts'
 
-const indexed = new WeakMap<AvroUnion, UnionBranches>()
+const branchesByUnion = new WeakMap<AvroUnion, UnionBranches>()
 
 export function branchesOf(union: AvroUnion): UnionBranches {
-  if (!indexed.has(union)) indexed.set(union, new UnionBranches(union.branches))
-  return indexed.get(union)!
+  if (!branchesByUnion.has(union)) branchesByUnion.set(union, new UnionBranches(union.branches))
+  return branchesByUnion.get(union)!
 }
 
 /** The indexes of a union's branches, by name and by the JSON type of their values. */

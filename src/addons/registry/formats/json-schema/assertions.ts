@@ -3,7 +3,7 @@
 // for a number.
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import { type Datum, jsonOf, Members } from '../datum.ts'
-import { quoted, shortened } from '../errors.ts'
+import { quoted, truncateText } from '../errors.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
 import type { JsonSchema } from './document.ts'
 import type { Check, ValidationRun } from './validation-run.ts'
@@ -96,7 +96,7 @@ export function hasType(datum: Datum, bits: number): boolean {
 
 function enumCheck(allowed: Json | undefined): Check | undefined {
   if (!Array.isArray(allowed)) return undefined
-  const what = `one of ${shortened(jsonText(allowed))}`
+  const what = `one of ${truncateText(jsonText(allowed))}`
   const strings = new Set(allowed.filter((each) => typeof each === 'string'))
   const others = new Set(allowed.filter((each) => typeof each !== 'string').map(identityOf))
   return (datum, run) => {
@@ -148,7 +148,7 @@ function boundChecks(schema: JsonObject, key: keyof typeof BOUNDS): (Check | und
     const rounded = Number(limit.text)
     // The comparison result for a value that equals `rounded`. Rounding may have changed the limit,
     // so this case needs an exact comparison.
-    const tie = Number.isFinite(rounded) ? compareNumbers(exactly(rounded), limit) : 0
+    const tie = Number.isFinite(rounded) ? compareNumbers(toJsonNumber(rounded), limit) : 0
     return (datum, run) => {
       if (!isNumber(datum)) return undefined
       let order = tie
@@ -170,7 +170,7 @@ function multipleCheck(divisor: Json | undefined): Check | undefined {
     const fits =
       small !== undefined && typeof datum === 'number' && Number.isSafeInteger(datum)
         ? datum % small === 0
-        : isMultiple(exactly(datum), divisor)
+        : isMultiple(toJsonNumber(datum), divisor)
     return fits ? undefined : run.expected(what, datum)
   }
 }
@@ -179,6 +179,6 @@ function isNumber(datum: Datum): datum is number | JsonNumber {
   return typeof datum === 'number' || datum instanceof JsonNumber
 }
 
-function exactly(number: number | JsonNumber): JsonNumber {
+function toJsonNumber(number: number | JsonNumber): JsonNumber {
   return typeof number === 'number' ? new JsonNumber(String(number)) : number
 }

@@ -4,9 +4,14 @@
 // adding one of these can change a schema's kind (see shape.ts).
 import { MatchTooCostly } from '../../../../../base/java-pattern.ts'
 import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
-import { addBelow, asIncompatibilities, ComparisonTooLarge, WorkBudget } from '../comparison.ts'
+import {
+  addNestedMismatches,
+  asIncompatibilities,
+  ComparisonTooLarge,
+  WorkBudget,
+} from '../comparison.ts'
 import { type JsonObject, jsonText } from '../json.ts'
-import { shortened } from '../errors.ts'
+import { truncateText } from '../errors.ts'
 import type { JsonSchema, Subschema } from './document.ts'
 import { compareKeywords, namesOf } from './keywords.ts'
 import { type Shape, Shapes } from './shape.ts'
@@ -60,13 +65,13 @@ const EMPTY: JsonObject = new Map()
 class Comparison {
   readonly #reader: Shapes
   readonly #writer: Shapes
-  readonly #sides: ComparisonLabels
+  readonly #labels: ComparisonLabels
   readonly #shared: Shared
 
   constructor(reader: Shapes, writer: Shapes, sides: ComparisonLabels, shared: Shared) {
     this.#reader = reader
     this.#writer = writer
-    this.#sides = sides
+    this.#labels = sides
     this.#shared = shared
   }
 
@@ -115,14 +120,17 @@ class Comparison {
       // "bytes" count as compatible.
       if ([reader, writer].every(({ keywords }) => keywords.get('connect.type') === 'bytes'))
         return NONE
-      return tried.length === 1 ? tried[0]! : [this.#differs('TYPE_CHANGED', reader, writer)]
+      return tried.length === 1 ? tried[0]! : [this.#difference('TYPE_CHANGED', reader, writer)]
     }
-    const found = compareKeywords(reader, writer, this.#sides, this.#shared.effort)
+    const found = compareKeywords(reader, writer, this.#labels, this.#shared.effort)
     if (reader.kind === 'object') this.#objects(reader.keywords, writer.keywords, found)
     if (reader.kind === 'array') this.#arrays(reader.keywords, writer.keywords, found)
     if (reader.kind === 'not') {
-      const reversed = new Comparison(this.#writer, this.#reader, this.#sides, this.#shared)
-      if (reversed.compare(sub(writer.keywords, 'not')!, sub(reader.keywords, 'not')!).length > 0) {
+      const reversed = new Comparison(this.#writer, this.#reader, this.#labels, this.#shared)
+      if (
+        reversed.compare(subschemaAt(writer.keywords, 'not')!, subschemaAt(reader.keywords, 'not')!)
+          .length > 0
+      ) {
         found.push(
           this.#mismatch(
             'NOT_TYPE_EXTENDED',
@@ -143,7 +151,7 @@ class Comparison {
       reader.kind === 'anyOf' ||
       (isWrittenSingle && (isReadSingle || reader.kind === 'oneOf')) ||
       (isReadSingle && writer.kind === 'allOf')
-    if (!isComparable) return [this.#differs('COMBINED_TYPE_CHANGED', reader, writer)]
+    if (!isComparable) return [this.#difference('COMBINED_TYPE_CHANGED', reader, writer)]
     if (read.length > written.length && reader.kind === 'allOf') {
       return [
         this.#mismatch('PRODUCT_TYPE_EXTENDED', '', 'must meet more conditions in %r than in %w'),
@@ -213,18 +221,18 @@ class Comparison {
     const [needed, promised] = [namesOf(reader.get('required')), namesOf(writer.get('required'))]
     this.#shared.effort.spend(read.size + written.size + needed.size + promised.size)
     for (const [name, before] of written) {
-      const [step, now] = [`.${shortened(name)}`, read.get(name)]
-      if (now !== undefined) addBelow(found, step, this.compare(now, before))
-      else if (this.#sides.isLenient !== true || restOf(reader, 'Properties') instanceof Map) {
-        addBelow(
+      const [step, now] = [`.${truncateText(name)}`, read.get(name)]
+      if (now !== undefined) addNestedMismatches(found, step, this.compare(now, before))
+      else if (this.#labels.isLenient !== true || restOf(reader, 'Properties') instanceof Map) {
+        addNestedMismatches(
           found,
           step,
-          this.#removed('PROPERTY', before, this.#restFor(name, reader, this.#reader)),
+          this.#compareRemoved('PROPERTY', before, this.#restFor(name, reader, this.#reader)),
         )
       }
     }
     for (const [name, now] of read) {
-      const step = `.${shortened(name)}`
+      const step = `.${truncateText(name)}`
       const hasDefault = this.#reader.of(now).keywords.has('default')
       const isMissed = needed.has(name) && !hasDefault
       if (written.has(name)) {
@@ -238,7 +246,7 @@ class Comparison {
       if (rest === 'open') {
         if (
           this.#reader.of(now).kind === 'anything' ||
-          (this.#sides.isLenient === true && !isMissed)
+          (this.#labels.isLenient === true && !isMissed)
         )
           continue
         const role = isMissed
@@ -251,7 +259,7 @@ class Comparison {
         found.push(this.#mismatch(`${role}_ADDED_TO_OPEN_CONTENT_MODEL`, step, detail))
         continue
       }
-      if (rest !== 'closed') addBelow(found, step, this.compare(now, rest))
+      if (rest !== 'closed') addNestedMismatches(found, step, this.compare(now, rest))
       if (!isMissed) continue
       const detail = 'is required in %r without a default, and is missing from %w'
       found.push(this.#mismatch('REQUIRED_PROPERTY_ADDED_TO_UNOPEN_CONTENT_MODEL', step, detail))
@@ -260,13 +268,20 @@ class Comparison {
     this.#shared.effort.spend(dependent.size + before.size)
     for (const [name, now] of dependent) {
       const detail = 'has a dependent schema in %r but not in %w'
-      if (before.has(name)) addBelow(found, '', this.compare(now, before.get(name)!))
-      else found.push(this.#mismatch('DEPENDENCY_SCHEMA_ADDED', `.${shortened(name)}`, detail))
+      if (before.has(name)) addNestedMismatches(found, '', this.compare(now, before.get(name)!))
+      else found.push(this.#mismatch('DEPENDENCY_SCHEMA_ADDED', `.${truncateText(name)}`, detail))
     }
     for (const key of ['additional', 'unevaluated']) {
-      const [now, then] = [sub(reader, `${key}Properties`), sub(writer, `${key}Properties`)]
-      if (this.#sides.isLenient === true && !(now instanceof Map && then instanceof Map)) continue
-      addBelow(found, '.*', this.#others(`${key.toUpperCase()}_PROPERTIES`, now, then))
+      const [now, then] = [
+        subschemaAt(reader, `${key}Properties`),
+        subschemaAt(writer, `${key}Properties`),
+      ]
+      if (this.#labels.isLenient === true && !(now instanceof Map && then instanceof Map)) continue
+      addNestedMismatches(
+        found,
+        '.*',
+        this.#compareAdditional(`${key.toUpperCase()}_PROPERTIES`, now, then),
+      )
     }
   }
 
@@ -279,7 +294,7 @@ class Comparison {
         if (shapes.schema.pattern(source)?.finds(name, spend) === true) return part
       } catch (error) {
         if (!(error instanceof MatchTooCostly)) throw error
-        throw new ComparisonTooLarge(`takes too many steps for the pattern ${shortened(source)}`)
+        throw new ComparisonTooLarge(`takes too many steps for the pattern ${truncateText(source)}`)
       }
     }
     const rest = restOf(schema, 'Properties')
@@ -288,8 +303,9 @@ class Comparison {
 
   #arrays(readerKeywords: JsonObject, writerKeywords: JsonObject, found: Mismatch[]): void {
     const [reader, writer] = [asTuple(readerKeywords), asTuple(writerKeywords)]
-    const [all, before] = [sub(reader, 'items'), sub(writer, 'items')]
-    if (all !== undefined && before !== undefined) addBelow(found, '[]', this.compare(all, before))
+    const [all, before] = [subschemaAt(reader, 'items'), subschemaAt(writer, 'items')]
+    if (all !== undefined && before !== undefined)
+      addNestedMismatches(found, '[]', this.compare(all, before))
     else if (all !== undefined) {
       found.push(this.#mismatch('SCHEMA_ADDED', '[]', 'has a schema in %r and none in %w'))
     }
@@ -299,20 +315,28 @@ class Comparison {
       const [step, now, then] = [`[${i}]`, read![i], written![i]]
       const other = then ?? restOf(writer, 'Items')
       if (now === undefined)
-        addBelow(found, step, this.#removed('ITEM', then!, restOf(reader, 'Items')))
+        addNestedMismatches(
+          found,
+          step,
+          this.#compareRemoved('ITEM', then!, restOf(reader, 'Items')),
+        )
       else if (other === 'open') {
         if (this.#reader.of(now).kind === 'anything') continue
         const detail = 'is new in %r, and %w allows any value there'
         found.push(this.#mismatch('ITEM_ADDED_TO_OPEN_CONTENT_MODEL', step, detail))
-      } else if (other !== 'closed') addBelow(found, step, this.compare(now, other))
+      } else if (other !== 'closed') addNestedMismatches(found, step, this.compare(now, other))
     }
     for (const key of ['additional', 'unevaluated']) {
-      const [now, then] = [sub(reader, `${key}Items`), sub(writer, `${key}Items`)]
-      addBelow(found, '[]', this.#others(`${key.toUpperCase()}_ITEMS`, now, then))
+      const [now, then] = [subschemaAt(reader, `${key}Items`), subschemaAt(writer, `${key}Items`)]
+      addNestedMismatches(
+        found,
+        '[]',
+        this.#compareAdditional(`${key.toUpperCase()}_ITEMS`, now, then),
+      )
     }
   }
 
-  #removed(what: string, written: Subschema, rest: Rest | Subschema): readonly Mismatch[] {
+  #compareRemoved(what: string, written: Subschema, rest: Rest | Subschema): readonly Mismatch[] {
     if (rest === 'open' || written === false) return NONE
     if (rest !== 'closed') return this.compare(rest, written)
     const detail =
@@ -320,7 +344,11 @@ class Comparison {
     return [this.#mismatch(`${what}_REMOVED_FROM_CLOSED_CONTENT_MODEL`, '', detail)]
   }
 
-  #others(what: string, reader: Subschema = true, writer: Subschema = true): readonly Mismatch[] {
+  #compareAdditional(
+    what: string,
+    reader: Subschema = true,
+    writer: Subschema = true,
+  ): readonly Mismatch[] {
     if (reader === true || writer === false) return NONE
     if (reader !== false && writer !== true) return this.compare(reader, writer)
     const [change, how] = reader === false ? ['REMOVED', 'forbidden'] : ['NARROWED', 'restricted']
@@ -333,14 +361,14 @@ class Comparison {
     ]
   }
 
-  #differs(code: string, reader: Shape, writer: Shape): Mismatch {
+  #difference(code: string, reader: Shape, writer: Shape): Mismatch {
     const label = ({ kind, isInteger }: Shape) => (isInteger === true ? 'integer' : kind)
     return this.#mismatch(code, '', `is ${label(reader)} in %r and ${label(writer)} in %w`)
   }
 
   /** `%r` and `%w` stand for the reader and the writer. */
   #mismatch(code: string, path: string, detail: string): Mismatch {
-    const { reader, writer } = this.#sides
+    const { reader, writer } = this.#labels
     return {
       code,
       path,
@@ -349,7 +377,7 @@ class Comparison {
   }
 }
 
-function sub(schema: JsonObject, key: string): Subschema | undefined {
+function subschemaAt(schema: JsonObject, key: string): Subschema | undefined {
   return schema.get(key) as Subschema | undefined
 }
 
@@ -363,8 +391,8 @@ function dependentSchemas(schema: JsonObject): ReadonlyMap<string, Subschema> {
 }
 
 function restOf(schema: JsonObject, of: 'Properties' | 'Items'): Rest {
-  const additional = sub(schema, `additional${of}`) ?? true
-  const rest = additional === true ? (sub(schema, `unevaluated${of}`) ?? true) : additional
+  const additional = subschemaAt(schema, `additional${of}`) ?? true
+  const rest = additional === true ? (subschemaAt(schema, `unevaluated${of}`) ?? true) : additional
   return rest === true ? 'open' : rest === false ? 'closed' : rest
 }
 

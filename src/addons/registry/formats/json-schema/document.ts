@@ -2,14 +2,14 @@
 // keyword and resolves each `$ref`, using only the given texts.
 import { PatternError } from '../../../../../base/java-pattern.ts'
 import { describeJson, type Json, JsonNumber, type JsonObject, parseJson } from '../json.ts'
-import { InvalidSchema, quoted, shortened } from '../errors.ts'
+import { InvalidSchema, quoted, truncateText } from '../errors.ts'
 import { declaredDraft, type Draft, isModern, isUnknownIn } from './drafts.ts'
 import { compilePattern, type Pattern } from './pattern.ts'
 
 export type Subschema = boolean | JsonObject
 
 const TYPES = ['null', 'boolean', 'object', 'array', 'number', 'integer', 'string']
-const REFERRING = ['$ref', '$dynamicRef', '$recursiveRef']
+const REFERENCE_KEYWORDS = ['$ref', '$dynamicRef', '$recursiveRef']
 
 const words = (text: string) => new Set(text.split(/\s+/))
 const HOLDS_ONE = words(`additionalProperties additionalItems unevaluatedProperties items contains
@@ -21,7 +21,7 @@ const COUNTS = words(`minLength maxLength minItems maxItems minProperties maxPro
 const NUMBERS = words('minimum maximum multipleOf exclusiveMinimum exclusiveMaximum')
 
 /** The base URI of a schema without `$id`. */
-const HOME = 'registry://schemas/'
+const DEFAULT_BASE_URI = 'registry://schemas/'
 const MAX_ADDRESS_LENGTH = 500
 const MAX_PATTERN_LENGTH = 10_000
 const MAX_PATTERNS = 5000
@@ -50,12 +50,12 @@ export class JsonSchema {
   /** The keywords that were removed from each schema. A `$ref` may still point into them. */
   readonly #ignored = new Map<JsonObject, JsonObject>()
   /** The members of ignored `$defs`. They are read only if a `$ref` needs them. */
-  readonly #unread = new Map<JsonObject, { resource: Resource; place: string }>()
-  readonly #modern = new Set<JsonObject>()
+  readonly #unreadDefs = new Map<JsonObject, { resource: Resource; place: string }>()
+  readonly #modernSchemas = new Set<JsonObject>()
   readonly #resources = new Map<string, Resource>()
   readonly #targets = new Map<JsonObject, Subschema>()
   readonly #visited = new Set<JsonObject>()
-  readonly #referring: { from: JsonObject; to: string; resource: Resource }[] = []
+  readonly #pendingRefs: { from: JsonObject; to: string; resource: Resource }[] = []
   readonly #patterns = new Map<string, Pattern | undefined>()
 
   /**
@@ -71,19 +71,19 @@ export class JsonSchema {
     this.#references = references
     this.#hasDraft7Keywords = hasDraft7Keywords
     const root = read(text)
-    const home = this.#add(root, HOME, undefined)
+    const home = this.#add(root, DEFAULT_BASE_URI, undefined)
     this.#text = text
     this.root = root as Subschema
     for (const { name, text: other } of references) {
-      const resource = this.#add(read(other), absolute(name, home.address), home.draft)
-      this.#resources.set(absolute(name, HOME), resource)
+      const resource = this.#add(read(other), resolveUri(name, home.address), home.draft)
+      this.#resources.set(resolveUri(name, DEFAULT_BASE_URI), resource)
     }
-    for (const { from, to, resource } of this.#referring) {
+    for (const { from, to, resource } of this.#pendingRefs) {
       const isMetaSchema = /^https?:\/\/json-schema\.org\//.test(to)
       let target = this.#resolve(to, resource)
       if (target === undefined && !isMetaSchema) {
         // Reading a member may add nested ones, which this loop also reaches.
-        for (const member of this.#unread.keys()) this.#readMember(member)
+        for (const member of this.#unreadDefs.keys()) this.#readMember(member)
         target = this.#resolve(to, resource)
       }
       if (target === undefined && isNew && !isMetaSchema) {
@@ -104,7 +104,7 @@ export class JsonSchema {
    * apply.
    */
   isModern(schema: JsonObject): boolean {
-    return this.#modern.has(schema)
+    return this.#modernSchemas.has(schema)
   }
 
   /**
@@ -133,7 +133,7 @@ export class JsonSchema {
 
   /** Returns undefined for a pattern that cannot be matched here, such as `\p{InGreek}`. */
   pattern(source: string): Pattern | undefined {
-    if (!this.#patterns.has(source)) this.#patterns.set(source, compiled(source))
+    if (!this.#patterns.has(source)) this.#patterns.set(source, compileWithinLimit(source))
     if (this.#patterns.size > MAX_PATTERNS)
       fail(`The schema exceeds the limit of ${MAX_PATTERNS} different regular expressions`)
     return this.#patterns.get(source)
@@ -152,18 +152,20 @@ export class JsonSchema {
     if (typeof schema === 'boolean') return enclosing
     if (!(schema instanceof Map)) {
       fail(
-        `${shortened(place)} must be a schema (an object or a boolean), but is ` +
+        `${truncateText(place)} must be a schema (an object or a boolean), but is ` +
           describeJson(schema),
       )
     }
     if (this.#visited.has(schema)) return enclosing
     this.#visited.add(schema)
     const resource = this.#identify(schema, enclosing)
-    if (isModern(resource.draft)) this.#modern.add(schema)
+    if (isModern(resource.draft)) this.#modernSchemas.add(schema)
     this.#removeUnknown(schema, resource, place)
     for (const [key, value] of schema) this.#keyword(key, value, resource, `${place}/${key}`)
-    const to = REFERRING.map((key) => schema.get(key)).find((each) => typeof each === 'string')
-    if (to !== undefined) this.#referring.push({ from: schema, to, resource })
+    const to = REFERENCE_KEYWORDS.map((key) => schema.get(key)).find(
+      (each) => typeof each === 'string',
+    )
+    if (to !== undefined) this.#pendingRefs.push({ from: schema, to, resource })
     return resource
   }
 
@@ -178,14 +180,14 @@ export class JsonSchema {
       )
       for (const [name, each] of key === '$defs' && value instanceof Map ? value : []) {
         if (each instanceof Map)
-          this.#unread.set(each, { resource, place: `${place}/$defs/${name}` })
+          this.#unreadDefs.set(each, { resource, place: `${place}/$defs/${name}` })
       }
     }
   }
 
   #readMember(schema: JsonObject): void {
-    const unread = this.#unread.get(schema)
-    this.#unread.delete(schema)
+    const unread = this.#unreadDefs.get(schema)
+    this.#unreadDefs.delete(schema)
     if (unread !== undefined) this.#visit(schema, unread.resource, unread.place)
   }
 
@@ -199,7 +201,7 @@ export class JsonSchema {
       const isIgnored = isOfOtherDraft || (schema.has('$ref') && !isModern(draft))
       const base = isIgnored ? (enclosing.base ?? enclosing) : undefined
       resource = {
-        address: absolute(path, enclosing.address),
+        address: resolveUri(path, enclosing.address),
         schema,
         anchors: new Map(),
         draft,
@@ -217,7 +219,7 @@ export class JsonSchema {
 
   #keyword(key: string, value: Json, resource: Resource, place: string): void {
     const must = (what: string) =>
-      fail(`${shortened(place)} must be ${what}, but is ${describeJson(value)}`)
+      fail(`${truncateText(place)} must be ${what}, but is ${describeJson(value)}`)
     if (HOLDS_LIST.has(key) || (key === 'items' && Array.isArray(value))) {
       if (!Array.isArray(value)) return must('an array')
       for (const [i, each] of value.entries()) this.#visit(each, resource, `${place}/${i}`)
@@ -254,12 +256,12 @@ export class JsonSchema {
 
   #find(reference: string, from: Resource): Subschema | undefined {
     const hash = reference.includes('#') ? reference.indexOf('#') : reference.length
-    const [path, fragment] = [reference.slice(0, hash), decoded(reference.slice(hash + 1))]
+    const [path, fragment] = [reference.slice(0, hash), decodeFragment(reference.slice(hash + 1))]
     const resource =
       path === ''
         ? from
-        : (this.#resources.get(absolute(path, from.address)) ??
-          this.#resources.get(absolute(path, HOME)))
+        : (this.#resources.get(resolveUri(path, from.address)) ??
+          this.#resources.get(resolveUri(path, DEFAULT_BASE_URI)))
     if (resource === undefined) return undefined
     const isPointer = fragment === '' || fragment.startsWith('/')
     if (!isPointer) return resource.anchors.get(fragment)
@@ -291,7 +293,7 @@ function read(text: string): Json {
   }
 }
 
-function absolute(path: string, base: string): string {
+function resolveUri(path: string, base: string): string {
   const address = URL.canParse(path, base) ? new URL(path, base).href : path
   if (address.length > MAX_ADDRESS_LENGTH) {
     fail(`The URI ${quoted(address)} exceeds the limit of ${MAX_ADDRESS_LENGTH} characters`)
@@ -299,7 +301,7 @@ function absolute(path: string, base: string): string {
   return address.replace(/#$/, '')
 }
 
-function decoded(fragment: string): string {
+function decodeFragment(fragment: string): string {
   if (!fragment.includes('%')) return fragment
   try {
     return decodeURIComponent(fragment)
@@ -308,7 +310,7 @@ function decoded(fragment: string): string {
   }
 }
 
-function compiled(source: string): Pattern | undefined {
+function compileWithinLimit(source: string): Pattern | undefined {
   if (source.length > MAX_PATTERN_LENGTH) {
     fail(`The pattern ${quoted(source)} exceeds the limit of ${MAX_PATTERN_LENGTH} characters`)
   }

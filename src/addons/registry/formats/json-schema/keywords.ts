@@ -3,7 +3,7 @@
 // accepts.
 import type { WorkBudget, Mismatch, ComparisonLabels } from '../comparison.ts'
 import { type Json, JsonNumber, type JsonObject, jsonText } from '../json.ts'
-import { shortened } from '../errors.ts'
+import { truncateText } from '../errors.ts'
 import type { Shape } from './shape.ts'
 import { compareNumbers, identityOf, isMultiple } from './values.ts'
 
@@ -64,7 +64,9 @@ export function compareKeywords(
     }
   }
   if (kind === 'enum' || kind === 'const') return compareValues(reader, writer, sides, effort)
-  return kind === 'object' ? [...found, ...compareNeeds(read, written, sides, effort)] : found
+  return kind === 'object'
+    ? [...found, ...compareRequirements(read, written, sides, effort)]
+    : found
 }
 
 function compareValues(
@@ -81,7 +83,7 @@ function compareValues(
   return [{ code: `ENUM_ARRAY_${change}`, path: '', detail }]
 }
 
-function compareNeeds(
+function compareRequirements(
   reader: JsonObject,
   writer: JsonObject,
   sides: ComparisonLabels,
@@ -93,8 +95,8 @@ function compareNeeds(
     if (more === undefined) return []
     return {
       code: `DEPENDENCY_ARRAY_${before.has(name) ? 'EXTENDED' : 'ADDED'}`,
-      path: `.${shortened(name)}`,
-      detail: `requires the property ${shortened(more)} in ${sides.reader} but not in ${sides.writer}`,
+      path: `.${truncateText(name)}`,
+      detail: `requires the property ${truncateText(more)} in ${sides.reader} but not in ${sides.writer}`,
     }
   })
 }
@@ -106,7 +108,7 @@ export function namesOf(list: Json | undefined): ReadonlySet<string> {
 function textOf(value: Json, effort: WorkBudget): string {
   const text = jsonText(value)
   effort.spend(text.length / 32)
-  return shortened(text)
+  return truncateText(text)
 }
 
 function valuesOf({ kind, keywords }: Shape, effort: WorkBudget): Map<string, Json> {

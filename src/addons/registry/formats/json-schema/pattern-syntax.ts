@@ -54,13 +54,13 @@ const range =
   (first: number, last: number): CharacterSet =>
   (code) =>
     code >= first && code <= last
-const matching = (expression: RegExp): CharacterSet =>
+const characterSetOf = (expression: RegExp): CharacterSet =>
   withAsciiCache((code) => expression.test(String.fromCodePoint(code)))
 
-export const WORD_CHARACTERS = matching(/\w/)
+export const WORD_CHARACTERS = characterSetOf(/\w/)
 
 const MAX_NESTING = 100
-const SETS = { d: range(0x30, 0x39), s: matching(/\s/), w: WORD_CHARACTERS }
+const SETS = { d: range(0x30, 0x39), s: characterSetOf(/\s/), w: WORD_CHARACTERS }
 const CONTROLS = 'tnvfr'
 const [TAB, BACKSPACE, BACKSLASH, DASH] = [0x09, 0x08, 0x5c, 0x2d]
 const LINE_TERMINATORS = [0x0a, 0x0d, 0x2028, 0x2029]
@@ -266,7 +266,7 @@ function asSet(member: number | CharacterSet): CharacterSet {
  */
 function propertySet(name: string): CharacterSet {
   try {
-    return matching(new RegExp(`\\p{${name}}`, 'u'))
+    return characterSetOf(new RegExp(`\\p{${name}}`, 'u'))
   } catch {
     throw new PatternError(`\\p{${name}} is not a Unicode property`)
   }

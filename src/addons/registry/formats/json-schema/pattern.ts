@@ -35,10 +35,10 @@ const MAX_STEPS = 3_000_000
 
 function ecmaPattern(source: string, isLenient: boolean): Pattern {
   const parsed = parsePattern(source, isLenient)
-  const straight = straightPattern(parsed.term)
+  const straight = simplePatternOf(parsed.term)
   return {
     finds(text, spend) {
-      const steps = straight === undefined ? undefined : stepsOfStraightMatch(straight, text)
+      const steps = straight === undefined ? undefined : stepsOfSimpleMatch(straight, text)
       if (steps !== undefined) {
         spend?.(steps + text.length)
         return true
@@ -52,15 +52,15 @@ function ecmaPattern(source: string, isLenient: boolean): Pattern {
 }
 
 /** A pattern such as `^[A-Z]{3}-\d+$`: a start anchor, then only greedy runs of characters. */
-interface StraightPattern {
+interface SimplePattern {
   readonly runs: readonly (Pick<Character, 'set' | 'cost'> & Pick<Repeat, 'min' | 'max'>)[]
   readonly hasEndAnchor: boolean
 }
 
-function straightPattern(term: Term): StraightPattern | undefined {
+function simplePatternOf(term: Term): SimplePattern | undefined {
   if (term.kind !== 'sequence' || term.terms[0]?.kind !== 'start') return undefined
   const hasEndAnchor = term.terms.at(-1)?.kind === 'end'
-  const runs: StraightPattern['runs'][number][] = []
+  const runs: SimplePattern['runs'][number][] = []
   for (const each of term.terms.slice(1, hasEndAnchor ? -1 : undefined)) {
     const { body, min, max } =
       each.kind === 'repeat' && each.isGreedy ? each : { body: each, min: 1, max: 1 }
@@ -74,8 +74,8 @@ function straightPattern(term: Term): StraightPattern | undefined {
  * Tries the first path that a Search would take, without its stack. Returns the steps that the
  * Search would count if that path matches, or undefined if it fails or exceeds BASE_STEPS.
  */
-function stepsOfStraightMatch(
-  { runs, hasEndAnchor }: StraightPattern,
+function stepsOfSimpleMatch(
+  { runs, hasEndAnchor }: SimplePattern,
   text: string,
 ): number | undefined {
   let steps = 2 * (runs.length + (hasEndAnchor ? 2 : 1))

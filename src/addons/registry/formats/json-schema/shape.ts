@@ -33,7 +33,7 @@ export const KIND_KEYWORDS = Object.entries({
 
 export class Shapes {
   readonly schema: JsonSchema
-  readonly #known = new Map<JsonObject, Shape>()
+  readonly #cache = new Map<JsonObject, Shape>()
 
   constructor(schema: JsonSchema) {
     this.schema = schema
@@ -51,11 +51,11 @@ export class Shapes {
   #own(part: Shape | Subschema): Shape {
     if (typeof part === 'boolean') return part ? ANYTHING : NOTHING
     if (!(part instanceof Map)) return part
-    if (!this.#known.has(part)) this.#known.set(part, this.#sort(part))
-    return this.#known.get(part)!
+    if (!this.#cache.has(part)) this.#cache.set(part, this.#classify(part))
+    return this.#cache.get(part)!
   }
 
-  #sort(keywords: JsonObject): Shape {
+  #classify(keywords: JsonObject): Shape {
     const parts: Shape[] = []
     if (this.schema.targetOf(keywords) !== undefined) parts.push({ kind: 'reference', keywords })
     if (parts.length > 0 && !this.schema.isModern(keywords)) return parts[0]!

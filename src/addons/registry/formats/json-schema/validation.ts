@@ -3,7 +3,7 @@
 // prepared once, on first use, as a list of closures. quick-check.ts must also know each keyword
 // that restricts values here.
 import { datumOf, internedName, Members } from '../datum.ts'
-import { InvalidRecord, quoted, shortened } from '../errors.ts'
+import { InvalidRecord, quoted, truncateText } from '../errors.ts'
 import type { Json, JsonObject } from '../json.ts'
 import { countCheck, hasType, identityOfDatum, patternTest } from './assertions.ts'
 import { typeBits, valueChecks } from './assertions.ts'
@@ -105,7 +105,7 @@ class Plan {
       this.#choice(schema, 'oneOf'),
       this.#not(schema),
       this.#conditional(schema),
-      this.#needs(schema),
+      this.#requirements(schema),
       this.#members(schema),
       countCheck(schema, 'Properties'),
       this.#items(schema),
@@ -144,7 +144,7 @@ class Plan {
         const problem = rules[i]!.check(datum, run, seen)
         if (problem === undefined) fitting++
         else if (run.explains && i < 3)
-          reasons += `${i === 0 ? '' : '; '}${shortened(problem.slice(0, -1))}`
+          reasons += `${i === 0 ? '' : '; '}${truncateText(problem.slice(0, -1))}`
       }
       if (fitting === 0) return run.problem(`does not match any schema in ${key} (${reasons})`)
       return fitting > 1 && key === 'oneOf'
@@ -172,10 +172,10 @@ class Plan {
   }
 
   /** Checks `required`, and the keywords that apply if the object has a certain property. */
-  #needs(schema: JsonObject): Check | undefined {
+  #requirements(schema: JsonObject): Check | undefined {
     const required = schema.has('required') ? requiredRule(schema.get('required')!) : undefined
     const dependents = ['dependencies', 'dependentRequired', 'dependentSchemas'].flatMap((key) =>
-      Array.from(named(schema, key), ([name, need]) => ({
+      Array.from(objectAt(schema, key), ([name, need]) => ({
         name,
         rule: Array.isArray(need) ? requiredRule(need) : this.ruleOf(need),
       })),
@@ -191,10 +191,10 @@ class Plan {
   }
 
   #members(schema: JsonObject): Check | undefined {
-    const names = Array.from(named(schema, 'properties').keys(), internedName)
-    const rules = this.#list([...named(schema, 'properties').values()])
+    const names = Array.from(objectAt(schema, 'properties').keys(), internedName)
+    const rules = this.#list([...objectAt(schema, 'properties').values()])
     const properties = new Map(names.map((name, i) => [name, rules[i]!]))
-    const patterns = Array.from(named(schema, 'patternProperties'), ([source, part]) => ({
+    const patterns = Array.from(objectAt(schema, 'patternProperties'), ([source, part]) => ({
       matches: patternTest(source, this.#schema),
       rule: this.ruleOf(part),
     }))
@@ -216,10 +216,10 @@ class Plan {
         let rule = i < names.length && names[i] === name ? rules[i] : properties.get(name)
         if (matched.length === 0) rule ??= additional ?? (seen?.has(name) ? undefined : unevaluated)
         if (rule !== undefined || matched.length > 0) seen?.add(name)
-        if (nameRule !== undefined) problem = below(name, nameRule, name, run)
+        if (nameRule !== undefined) problem = checkChild(name, nameRule, name, run)
         for (let k = 0; k < matched.length; k++)
-          problem ??= below(name, matched[k]!.rule, value, run)
-        if (rule !== undefined) problem ??= below(name, rule, value, run)
+          problem ??= checkChild(name, matched[k]!.rule, value, run)
+        if (rule !== undefined) problem ??= checkChild(name, rule, value, run)
       }
       return problem
     }
@@ -239,7 +239,7 @@ class Plan {
       if (!Array.isArray(datum)) return undefined
       let contained = 0
       for (let i = 0; i < datum.length; i++) {
-        if (contains !== undefined && below(i, contains, datum[i], run) === undefined) {
+        if (contains !== undefined && checkChild(i, contains, datum[i], run) === undefined) {
           contained++
           seen?.add(i)
         }
@@ -247,7 +247,7 @@ class Plan {
           i < first.length ? first[i] : (rest ?? (seen?.has(i) ? undefined : unevaluated))
         if (rule === undefined) continue
         seen?.add(i)
-        const problem = below(i, rule, datum[i], run)
+        const problem = checkChild(i, rule, datum[i], run)
         if (problem !== undefined) return problem
       }
       if (isUnique && new Set(Array.from(datum, identityOfDatum)).size < datum.length)
@@ -259,7 +259,7 @@ class Plan {
   }
 }
 
-function named(schema: JsonObject, key: string): JsonObject {
+function objectAt(schema: JsonObject, key: string): JsonObject {
   return (schema.get(key) ?? new Map()) as JsonObject
 }
 
@@ -278,7 +278,12 @@ function requiredRule(list: Json): Rule {
   }
 }
 
-function below(step: string | number, rule: Rule, value: unknown, run: ValidationRun): Problem {
+function checkChild(
+  step: string | number,
+  rule: Rule,
+  value: unknown,
+  run: ValidationRun,
+): Problem {
   run.cursor.enter(step)
   const problem = rule.check(datumOf(value), run, undefined)
   run.cursor.leave()

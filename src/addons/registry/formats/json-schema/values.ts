@@ -4,36 +4,39 @@ import { type Json, type JsonNumber, jsonText } from '../json.ts'
 
 /** Returns a string that is the same for equal values. */
 export function identityOf(value: Json): string {
-  return jsonText(value, { isSorted: true, number: (number) => exact(number).join('e') })
+  return jsonText(value, {
+    isSorted: true,
+    number: (number) => digitsAndExponent(number).join('e'),
+  })
 }
 
 export function compareNumbers(a: JsonNumber, b: JsonNumber): number {
   const [x, y] = [Number(a.text), Number(b.text)]
   if (x !== y) return x < y ? -1 : 1
-  const [first, second] = aligned(a, b)
+  const [first, second] = alignExponents(a, b)
   return first < second ? -1 : Number(first > second)
 }
 
 export function isMultiple(number: JsonNumber, of: JsonNumber): boolean {
-  const [value, divisor] = aligned(number, of)
+  const [value, divisor] = alignExponents(number, of)
   return divisor !== 0n && value % divisor === 0n
 }
 
 export function isInteger(number: JsonNumber): boolean {
-  return number.isWrittenAsInteger || exact(number)[1] >= 0
+  return number.isWrittenAsInteger || digitsAndExponent(number)[1] >= 0
 }
 
 /** Differences between exponents are capped at this value. */
 const MAX_SHIFT = 2000
 
-function aligned(a: JsonNumber, b: JsonNumber): [bigint, bigint] {
-  const [[x, first], [y, second]] = [exact(a), exact(b)]
+function alignExponents(a: JsonNumber, b: JsonNumber): [bigint, bigint] {
+  const [[x, first], [y, second]] = [digitsAndExponent(a), digitsAndExponent(b)]
   const power = 10n ** BigInt(Math.min(Math.abs(first - second), MAX_SHIFT))
   return first > second ? [x * power, y] : [x, y * power]
 }
 
 /** Splits a number into its digits, without trailing zeros, and a power of ten. */
-function exact({ text }: JsonNumber): [digits: bigint, exponent: number] {
+function digitsAndExponent({ text }: JsonNumber): [digits: bigint, exponent: number] {
   const [mantissa = '', exponent = '0'] = text.split(/[eE]/)
   const [whole = '', fraction = ''] = mantissa.split('.')
   const digits = whole + fraction

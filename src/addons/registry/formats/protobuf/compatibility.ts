@@ -1,10 +1,10 @@
 // Checks whether one Protobuf schema can read data written with another, using the rules of
 // Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
 import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
-import { addBelow, asIncompatibilities, WorkBudget } from '../comparison.ts'
+import { addNestedMismatches, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
 import type { Container } from './syntax.ts'
-import { grouped } from './text.ts'
+import { groupBy } from './text.ts'
 
 export function protobufIncompatibilities(
   reader: ProtoSchema,
@@ -17,7 +17,11 @@ export function protobufIncompatibilities(
     const detail = `is ${read} in ${sides.reader} and ${written} in ${sides.writer}`
     found.push({ code: 'PACKAGE_CHANGED', path: 'package', detail })
   }
-  addBelow(found, '', new Comparison(reader, writer, sides).nested(reader.file, writer.file, ''))
+  addNestedMismatches(
+    found,
+    '',
+    new Comparison(reader, writer, sides).nested(reader.file, writer.file, ''),
+  )
   return asIncompatibilities('', found)
 }
 
@@ -36,14 +40,14 @@ const ENCODINGS = new Map([
 class Comparison {
   readonly #reader: ProtoSchema
   readonly #writer: ProtoSchema
-  readonly #sides: ComparisonLabels
+  readonly #labels: ComparisonLabels
   readonly #budget = new WorkBudget()
   readonly #seen = new Map<MessageType, Set<MessageType>>()
 
   constructor(reader: ProtoSchema, writer: ProtoSchema, sides: ComparisonLabels) {
     this.#reader = reader
     this.#writer = writer
-    this.#sides = sides
+    this.#labels = sides
   }
 
   nested(reader: Container, writer: Container, dot = '.'): Mismatch[] {
@@ -56,7 +60,7 @@ class Comparison {
         same === undefined
           ? [this.#missing('MESSAGE_REMOVED', '')]
           : this.#message(this.#reader.typeOf(same), written)
-      addBelow(found, dot + message.name, below)
+      addNestedMismatches(found, dot + message.name, below)
     }
     return found
   }
@@ -71,19 +75,20 @@ class Comparison {
       const found = this.#oneofs(reader, writer)
       for (const [number, written] of writer.fields) {
         const read = reader.fields.get(number)
-        if (read !== undefined) addBelow(found, `.${read.name}`, this.#field(read, written))
+        if (read !== undefined)
+          addNestedMismatches(found, `.${read.name}`, this.#field(read, written))
         else if (written.declaration.label === 'required') {
-          addBelow(found, `.${written.name}`, [
+          addNestedMismatches(found, `.${written.name}`, [
             this.#missing('REQUIRED_FIELD_REMOVED', 'required '),
           ])
         }
       }
       for (const [number, read] of reader.fields) {
         if (writer.fields.has(number) || read.declaration.label !== 'required') continue
-        const detail = `is required in ${this.#sides.reader} and missing from ${this.#sides.writer}`
+        const detail = `is required in ${this.#labels.reader} and missing from ${this.#labels.writer}`
         found.push({ code: 'REQUIRED_FIELD_ADDED', path: `.${read.name}`, detail })
       }
-      addBelow(found, '', this.nested(reader.declaration, writer.declaration))
+      addNestedMismatches(found, '', this.nested(reader.declaration, writer.declaration))
       return found
     })
   }
@@ -91,26 +96,26 @@ class Comparison {
   #oneofs(reader: MessageType, writer: MessageType): Mismatch[] {
     const found: Mismatch[] = []
     const oneofOf = (field: LinkedField) => field.declaration.oneof?.name
-    const read = grouped(reader.fields.values(), oneofOf)
+    const read = groupBy(reader.fields.values(), oneofOf)
     for (const [name, fields] of read) {
       const known = fields.flatMap(({ number }) => writer.fields.get(number) ?? [])
-      const origins = [...grouped(known, (field) => oneofOf(field) ?? field).values()]
+      const origins = [...groupBy(known, (field) => oneofOf(field) ?? field).values()]
       if (name === undefined || origins.length < 2) continue
       const moved = known.filter((field) => oneofOf(field) === undefined).length
       found.push({
         code: moved > 1 ? 'MULTIPLE_FIELDS_MOVED_TO_ONEOF' : 'FIELD_MOVED_TO_EXISTING_ONEOF',
         path: `.${origins[1]![0]!.name}`,
         detail:
-          `is in the same oneof as ${origins[0]![0]!.name} in ${this.#sides.reader}, but ` +
-          `${this.#sides.writer} can set both fields`,
+          `is in the same oneof as ${origins[0]![0]!.name} in ${this.#labels.reader}, but ` +
+          `${this.#labels.writer} can set both fields`,
       })
     }
-    for (const [name, fields] of grouped(writer.fields.values(), oneofOf)) {
+    for (const [name, fields] of groupBy(writer.fields.values(), oneofOf)) {
       const gone = fields.filter(({ number }) => !reader.fields.has(number))
       // A oneof may be removed as a whole.
       if (name === undefined || (gone.length === fields.length && !read.has(name))) continue
       for (const field of gone) {
-        addBelow(found, `.${field.name}`, [
+        addNestedMismatches(found, `.${field.name}`, [
           this.#missing('ONEOF_FIELD_REMOVED', 'part of a oneof '),
         ])
       }
@@ -119,7 +124,7 @@ class Comparison {
   }
 
   #field(reader: LinkedField, writer: LinkedField): Mismatch[] {
-    const { reader: reading, writer: writing } = this.#sides
+    const { reader: reading, writer: writing } = this.#labels
     const differs = (code: string, read = typeText(reader), written = typeText(writer)) => [
       { code, path: '', detail: `is ${read} in ${reading} and ${written} in ${writing}` },
     ]
@@ -147,7 +152,7 @@ class Comparison {
         [2, '.value'],
       ] as const) {
         const [a, b] = [read.fields.get(number)!, written.fields.get(number)!]
-        addBelow(
+        addNestedMismatches(
           found,
           step,
           this.#budget.descend(() => this.#field(a, b)),
@@ -162,7 +167,7 @@ class Comparison {
   }
 
   #missing(code: string, role: string): Mismatch {
-    const detail = `is ${role}in ${this.#sides.writer} and missing from ${this.#sides.reader}`
+    const detail = `is ${role}in ${this.#labels.writer} and missing from ${this.#labels.reader}`
     return { code, path: '', detail }
   }
 }

@@ -141,9 +141,9 @@ export class ProtobufDecoder<Value> {
     const { top } = this.#occurrences
     const extensions = this.#scan(plan, input, values)
     input.cursor.count(fields.length)
-    for (let i = 0; i < fields.length; i++) complete(fields[i]!, input, values, i)
+    for (let i = 0; i < fields.length; i++) decodeOccurrences(fields[i]!, input, values, i)
     if (extensions !== undefined)
-      for (const [field, position] of extensions) complete(field, input, values, position)
+      for (const [field, position] of extensions) decodeOccurrences(field, input, values, position)
     this.#occurrences.top = top
     return extensions
   }
@@ -238,7 +238,9 @@ export class ProtobufDecoder<Value> {
       // Accept a message as length-prefixed or as a group, because earlier releases wrote the wrong
       // encoding for some schemas that use editions.
       wires = (1 << LENGTH) | (1 << GROUP)
-      readOccurrences = isRepeated ? this.#messages(type) : this.#merged(this.#readerOf(type))
+      readOccurrences = isRepeated
+        ? this.#messages(type)
+        : this.#mergingReader(this.#readerOf(type))
     } else if (type === 'string' || type === 'bytes') {
       const read = type === 'string' ? readString : this.#isLiteral ? readLiteral : readBase64
       if (isRepeated) readOccurrences = this.#texts(read)
@@ -258,7 +260,7 @@ export class ProtobufDecoder<Value> {
    * Multiple occurrences of a singular message field are merged, which is the same as parsing their
    * concatenation.
    */
-  #merged(read: Read): ReadOccurrences {
+  #mergingReader(read: Read): ReadOccurrences {
     const occurrences = this.#occurrences
     return (input, first) => {
       if (first !== 0 && occurrences.next(first) === 0) return read(occurrences.seek(input, first))
@@ -375,7 +377,12 @@ const readLiteral = (input: ByteReader, length: number) => literalOfBytes(input.
  * Replaces the occurrences that `#scan` stored for a field with the decoded value. Singular scalar
  * fields are already decoded.
  */
-function complete(field: FieldPlan, input: ByteReader, values: unknown[], position: number): void {
+function decodeOccurrences(
+  field: FieldPlan,
+  input: ByteReader,
+  values: unknown[],
+  position: number,
+): void {
   const stored = values[position]
   if (stored === undefined) return
   if (field.readOccurrences === undefined) return input.cursor.countChild()

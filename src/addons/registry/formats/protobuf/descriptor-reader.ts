@@ -3,7 +3,7 @@
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../errors.ts'
 import { camelCase } from './link.ts'
-import { unescaped } from './string-literals.ts'
+import { unescapeLiteral } from './string-literals.ts'
 import type {
   Enum,
   Extend,
@@ -16,7 +16,7 @@ import type {
   Visibility,
 } from './syntax.ts'
 import { MAX_DECLARATION_DEPTH, type ProtoFile, type Range, type Reserved } from './syntax.ts'
-import { grouped } from './text.ts'
+import { groupBy } from './text.ts'
 
 export function fileOfDescriptor(json: JsonObject): ProtoFile {
   const syntax = textOf(json, 'syntax')
@@ -85,7 +85,7 @@ class Reader {
       options: optionsOf(each),
     }))
     for (const field of listOf(json, 'field')) fields?.push(this.#field(field, oneofs, take))
-    const extensions = grouped(listOf(json, 'extension'), (field) =>
+    const extensions = groupBy(listOf(json, 'extension'), (field) =>
       nameOf(field, 'extendee', DOTTED),
     )
     const extended = [...extensions].map(([type, same]): Extend => {
@@ -133,7 +133,7 @@ class Reader {
     const [given, jsonName] = [textOf(json, 'default_value'), textOf(json, 'json_name')]
     if (given !== undefined) {
       const isText = kind === 'string' || kind === 'bytes' || !/^[\w.+-]+$/.test(given)
-      const text = kind === 'bytes' ? unescaped(given) : given
+      const text = kind === 'bytes' ? unescapeLiteral(given) : given
       options.push({ name: ['default'], value: { kind: isText ? 'string' : 'word', text } })
     }
     // Some compilers fill in every JSON name. Default names are dropped, so that they do not

@@ -16,10 +16,10 @@ import {
   ProtoSchema,
   type TypeLookup,
 } from './link.ts'
-import { bytesOfLiteral, escaped, literalOfBytes } from './string-literals.ts'
+import { bytesOfLiteral, escapeLiteral, literalOfBytes } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
 import { integerOf, optionText, type Range, type Reserved, type Service } from './syntax.ts'
-import { grouped, merged, nestedValue } from './text.ts'
+import { groupBy, mergeValues, nestedValue } from './text.ts'
 import { wellKnownFile } from './well-known.ts'
 
 /**
@@ -59,10 +59,13 @@ export function descriptorOf(schema: ProtoSchema): Buffer {
   return encoder.encode(descriptorType('FileDescriptorProto'), new Writer(schema, encoder).file())
 }
 
-let linked: ProtoSchema | undefined
+let descriptorSchema: ProtoSchema | undefined
 
 function descriptors(): ProtoSchema {
-  return (linked ??= new ProtoSchema(wellKnownFile('google/protobuf/descriptor.proto')!, new Map()))
+  return (descriptorSchema ??= new ProtoSchema(
+    wellKnownFile('google/protobuf/descriptor.proto')!,
+    new Map(),
+  ))
 }
 
 function descriptorType(name: string): MessageType {
@@ -221,9 +224,9 @@ class Writer {
         ? this.#schema.resolveExtension(first.slice(1, -1), scope)
         : type.names.get(first)
     const json: JsonObject = new Map()
-    for (const [field, same] of grouped(options, fieldOf)) {
+    for (const [field, same] of groupBy(options, fieldOf)) {
       if (field === undefined) continue
-      const value = this.#value(merged(same.map(nestedValue), field), field)
+      const value = this.#value(mergeValues(same.map(nestedValue), field), field)
       const alone = new Map([[field.name, value]])
       // An option with an invalid value is omitted, like an unknown option.
       const misfit = this.#optionsCursor.attempt(() =>
@@ -295,5 +298,5 @@ function visibilityOf({ visibility }: Message | Enum): string | undefined {
 function defaultValueOf(kind: string, given: string): string {
   if (/(32|64)$/.test(kind)) return String(integerOf(given) ?? given)
   const bytes = bytesOfLiteral(given)
-  return kind === 'bytes' ? escaped(literalOfBytes(bytes)) : bytes.toString()
+  return kind === 'bytes' ? escapeLiteral(literalOfBytes(bytes)) : bytes.toString()
 }

@@ -155,7 +155,7 @@ export class ProtobufEncoder {
     if (typeof type === 'string') return scalarWriter(type)
     if (type.kind === 'enum') return enumWriter(type)
     const write = this.#writerOf(type)
-    if (!isGroup) return sized(write)
+    if (!isGroup) return lengthPrefixed(write)
     return (datum, output) => {
       write(datum, output)
       output.varint(number * 8 + GROUP_END)
@@ -253,7 +253,7 @@ function repeatedWriter(field: LinkedField, write: Write): Write {
   }
 }
 
-function sized(write: Write): Write {
+function lengthPrefixed(write: Write): Write {
   return (datum, output) => {
     const start = output.startSized()
     write(datum, output)

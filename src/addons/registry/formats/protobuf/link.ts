@@ -123,7 +123,7 @@ export class ProtoSchema {
 
   /** Finds a type by its full name, without a leading dot. */
   find(fullName: string): MessageType | EnumType | undefined {
-    return below(this.#root, fullName.split('.'))?.type
+    return descendantScope(this.#root, fullName.split('.'))?.type
   }
 
   /** Resolves a type name as seen from `container`. Throws InvalidSchema if it is not defined. */
@@ -146,9 +146,9 @@ export class ProtoSchema {
     key: Key,
   ): Scope[Key] | undefined {
     const parts = name.split('.')
-    if (parts[0] === '') return below(this.#root, parts.slice(1))?.[key]
+    if (parts[0] === '') return descendantScope(this.#root, parts.slice(1))?.[key]
     for (let scope = this.#scopes.get(from); scope !== undefined; scope = scope.parent) {
-      const found = below(scope, parts)?.[key]
+      const found = descendantScope(scope, parts)?.[key]
       if (found !== undefined) return found
     }
     return undefined
@@ -320,7 +320,7 @@ function childOf(parent: Scope, name: string): Scope {
   return child
 }
 
-function below(scope: Scope, parts: readonly string[]): Scope | undefined {
+function descendantScope(scope: Scope, parts: readonly string[]): Scope | undefined {
   let found: Scope | undefined = scope
   for (let i = 0; i < parts.length && found !== undefined; i++)
     found = found.children?.get(parts[i]!)

@@ -9,7 +9,7 @@ const ESCAPE = /\\(?:([0-7]{1,3})|[xX]([\da-fA-F]{1,2})|u([\da-fA-F]{4})|U(00[\d
 const [LETTERS, CONTROLS] = ['abfnrtv', '\x07\b\f\n\r\t\v']
 
 /** Resolves the escape sequences in a string literal. `text` is the part between the quotes. */
-export function unescaped(text: string): string {
+export function unescapeLiteral(text: string): string {
   return text.replaceAll(ESCAPE, (_, ...groups: (string | undefined)[]) => {
     const [octal, hex, short, long, other] = groups
     if (other !== undefined) return CONTROLS[LETTERS.indexOf(other)] ?? other
@@ -19,7 +19,7 @@ export function unescaped(text: string): string {
   })
 }
 
-export function escaped(value: string): string {
+export function escapeLiteral(value: string): string {
   // oxlint-disable-next-line no-control-regex -- control characters are what is escaped
   return value.replaceAll(/[\0-\x1f\\'"\udc80-\udcff]/gu, (char) => {
     const byte = char.charCodeAt(0) & 0xff

@@ -145,9 +145,9 @@ class Parser {
       tokens.expect(';')
     }
     while (tokens.kind !== 'end') {
-      if (tokens.takes(';') || this.#declares(file)) continue
+      if (tokens.takes(';') || this.#tryDeclaration(file)) continue
       if (file.package === '' && tokens.takes('package')) {
-        file.package = this.#dotted()
+        file.package = this.#dottedName()
         tokens.expect(';')
       } else if (tokens.takes('import')) {
         if (tokens.is('option')) this.#requireEdition2024('"import option"')
@@ -161,7 +161,7 @@ class Parser {
     return file
   }
 
-  #declares(container: Container): boolean {
+  #tryDeclaration(container: Container): boolean {
     const tokens = this.#tokens
     const visibility = this.#visibility()
     if (tokens.takes('message'))
@@ -171,7 +171,7 @@ class Parser {
       const extend: Extend = { type: this.#typeName(), fields: [] }
       this.#block(() => extend.fields.push(this.#field(undefined)))
       container.extends.push(extend)
-    } else return this.#takesOption(container.options)
+    } else return this.#tryOption(container.options)
     return true
   }
 
@@ -211,17 +211,15 @@ class Parser {
     const tokens = this.#tokens
     const message: Message = { name, fields: [], reserved: [], extensions: [], ...emptyContainer() }
     this.#block(() => {
-      if (this.#declares(message)) return
+      if (this.#tryDeclaration(message)) return
       if (tokens.takes('reserved')) message.reserved.push(this.#reserved(MAX_FIELD_NUMBER))
       else if (tokens.takes('extensions')) {
         const ranges = this.#list(() => this.#range(MAX_FIELD_NUMBER))
-        message.extensions.push({ ranges, options: this.#bracketed() })
+        message.extensions.push({ ranges, options: this.#bracketedOptions() })
         tokens.expect(';')
       } else if (tokens.takes('oneof')) {
         const oneof: Oneof = { name: tokens.take('name'), options: [] }
-        this.#block(
-          () => this.#takesOption(oneof.options) || message.fields.push(this.#field(oneof)),
-        )
+        this.#block(() => this.#tryOption(oneof.options) || message.fields.push(this.#field(oneof)))
       } else message.fields.push(this.#field(undefined))
     })
     return message
@@ -240,7 +238,7 @@ class Parser {
     }
     const name = tokens.take('name')
     tokens.expect('=')
-    const [number, options] = [this.#integer(), this.#bracketed()]
+    const [number, options] = [this.#integer(), this.#bracketedOptions()]
     if (type === 'group' && tokens.is('{')) {
       const group = this.#message(name)
       return { label, type: name, mapKey, name: name.toLowerCase(), number, options, oneof, group }
@@ -253,12 +251,12 @@ class Parser {
     const tokens = this.#tokens
     const type: Enum = { name: tokens.take('name'), values: [], reserved: [], options: [] }
     this.#block(() => {
-      if (this.#takesOption(type.options)) return
+      if (this.#tryOption(type.options)) return
       if (tokens.takes('reserved')) type.reserved.push(this.#reserved(MAX_ENUM_NUMBER))
       else {
         const name = tokens.take('name')
         tokens.expect('=')
-        type.values.push({ name, number: this.#integer(), options: this.#bracketed() })
+        type.values.push({ name, number: this.#integer(), options: this.#bracketedOptions() })
         tokens.expect(';')
       }
     })
@@ -275,13 +273,13 @@ class Parser {
       return found
     }
     this.#block(() => {
-      if (this.#takesOption(service.options)) return
+      if (this.#tryOption(service.options)) return
       tokens.expect('rpc')
       const [name, request] = [tokens.take('name'), side()]
       tokens.expect('returns')
       const rpc: Rpc = { name, request, response: side(), options: [] }
       if (!tokens.is('{')) tokens.expect(';')
-      else this.#block(() => this.#takesOption(rpc.options) || tokens.expected('"option"'))
+      else this.#block(() => this.#tryOption(rpc.options) || tokens.expected('"option"'))
       service.rpcs.push(rpc)
     })
     return service
@@ -312,14 +310,14 @@ class Parser {
     return Number(value)
   }
 
-  #takesOption(options: Option[]): boolean {
+  #tryOption(options: Option[]): boolean {
     if (!this.#tokens.takes('option')) return false
     options.push(this.#option())
     this.#tokens.expect(';')
     return true
   }
 
-  #bracketed(): readonly Option[] {
+  #bracketedOptions(): readonly Option[] {
     if (!this.#tokens.takes('[')) return NO_OPTIONS
     const options = this.#list(() => this.#option())
     this.#tokens.expect(']')
@@ -359,7 +357,7 @@ class Parser {
     tokens.takes('+')
     return {
       kind: 'word',
-      text: sign + (tokens.kind === 'number' ? tokens.advance() : this.#dotted()),
+      text: sign + (tokens.kind === 'number' ? tokens.advance() : this.#dottedName()),
     }
   }
 
@@ -371,7 +369,7 @@ class Parser {
       while (!tokens.takes(closing)) {
         const isExtension = tokens.takes('[')
         const key = isExtension
-          ? `[${this.#list(() => this.#dotted(), '/').join('/')}]`
+          ? `[${this.#list(() => this.#dottedName(), '/').join('/')}]`
           : tokens.take('name')
         if (isExtension) tokens.expect(']')
         tokens.takes(':')
@@ -386,10 +384,10 @@ class Parser {
   }
 
   #typeName(): string {
-    return (this.#tokens.takes('.') ? '.' : '') + this.#dotted()
+    return (this.#tokens.takes('.') ? '.' : '') + this.#dottedName()
   }
 
-  #dotted(): string {
+  #dottedName(): string {
     return this.#list(() => this.#tokens.take('name'), '.').join('.')
   }
 

@@ -2,7 +2,7 @@
 // schemas. The normalized form also sorts declarations and fully qualifies type names.
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../errors.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
-import { escaped } from './string-literals.ts'
+import { escapeLiteral } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Oneof, Option, OptionValue } from './syntax.ts'
 import type { ProtoFile, Range, Reserved, Service } from './syntax.ts'
 import { mergeOptionValues, integerOf, MAX_ENUM_NUMBER, MAX_FIELD_NUMBER } from './syntax.ts'
@@ -20,7 +20,7 @@ export function nestedValue({ name, value }: Option): OptionValue {
 }
 
 /** Merges the values that several statements assign to one option. */
-export function merged(
+export function mergeValues(
   values: readonly OptionValue[],
   field: LinkedField | undefined,
 ): OptionValue {
@@ -29,10 +29,10 @@ export function merged(
   if (typeof type === 'string' || type.kind === 'enum') return values.at(-1)!
   const all = values.flatMap((value) => (value.kind === 'message' ? [...value.entries] : []))
   const entries = new Map<string, OptionValue>()
-  for (const [key, same] of grouped(all, ([name]) => name)) {
+  for (const [key, same] of groupBy(all, ([name]) => name)) {
     entries.set(
       key,
-      merged(
+      mergeValues(
         same.map(([, value]) => value),
         type.names.get(key),
       ),
@@ -41,7 +41,7 @@ export function merged(
   return { kind: 'message', entries }
 }
 
-export function grouped<Item, Key>(
+export function groupBy<Item, Key>(
   items: Iterable<Item>,
   keyOf: (item: Item) => Key,
 ): Map<Key, Item[]> {
@@ -70,7 +70,7 @@ class Writer {
   }
 
   file(file: ProtoFile): string {
-    if (file.edition !== undefined) this.#line(`edition = "${escaped(file.edition)}";`)
+    if (file.edition !== undefined) this.#line(`edition = "${escapeLiteral(file.edition)}";`)
     else if (file.syntax === 'proto3' || (file.syntax !== undefined && !this.#isNormalized)) {
       this.#line(`syntax = "${file.syntax}";`)
     }
@@ -80,7 +80,7 @@ class Writer {
         .filter((each) => each.modifier === modifier)
         .map(({ path }) => path)
       const ordered = this.#isNormalized ? [...new Set(paths)].sort() : paths
-      return ordered.map((path) => `import ${prefixed(modifier, `"${escaped(path)}"`)};`)
+      return ordered.map((path) => `import ${withModifier(modifier, `"${escapeLiteral(path)}"`)};`)
     })
     this.#section(imports, (line) => this.#line(line))
     this.#optionSection(file.options)
@@ -95,7 +95,7 @@ class Writer {
       !this.#isNormalized || !this.#schema.typeOf(message).isMapEntry
     this.#section([...all.filter(isShown), ...enums], (type) => {
       if ('values' in type) this.#enum(type)
-      else this.#message(prefixed(type.visibility, `message ${type.name}`), type)
+      else this.#message(withModifier(type.visibility, `message ${type.name}`), type)
     })
   }
 
@@ -105,7 +105,7 @@ class Writer {
     this.#block(head, () => {
       this.#section(this.#reserved(message.reserved, MAX_FIELD_NUMBER), (line) => this.#line(line))
       this.#optionSection(message.options)
-      const oneofs = grouped(this.#byNumber(message.fields), (field) => field.oneof)
+      const oneofs = groupBy(this.#byNumber(message.fields), (field) => field.oneof)
       const plain = oneofs.get(undefined) ?? []
       oneofs.delete(undefined)
       this.#section(
@@ -159,7 +159,7 @@ class Writer {
   }
 
   #enum(type: Enum): void {
-    this.#block(prefixed(type.visibility, `enum ${type.name}`), () => {
+    this.#block(withModifier(type.visibility, `enum ${type.name}`), () => {
       this.#blank()
       for (const line of this.#reserved(type.reserved, MAX_ENUM_NUMBER)) this.#line(line)
       for (const option of this.#options(type.options)) this.#line(`option ${option};`)
@@ -175,7 +175,7 @@ class Writer {
   #extends(container: Container): void {
     const all = !this.#isNormalized
       ? container.extends
-      : [...grouped(container.extends, ({ type }) => this.#typeName(type))].map(([type, same]) => {
+      : [...groupBy(container.extends, ({ type }) => this.#typeName(type))].map(([type, same]) => {
           return { type, fields: same.flatMap(({ fields }) => fields) }
         })
     this.#section(all, ({ type, fields }) => {
@@ -193,7 +193,7 @@ class Writer {
           return `(${isStream ? 'stream ' : ''}${this.#typeName(type)})`
         })
         const options = this.#options(rpc.options).map((option) => `option ${option};`)
-        const body = options.length === 0 ? '' : ` {\n${indented(options.join('\n'))}\n}`
+        const body = options.length === 0 ? '' : ` {\n${indentText(options.join('\n'))}\n}`
         this.#line(`rpc ${rpc.name} ${request} returns ${response}${body};`)
       })
     })
@@ -203,7 +203,7 @@ class Writer {
     const start = (item: Range | string) => (typeof item === 'string' ? 2 ** 31 : item[0])
     const quote = this.#schema.file.edition === undefined ? '"' : ''
     const text = (item: Range | string) =>
-      typeof item === 'string' ? `${quote}${escaped(item)}${quote}` : rangeText(item, max)
+      typeof item === 'string' ? `${quote}${escapeLiteral(item)}${quote}` : rangeText(item, max)
     const ordered = !this.#isNormalized
       ? statements
       : statements
@@ -236,9 +236,9 @@ class Writer {
     })
     const bare = ({ name }: { name: string }) => name.replaceAll(/[()]/g, '')
     resolved.sort((a, b) => compareTexts(bare(a), bare(b)))
-    return [...grouped(resolved, ({ name }) => name)].flatMap(([name, same]) => {
+    return [...groupBy(resolved, ({ name }) => name)].flatMap(([name, same]) => {
       const [{ field }, values] = [same[0]!, same.map(({ value }) => value)]
-      return (field?.isRepeated === false ? [merged(values, field)] : values).map((each) =>
+      return (field?.isRepeated === false ? [mergeValues(values, field)] : values).map((each) =>
         text(name, each),
       )
     })
@@ -265,7 +265,7 @@ class Writer {
         '}',
       )
     }
-    if (value.kind === 'string') return `"${escaped(value.text)}"`
+    if (value.kind === 'string') return `"${escapeLiteral(value.text)}"`
     if (!this.#isNormalized || !/^-?[\d.]/.test(value.text)) return value.text
     const number = integerOf(value.text) ?? parseFloat(value.text)
     return Math.abs(Number(number)) === Infinity ? value.text : String(number)
@@ -316,7 +316,7 @@ class Writer {
   }
 }
 
-function prefixed(modifier: string | undefined, text: string): string {
+function withModifier(modifier: string | undefined, text: string): string {
   return modifier === undefined ? text : `${modifier} ${text}`
 }
 
@@ -329,10 +329,10 @@ function rangeText([from, to]: Range, max: number): string {
 }
 
 function listText(opening: string, items: readonly string[], closing: string): string {
-  return `${opening}\n${items.length === 0 ? '' : `${indented(items.join(',\n'))}\n`}${closing}`
+  return `${opening}\n${items.length === 0 ? '' : `${indentText(items.join(',\n'))}\n`}${closing}`
 }
 
-function indented(text: string): string {
+function indentText(text: string): string {
   if (text.length > MAX_TOTAL_LENGTH) {
     throw new InvalidSchema(
       `A formatted Protobuf option exceeds the limit of ${MAX_TOTAL_LENGTH} characters.`,

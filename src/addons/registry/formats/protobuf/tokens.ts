@@ -2,7 +2,7 @@
 // characters. Comments are dropped, as in Confluent's registry.
 import { describePosition } from '../json.ts'
 import { InvalidSchema, quoted } from '../errors.ts'
-import { unescaped } from './string-literals.ts'
+import { unescapeLiteral } from './string-literals.ts'
 
 const NAME = /[A-Za-z_]\w*/y
 const NUMBER = /0[xX][\da-fA-F]+|(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?[fF]?/y
@@ -107,7 +107,7 @@ export class Tokens {
       if (end >= source.length || source[end] === '\n') this.fail('Unterminated string')
     }
     this.kind = 'string'
-    this.text = unescaped(source.slice(this.#at + 1, end))
+    this.text = unescapeLiteral(source.slice(this.#at + 1, end))
     this.#at = end + 1
   }
 }

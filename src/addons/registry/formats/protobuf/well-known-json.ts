@@ -24,7 +24,7 @@ interface Form {
 
 const SECOND = 1_000_000_000n
 
-const single = (field: string): Form => ({
+const singleFieldForm = (field: string): Form => ({
   looks: 'its value',
   own: (plain) => plain.get(field),
   plain: (own) => new Members([field], [own]),
@@ -34,22 +34,22 @@ const TIMESTAMP: Form = {
   looks: 'a timestamp such as "2030-01-31T12:00:00Z"',
   own: (plain) => {
     const text = instantText(compactInteger(nanosOf(plain)), 9)
-    return text === undefined ? undefined : `${trimmed(text)}Z`
+    return text === undefined ? undefined : `${trimFraction(text)}Z`
   },
   plain: (own) => {
     const count = typeof own === 'string' ? parseInstant(own, 9) : undefined
     if (count === undefined) return undefined
-    return split(BigInt(count), ((BigInt(count) % SECOND) + SECOND) % SECOND)
+    return secondsAndNanos(BigInt(count), ((BigInt(count) % SECOND) + SECOND) % SECOND)
   },
 }
 
 const DURATION: Form = {
   looks: 'a duration in seconds such as "1.5s"',
-  own: (plain) => `${trimmed(scaledText(nanosOf(plain), 9))}s`,
+  own: (plain) => `${trimFraction(scaledText(nanosOf(plain), 9))}s`,
   plain: (own) => {
     const count =
       typeof own === 'string' && own.endsWith('s') ? scaledInteger(own.slice(0, -1), 9) : undefined
-    return count === undefined ? undefined : split(count, count % SECOND)
+    return count === undefined ? undefined : secondsAndNanos(count, count % SECOND)
   },
 }
 
@@ -98,9 +98,9 @@ const FORMS = new Map<string, Form>([
   ['google.protobuf.Duration', DURATION],
   ['google.protobuf.FieldMask', FIELD_MASK],
   ['google.protobuf.Value', VALUE],
-  ['google.protobuf.Struct', single('fields')],
-  ['google.protobuf.ListValue', single('values')],
-  ...WRAPPERS.map((name) => [`google.protobuf.${name}Value`, single('value')] as const),
+  ['google.protobuf.Struct', singleFieldForm('fields')],
+  ['google.protobuf.ListValue', singleFieldForm('values')],
+  ...WRAPPERS.map((name) => [`google.protobuf.${name}Value`, singleFieldForm('value')] as const),
 ])
 
 export function hasOwnForm(fullName: string): boolean {
@@ -125,7 +125,7 @@ function nanosOf(plain: JsonObject): bigint {
   )
 }
 
-function split(count: bigint, nanos: bigint): Members {
+function secondsAndNanos(count: bigint, nanos: bigint): Members {
   return new Members(
     ['seconds', 'nanos'],
     [compactInteger((count - nanos) / SECOND), Number(nanos)],
@@ -133,6 +133,6 @@ function split(count: bigint, nanos: bigint): Members {
 }
 
 /** Removes trailing zeros, leaving 0, 3, 6 or 9 fractional digits. */
-function trimmed(text: string): string {
+function trimFraction(text: string): string {
   return text.replace(/(\.0{9}|0{6}|0{3})$/, '')
 }

@@ -3,18 +3,18 @@
 import { ownValue } from '../../../../../base/own-value.ts'
 import { parseProto, type ProtoFile } from './syntax.ts'
 
-const parsed = new Map<string, ProtoFile>()
+const parsedFiles = new Map<string, ProtoFile>()
 
 export function wellKnownFile(path: string): ProtoFile | undefined {
   const name = /^(.*)\.proto$/.exec(path)?.[1] ?? ''
   const body = ownValue(FILES, name)
   if (body === undefined) return undefined
-  if (!parsed.has(name)) {
+  if (!parsedFiles.has(name)) {
     const syntax = name.endsWith('/descriptor') ? 'proto2' : 'proto3'
     const scope = name.split('/').slice(0, -1).join('.')
-    parsed.set(name, parseProto(`syntax = "${syntax}"; package ${scope}; ${body}`))
+    parsedFiles.set(name, parseProto(`syntax = "${syntax}"; package ${scope}; ${body}`))
   }
-  return parsed.get(name)
+  return parsedFiles.get(name)
 }
 
 /** The import paths of the well-known types that a record can contain. */
@@ -25,12 +25,12 @@ export function wellKnownTypePaths(): string[] {
 }
 
 /** Returns the source of an enum whose values are numbered from 0. */
-function counting(name: string, symbols: string): string {
+function enumSource(name: string, symbols: string): string {
   const values = symbols.split(/\s+/).map((symbol, number) => symbol + '=' + number + ';')
   return ['enum', name, '{', ...values, '}'].join(' ')
 }
 
-const KIND = counting(
+const KIND = enumSource(
   'Kind',
   `TYPE_UNKNOWN TYPE_DOUBLE TYPE_FLOAT TYPE_INT64 TYPE_UINT64 TYPE_INT32
   TYPE_FIXED64 TYPE_FIXED32 TYPE_BOOL TYPE_STRING TYPE_GROUP TYPE_MESSAGE TYPE_BYTES TYPE_UINT32
@@ -78,7 +78,7 @@ const FILES: Readonly<Record<string, string>> = {
       string response_type_url=4; bool response_streaming=5; repeated Option options=6;
       Syntax syntax=7; }
     message Mixin { string name=1; string root=2; }`,
-  'google/type/calendar_period': counting(
+  'google/type/calendar_period': enumSource(
     'CalendarPeriod',
     'CALENDAR_PERIOD_UNSPECIFIED DAY WEEK FORTNIGHT MONTH QUARTER HALF YEAR',
   ),
@@ -92,7 +92,7 @@ const FILES: Readonly<Record<string, string>> = {
       int32 seconds=6; int32 nanos=7;
       oneof time_offset { protobuf.Duration utc_offset=8; TimeZone time_zone=9; } }
     message TimeZone { string id=1; string version=2; }`,
-  'google/type/dayofweek': counting(
+  'google/type/dayofweek': enumSource(
     'DayOfWeek',
     `DAY_OF_WEEK_UNSPECIFIED MONDAY TUESDAY
     WEDNESDAY THURSDAY FRIDAY SATURDAY SUNDAY`,
@@ -106,7 +106,7 @@ const FILES: Readonly<Record<string, string>> = {
     message Interval { protobuf.Timestamp start_time=1; protobuf.Timestamp end_time=2; }`,
   'google/type/latlng': 'message LatLng { double latitude=1; double longitude=2; }',
   'google/type/money': 'message Money { string currency_code=1; int64 units=2; int32 nanos=3; }',
-  'google/type/month': counting(
+  'google/type/month': enumSource(
     'Month',
     `MONTH_UNSPECIFIED JANUARY FEBRUARY MARCH APRIL MAY
     JUNE JULY AUGUST SEPTEMBER OCTOBER NOVEMBER DECEMBER`,

@@ -14,11 +14,11 @@ import { datumOf, jsonOf } from '../../formats/datum.ts'
 import { type Json, JsonNumber, type JsonObject } from '../../formats/json.ts'
 import { STRING_FORMATS } from './string-formats.ts'
 
-type Reading = (schema: Json) => Rule
+type RuleFactory = (schema: Json) => Rule
 
 export class Checker {
-  readonly #strict: Reading
-  readonly #lenient: Reading
+  readonly #strict: RuleFactory
+  readonly #lenient: RuleFactory
   readonly #stringSchemas = new Map<string | undefined, JsonObject>()
 
   constructor(document: JsonSchema) {
@@ -54,25 +54,25 @@ export class Checker {
     )
   }
 
-  #problem(ruleOf: Reading, schemas: readonly Json[], value: Json, explains: boolean): Problem {
+  #problem(ruleOf: RuleFactory, schemas: readonly Json[], value: Json, explains: boolean): Problem {
     if (schemas.length === 0) return undefined
     const datum = datumOf(value)
     const run = new ValidationRun(explains)
     try {
       for (const schema of schemas) {
         const problem = ruleOf(schema).check(datum, run, undefined)
-        if (problem !== undefined) return explains ? readable(problem) : problem
+        if (problem !== undefined) return explains ? rewordProblem(problem) : problem
       }
       return undefined
     } catch (error) {
-      if (error instanceof InvalidRecord) return readable(error.message)
+      if (error instanceof InvalidRecord) return rewordProblem(error.message)
       throw error
     }
   }
 }
 
 /** The validator calls the checked value `$`, which a user would take for the whole record. */
-function readable(problem: string): string {
+function rewordProblem(problem: string): string {
   return problem.replace(/^\$\./, 'Its field ').replace(/^\$/, 'The value')
 }
 

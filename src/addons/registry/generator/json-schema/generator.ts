@@ -8,7 +8,7 @@ import { type Json, jsonText } from '../../formats/json.ts'
 import type { Draw } from '../draw.ts'
 import { Heights } from '../heights.ts'
 import { type Place, problemOf, UnmetConstraint } from '../place.ts'
-import { isFresh, isPlaceholder, refreshed } from '../scalars.ts'
+import { isFresh, isPlaceholder, adaptSample } from '../scalars.ts'
 import { arrayFor } from './arrays.ts'
 import type { Attempt, ValueRequest } from './attempt.ts'
 import { Checker } from './checker.ts'
@@ -120,7 +120,7 @@ export class JsonGenerator {
       const next = round % 4 === 3 ? branches : branches.filter((each) => uses.get(each) === least)
       const chosen = draw.pick(
         draw.fills(place)
-          ? preferring(next, (each) => !(each instanceof Map) || each.get('type') !== 'null')
+          ? filterOrAll(next, (each) => !(each instanceof Map) || each.get('type') !== 'null')
           : this.#heights.lowest(next),
       )
       uses.set(chosen, uses.get(chosen)! + 1)
@@ -237,7 +237,7 @@ function givenValue(attempt: Attempt): Json | undefined {
   if (members !== undefined) {
     const fits = (each: Json) =>
       round === 0 ? each !== null : checker.accepts([...constraints.parts], each)
-    return draw.pick(preferring(members, fits))
+    return draw.pick(filterOrAll(members, fits))
   }
   if (samples.length === 0 || round > 0 || attempt.isVaried) return undefined
   if (constraints.all('format').some((name) => name === 'date' || name === 'time')) return undefined
@@ -245,7 +245,7 @@ function givenValue(attempt: Attempt): Json | undefined {
   // The members of such a sample are passed down instead, so that IDs and times stay fresh.
   if (sample instanceof Map && constraints.all('properties').length > 0) return undefined
   if (Array.isArray(sample) && sample.some((item) => typeof item === 'object')) return undefined
-  const value = refreshed(sample, place, draw)
+  const value = adaptSample(sample, place, draw)
   return dividesInFloatingPoint(value, constraints) ? value : undefined
 }
 
@@ -261,15 +261,15 @@ function typeFor({ constraints, place, draw, round }: Attempt): string {
     if (place.fixedNames.length > 0 || (place.depth === 0 && round === 0)) return 'object'
     return round === 0 ? 'string' : draw.pick(types)
   }
-  if (place.fixedNames.length > 0) return draw.pick(preferring(types, isNested))
+  if (place.fixedNames.length > 0) return draw.pick(filterOrAll(types, isNested))
   if (round > 3 && place.fixed === undefined) return draw.pick(types)
   if (place.depth === 0 && round === 0 && types.includes('object')) return 'object'
   if (draw.fills(place)) return draw.pick(types.filter((type) => type !== 'null'))
-  return types.includes('null') ? 'null' : draw.pick(preferring(types, (type) => !isNested(type)))
+  return types.includes('null') ? 'null' : draw.pick(filterOrAll(types, (type) => !isNested(type)))
 }
 
 /** Returns the items that pass the test, or all items if none does. */
-function preferring<Item>(items: readonly Item[], test: (item: Item) => boolean): readonly Item[] {
+function filterOrAll<Item>(items: readonly Item[], test: (item: Item) => boolean): readonly Item[] {
   const passed = items.filter(test)
   return passed.length > 0 ? passed : items
 }

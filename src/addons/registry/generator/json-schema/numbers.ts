@@ -29,11 +29,14 @@ export function numberFor(attempt: Attempt, isIntegerType: boolean): JsonNumber 
   const finest = Math.min(0.01, 10 ** Math.floor(Math.log10(max - min) - 1)) || 0.01
   const step = divisors.length > 0 ? divisors.reduce(commonMultiple) : finest
   const usual = isVaried ? draw.pick(VARIED_RANGES) : rangeFor(place.hint)
-  const [from, to] = within([min, max], usual, step)
+  const [from, to] = nearestAllowedRange([min, max], usual, step)
   let value = new JsonNumber('0')
   for (let i = 0; i < MAX_DRAWS; i++) {
-    const count = draw.integer(Math.ceil(rounded(from / step)), Math.floor(rounded(to / step)))
-    const number = rounded(count * step)
+    const count = draw.integer(
+      Math.ceil(trimFloatError(from / step)),
+      Math.floor(trimFloatError(to / step)),
+    )
+    const number = trimFloatError(count * step)
     if (!Number.isFinite(number)) break
     value = new JsonNumber(String(number))
     if (number > above && number < below && dividesInFloatingPoint(value, constraints)) break
@@ -62,7 +65,7 @@ export function dividesInFloatingPoint(value: Json, constraints: Constraints): b
 }
 
 /** Returns the part of the allowed range that is nearest to the usual one. */
-function within([min, max]: Range, [low, high]: Range, step: number): Range {
+function nearestAllowedRange([min, max]: Range, [low, high]: Range, step: number): Range {
   const [from, to] = [Math.max(min, low), Math.min(max, high)]
   if (to - from >= 4 * step) return [from, to]
   const width = Math.max(high - low, 100 * step, Math.abs(min > low ? min : to) / 1000)
@@ -72,12 +75,13 @@ function within([min, max]: Range, [low, high]: Range, step: number): Range {
 
 function commonMultiple(first: number, second: number): number {
   for (let factor = 1; factor <= 1000; factor++)
-    if (Number.isInteger(rounded((first * factor) / second))) return rounded(first * factor)
-  return rounded(first * second)
+    if (Number.isInteger(trimFloatError((first * factor) / second)))
+      return trimFloatError(first * factor)
+  return trimFloatError(first * second)
 }
 
 /** Removes the error of binary arithmetic, as in 0.30000000000000004. */
-function rounded(value: number): number {
+function trimFloatError(value: number): number {
   return Number.isInteger(value) ? value : Number(value.toPrecision(15))
 }
 

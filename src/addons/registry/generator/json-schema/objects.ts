@@ -39,7 +39,7 @@ export function objectFor(attempt: Attempt, previous: JsonObject | undefined): J
   const density = round === 0 ? 1 : draw.pick([0, 0.3, 1])
   for (const name of max === Infinity
     ? optional
-    : rotated(optional, draw.integer(0, optional.length))) {
+    : rotate(optional, draw.integer(0, optional.length))) {
     const at = field(name)
     const isForced = round > 0 && place.depth < 8 && draw.chance(density / optional.length)
     if (previous ? previous.has(name) : isForced || (draw.chance(density) && draw.fills(at)))
@@ -140,6 +140,6 @@ function extraName(attempt: Attempt, isVaried: boolean): string | undefined {
   return draw.optional(place, () => attempt.generate({ schemas, place, isVaried }) as string)
 }
 
-function rotated(names: readonly string[], first: number): string[] {
+function rotate(names: readonly string[], first: number): string[] {
   return [...names.slice(first), ...names.slice(0, first)]
 }

@@ -20,7 +20,7 @@ const alphabets = new WeakMap<CharacterSet, Alphabets>()
 export function patternText(source: string, { constraints, place, draw, round }: Attempt): string {
   const pattern = constraints.document.pattern(source)
   if (pattern === undefined) return ''
-  if (!terms.has(pattern)) terms.set(pattern, parsed(source))
+  if (!terms.has(pattern)) terms.set(pattern, parseAnyDialect(source))
   const root = terms.get(pattern)!
   const [min, max] = constraints.derived(lengthBounds)
   const shortest = minLengthOf(root)
@@ -71,7 +71,7 @@ export function patternText(source: string, { constraints, place, draw, round }:
 }
 
 /** Tries the dialects in the same order as `compilePattern`. */
-function parsed(source: string): Term {
+function parseAnyDialect(source: string): Term {
   for (const parse of [() => ecma.parsePattern(source, false), () => java.parsePattern(source)]) {
     try {
       return parse().term

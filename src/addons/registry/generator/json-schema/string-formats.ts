@@ -26,17 +26,17 @@ const AFTER_SCHEME = `(${AUTHORITY}|(?!//))${PATH}${SUFFIX}`
 const POINTER = '(/([^~]|~[01])*)?'
 const VARIABLE = String.raw`\w+(\*|:[1-9]\d{0,3})?`
 
-function matching(source: string, flags = 'i'): (text: string) => boolean {
+function regexTest(source: string, flags = 'i'): (text: string) => boolean {
   let pattern: RegExp | undefined
   return (text) => (pattern ??= new RegExp(`^(${source})$`, flags)).test(text)
 }
 
-function dated(rest: string): (text: string) => boolean {
-  const matches = matching(String.raw`\d{4}-\d\d-\d\d${rest}`)
+function dateTest(rest: string): (text: string) => boolean {
+  const matches = regexTest(String.raw`\d{4}-\d\d-\d\d${rest}`)
   return (text) => matches(text) && parseDay(text.slice(0, 10)) !== undefined
 }
 
-const like =
+const hintGenerator =
   (hint: Hint, prefix = '') =>
   (_: Hint, draw: Draw) =>
     prefix + textFor(hint, draw)
@@ -48,41 +48,50 @@ const format = (generate: StringFormat['generate'], accepts: StringFormat['accep
 
 export const STRING_FORMATS: ReadonlyMap<string, StringFormat> = new Map(
   Object.entries({
-    date: format(dateFor, dated('')),
-    'date-time': format(instantFor, dated(`T${TIME}${ZONE}`)),
-    'iso-date-time': format(instantFor, dated(`T${TIME}${ZONE}?`)),
-    time: format(timeOfDay, matching(TIME + ZONE)),
-    'iso-time': format(timeOfDay, matching(`${TIME}${ZONE}?`)),
+    date: format(dateFor, dateTest('')),
+    'date-time': format(instantFor, dateTest(`T${TIME}${ZONE}`)),
+    'iso-date-time': format(instantFor, dateTest(`T${TIME}${ZONE}?`)),
+    time: format(timeOfDay, regexTest(TIME + ZONE)),
+    'iso-time': format(timeOfDay, regexTest(`${TIME}${ZONE}?`)),
     duration: format(
       (_, draw) => `PT${draw.integer(1, 59)}M`,
-      matching(String.raw`P\d+W|P(\d+Y)?(\d+M)?(\d+D)?(T(\d+H)?(\d+M)?(\d+S)?)?(?<![PT])`, ''),
+      regexTest(String.raw`P\d+W|P(\d+Y)?(\d+M)?(\d+D)?(T(\d+H)?(\d+M)?(\d+S)?)?(?<![PT])`, ''),
     ),
-    email: format(like('email'), matching(`${ATOM}(\\.${ATOM})*@${LABEL}(\\.${LABEL})+`)),
-    'idn-email': format(like('email'), matching(String.raw`[^\s@]+@[^\s@]+`)),
-    hostname: format(like('host'), matching(`(?!.{254})${LABEL}(\\.${LABEL})*`)),
-    'idn-hostname': format(like('host'), matching(String.raw`[^\s/:@]+`)),
-    ipv4: format(like('ip'), matching(`${OCTET}(\\.${OCTET}){3}`)),
+    email: format(hintGenerator('email'), regexTest(`${ATOM}(\\.${ATOM})*@${LABEL}(\\.${LABEL})+`)),
+    'idn-email': format(hintGenerator('email'), regexTest(String.raw`[^\s@]+@[^\s@]+`)),
+    hostname: format(hintGenerator('host'), regexTest(`(?!.{254})${LABEL}(\\.${LABEL})*`)),
+    'idn-hostname': format(hintGenerator('host'), regexTest(String.raw`[^\s/:@]+`)),
+    ipv4: format(hintGenerator('ip'), regexTest(`${OCTET}(\\.${OCTET}){3}`)),
     ipv6: format(
       (_, draw) => `2001:db8::${draw.integer(1, 0xffff).toString(16)}`,
       (text) => /^[\da-f:.]+$/i.test(text) && URL.canParse(`http://[${text}]`),
     ),
-    uri: format(like('url'), matching(`${SCHEME}(?=[^?#])${AFTER_SCHEME}`)),
-    'uri-reference': format(like('url'), matching(`(${SCHEME}|(?![^/?#]*:))${AFTER_SCHEME}`)),
-    iri: format(like('url'), matching(`${SCHEME}\\S+`)),
-    'iri-reference': format(like('url'), matching('\\S*')),
+    uri: format(hintGenerator('url'), regexTest(`${SCHEME}(?=[^?#])${AFTER_SCHEME}`)),
+    'uri-reference': format(
+      hintGenerator('url'),
+      regexTest(`(${SCHEME}|(?![^/?#]*:))${AFTER_SCHEME}`),
+    ),
+    iri: format(hintGenerator('url'), regexTest(`${SCHEME}\\S+`)),
+    'iri-reference': format(hintGenerator('url'), regexTest('\\S*')),
     url: format(
-      like('url'),
-      matching(String.raw`(https?|ftp)://([a-z\d]+[.-])*[a-z\d]+\.[a-z]{2,}(:\d{2,5})?(/\S*)?`),
+      hintGenerator('url'),
+      regexTest(String.raw`(https?|ftp)://([a-z\d]+[.-])*[a-z\d]+\.[a-z]{2,}(:\d{2,5})?(/\S*)?`),
     ),
     'uri-template': format(
       (_, draw) => `${textFor('url', draw)}/{id}`,
-      matching(`((?!')${uriCharacter(':@/?#')}|\\{[+#./;?&]?${VARIABLE}(,${VARIABLE})*\\})*`),
+      regexTest(`((?!')${uriCharacter(':@/?#')}|\\{[+#./;?&]?${VARIABLE}(,${VARIABLE})*\\})*`),
     ),
-    uuid: format(like('id'), isUuidText),
-    'json-pointer': format(like('word', '/'), matching(POINTER)),
-    'relative-json-pointer': format(like('word', '0/'), matching(`(0|[1-9]\\d*)(#|${POINTER})`)),
-    'json-pointer-uri-fragment': format(like('word', '#/'), matching(`#(?=${POINTER}$)${PATH}`)),
-    regex: format(like('word', '^'), isRegex),
+    uuid: format(hintGenerator('id'), isUuidText),
+    'json-pointer': format(hintGenerator('word', '/'), regexTest(POINTER)),
+    'relative-json-pointer': format(
+      hintGenerator('word', '0/'),
+      regexTest(`(0|[1-9]\\d*)(#|${POINTER})`),
+    ),
+    'json-pointer-uri-fragment': format(
+      hintGenerator('word', '#/'),
+      regexTest(`#(?=${POINTER}$)${PATH}`),
+    ),
+    regex: format(hintGenerator('word', '^'), isRegex),
     byte: format(
       (_, draw) => bytesFor(draw),
       (text) => Buffer.from(text, 'base64').toString('base64') === text,

@@ -59,7 +59,7 @@ function readableText(attempt: Attempt, min: number, max: number): string {
   const name = constraints.all('format').find((each) => STRING_FORMATS.has(each as string))
   if (name !== undefined) {
     const text = STRING_FORMATS.get(name as string)!.generate(place.hint, draw)
-    return resized(timeVariant(text, attempt), min, max, attempt)
+    return fitLength(timeVariant(text, attempt), min, max, attempt)
   }
   if (constraints.all('contentEncoding').includes('base64'))
     return bytesFor(draw, 3 * Math.min(Math.floor(max / 4), Math.max(2, Math.ceil(min / 4))))
@@ -82,7 +82,7 @@ function timeVariant(text: string, { round, isVaried, draw }: Attempt): string {
 }
 
 /** Adapts the length of an email address, a host name or a URL. */
-function resized(text: string, min: number, max: number, { draw }: Attempt): string {
+function fitLength(text: string, min: number, max: number, { draw }: Attempt): string {
   if (!text.includes('example.com') || (text.length >= min && text.length <= max)) return text
   const filler = draw.characters(LETTERS, min - text.length)
   if (text.startsWith('https:')) return (text + filler).slice(0, max)

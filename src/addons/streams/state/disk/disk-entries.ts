@@ -18,7 +18,7 @@ import { RecentEntries } from '../recent-entries.ts'
 import type { Stored } from '../state-store.ts'
 import { TimedEntries } from '../timed-entries.ts'
 import { DELETED, isDeleted, type PageCache } from './page.ts'
-import { hashesOf, merged, Run, type RunMetadata, RunWriter } from './run.ts'
+import { hashesOf, mergeSorted, Run, type RunMetadata, RunWriter } from './run.ts'
 import { mergeRuns, writeRows } from './write-run.ts'
 
 export interface Disk {
@@ -70,7 +70,7 @@ export class DiskEntries implements Entries {
    * key does not have to search the runs.
    */
   #changes = new MemoryEntries()
-  #timed: RecentEntries | null = null
+  #recentEntries: RecentEntries | null = null
   #hasUnsavedChanges = false
   #size = 0
   /**
@@ -78,7 +78,7 @@ export class DiskEntries implements Entries {
    * emptied from the front would scan the tombstones of those keys, until a merge with the oldest
    * run drops the tombstones.
    */
-  #floor = ''
+  #minKey = ''
   #saved: Omit<Checkpoint, 'runs'> = { place: null, size: 0 }
   /**
    * The runs, newest first. The array is replaced, never modified, which is how iterators detect a
@@ -91,9 +91,9 @@ export class DiskEntries implements Entries {
   /** The files that merges are writing. */
   readonly #outputs = new Set<FileHandle>()
   #lastNumber = 0
-  #waiting: (() => void)[] = []
+  #waiters: (() => void)[] = []
   /** The error that further calls throw. Set by a failure and by `close`. */
-  #end: StreamsError | null = null
+  #terminalError: StreamsError | null = null
 
   /** Opens the directory and loads its checkpoint, if it has one. */
   constructor(disk: Disk, directory: string) {
@@ -116,7 +116,7 @@ export class DiskEntries implements Entries {
       }
     } catch (error) {
       this.close()
-      throw this.#failed(error)
+      throw this.#toStreamsError(error)
     }
     this.#merge()
   }
@@ -137,7 +137,7 @@ export class DiskEntries implements Entries {
 
   /** The part of `bufferedBytes` that consists of objects, such as large values and windows. */
   get heapBytes(): number {
-    return this.#changes.heapBytes + (this.#timed?.unsavedBytes ?? 0)
+    return this.#changes.heapBytes + (this.#recentEntries?.unsavedBytes ?? 0)
   }
 
   get(key: string): Stored | null {
@@ -151,37 +151,40 @@ export class DiskEntries implements Entries {
     const isSaved = (row === NO_ROW || stored === null) && exists(this.#findSaved(key))
     const existed =
       row === NO_ROW ? isSaved : table.copiedLength(row) >= 0 || table.value(row) !== DELETED.value
-    if (stored !== null && key < this.#floor) this.#floor = key
+    if (stored !== null && key < this.#minKey) this.#minKey = key
     this.#size += Number(stored !== null) - Number(existed)
     this.#changes.set(key, stored ?? (isSaved ? DELETED : null))
     this.#hasUnsavedChanges = true
   }
 
   add(key: string, stored: Stored): void {
-    if (key < this.#floor) this.#floor = key
+    if (key < this.#minKey) this.#minKey = key
     this.#size++
     this.#changes.set(key, stored)
     this.#hasUnsavedChanges = true
   }
 
   timed(retentionMs: number): RecentEntries {
-    return (this.#timed ??= new RecentEntries(retentionMs, new TimedEntries(this, retentionMs)))
+    return (this.#recentEntries ??= new RecentEntries(
+      retentionMs,
+      new TimedEntries(this, retentionMs),
+    ))
   }
 
   *range(from: string, before: string | null): IterableIterator<[string, Stored]> {
-    if (this.#size === 0 && this.#end === null) return
-    let isAtFloor = from <= this.#floor
-    for (let next = isAtFloor ? this.#floor : from; ;) {
-      if (this.#end !== null) throw this.#end
+    if (this.#size === 0 && this.#terminalError === null) return
+    let isAtFloor = from <= this.#minKey
+    for (let next = isAtFloor ? this.#minKey : from; ;) {
+      if (this.#terminalError !== null) throw this.#terminalError
       const runs = this.#runs
       const changed = keysOf(this.#changes.range(next, before))
-      const all = merged([...runs.map((run) => run.from(next)), changed])
+      const all = mergeSorted([...runs.map((run) => run.from(next)), changed])
       while (runs === this.#runs) {
-        const step = this.#guarded(() => all.next())
+        const step = this.#wrapErrors(() => all.next())
         if (step.done === true) return
         const [key, found] = step.value
         if (before !== null && key >= before) return
-        if (isAtFloor) this.#floor = key
+        if (isAtFloor) this.#minKey = key
         next = `${key}\0`
         // The caller may have changed the entry since the iteration began.
         const stored = this.#changes.get(key) ?? found
@@ -194,8 +197,8 @@ export class DiskEntries implements Entries {
 
   /** Writes the changes and their changelog position. Both are durable when it returns. */
   save(place: ChangelogPosition): void {
-    this.#guarded(() => {
-      this.#timed?.writeBack()
+    this.#wrapErrors(() => {
+      this.#recentEntries?.writeBack()
       const rows = this.#changes.table.takeChangedRows()
       if (rows.length > 0) {
         const file = this.#create()
@@ -203,12 +206,12 @@ export class DiskEntries implements Entries {
         writeRows(writer, this.#changes.table, rows)
         const facts = writer.finish()
         file.sync()
-        this.#runs = [this.#adopt(file, facts), ...this.#runs]
+        this.#runs = [this.#openWrittenRun(file, facts), ...this.#runs]
         this.#lastLookup = null
       }
       this.#hasUnsavedChanges = false
       // A store that is scanned would pay for the saved entries in each scan and insertion.
-      if (this.#changes.isSorted || this.#timed !== null) this.release()
+      if (this.#changes.isSorted || this.#recentEntries !== null) this.release()
       this.#saved = { place, size: this.#size }
       this.#writeCheckpoint()
     })
@@ -222,40 +225,44 @@ export class DiskEntries implements Entries {
 
   /** Resolves when merging has caught up enough for more writes. */
   async merged(): Promise<void> {
-    while (this.#runs.length >= MAX_RUNS && this.#merging.size > 0 && this.#end === null) {
-      await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    while (
+      this.#runs.length >= MAX_RUNS &&
+      this.#merging.size > 0 &&
+      this.#terminalError === null
+    ) {
+      await new Promise<void>((resolve) => this.#waiters.push(resolve))
     }
   }
 
   /** Closes the files. Changes since the last `save` are lost, and running merges are abandoned. */
   close(): void {
-    this.#end ??= new StreamsError(
+    this.#terminalError ??= new StreamsError(
       'CLOSED',
       'the store is closed and is no longer available on this instance',
     )
     for (const file of [...this.#runs.map((run) => run.file), ...this.#outputs]) closeQuietly(file)
-    this.#timed?.close()
+    this.#recentEntries?.close()
     this.#changes = new MemoryEntries()
     this.#runs = []
     this.#outputs.clear()
-    this.#wake()
+    this.#wakeWaiters()
   }
 
   #findSaved(key: string): Stored | null {
-    return this.#guarded(() => {
+    return this.#wrapErrors(() => {
       if (this.#lastLookup?.key !== key) this.#lastLookup = { key, found: find(this.#runs, key) }
       return this.#lastLookup.found
     })
   }
 
   #merge(): void {
-    const inputs = mergeable(this.#runs, this.#merging)
-    if (inputs === null || this.#end !== null) return
+    const inputs = selectRunsToMerge(this.#runs, this.#merging)
+    if (inputs === null || this.#terminalError !== null) return
     for (const run of inputs) this.#merging.add(run)
-    const file = this.#guarded(() => this.#create())
+    const file = this.#wrapErrors(() => this.#create())
     const writer = new RunWriter(file)
     const hidesNothing = inputs.at(-1) === this.#runs.at(-1)
-    const isOver = () => this.#end !== null
+    const isOver = () => this.#terminalError !== null
     function* steps(): Generator<void> {
       for (const step of mergeRuns(writer, inputs!, !hidesNothing)) {
         yield step
@@ -269,8 +276,8 @@ export class DiskEntries implements Entries {
         if (error) throw error
         work()
       } catch (cause) {
-        this.#end ??= this.#failed(cause)
-        this.#wake()
+        this.#terminalError ??= this.#toStreamsError(cause)
+        this.#wakeWaiters()
       }
     }
     inSlices(this.#disk.clock, steps(), (error) =>
@@ -281,7 +288,7 @@ export class DiskEntries implements Entries {
         file.syncLater((unsynced) => {
           if (isOver()) closeQuietly(file)
           else this.#outputs.add(file)
-          proceed(unsynced, () => this.#replace(inputs, this.#adopt(file, facts)))
+          proceed(unsynced, () => this.#replace(inputs, this.#openWrittenRun(file, facts)))
         })
       }),
     )
@@ -296,11 +303,11 @@ export class DiskEntries implements Entries {
     this.#writeCheckpoint()
     for (const run of inputs) this.#disk.fs.unlink(run.file.path)
     this.#merge()
-    this.#wake()
+    this.#wakeWaiters()
   }
 
-  #wake(): void {
-    for (const wake of this.#waiting.splice(0)) wake()
+  #wakeWaiters(): void {
+    for (const wake of this.#waiters.splice(0)) wake()
   }
 
   #create(): FileHandle {
@@ -310,7 +317,7 @@ export class DiskEntries implements Entries {
     return file
   }
 
-  #adopt(file: FileHandle, facts: RunMetadata): Run {
+  #openWrittenRun(file: FileHandle, facts: RunMetadata): Run {
     const run = new Run(file, facts, this.#disk.cache)
     this.#outputs.delete(file)
     return run
@@ -322,7 +329,7 @@ export class DiskEntries implements Entries {
     if (this.#disk.fs.stat(path) === undefined) throw new RangeError(`the file ${name} is missing`)
     const file = this.#disk.fs.open(path, 'read')
     this.#outputs.add(file)
-    return this.#adopt(file, facts)
+    return this.#openWrittenRun(file, facts)
   }
 
   #writeCheckpoint(): void {
@@ -335,16 +342,16 @@ export class DiskEntries implements Entries {
     replaceFile(fs, join(this.#directory, CHECKPOINT), `${headOf(text)}\n${text}\n`)
   }
 
-  #guarded<T>(work: () => T): T {
-    if (this.#end !== null) throw this.#end
+  #wrapErrors<T>(work: () => T): T {
+    if (this.#terminalError !== null) throw this.#terminalError
     try {
       return work()
     } catch (error) {
-      throw (this.#end = this.#failed(error))
+      throw (this.#terminalError = this.#toStreamsError(error))
     }
   }
 
-  #failed(error: unknown): StreamsError {
+  #toStreamsError(error: unknown): StreamsError {
     if (error instanceof StreamsError) return error
     const what = `the state in ${this.#directory}`
     if (!isError(error, RangeError)) {
@@ -422,7 +429,7 @@ function readCheckpoint(fs: FileSystem, directory: string): Checkpoint {
  * Selects adjacent runs to merge, none of which is much larger than the newer ones combined. An
  * entry is thus rewritten only once each time the state grows by a constant factor.
  */
-function mergeable(runs: readonly Run[], busy: ReadonlySet<Run>): Run[] | null {
+function selectRunsToMerge(runs: readonly Run[], busy: ReadonlySet<Run>): Run[] | null {
   const sizes = runs.map((run) => Math.max(SMALL_RUN_BYTES, run.facts.bytes))
   for (let first = 0; first < runs.length; first++) {
     let [end, sum] = [first, 0]

@@ -202,8 +202,8 @@ export class PageCache {
    * The cache has two generations. When the young one is full, it replaces the old one. A page that
    * is used again moves back to the young one.
    */
-  #young = new Map<number, Page>()
-  #old = new Map<number, Page>()
+  #youngPages = new Map<number, Page>()
+  #oldPages = new Map<number, Page>()
   #youngBytes = 0
   #nextAddress = 0
 
@@ -217,19 +217,19 @@ export class PageCache {
   }
 
   get(address: number): Page | undefined {
-    const young = this.#young.get(address)
+    const young = this.#youngPages.get(address)
     if (young !== undefined) return young
-    const old = this.#old.get(address)
+    const old = this.#oldPages.get(address)
     return old && this.add(address, old)
   }
 
   add(address: number, page: Page): Page {
     if ((this.#youngBytes += page.length) > this.#maxBytes / 2) {
-      this.#old = this.#young
-      this.#young = new Map()
+      this.#oldPages = this.#youngPages
+      this.#youngPages = new Map()
       this.#youngBytes = page.length
     }
-    this.#young.set(address, page)
+    this.#youngPages.set(address, page)
     return page
   }
 }

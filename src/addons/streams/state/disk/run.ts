@@ -66,7 +66,7 @@ export class RunWriter {
   readonly #file: FileHandle
   readonly #block = new PageWriter()
   readonly #index = new PageWriter()
-  readonly #top = new PageWriter()
+  readonly #topIndex = new PageWriter()
   /** The pages of the current section. */
   #pages: Buffer[] = []
   /** The two hashes of each key in the current section. */
@@ -85,15 +85,15 @@ export class RunWriter {
 
   /** Appends an entry. Keys must be added in ascending order. */
   add(key: string, stored: Stored): void {
-    this.#added(this.#block.add(key, stored), key.length)
+    this.#onEntryAdded(this.#block.add(key, stored), key.length)
   }
 
   /** Like `add`, for an entry that is read in place. */
   addRaw(entry: RawEntry): void {
-    this.#added(this.#block.addRaw(entry), entry.keyLength)
+    this.#onEntryAdded(this.#block.addRaw(entry), entry.keyLength)
   }
 
-  #added(start: number, keyLength: number): void {
+  #onEntryAdded(start: number, keyLength: number): void {
     const { bytes } = this.#block
     const end = start + keyLength
     this.#hashes.push(keyHashIn(bytes, start, end, 0) | 0, keyHashIn(bytes, start, end, 1) | 0)
@@ -109,7 +109,7 @@ export class RunWriter {
     if (this.#block.length > 0) this.#endBlock()
     if (this.#index.length > 0) this.#endSection()
     const top = this.#position
-    this.#append(this.#top.take())
+    this.#append(this.#topIndex.take())
     this.#write()
     return { bytes: this.#position, top }
   }
@@ -128,7 +128,7 @@ export class RunWriter {
     this.#hashes = []
     const timestamp = this.#position
     const value = lengthsOf(this.#append(this.#index.take()), this.#append(this.#block.take()))
-    this.#top.add(this.#lastKey, { timestamp, value })
+    this.#topIndex.add(this.#lastKey, { timestamp, value })
     this.#write()
   }
 
@@ -163,29 +163,29 @@ export class Run {
   readonly facts: RunMetadata
   readonly #cache: PageCache
   readonly #address: number
-  readonly #top: Page
+  readonly #topIndex: Page
 
   constructor(file: FileHandle, facts: RunMetadata, cache: PageCache) {
     this.file = file
     this.facts = facts
     this.#cache = cache
     this.#address = cache.reserve(facts.bytes)
-    this.#top = this.#read(facts.top, facts.bytes - facts.top)
+    this.#topIndex = this.#read(facts.top, facts.bytes - facts.top)
   }
 
   /**
    * Returns the entry of a key, which may be the tombstone DELETED, or null if the run has none.
    */
   get(key: string, hashes: Hashes): Stored | null {
-    const at = this.#top.search(key)
-    if (at === this.#top.count) return null
-    const indexAt = this.#top.timestamp(at)
-    const indexBytes = lengthIn(this.#top, at)
-    const filter = this.#cached(indexAt + indexBytes, lengthIn(this.#top, at, 1))
+    const at = this.#topIndex.search(key)
+    if (at === this.#topIndex.count) return null
+    const indexAt = this.#topIndex.timestamp(at)
+    const indexBytes = lengthIn(this.#topIndex, at)
+    const filter = this.#cachedPage(indexAt + indexBytes, lengthIn(this.#topIndex, at, 1))
     if (!mayContain(filter, hashes)) return null
-    const index = this.#cached(indexAt, indexBytes)
+    const index = this.#cachedPage(indexAt, indexBytes)
     const named = index.search(key)
-    const block = this.#cached(index.timestamp(named), lengthIn(index, named))
+    const block = this.#cachedPage(index.timestamp(named), lengthIn(index, named))
     const found = block.search(key)
     return block.compare(found, key) === 0 ? block.stored(found) : null
   }
@@ -205,10 +205,10 @@ export class Run {
     let isFirst = true
     const pageOf = (pointers: Page, index: number) =>
       isFirst
-        ? this.#cached(pointers.timestamp(index), lengthIn(pointers, index))
+        ? this.#cachedPage(pointers.timestamp(index), lengthIn(pointers, index))
         : this.#read(pointers.timestamp(index), lengthIn(pointers, index))
-    for (let s = this.#top.search(key); s < this.#top.count; s++) {
-      const index = pageOf(this.#top, s)
+    for (let s = this.#topIndex.search(key); s < this.#topIndex.count; s++) {
+      const index = pageOf(this.#topIndex, s)
       for (let b = index.search(key); b < index.count; b++) {
         const block = pageOf(index, b)
         isFirst = false
@@ -217,7 +217,7 @@ export class Run {
     }
   }
 
-  #cached(position: number, length: number): Page {
+  #cachedPage(position: number, length: number): Page {
     const address = this.#address + position
     return this.#cache.get(address) ?? this.#cache.add(address, this.#read(position, length))
   }
@@ -234,7 +234,7 @@ export class Run {
 }
 
 /** Merges sorted iterators into one. For equal keys, the entry of the earliest iterator wins. */
-export function* merged(
+export function* mergeSorted(
   all: readonly Iterator<[string, Stored]>[],
 ): IterableIterator<[string, Stored]> {
   const next = (one: Iterator<[string, Stored]>) => one.next().value as [string, Stored] | undefined
