@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
+import { ApiVersions } from '../../protocol/api/18-api-versions.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { connectClient } from '../../src/client/client.ts'
 import type { Client } from '../../src/client/client.ts'
@@ -40,10 +41,10 @@ function texts(records: readonly ConsumedRecord[]): string[] {
 
 test('skips a dead bootstrap address, and falls back to an older ApiVersions version', async () => {
   const { cluster, client } = await start()
-  expect(cluster.requested).toEqual(['0 18v5', '0 18v4'])
+  expect(cluster.requested).toEqual([`0 18v${ApiVersions.versions.max}`, '0 18v4'])
   const response = await cluster.run(client.send(Metadata, { topics: [] }))
   expect(response.brokers).toHaveLength(1)
-  expect(cluster.requested.at(-1)).toBe('0 3v13')
+  expect(cluster.requested.at(-1)).toBe(`0 3v${Metadata.versions.max}`)
   await cluster.run(client.send(Metadata, { topics: [] }, { version: 4 }))
   expect(cluster.requested.at(-1)).toBe('0 3v4')
 })
