@@ -181,7 +181,7 @@ export function coordinatorOf(client: Client, groupId: string): Promise<number> 
   return new Coordinator(client, 'group', groupId).find()
 }
 
-/** Sends one request to a group's coordinator. See `Coordinator.ask` for the retry rules. */
+/** Sends one request to a group's coordinator. See `Coordinator.request` for the retry rules. */
 export function sendToGroupCoordinator<Response>(
   client: Client,
   groupId: string,

@@ -23,7 +23,7 @@ export class Staleness {
   }
 }
 
-/** Tells a `trouble` callback why a reader is waiting although a broker responds. */
+/** Tells an `onRetriableError` callback why a reader is waiting although a broker responds. */
 export class StaleMetadata extends Error {
   override readonly name = 'StaleMetadata'
 

@@ -30,7 +30,7 @@ import { shortageOf } from './shortage.ts'
 const NAME = '.samsa-lock'
 /** Node silently truncates long socket paths. The limit is 107 bytes on Linux and 103 on macOS. */
 const MAX_PATH_BYTES = 100
-/** An upper bound on the number of bytes that `replace` adds to the name. */
+/** An upper bound on the number of bytes that `replaceStaleLock` adds to the name. */
 const MAX_SUFFIX_BYTES = 12
 const MAX_ATTEMPTS = 5
 

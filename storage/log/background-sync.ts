@@ -102,8 +102,8 @@ export class SyncSlots {
   }
 
   /**
-   * Releases the slot and queues `turn` for it again, so that a waiting sync can run first.
-   * `turn.begin` is called when the caller has the slot again, which may be immediately.
+   * Releases the slot and queues `request` for it again, so that a waiting sync can run first.
+   * `request.begin` is called when the caller has the slot again, which may be immediately.
    */
   pass(request: SlotRequest): void {
     this.#waiting.push(request)

@@ -1,6 +1,6 @@
 // The request and response types of the console's HTTP API, shared by the server and the page. To
-// add a call, add an entry to Calls and a handler in calls.ts, then use `ask` (or `listen`) in the
-// page.
+// add a call, add an entry to Calls and a handler in calls.ts, then use `callApi` (or `listen`) in
+// the page.
 import type { Finding } from '../../telemetry/finding.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'

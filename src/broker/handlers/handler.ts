@@ -22,7 +22,7 @@ export interface RequestContext<Response> {
   readonly isForwarded?: true
   /**
    * The client's permissions, or null if no authorizer is configured. Handlers use helpers such as
-   * `may`, which cover both cases.
+   * `authorize`, which cover both cases.
    */
   readonly permissions: Permissions | null
   /** Measures the request against the client's quotas. Null if no quota applies to the client. */
