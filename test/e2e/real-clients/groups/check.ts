@@ -41,7 +41,7 @@ export const groups: Check = {
     requirePython('confluent_kafka', 'python3-confluent-kafka')
     const only = trial.settings.get('scenario')
     const isWanted = (scenario: string): boolean => only === undefined || only === scenario
-    // The producer would otherwise build up a backlog, and one member commits record by record.
+    // The producer would otherwise build up a backlog while the libraries are installed.
     installLibraries()
     const stage = await Stage.open(trial)
     if (isWanted('killed')) await killed(stage)

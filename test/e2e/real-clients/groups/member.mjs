@@ -8,6 +8,8 @@ const [modules, brokers, groupId, topic, groupProtocol] = process.argv.slice(2)
 const entry = path.join(modules, 'node_modules', '@platformatic', 'kafka', 'dist', 'index.js')
 const { Consumer } = await import(pathToFileURL(entry).href)
 
+const MAX_UNCOMMITTED = 500
+
 const say = (event, members = {}) =>
   writeSync(1, `${JSON.stringify({ event, at: Date.now(), ...members })}\n`)
 
@@ -56,15 +58,38 @@ process.on('SIGTERM', () => {
       process.exit(0)
     })
 })
-for await (const message of stream) {
-  const { partition, offset, value } = message
-  if (!owned.has(partition)) continue
-  say('records', { records: [[Number(value.toString()), partition, Number(offset)]] })
+
+/** The next offset of each partition with uncommitted records. */
+const positions = new Map()
+let uncommitted = 0
+
+async function commit() {
+  const offsets = [...positions].filter(([partition]) => owned.has(partition))
+  positions.clear()
+  uncommitted = 0
+  if (offsets.length === 0) return
   try {
-    const committed = { topic, partition, offset: offset + 1n, leaderEpoch: -1 }
-    await consumer.commit({ offsets: [committed] })
-    say('committed', { offsets: [[partition, Number(offset) + 1]] })
+    await consumer.commit({
+      offsets: offsets.map(([partition, offset]) => ({
+        topic,
+        partition,
+        offset: BigInt(offset),
+        leaderEpoch: -1,
+      })),
+    })
+    say('committed', { offsets })
   } catch (error) {
     say('refused', { text: String(error) })
   }
+}
+
+// Commit in batches, as the other members do. On a busy machine, a commit for each record is
+// slower than the producer, and the records of a new partition then wait behind a growing backlog.
+for await (const { partition, offset, value } of stream) {
+  if (owned.has(partition)) {
+    say('records', { records: [[Number(value.toString()), partition, Number(offset)]] })
+    positions.set(partition, Number(offset) + 1)
+    uncommitted++
+  }
+  if (stream.readableLength === 0 || uncommitted >= MAX_UNCOMMITTED) await commit()
 }
