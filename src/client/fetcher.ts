@@ -71,8 +71,8 @@ export interface FetcherOwner extends LookupOwner {
   /** Notified when records, positions or an error have arrived, or when a retry is due. */
   readonly notifier: Notifier
   /**
-   * Returns true if `throwIfFailed` should throw the error, and false if the fetcher should retry. By
-   * default, an error is fatal if it is not retriable.
+   * Returns true if `throwIfFailed` should throw the error, and false if the fetcher should retry.
+   * By default, an error is fatal if it is not retriable.
    */
   isFatal?(error: Error, failingMs: number): boolean
 }
@@ -188,7 +188,10 @@ export class Fetcher {
     if (!this.#some(({ topic }) => topic === partition.topic)) this.#lookups.forget(partition.topic)
   }
 
-  /** Removes all partitions, and ignores responses in flight. `throwIfFailed` then throws any `failure`. */
+  /**
+   * Removes all partitions, and ignores responses in flight. `throwIfFailed` then throws any
+   * `failure`.
+   */
   clear(failure?: Error): void {
     this.#failure ??= failure
     this.#states.clear()
@@ -434,7 +437,9 @@ export class Fetcher {
       .then(end)
   }
 
-  /** Keeps a fatal error for `throwIfFailed`, or else delays the next attempt for these partitions. */
+  /**
+   * Keeps a fatal error for `throwIfFailed`, or else delays the next attempt for these partitions.
+   */
   #fail(failed: readonly PartitionState[], cause: unknown): void {
     const states = failed.filter((one) => this.#isCurrent(one))
     if (states.length === 0) return

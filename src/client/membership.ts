@@ -184,7 +184,10 @@ export class Membership {
     return { kind: 'revoke', keeps: keepsSome ? member.retainedPartitions() : new Map() }
   }
 
-  /** Starts joining. The consumer must have stopped reading all partitions except `retainedPartitions`. */
+  /**
+   * Starts joining. The consumer must have stopped reading all partitions except
+   * `retainedPartitions`.
+   */
   join(keeps: Assignment): void {
     if (this.#state === 'closed') return
     this.#retainedPartitions = keeps

@@ -43,8 +43,8 @@ export type LoginOutcome =
 /** The SASL authentication state of one connection. */
 export interface Session {
   /**
-   * True if the client has authenticated. It stays true when the session expires, so use `rejection`
-   * to check whether a request is allowed.
+   * True if the client has authenticated. It stays true when the session expires, so use
+   * `rejection` to check whether a request is allowed.
    */
   readonly isOpen: boolean
   /**

@@ -112,8 +112,8 @@ export class TestKafka {
   #groupsActiveAtReset: ReadonlySet<string> = new Set()
 
   /**
-   * For internal use. The `start` argument launches the brokers and resolves with a `StartedCluster`. The
-   * topics are created afterwards.
+   * For internal use. The `start` argument launches the brokers and resolves with a
+   * `StartedCluster`. The topics are created afterwards.
    */
   constructor(topics: Readonly<Record<string, TopicDeclaration>>, start: () => Promise<object>) {
     this.#topics = new DeclaredTopics(topics)

@@ -51,7 +51,9 @@ export class GroupPass {
     return this.#options.group.every((segment) => !segment.closed)
   }
 
-  /** Copies about `workBytes`. Returns 'copied' at the end. After 'blocked', call `runPendingIo`. */
+  /**
+   * Copies about `workBytes`. Returns 'copied' at the end. After 'blocked', call `runPendingIo`.
+   */
   step(workBytes: number): 'more' | 'blocked' | 'copied' {
     for (let left = workBytes; left > 0;) {
       this.#reader ??= this.#nextReader()

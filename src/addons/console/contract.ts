@@ -52,8 +52,8 @@ export type * from './record-contract.ts'
 export type * from './schema-contract.ts'
 
 /**
- * All API calls by name. `request` is the request body and `response` is the response. A streaming call
- * has `line` instead of `response`, and sends one JSON value per line until either side stops.
+ * All API calls by name. `request` is the request body and `response` is the response. A streaming
+ * call has `line` instead of `response`, and sends one JSON value per line until either side stops.
  */
 export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly clusters: { request: EmptyBody; response: readonly ClusterEntry[] }

@@ -117,8 +117,8 @@ interface Closing {
 export class RemoteBroker {
   readonly #options: RemoteBrokerOptions
   /**
-   * In the state 'awaiting CONNACK', CONNECT has been sent. In the state 'subscribing', CONNACK has been
-   * received.
+   * In the state 'awaiting CONNACK', CONNECT has been sent. In the state 'subscribing', CONNACK has
+   * been received.
    */
   #state: 'connecting' | 'awaiting CONNACK' | 'subscribing' | 'connected' | 'waiting' | 'closed' =
     'waiting'

@@ -88,8 +88,8 @@ export class AsyncQueues<RecordContext> {
   }
 
   /**
-   * Reserves a queue position for an asynchronous call. `response` never rejects, and resolves to the
-   * function that continues processing the record. The returned promise resolves after that
+   * Reserves a queue position for an asynchronous call. `response` never rejects, and resolves to
+   * the function that continues processing the record. The returned promise resolves after that
    * function has run.
    */
   hold(

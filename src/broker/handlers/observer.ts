@@ -51,8 +51,8 @@ export interface SharedRecords extends RecordParts {
 
 export interface RequestObserver {
   /**
-   * Called before an interceptor or the handler sees the request. Returns whether `responded` should
-   * be called for it.
+   * Called before an interceptor or the handler sees the request. Returns whether `responded`
+   * should be called for it.
    */
   arrived(exchange: Exchange, api: Api, request: unknown): boolean
   /**

@@ -2,10 +2,11 @@
 // configured, every check passes at the cost of one comparison.
 // `src/broker/controller/authorizer.ts` evaluates the ACLs.
 //
-// `authorize` and `authorizeOnCluster` log a denial. `isAuthorized` and `isAuthorizedOnCluster` do not, so use them to filter
-// lists, or when either of two permissions is enough. `authorizeByResourceType` checks for permission on at least
-// one resource. `splitTopics` separates authorized topics from unauthorized ones. `operationsOn`
-// computes fields such as `topicAuthorizedOperations`.
+// `authorize` and `authorizeOnCluster` log a denial. `isAuthorized` and `isAuthorizedOnCluster` do
+// not, so use them to filter lists, or when either of two permissions is enough.
+// `authorizeByResourceType` checks for permission on at least one resource. `splitTopics` separates
+// authorized topics from unauthorized ones. `operationsOn` computes fields such as
+// `topicAuthorizedOperations`.
 //
 // Each handler decides how to report a denial: with an error code such as
 // TOPIC_AUTHORIZATION_FAILED, or by omitting the resource from the response.

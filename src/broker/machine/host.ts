@@ -2,8 +2,8 @@
 // docs/contributing/internals.md). The records from each `decide` call are appended as one atomic
 // batch and applied immediately. Each response is held until the high watermark has passed all
 // records that its `decide` call saw. Reads do not wait for followers: they see the committed state.
-// If an append fails, or the leader epoch changes without a call to `continueLeading`, the held responses fail
-// and the state is rebuilt from the log.
+// If an append fails, or the leader epoch changes without a call to `continueLeading`, the held
+// responses fail and the state is rebuilt from the log.
 import { assert } from '../../../base/assert.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'

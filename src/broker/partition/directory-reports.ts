@@ -32,8 +32,8 @@ const MAX_REPLICAS_PER_REQUEST = 2250
 export class DirectoryReports {
   readonly #options: DirectoryReportsOptions
   /**
-   * The keys in `#pendingReports` that are reported even if the metadata already has the right directory. The
-   * callbacks in `#waiting` run when none is left.
+   * The keys in `#pendingReports` that are reported even if the metadata already has the right
+   * directory. The callbacks in `#waiting` run when none is left.
    */
   readonly #pendingReports = new Map<string, TopicIdPartition>()
   /** Keys to report even if the metadata already agrees, and the callbacks that wait for them. */

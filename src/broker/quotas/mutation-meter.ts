@@ -36,8 +36,8 @@ export class MutationMeter {
 
   /**
    * Charges the partitions to the quota. Returns false if the quota is exhausted, in which case
-   * they must not be created or deleted. For request versions before FIRST_STRICT_VERSIONS it always returns
-   * true.
+   * they must not be created or deleted. For request versions before FIRST_STRICT_VERSIONS it
+   * always returns true.
    */
   take(partitions: number): boolean {
     const { perSecond, used } = this.#limit

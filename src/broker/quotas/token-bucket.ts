@@ -25,8 +25,8 @@ export class TokenBucket {
   }
 
   /**
-   * Takes tokens from the bucket. Call `throttleTimeMs` first, so that the bucket is refilled up to the
-   * current time.
+   * Takes tokens from the bucket. Call `throttleTimeMs` first, so that the bucket is refilled up to
+   * the current time.
    */
   take(tokens: number): void {
     this.#tokens -= tokens

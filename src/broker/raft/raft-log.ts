@@ -357,8 +357,8 @@ export class KafkaRaftLog {
 
   /**
    * Aligns the log with the snapshots, because the previous process may have exited in the middle
-   * of `installSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it. A
-   * snapshot that ends before the log starts is ignored until `#retainSnapshots` deletes it.
+   * of `installSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it.
+   * A snapshot that ends before the log starts is ignored until `#retainSnapshots` deletes it.
    */
   #alignWithSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return

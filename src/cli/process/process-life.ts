@@ -65,8 +65,8 @@ export const CLUSTER_SHUTDOWN = 'cluster shutdown'
 export const READY = 'ready'
 
 /**
- * Notifies the launcher, if there is one, that this node is ready. `responses` handles the launcher's
- * queries.
+ * Notifies the launcher, if there is one, that this node is ready. `responses` handles the
+ * launcher's queries.
  */
 export function notifyLauncher(responses?: (query: Query) => Promise<unknown>): void {
   if (process.env[CLUSTER_NODE_VARIABLE] === undefined) return
@@ -123,7 +123,10 @@ export function isWaitingShell([, flag, text = '']: readonly string[], script: s
 
 const PARENT_CHECK_MS = 250
 
-/** Calls `onExit` once if npm has started this process and exits. Returns a function that cancels this. */
+/**
+ * Calls `onExit` once if npm has started this process and exits. Returns a function that cancels
+ * this.
+ */
 export function whenNpmExits(onExit: () => void): () => void {
   if (!isChildOfNpm()) return () => undefined
   const parent = process.ppid

@@ -51,7 +51,9 @@ export interface CommandContext {
   readonly isErrorTerminal?: boolean
   /** Chunks of standard input. */
   readonly input: () => AsyncIterable<Uint8Array>
-  /** Notifies the parent process that this one is ready. `responses` handles the parent's queries. */
+  /**
+   * Notifies the parent process that this one is ready. `responses` handles the parent's queries.
+   */
   readonly ready?: (responses?: (query: Query) => Promise<unknown>) => void
   /** Receives the details for `samsa status`. Only a background broker has this function. */
   readonly reportDetails?: (details: BrokerDetails) => void

@@ -117,8 +117,8 @@ export class ShareLedger {
   readonly #recordStates = new Map<string, RecordState>()
   readonly #unconfirmedRanges = new Map<TrackedFetch, UnconfirmedRange>()
   /**
-   * The highest persisted start offset of each partition. `#firstDeliveredOffsets` holds the lowest delivered
-   * offset of each partition.
+   * The highest persisted start offset of each partition. `#firstDeliveredOffsets` holds the lowest
+   * delivered offset of each partition.
    */
   readonly #startOffsets = new Map<number, number>()
   readonly #firstDeliveredOffsets = new Map<number, number>()

@@ -18,8 +18,8 @@ import { PartitionWrite } from './partition-write.ts'
 export interface HazardEffect {
   readonly response: ResponseChange
   /**
-   * Returns whether to delay or drop the response. Called after `response`, because it depends on the
-   * response.
+   * Returns whether to delay or drop the response. Called after `response`, because it depends on
+   * the response.
    */
   readonly delivery?: () => Delivery
 }

@@ -144,8 +144,8 @@ export class Standbys {
     const one = this.#find(polled)
     if (one === undefined || one.kept === null) return
     if (polled.fromOffset !== one.next) {
-      // The changelog was truncated or recreated. `#openAssigned` checks whether the local state is still
-      // usable.
+      // The changelog was truncated or recreated. `#openAssigned` checks whether the local state is
+      // still usable.
       one.kept = null
       return
     }

@@ -5,10 +5,10 @@ import type { ModernMember } from './modern-group.ts'
 import { type GroupError, groupError } from './group-error.ts'
 
 /**
- * Returns an error if the epoch is invalid. The previous epoch is accepted if `mayHaveMissedResponse`
- * is set, because the member's last response may have been lost. Share groups always set it.
- * Consumer and streams groups set it if the member reports only partitions or tasks that are still
- * assigned to it.
+ * Returns an error if the epoch is invalid. The previous epoch is accepted if
+ * `mayHaveMissedResponse` is set, because the member's last response may have been lost. Share
+ * groups always set it. Consumer and streams groups set it if the member reports only partitions or
+ * tasks that are still assigned to it.
  */
 export function checkMemberEpoch(
   member: ModernMember,
