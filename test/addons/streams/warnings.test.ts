@@ -45,7 +45,8 @@ test.each([
   const [clock, warn] = [skippingClock(), vi.fn()]
   const starting = run(copying(), { processingGuarantee: 'exactly_once_v2', clock, warn })
   await vi.waitFor(() => {
-    clock.skip(10_000)
+    // Run the next check for stalls. A longer skip would also time out a connection attempt.
+    clock.skip(1000)
     expect(warn).toHaveBeenCalledWith(expect.stringContaining(rule.then.error))
   }, PATIENT.timeoutMs)
   fault.remove()
