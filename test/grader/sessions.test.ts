@@ -50,7 +50,7 @@ test('waits no longer than the timeout for the heartbeat of a living instance', 
   const trial = new Trial(
     { pause } as never,
     broker as never,
-    { timeoutMs: 1000, say() {} } as never,
+    { timeoutMs: 1000, report() {} } as never,
   )
   const join = { api: { name: 'JoinGroup' }, request: { groupId: 'g', sessionTimeoutMs: 600_000 } }
   trial.instances.push(new Instance(1), new Instance(2))

@@ -19,7 +19,7 @@ async function bind(listeners: string, taken: number): Promise<void> {
   await new BoundListeners(undefined as never).bind(config.listeners, {
     network,
     securityByListener: new Map(),
-    count: { watch: () => undefined },
+    count: { registerListener: () => undefined },
   } as unknown as ListenerEnvironment)
 }
 

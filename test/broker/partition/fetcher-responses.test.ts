@@ -100,7 +100,7 @@ test('writes records before it reports their offset', () => {
 })
 
 test.each([
-  ['the leader epoch has changed', ({ partition }) => partition.takeRole(roleOf('follower', 6))],
+  ['the leader epoch has changed', ({ partition }) => partition.applyRole(roleOf('follower', 6))],
   ['a truncation has started', ({ partition }) => partition.beginTruncation()],
   ['the partition was removed', ({ fetcher, partition }) => fetcher.remove(partition)],
   ['the fetcher has stopped', ({ fetcher }) => fetcher.stop()],
@@ -137,7 +137,7 @@ test.each([
 
 test.each([
   ['has an error', () => undefined, errors.FENCED_LEADER_EPOCH],
-  ['is from an earlier epoch', (partition) => partition.takeRole(roleOf('follower', 6)), 0],
+  ['is from an earlier epoch', (partition) => partition.applyRole(roleOf('follower', 6)), 0],
   ['arrives during a truncation', (partition) => partition.beginTruncation(), 0],
 ])('ignores a ListOffsets response that %s', (_, change, errorCode) => {
   const { respond, listOffset, truncations, partition } = following([0, 0])

@@ -22,9 +22,9 @@ function idleLeader() {
     quorum,
     rules: { nodeId: 1, voters: [1, 2, 3] },
     step: () => true,
-    whenMoved: (run: () => void) => waiting.add(run),
+    addFetchWaiter: (run: () => void) => waiting.add(run),
     removeFetchWaiter: (run: () => void) => waiting.delete(run),
-    wake: () => [...waiting].forEach((run) => run()),
+    wakeFetchWaiters: () => [...waiting].forEach((run) => run()),
   }
   const server = new RaftServer({
     raft: driver as never,

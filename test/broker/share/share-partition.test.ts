@@ -49,7 +49,7 @@ function say(to, [firstOffset, lastOffset], types, { memberId = 'a', now = 0 } =
 
 /** Acknowledges the span and completes the state write successfully. */
 function done(to, span, types) {
-  return to.settled(say(to, span, types), true)
+  return to.onWriteComplete(say(to, span, types), true)
 }
 
 describe('acquiring', () => {
