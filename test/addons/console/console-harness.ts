@@ -1,5 +1,6 @@
 // Runs the console's API calls against a real in-memory broker. Searches run inline, not in a
 // worker thread.
+import { vi } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { connectClient, produce } from '../../../src/client/index.ts'
 import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.ts'
@@ -76,9 +77,11 @@ export class ConsoleHarness {
       request: unknown,
       signal: AbortSignal,
     ) => unknown
-    return this.run(
-      call(this.around, request, new AbortController().signal) as Promise<ResponseOf<Name>>,
-    )
+    const { signal } = new AbortController()
+    const work = call(this.around, request, signal) as Promise<ResponseOf<Name>>
+    // This call imports a module, which takes real time under Vitest even if it is loaded.
+    if (name === 'sample') return played(this.broker.clock, work, () => vi.dynamicImportSettled())
+    return this.run(work)
   }
 
   /** Makes a streaming API call and collects its lines. The stream must be finite. */

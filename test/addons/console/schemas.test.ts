@@ -222,8 +222,6 @@ test("reads and writes with the schema that the ID has in the context of the top
 
 test('generates a sample that the same encoders can write', async () => {
   const { bench, register, rows } = await start()
-  // Loading a module takes real time, during which the harness would advance its clock.
-  await import('../../../src/addons/registry/generator/index.ts')
   await register('t-key', { schemaType: 'JSON', schema: '{"required":["id"]}' })
   const subject = (name: string) => ({ as: 'registry', subject: name }) as const
   const encoders = { key: subject('t-key'), value: subject('t-value') }

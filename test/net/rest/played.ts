@@ -7,15 +7,19 @@ import type { Socket, SocketEvents } from '../../../src/net/network.ts'
 
 /**
  * Awaits `promise`, and advances virtual time only while nothing else can run. Fails after ten
- * virtual minutes.
+ * virtual minutes. `yieldToLoop` can also wait for other work that takes real time.
  */
-export async function played<Value>(clock: VirtualClock, promise: Promise<Value>): Promise<Value> {
+export async function played<Value>(
+  clock: VirtualClock,
+  promise: Promise<Value>,
+  yieldToLoop: () => Promise<unknown> = () => setImmediate(),
+): Promise<Value> {
   const state = { isDone: false }
   const finish = () => (state.isDone = true)
   promise.then(finish, finish)
   const end = clock.monotonic() + 600_000
   for (let idle = 0; !state.isDone;) {
-    await setImmediate()
+    await yieldToLoop()
     idle = clock.runTick() ? 0 : idle + 1
     if (idle < 2 || state.isDone) continue
     assert(clock.monotonic() < end && clock.fireNext(), 'the promise never settles')
