@@ -7,7 +7,7 @@ import { placeOf } from '../servers/fleet.ts'
 import type { Form, Measurement, PeerName, Place, Target, Workload } from '../workload.ts'
 import { stealShare, type StealReading } from './usage.ts'
 
-const MAX_STEAL = 0.04
+export const MAX_STEAL = 0.04
 
 export interface PeerRuns {
   readonly runs: Measurement[]

@@ -1,5 +1,5 @@
 // Generates the text of docs/performance.md. Every result on the page comes from a results file.
-import { FULL_WARM_UP } from '../method/run.ts'
+import { FULL_WARM_UP, MAX_STEAL } from '../method/run.ts'
 import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
 import type { SpringResults } from '../spring/results.ts'
 import { springSection } from '../spring/section.ts'
@@ -226,7 +226,7 @@ ${markdownTable(['Item', 'Value'], environment(results))}
   run's data. Otherwise results on a virtual machine would include the time to get memory pages back from the host.
 - Broker CPU is the total of all threads of the broker process, as reported by \`/proc\`.
 - A run is repeated, a limited number of times, if the hypervisor took more than 4% of the CPU time. For this reason,
-  ${discarded} runs were discarded.
+  ${discarded} runs were discarded.${disturbedText(workloads)}
 
 \`npm run bench\` generates this page from [the results file](../${file}), which
 contains every counted run with its commit and date. The [profiles](../bench/README.md#profiles) show where Samsa spends its time.`
@@ -255,6 +255,19 @@ function warmUpText(form: Results['form']): string {
   const { first, later, bytes } = FULL_WARM_UP
   return `Before steady-state measurements, each broker warms up with the same workload for ${first} seconds and ${bytes / 1e9} GB. For small
   requests, only the time counts. A workload that mostly runs the same code as an earlier one warms up for ${later} seconds.`
+}
+
+/** Names the workloads that ran out of repeats, and so counted a run with too much steal time. */
+function disturbedText(workloads: readonly StoredWorkload[]): string {
+  const disturbed = workloads.flatMap(({ name, peers }) => {
+    const steal = Math.max(
+      ...Object.values(peers).flatMap(({ runs }) => runs.map((run) => run.steal)),
+    )
+    return steal > MAX_STEAL ? [`\`${name}\` (up to ${number(steal * 100, 1)}%)`] : []
+  })
+  if (disturbed.length === 0) return ''
+  return ` These workloads had no repeats left, so their results include such runs:
+  ${disturbed.join(',\n  ')}.`
 }
 
 function discardedOf(workload: StoredWorkload): number {

@@ -95,6 +95,17 @@ test('the page opens with the default profile and the published tasks', () => {
   expect(opening).toContain('| 102 | The same test without tracing | 100 | 1.02 (tie) |')
 })
 
+test('the page names the workloads that counted a run with too much steal time', () => {
+  const quiet = madeUpWorkload('start', start, { samsa: [10], apache: [1000] })
+  const runs = [0.01, 0.125].map((steal) => ({ figures: { cpuPerGb: 1 }, steal }))
+  const peers = { apache: { runs, discarded: [0.2, 0.3] } }
+  const disturbed = { ...madeUpWorkload('produce-1k', cpu, {}), peers }
+  expect(pageOf(madeUpResults([quiet]), 'x.json', [])).not.toContain('no repeats left')
+  expect(pageOf(madeUpResults([quiet, disturbed]), 'x.json', [])).toContain(
+    'include such runs:\n  `produce-1k` (up to 12.5%).',
+  )
+})
+
 test('the page includes every workload', () => {
   for (const { name } of WORKLOADS) {
     const row = { ...cpu, what: `what ${name} costs` }
