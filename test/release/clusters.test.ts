@@ -58,7 +58,7 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
   }
 }
 
-const KILLED = ['9b417b4/cluster', 'cef1a64/cluster', '3bb4d580/cluster']
+const KILLED = ['9b417b4/cluster', 'cef1a64/cluster', '3bb4d580/cluster', '7c5f95ad/cluster']
 
 test.each(KILLED)(
   'three killed nodes keep their transactions and abort the open one (%s)',
