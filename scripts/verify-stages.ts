@@ -260,6 +260,16 @@ export const STAGES: readonly Stage[] = [
     needs: ['micromamba', 'g++', 'make', 'python3'],
   },
   {
+    name: 'isolation',
+    covers: 'checks with real clients that a test gives the same result after any other test',
+    command: tsx('test/e2e/isolation/main.ts --runs 1000 --seed $SEED'),
+    short: tsx('test/e2e/isolation/main.ts kafkajs aiokafka/classic --runs 30 --seed $SEED'),
+    sources: ['src/testing/', 'src/broker/consumers/'],
+    needs: ['python:ensurepip'],
+    fullNeeds: [...JAVA, 'go', 'micromamba', 'g++', 'make'],
+    skipsBuild: true,
+  },
+  {
     name: 'spring',
     covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 2 to 4, and runs the example',
     command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',
