@@ -68,8 +68,8 @@ export class RequestMeter {
   }
 
   /**
-   * Exempts a follower's fetch or a forwarded request from the request quota and from
-   * `maxFetchBytes`. The controller mutation quota still applies.
+   * Exempts a follower's fetch or a forwarded request from the request and fetch quotas.
+   * The controller mutation quota still applies.
    */
   exempt(): void {
     this.#isExempt = true
@@ -91,6 +91,7 @@ export class RequestMeter {
    * The bytes are only charged if the result is 0. Otherwise the client has to fetch them again.
    */
   fetched(bytes: number): number {
+    if (this.#isExempt) return 0
     const now = this.#clock.monotonic()
     const requestMs = this.#requestThrottle(now)
     const { fetch } = this.#limits

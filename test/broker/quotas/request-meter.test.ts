@@ -53,3 +53,16 @@ test('inter-broker requests are not throttled', () => {
   }
   expect(request.used.rate(clock.monotonic())).toBe(0)
 })
+
+test("a follower's fetch is neither throttled by nor charged to consumer_byte_rate", () => {
+  const fetch = { perSecond: 2048, used: new WindowedRate(window) }
+  const limits = { produce: null, fetch, request: null, mutation: null }
+  const meter = () => new RequestMeter(clock, limits, { window, request: { apiKey: 1, bytes: 1 } })
+  for (const bytes of [100, 50_000]) {
+    const follower = meter()
+    follower.exempt()
+    expect([follower.fetched(bytes), follower.throttleMs()]).toEqual([0, 0])
+  }
+  expect(fetch.used.rate(clock.monotonic())).toBe(0)
+  expect(meter().fetched(50_000)).toBeGreaterThan(0)
+})
