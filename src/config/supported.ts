@@ -2,7 +2,9 @@
 // with the listeners or voters. Failing to start is safer than silently ignoring an authorizer or
 // the node's role in the quorum.
 import { rejectCustomClasses } from './custom-classes.ts'
+import { brokerKey, withoutListenerPrefix } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'
+import { placeholderProblem } from './placeholder.ts'
 import { usageFailure } from './start-failure.ts'
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
@@ -18,6 +20,7 @@ const OLD_AUTHORIZERS = [
 /** Throws StartFailure for the first setting that cannot be honoured. */
 export function rejectUnsupported(config: BrokerConfig): void {
   rejectCustomClasses(config)
+  rejectPlaceholders(config)
   const authorizer = config.get('authorizer.class.name')
   if (!['', STANDARD_AUTHORIZER, ...OLD_AUTHORIZERS].includes(authorizer)) {
     throw usageFailure(
@@ -34,6 +37,17 @@ export function rejectUnsupported(config: BrokerConfig): void {
   }
   const error = validateRoles(config)
   if (error !== undefined) throw usageFailure(error)
+}
+
+function rejectPlaceholders({ explicit, listeners }: BrokerConfig): void {
+  const isPlaintext = listeners.every(({ protocol }) => protocol === 'PLAINTEXT')
+  for (const [name, text] of explicit) {
+    const key = withoutListenerPrefix(name)
+    const isUnused = isPlaintext && /^(ssl|sasl)\./.test(key)
+    if (isUnused || brokerKey(key)?.kind !== 'password') continue
+    const problem = placeholderProblem(text, name)
+    if (problem !== undefined) throw usageFailure(problem)
+  }
 }
 
 /** Returns the non-empty entries of super.users. Their form (`type:name`) is not checked here. */

@@ -50,7 +50,8 @@ export class PasswordLogin {
   isValidPassword(name: string, password: string): boolean {
     const expected = this.#users.plain.get(name)
     const isPlain = isSameSecret(password, expected ?? '')
-    if (expected !== undefined && isPlain) return true
+    // SASL/PLAIN rejects an empty password too. An unset variable in a template leaves one.
+    if (password !== '' && isPlain) return true
     let hasCredential = false
     for (const [mechanism, find] of this.#users.scram) {
       const credential = find(name, false)

@@ -4,6 +4,7 @@
 import type { Clock } from '../../base/clock.ts'
 import type { Random } from '../../base/random.ts'
 import type { ListenerValue } from '../config/listener-values.ts'
+import { placeholderProblem } from '../config/placeholder.ts'
 import type { Exchange } from './exchange.ts'
 import { JaasError, type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
 import { Jwks } from './jwks.ts'
@@ -170,12 +171,18 @@ function read<Read>(source: string, parse: (text: string) => Read, text: string)
 
 /**
  * Merges the options of all modules of the mechanism, with earlier modules taking precedence.
- * Returns undefined if there is no such module.
+ * Returns undefined if there is no such module. Throws SaslError if a password is a placeholder.
  */
 function optionsOf(modules: readonly LoginModule[], mechanism: string): Options | undefined {
   const own = modules.filter(({ className }) => className === MODULES[mechanism])
   if (own.length === 0) return undefined
-  return new Map(own.toReversed().flatMap(({ options }) => [...options]))
+  const merged = new Map(own.toReversed().flatMap(({ options }) => [...options]))
+  for (const [name, text] of merged) {
+    if (!/^user_|^(password|clientSecret)$/.test(name)) continue
+    const problem = placeholderProblem(text, `The JAAS option ${name}`)
+    if (problem !== undefined) throw new SaslError(problem)
+  }
+  return merged
 }
 
 function keyOf(listener: string, mechanism: string): string {

@@ -10,6 +10,7 @@ import {
   type ScramCredential,
   type ScramMechanism,
 } from './scram.ts'
+import { placeholderProblem } from '../config/placeholder.ts'
 import { SaslError } from './sasl-listener.ts'
 
 const MECHANISMS: readonly ScramMechanism[] = ['SCRAM-SHA-256', 'SCRAM-SHA-512']
@@ -54,6 +55,8 @@ export function scramUser(text: string, random: Random): ScramUser {
   const iterations = iterationsOf(parts.get('iterations'))
   const by = { salt: bytesOf(parts, 'salt') ?? random.bytes(SALT_BYTES), iterations }
   const password = parts.get('password')
+  const problem = placeholderProblem(password ?? '', 'The password of a SCRAM user')
+  if (problem !== undefined) throw new SaslError(problem)
   const salted =
     password === undefined
       ? bytesOf(parts, 'saltedpassword')

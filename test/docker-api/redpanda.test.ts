@@ -360,6 +360,7 @@ pandaproxy:
       expect([await create('admin:secret'), await create('guest:secret')]).toEqual([200, 403])
       expect(await create('admin:secret', { ...user('x'), algorithm: 'MD5' })).toBe(400)
       expect(await create('admin:secret', { ...user('x'), password: 1 })).toBe(400)
+      expect(await create('admin:secret', { ...user('x'), password: '${A}' })).toBe(400)
     })
   })
 
@@ -436,6 +437,7 @@ describe('errors', () => {
     ],
     [{ more: '  admin_api_tls: [{ enabled: true, key_file: /etc }]' }, "'/etc', does not exist"],
     [{ variables: ['RP_BOOTSTRAP_USER=admin'] }, 'Invalid RP_BOOTSTRAP_USER'],
+    [{ variables: ['RP_BOOTSTRAP_USER=admin:${A}'] }, 'unresolved placeholder'],
   ])('does not start with %j', async ([files, reason]) => {
     await runWithDocker(async (docker) => {
       const { id, error } = await withFiles(docker, files)

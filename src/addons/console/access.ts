@@ -13,6 +13,7 @@ import {
   PERMISSIONS,
   RESOURCE_TYPES,
 } from '../../../protocol/acls.ts'
+import { placeholderProblem } from '../../config/placeholder.ts'
 import { MIN_ITERATIONS, saltedPassword, SCRAM_TYPES } from '../../security/scram.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Acl, AclsInfo, Mechanism, NewPassword, UserInfo } from './contract.ts'
@@ -133,6 +134,8 @@ export async function setPassword(
   { user: name, password, mechanisms }: NewPassword,
 ): Promise<void> {
   if (password === '') throw new ConsoleError('The password must not be empty.', 400)
+  const problem = placeholderProblem(password)
+  if (problem !== undefined) throw new ConsoleError(problem, 400)
   if (mechanisms.length === 0 || mechanisms.some((each) => !MECHANISMS.includes(each))) {
     throw new ConsoleError(`Choose at least one SCRAM mechanism: ${MECHANISMS.join(' or ')}.`, 400)
   }

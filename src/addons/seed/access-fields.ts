@@ -6,6 +6,7 @@ import {
   PERMISSIONS,
   RESOURCE_TYPES,
 } from '../../../protocol/acls.ts'
+import { placeholderProblem } from '../../config/placeholder.ts'
 import type { Field } from './field.ts'
 import type { SeedAcl } from './seed.ts'
 
@@ -26,7 +27,8 @@ export function readUsers(section: Field | undefined): Map<string, string> {
     section?.entries().map(([name, field]) => {
       const given = field.isMap ? field.fields(['password']).password : field
       const password = field.required('password', given).text()
-      return password === '' ? field.fail('The password is empty.') : [name, password]
+      const problem = password === '' ? 'The password is empty.' : placeholderProblem(password)
+      return problem === undefined ? [name, password] : field.fail(problem)
     }),
   )
 }

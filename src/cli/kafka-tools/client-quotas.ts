@@ -6,6 +6,7 @@ import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-
 import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
+import { placeholderProblem } from '../../config/placeholder.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MIN_ITERATIONS, saltedPassword, type ScramMechanism } from '../../security/scram.ts'
 import type { Changes, Entity, EntityType } from './config-entities.ts'
@@ -177,6 +178,8 @@ function credentialOf(key: ScramMechanism, text: string, salt: Buffer) {
       `Iterations ${iterations} is less than the minimum ${MIN_ITERATIONS} required for ${key}`,
     )
   }
+  const problem = placeholderProblem(match[2]!)
+  if (problem !== undefined) throw new ToolFailure(problem)
   const salted = saltedPassword(key, match[2]!, salt, iterations)
   return { mechanism: MECHANISMS[key], iterations, saltedPassword: salted }
 }

@@ -16,7 +16,7 @@ import { requesterOf } from '../../broker/handlers/send-to-controller.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
 import { permissionsFrom } from '../../testing/brokers/mqtt-settings.ts'
-import { listenerAuthentication, type GuardEnvironment } from './port-authentication.ts'
+import { type GuardEnvironment, listenerAuthentication } from '../../testing/brokers/port-access.ts'
 
 /** The listener name in the log and in keys such as listener.name.mqtt.max.connections. */
 const LISTENER_NAME = 'MQTT'

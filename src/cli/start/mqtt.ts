@@ -5,15 +5,14 @@ import { openMqttPort, type RunningMqttPort } from '../../addons/mqtt/port.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address, Network, Socket } from '../../net/network.ts'
-import { PeerLog } from '../../net/peer-log.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
 import { messageMaxBytesOf } from '../../testing/brokers/mqtt-settings.ts'
+import { guardingListener, rejectionLogger } from '../../testing/brokers/port-access.ts'
 import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { bracketIpv6 } from '../shared/hints.ts'
-import { guardingListener } from './port-authentication.ts'
 import { mqttGuard } from './mqtt-guard.ts'
 import { deadLetterTopicOf, type RouteOptions, routesOf } from '../shared/servers/mqtt-routes.ts'
 import { type OwnBroker, toOwnCluster, WILDCARDS } from './own-broker.ts'
@@ -50,17 +49,9 @@ export async function takeMqttPort(
   const origins = (options['mqtt-origin'] ?? []).map(originOf)
   const listener = guardingListener(config)
   const address = { host: listener?.host ?? '', port }
-  const peers = new PeerLog(context.clock, (level, line) => log[level](line))
+  const rejected = rejectionLogger(context.clock, log, 'an MQTT client')
   const guard =
-    listener === undefined
-      ? undefined
-      : mqttGuard(listener, {
-          context,
-          config,
-          parts: () => own.parts(),
-          rejected: (host, why) =>
-            peers.line('warn', host, `Rejected an MQTT client at ${host}: ${why}`),
-        })
+    listener && mqttGuard(listener, { context, config, rejected, parts: () => own.parts() })
   const network = await context.network()
   const accepting = deferred<Accept>()
   const waiting = pendingConnectionQueue(accepting.promise, config, context)

@@ -8,7 +8,6 @@ import type { Listener } from '../../config/listeners.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { networkTo } from '../../net/memory-network.ts'
 import type { Address, Network } from '../../net/network.ts'
-import { PeerLog } from '../../net/peer-log.ts'
 import type { Principal } from '../../net/session.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import { openProxyPort, RestProxy } from '../../addons/rest-proxy/index.ts'
@@ -17,7 +16,11 @@ import type { Caller } from '../../net/rest/port.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
 import { securedNetwork } from '../../security/secured-network.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import { listenerAuthentication, guardingListener } from './port-authentication.ts'
+import {
+  guardingListener,
+  listenerAuthentication,
+  rejectionLogger,
+} from '../../testing/brokers/port-access.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { otherBroker, type OwnBroker } from './own-broker.ts'
 import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
@@ -62,9 +65,7 @@ export async function takeProxyPort(
   if (listener === undefined)
     throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
-  const peers = new PeerLog(clock, (level, line) => log[level](line))
-  const rejected = (host: string, why: string): void =>
-    peers.line('warn', host, `Rejected a REST proxy client at ${host}: ${why}`)
+  const rejected = rejectionLogger(clock, log, 'a REST proxy client')
   const guarding = { context, config, rejected, parts: () => own.parts() }
   const door = listenerAuthentication(listener, guarding, { option: OPTION, who: 'clients' })
   const keyOf = sessionKeys(context)

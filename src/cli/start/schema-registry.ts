@@ -3,13 +3,14 @@
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { usageFailure } from '../../config/start-failure.ts'
-import { javaAddress } from '../../net/java-address.ts'
 import type { Address } from '../../net/network.ts'
-import { PeerLog } from '../../net/peer-log.ts'
 import type { Registry } from '../../addons/registry/registry.ts'
-import type { RestGuard } from '../../net/rest/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import { listenerAuthentication, guardingListener } from './port-authentication.ts'
+import {
+  guardingListener,
+  registryGuard,
+  rejectionLogger,
+} from '../../testing/brokers/port-access.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
 import { startRegistry, takePort, REGISTRY_DEFAULTS } from '../shared/servers/registry-parts.ts'
@@ -40,7 +41,12 @@ export async function takeRegistryPort(
   if (listener === undefined)
     throw usageFailure(`${OPTION} requires a broker, but this node is only a controller.`)
   const network = await context.network()
-  const guard = guardOf(listener, environment)
+  const rejected = rejectionLogger(context.clock, log, 'a schema registry client')
+  const guard = registryGuard(
+    listener,
+    { context, config, rejected, parts: () => own.parts() },
+    OPTION,
+  )
   const scheme = guard.tls === undefined ? 'http' : 'https'
   const address = { host: listener.host, port: number }
   const ownName = network.hostName
@@ -86,36 +92,6 @@ export async function takeRegistryPort(
       return { url, port: bound.port, serve, accept, reset: () => started.reset(), stop }
     },
     stop,
-  }
-}
-
-/**
- * Returns the guard for the registry's port. Throws StartFailure if the listener's settings cannot
- * be used.
- */
-function guardOf(listener: Listener, { context, config, log, own }: AddOnEnvironment): RestGuard {
-  const peers = new PeerLog(context.clock, (level, line) => log[level](line))
-  const rejected = (host: string, why: string): void =>
-    peers.line('warn', host, `Rejected a schema registry client at ${host}: ${why}`)
-  const environment = { context, config, rejected, parts: () => own.parts() }
-  const door = listenerAuthentication(listener, environment, { option: OPTION, who: 'clients' })
-  return {
-    tls: door.tls,
-    identify(caller) {
-      const principal = door.identify(caller)
-      if (principal === undefined) {
-        if (caller.username !== undefined) rejected(caller.host, 'invalid username or password')
-        return undefined
-      }
-      return {
-        mayWrite(topic) {
-          const permissions = own
-            .parts()
-            ?.authorizer?.permissionsOf(principal, javaAddress(caller.host))
-          return permissions?.authorize('WRITE', 'TOPIC', topic) ?? true
-        },
-      }
-    },
   }
 }
 

@@ -1,5 +1,6 @@
 // The two requests of Redpanda's Admin API that its Testcontainers modules send: a readiness check,
 // and the creation of a SASL user.
+import { placeholderProblem } from '../../config/placeholder.ts'
 import { jsonBodyOf, RestError, type RestHandler } from '../../net/rest/exchange.ts'
 import { USE_REAL_REDPANDA } from './start-command.ts'
 import { MECHANISMS, type Users } from './users.ts'
@@ -44,6 +45,8 @@ export function adminApi({ users, allowed, notify }: AdminSettings): RestHandler
       if (typeof value === 'string' && value !== '') return value
       throw invalid(field, 'a non-empty string')
     })
+    const problem = placeholderProblem(password!)
+    if (problem !== undefined) throw new RestError(400, problem)
     await users.create(username!, password!, mechanism)
     return { body: '' }
   }

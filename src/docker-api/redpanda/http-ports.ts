@@ -10,8 +10,10 @@ import { usageFailure } from '../../config/start-failure.ts'
 import { networkTo } from '../../net/memory-network.ts'
 import { type Caller, RestPort } from '../../net/rest/port.ts'
 import { ANONYMOUS } from '../../net/session.ts'
+import type { TlsListening } from '../../net/tls-server.ts'
+import { clientTls } from '../../security/configured-stores.ts'
+import { serverTls } from '../../security/listener-tls.ts'
 import { StoreError } from '../../security/stores.ts'
-import { tlsWith } from '../../testing/brokers/port-access.ts'
 import type { Container } from '../container.ts'
 import type { ContainerBroker } from '../kafka-service.ts'
 import { httpHostOf } from '../registry-service.ts'
@@ -95,6 +97,15 @@ function portOptions({ container, clock, log }: PortSources, listener: Endpoint)
     if (!(error instanceof StoreError)) throw error
     throw usageFailure(`Cannot use the certificate of port ${port}: ${error.message}`)
   }
+}
+
+function tlsWith(keyStore: string | undefined): TlsListening | undefined {
+  if (keyStore === undefined) return undefined
+  const stores = clientTls(
+    (name) => (name === 'ssl.keystore.key' ? keyStore : null),
+    () => undefined,
+  )
+  return { tls: serverTls({ ...stores, clientCertificate: 'none' }), rejected: () => undefined }
 }
 
 /** Returns undefined if the caller fails to authenticate. */

@@ -3,6 +3,7 @@
 import type { Random } from '../../../base/random.ts'
 import { scramKey } from '../../broker/controller/access.ts'
 import { Client } from '../../client/client.ts'
+import { placeholderProblem } from '../../config/placeholder.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Caller } from '../../net/rest/port.ts'
 import { PasswordLogin } from '../../security/password-login.ts'
@@ -53,6 +54,8 @@ export class Users {
     const [name, password, algorithm = 'SCRAM-SHA-256', ...rest] = text.split(':')
     const mechanism = MECHANISMS.find((known) => known === algorithm)
     if (name && password && mechanism && rest.length === 0) {
+      const problem = placeholderProblem(password, 'RP_BOOTSTRAP_USER')
+      if (problem !== undefined) throw usageFailure(problem)
       return this.create(name, password, mechanism)
     }
     throw usageFailure('Invalid RP_BOOTSTRAP_USER: expected USER:PASSWORD[:SCRAM-SHA-512].')

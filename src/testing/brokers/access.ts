@@ -5,6 +5,7 @@ import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-s
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
+import { placeholderProblem } from '../../config/placeholder.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../../security/kafkajs-sasl.ts'
 import type { OwnCertificates } from '../../security/local-ca.ts'
@@ -84,11 +85,6 @@ export class Access {
   get protocol(): 'SASL_SSL' | 'SASL_PLAINTEXT' | 'SSL' {
     if (Object.keys(this.#users).length === 0) return 'SSL'
     return this.#tls === undefined ? 'SASL_PLAINTEXT' : 'SASL_SSL'
-  }
-
-  /** The broker's private key and certificate chain in PEM format, or undefined without TLS. */
-  get keyStore(): string | undefined {
-    return this.#tls?.broker
   }
 
   /** Returns the broker settings for the CLIENTS listener, as `key=value` strings. */
@@ -224,11 +220,15 @@ export function settingsOf(
   return { kafkajs: { brokers: servers.split(',') }, librdkafka: properties, java: properties }
 }
 
-/** Throws StartFailure if a user name or password is empty or not a string. */
+/** Throws StartFailure if a user name or password is empty, a placeholder or not a string. */
 export function checkUsers(users: Users): void {
   for (const [name, password] of Object.entries(users)) {
     if (name === '') throw usageFailure('Invalid users option: a user name is empty.')
-    if (typeof password === 'string' && password !== '') continue
+    if (typeof password === 'string' && password !== '') {
+      const problem = placeholderProblem(password, `The password of the user ${name}`)
+      if (problem === undefined) continue
+      throw usageFailure(problem)
+    }
     // The message omits the value, because it may contain the password.
     throw usageFailure(
       `Invalid password for the user ${name}: expected a non-empty string, as in { alice: ` +

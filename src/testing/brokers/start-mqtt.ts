@@ -6,17 +6,16 @@ import type { Guard } from '../../addons/mqtt/guard.ts'
 import { DEFAULT_DEAD_LETTER_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { openMqttPort } from '../../addons/mqtt/port.ts'
 import { type AnyRoute, BadRoute, DEFAULT_ROUTE, parseAnyRoute } from '../../addons/mqtt/routes.ts'
-import type { BrokerInternals } from '../../broker/broker.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Network } from '../../net/network.ts'
-import { ANONYMOUS } from '../../net/session.ts'
 import type { Accept } from '../../net/shared-port.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 import { portFailure } from './fixed-ports.ts'
+import { guardEnvironment } from './guard-environment.ts'
 import { messageMaxBytesOf, permissionsFrom } from './mqtt-settings.ts'
-import { acceptsLogin, tlsWith } from './port-access.ts'
-import { runningBrokers, type StartedCluster, type StartedMqtt } from './started.ts'
+import { listenerAuthentication } from './port-access.ts'
+import type { StartedCluster, StartedMqtt } from './started.ts'
 
 /** Calls `warn` for dead letters and for routes that are probably wrong. Rejects with StartFailure. */
 export async function startMqtt(
@@ -27,7 +26,11 @@ export async function startMqtt(
 ): Promise<StartedMqtt> {
   const { instruments, nodes } = started
   const routes = parseRoutes(mqttRoutes)
-  const guard = guardOf(started)
+  const guarding = guardEnvironment(started, log, 'an MQTT client')
+  const guard: Guard = {
+    ...listenerAuthentication(guarding.listener, guarding, { option: 'MQTT', who: 'devices' }),
+    permissionsOf: permissionsFrom(guarding.parts),
+  }
   const recorded = instruments.recordingLogger(log)
   let accept!: Accept
   const listen: Network['listen'] = async (address, serve, tls) => {
@@ -49,7 +52,7 @@ export async function startMqtt(
     address: { host: 'localhost', port: mqttPort },
     bootstrap: (nodes?.ports() ?? [started.port]).map((port) => ({ host: '127.0.0.1', port })),
     guard,
-    messageMaxBytes: () => messageMaxBytesOf(internalsOf(started)),
+    messageMaxBytes: () => messageMaxBytesOf(guarding.parts()),
     routes,
     deadLetterTopic: DEFAULT_DEAD_LETTER_TOPIC,
     log: (level, message, facts) => recorded[level](message, facts),
@@ -66,21 +69,4 @@ function parseRoutes(texts: readonly string[]): AnyRoute[] {
   } catch (error) {
     throw error instanceof BadRoute ? usageFailure(error.message) : error
   }
-}
-
-function guardOf(started: StartedCluster): Guard {
-  const users = started.access?.users ?? {}
-  return {
-    tls: tlsWith(started.access?.keyStore),
-    identify({ username = '', password }) {
-      if (!acceptsLogin(users, username, password)) return undefined
-      return Object.hasOwn(users, username) ? { type: 'User', name: username } : ANONYMOUS
-    },
-    permissionsOf: permissionsFrom(() => internalsOf(started)),
-  }
-}
-
-function internalsOf(started: StartedCluster): BrokerInternals {
-  const { nodeId } = runningBrokers(started)[0] ?? started.broker
-  return started.instruments.internals.get(nodeId)!
 }

@@ -1,4 +1,4 @@
-// Starts an in-memory schema registry for a test, with the same users and certificate as its
+// Starts an in-memory schema registry for a test, with the same users, ACLs and certificate as its
 // brokers.
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
@@ -8,27 +8,26 @@ import { memoryStore, openRegistryPort, Registry } from '../../addons/registry/i
 import { silentLogger } from '../../../base/logger.ts'
 import { isTestRunner } from '../../../base/test-runner.ts'
 import { portFailure } from './fixed-ports.ts'
-import { acceptsLogin, tlsWith } from './port-access.ts'
+import { guardEnvironment } from './guard-environment.ts'
+import { registryGuard } from './port-access.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 import type { StartedCluster } from './started.ts'
 
 export async function startRegistry(
-  { broker, instruments, access }: StartedCluster,
-  { users = {}, log = silentLogger, schemaRegistryPort = 0, config }: SeededKafkaOptions,
+  started: StartedCluster,
+  { log = silentLogger, schemaRegistryPort = 0, config }: SeededKafkaOptions,
   network: Network = tcpNetwork(),
 ): Promise<StartedRegistry> {
+  const { broker, instruments } = started
   const clock = instruments.machineClock
-  const keyStore = access?.keyStore
+  const guarding = guardEnvironment(started, log, 'a schema registry client')
+  const guard = registryGuard(guarding.listener, guarding, 'The schema registry')
   const port = await openRegistryPort({
     network,
     clock,
     log,
     address: { host: 'localhost', port: schemaRegistryPort },
-    guard: {
-      identify: ({ username, password }) =>
-        acceptsLogin(users, username, password) ? { mayWrite: () => true } : undefined,
-      tls: tlsWith(keyStore),
-    },
+    guard,
   }).catch((error: unknown) => {
     throw portFailure('the schema registry', schemaRegistryPort, error)
   })
@@ -45,7 +44,7 @@ export async function startRegistry(
   })
   const number = port.listening.address.port
   return {
-    url: keyStore === undefined ? `http://127.0.0.1:${number}` : `https://localhost:${number}`,
+    url: guard.tls === undefined ? `http://127.0.0.1:${number}` : `https://localhost:${number}`,
     port: number,
     serve: (request) => registry.serve(request),
     accept: (socket) => port.accept(socket),

@@ -60,6 +60,8 @@ test('a new password replaces all old credentials, and ACLs are null without an 
   expect(await bench.sendRequest('users', {})).toEqual([{ user: 'alice', mechanisms: both }])
   await bench.sendRequest('setPassword', { user: 'alice', password: 'two', mechanisms: [both[1]] })
   expect(await bench.sendRequest('users', {})).toEqual([{ user: 'alice', mechanisms: [both[1]] }])
+  const unresolved = { user: 'alice', password: '${A}', mechanisms: both }
+  await expect(bench.sendRequest('setPassword', unresolved)).rejects.toThrow('placeholder')
   await bench.sendRequest('deleteUser', { user: 'alice' })
   expect(await bench.sendRequest('users', {})).toEqual([])
   await expect(bench.sendRequest('deleteUser', { user: 'alice' })).rejects.toThrow(

@@ -46,6 +46,7 @@ test.each([
   ['--alter --user ann --add-config x=7', /Unexpected config names: Set\(x\)/],
   ['--alter --user ann --delete-config producer_byte_rate', /Invalid config\(s\): producer_byte/],
   ['--alter --user ann --add-config SCRAM-SHA-256=x', /Invalid credential property/],
+  ['--alter --user ann --add-config SCRAM-SHA-256=[password=${A}]', /unresolved placeholder/],
 ])('kafka-configs %s reports an error', async (words, sentence) => {
   expect(await run(bench, `configs ${words}`)).toMatch(sentence)
 })
