@@ -1,5 +1,5 @@
 // Generates test A: random uses of the fixture, cut off at a random point. README.md lists the
-// steps that are left out because an application would not survive them on Apache Kafka either.
+// steps that are left out because an application would not survive them without a reset either.
 import kafkajs from 'kafkajs'
 import type { FaultRule, TestKafka } from '../../../src/testing/index.ts'
 import { sleep } from '../../support/until.ts'
@@ -112,7 +112,7 @@ function wait({ scenario, draw, inputs }: Context): Step | undefined {
   }
 }
 
-function fault(context: Context): Step {
+function fault(context: Context): Step | undefined {
   const { draw, scenario } = context
   const coordinatorApis = (
     {
@@ -145,23 +145,42 @@ function fault(context: Context): Step {
       'dropReply',
     ]),
   }
+  if (!survivesFault(scenario, rule)) return undefined
   context.hasFaults = true
   return { text: `fault ${JSON.stringify(rule)}`, run: (kafka) => kafka.faults.add(rule) }
 }
 
-function hazard(context: Context): Step {
+function survivesFault(scenario: Scenario, { api, then }: FaultRule): boolean {
+  const error = typeof then === 'object' && 'error' in then ? then.error : undefined
+  const closes = then === 'disconnect' || then === 'dropReply'
+  if (api === 'Heartbeat') {
+    return scenario.client !== 'aiokafka' || error !== 'COORDINATOR_LOAD_IN_PROGRESS'
+  }
+  if (scenario.client === 'kafkajs' && api === 'EndTxn') return !closes && error === undefined
+  return !closes || api === 'Fetch' || canProducerReconnect(scenario)
+}
+
+function canProducerReconnect({ client, mode }: Scenario): boolean {
+  return client !== 'confluent-python' || mode !== 'transactional'
+}
+
+function mayBeInTransaction({ scenario, inputs }: Context): boolean {
+  return scenario.mode === 'transactional' && inputs > 0
+}
+
+function hazard(context: Context): Step | undefined {
   const kind = context.draw.pick(['redeliver', 'lost-ack', 'skew', 'gaps', 'duplicates'])
+  if (kind === 'lost-ack' && !canProducerReconnect(context.scenario)) return undefined
   const { input, output } = context.scenario.services[0]
   const topic = kind === 'lost-ack' ? output : input
   context.hasFaults = true
   return { text: `hazard ${kind} on ${topic}`, run: (kafka) => kafka.hazards.add(kind, { topic }) }
 }
 
-function advanceClock({ scenario, draw, inputs }: Context): Step {
-  // A transaction timeout would fence the application's producer.
-  const mayBeInTransaction = scenario.mode === 'transactional' && inputs > 0
-  const by = mayBeInTransaction ? '1s' : draw.pick(['1s', '10m', '2h', '8d'])
-  const sessions = draw.chance(0.2)
+function advanceClock(context: Context): Step {
+  const { scenario, draw } = context
+  const by = mayBeInTransaction(context) ? '1s' : draw.pick(['1s', '10m', '2h', '8d'])
+  const sessions = draw.chance(0.2) && canProducerReconnect(scenario)
   return {
     text: `advance the clock by ${by}${sessions ? ' with sessions' : ''}`,
     run: (kafka) => kafka.clock.advance(by, { sessions }),
@@ -183,7 +202,10 @@ function transaction(context: Context): Step | undefined {
   }
 }
 
-function stopOrRestart({ scenario, draw, stopped }: Context): Step {
+function stopOrRestart(context: Context): Step | undefined {
+  const { scenario, draw, stopped } = context
+  if (!canProducerReconnect(scenario)) return undefined
+  if (scenario.client === 'kafkajs' && mayBeInTransaction(context)) return undefined
   const id = draw.between(1, scenario.brokers)
   if (stopped.delete(id) || draw.chance(0.3)) {
     return { text: `restart broker ${id}`, run: (kafka) => kafka.restartBroker(id) }
@@ -204,12 +226,11 @@ function moveLeader({ scenario, draw, stopped, deleted }: Context): Step | undef
 }
 
 function deleteTopic({ scenario, draw, deleted }: Context): Step | undefined {
-  const { client, mode, variant, input } = scenario
-  const survives = client !== 'franz-go' && mode !== 'streams' && mode !== 'transactional'
+  const { client, variant, input } = scenario
   const topic = draw.pick([
     'notes',
     ...(variant === 'bare' ? [] : ['customers']),
-    ...(survives ? [input, 'invoices'] : []),
+    ...(client === 'franz-go' ? [] : [input, 'invoices']),
   ])
   if (deleted.has(topic)) return undefined
   deleted.add(topic)

@@ -1,6 +1,7 @@
 // Checks that a test gives the same result alone and after any other test. See README.md.
 import { existsSync } from 'node:fs'
 import path from 'node:path'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { pathToFileURL } from 'node:url'
 import { exitWithUsageError, integerOption, parseOptions } from '../../support/script-options.ts'
 import { INSTALLERS } from './clients.ts'
@@ -98,6 +99,8 @@ function loadSamsa(folder?: string): Promise<typeof import('../../../src/testing
 async function runScenario({ scenario, program, seeds, outcomes }: (typeof jobs)[number]) {
   let suite: Suite | undefined
   let suiteSeed = 0
+  const stalls = monitorEventLoopDelay({ resolution: 20 })
+  stalls.enable()
   for (const seed of seeds) {
     let outcome: Outcome | undefined
     if (suite === undefined) {
@@ -110,6 +113,7 @@ async function runScenario({ scenario, program, seeds, outcomes }: (typeof jobs)
     }
     const isAlone = values.alone || (outcome !== undefined && isWrong(outcome))
     if (!isAlone) {
+      stalls.reset()
       const first = generateFirstTest(scenario, seed, handlerMs, without)
       outcome = await suite.run(first, generateSecondTest(scenario, seed, handlerMs))
     }
@@ -118,13 +122,15 @@ async function runScenario({ scenario, program, seeds, outcomes }: (typeof jobs)
     if (isWrong(outcome)) {
       const kinds = outcome.differences.map((text) => text.split(':')[0]).join(', ')
       const repeat = `${scenario.name} --seed ${suiteSeed} --runs ${seed - suiteSeed + 1}`
-      console.log(`\nWRONG ${title}: ${kinds}\nRepeat with: ${repeat}\n${await suite.report()}\n`)
+      const heading = `WRONG ${title}: ${kinds} (longest stall ${Math.round(stalls.max / 1e6)} ms)`
+      console.log(`\n${heading}\nRepeat with: ${repeat}\n${await suite.report()}\n`)
     } else if (values.verbose) console.log([`right ${title}`, ...outcome.steps].join('\n  '))
     if (isAlone || isWrong(outcome)) {
       await suite.stop()
       suite = undefined
     }
   }
+  stalls.disable()
   await suite?.stop()
   console.log(`Finished ${scenario.name}: ${outcomes.filter(isWrong).length}/${seeds.length} wrong`)
 }
