@@ -4,7 +4,6 @@ import { lookup } from 'node:dns'
 import { createConnection, createServer } from 'node:net'
 import type { Server, Socket as NodeSocket } from 'node:net'
 import { hostname } from 'node:os'
-import process from 'node:process'
 import type { TLSSocket } from 'node:tls'
 import { isError } from '../../base/built-in-types.ts'
 import { type Clock, systemClock } from '../../base/clock.ts'
@@ -17,6 +16,7 @@ import {
   SCRATCH_BYTES,
   TLS_SCRATCH_BYTES,
 } from './scratch-socket.ts'
+import { LOOPBACKS, openPort } from './open-port.ts'
 import { TcpSocket, type TcpSocketContext } from './tcp-socket.ts'
 import type { ClientTls } from './tls-network.ts'
 import type { TlsListening, TlsServer } from './tls-server.ts'
@@ -46,7 +46,6 @@ export function tcpNetwork(options: TcpNetworkOptions = {}): Network {
  * with another port.
  */
 const PORT_ATTEMPTS = 10
-const LOOPBACKS: readonly string[] = ['127.0.0.1', '::1']
 /**
  * As in Apache Kafka, keepAlive lets the operating system close a connection whose peer has
  * vanished.
@@ -239,32 +238,15 @@ class TcpNetwork implements Network {
   }
 }
 
-function listenOn(host: string, port: number, take: (socket: NodeSocket) => void): Promise<Server> {
+async function listenOn(
+  host: string,
+  port: number,
+  take: (socket: NodeSocket) => void,
+): Promise<Server> {
   const server = createServer(SERVER_OPTIONS, take)
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.once('listening', () => {
-      server.off('error', reject)
-      // A later error affects a single accept (too many open files), so the listener keeps running.
-      server.on('error', () => undefined)
-      resolve(server)
-    })
-    if (host === '::1' && canSkipLookup(server)) server['_listen2'](host, port, 6)
-    else server.listen({ port, ...(host === '' ? {} : { host }) })
-  })
-}
-
-/**
- * `listen` compiles a large regular expression to recognize an IPv6 address, which takes 2% of the
- * startup time. It then calls `_listen2`, which Node keeps for compatibility, except in a cluster
- * worker. Bun and Deno have their own implementations.
- */
-function canSkipLookup(
-  server: Server,
-): server is Server & { _listen2(address: string, port: number, family: 6): void } {
-  const { versions } = process
-  if ('bun' in versions || 'deno' in versions || process.send !== undefined) return false
-  return '_listen2' in server && typeof server['_listen2'] === 'function'
+  await openPort(server, { host, port })
+  // A later error affects a single accept (too many open files), so the listener keeps running.
+  return server.on('error', () => undefined)
 }
 
 function portOf(server: Server): number {

@@ -1,6 +1,7 @@
 // Chooses the port of the console: the requested one, or the first free one from the default on.
 import type { Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { openPort } from '../../net/open-port.ts'
 
 /** The default port, chosen to resemble Kafka's 9092. */
 export const CONSOLE_PORT = 8092
@@ -18,7 +19,7 @@ export async function listenOnFreePort(
   for (let tries = 0; ; tries++) {
     const wanted = port ?? CONSOLE_PORT + tries
     try {
-      return await listen(server, host, wanted)
+      return await openPort(server, { host, port: wanted })
     } catch (error) {
       const { code } = error as { readonly code?: string }
       if (port === undefined && code === 'EADDRINUSE' && tries < MAX_PORT_ATTEMPTS) continue
@@ -30,14 +31,4 @@ export async function listenOnFreePort(
       )
     }
   }
-}
-
-function listen(server: Server, host: string, port: number): Promise<number> {
-  return new Promise((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ port, ...(host === '' ? {} : { host }) }, () => {
-      server.off('error', reject)
-      resolve((server.address() as { readonly port: number }).port)
-    })
-  })
 }

@@ -1,9 +1,9 @@
 // The Testcontainers libraries expect the ports of all containers on one host, and Samsa's brokers
 // listen only on loopback. If the engine publishes ports on another host, as it does for a
 // development container, Samsa forwards loopback ports to them, and reports those ports instead.
-import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { openPort } from '../../net/open-port.ts'
 import { userProperty, type UserSettings } from '../docker-host.ts'
 import { asFields, type Fields, listIn, objectIn, textIn } from '../json-fields.ts'
 
@@ -95,7 +95,7 @@ export class PublishedPorts {
   async #listen(port: number, localPort: number): Promise<Server> {
     const options = { allowHalfOpen: true, noDelay: true }
     const server = createServer(options, (client) => this.#proxyConnection(client, port))
-    await once(server.listen(localPort, '127.0.0.1'), 'listening')
+    await openPort(server, { host: '127.0.0.1', port: localPort })
     return server.on('error', (error) => this.#report(port, error.message))
   }
 

@@ -6,11 +6,12 @@ import { isDeepStrictEqual } from 'node:util'
 import { ApiVersions, Metadata } from '../../../protocol/api/index.ts'
 import type { Api, RequestDraft, ResponseOf } from '../../../protocol/schema/message.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { isListening } from '../../net/open-port.ts'
 import { partitionName } from '../failure.ts'
 import { Instance } from '../instance.ts'
 import { Connection } from './connection.ts'
 import { Link } from './link.ts'
-import { freePorts, HOST, isListening, type Reservation, reservePorts } from './ports.ts'
+import { freePorts, HOST, type Reservation, reservePorts } from './ports.ts'
 import { noHint, Rule } from './rule.ts'
 import type { Run } from './run.ts'
 
@@ -172,7 +173,7 @@ export class Cluster {
     this.#instances.delete(id)
     await instance?.kill()
     // If the command was only a launcher, the broker itself can take a moment longer to end.
-    const isGone = async () => !(await isListening(this.portOf(id)))
+    const isGone = async () => !(await isListening({ host: HOST, port: this.portOf(id) }))
     if (!(await this.run.until(isGone))) {
       const message =
         `Node ${id} still listens on ${HOST}:${this.portOf(id)} after Samsa killed its command. ` +
@@ -284,7 +285,7 @@ export class Cluster {
 
   async #untilListening(id: number): Promise<void> {
     const [port, limitMs] = [this.portOf(id), START_FACTOR * this.run.timeoutMs]
-    if (await this.run.until(() => isListening(port), limitMs)) return
+    if (await this.run.until(() => isListening({ host: HOST, port }), limitMs)) return
     const message = `Node ${id} did not listen on ${HOST}:${port} within ${limitMs / 1000} seconds.`
     const hint =
       'Check that the command starts your broker. Take the port from the variable PORT. ' +

@@ -1,6 +1,5 @@
 // A proxy for the connections that one node opens to another. It can hold their messages, deliver
 // them late or lose them, and it reads from which offset the follower fetches.
-import { once } from 'node:events'
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { readFrames } from '../../../protocol/frames.ts'
@@ -8,6 +7,7 @@ import { decode } from '../../../protocol/schema/codec.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import { LENGTH_BYTES } from '../../../protocol/wire/frame.ts'
 import { readRequestHeader } from '../../../protocol/wire/header.ts'
+import { openPort } from '../../net/open-port.ts'
 import { layoutHint } from './connection.ts'
 import { malformation } from './malformed.ts'
 import { HOST } from './ports.ts'
@@ -61,7 +61,7 @@ export class Link {
       void this.#forward(near, far, (frame) => this.#readRequest(frame))
       void this.#forward(far, near, (frame) => ({ kind: 'response', frame }))
     })
-    await once(this.#server.listen(0, HOST), 'listening')
+    await openPort(this.#server, { host: HOST, port: 0 })
   }
 
   get port(): number {

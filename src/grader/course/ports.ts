@@ -1,6 +1,7 @@
 // Finds ports for brokers that open them themselves.
-import { connect, createServer, type Server } from 'node:net'
+import { createServer, type Server } from 'node:net'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { openPort } from '../../net/open-port.ts'
 
 export const HOST = '127.0.0.1'
 const MAX_ATTEMPTS = 1000
@@ -45,25 +46,17 @@ export async function freePorts(count: number, first: number): Promise<number[]>
   throw new StartFailure(`Cannot find a free port on ${HOST} from ${first} on.`, EXIT_FAILURE)
 }
 
-export function isListening(port: number): Promise<boolean> {
-  const socket = connect({ host: HOST, port, timeout: 1000 })
-  return new Promise<boolean>((resolve) => {
-    socket.on('connect', () => resolve(true))
-    socket.on('error', () => resolve(false)).on('timeout', () => resolve(false))
-  }).finally(() => socket.destroy())
-}
-
 async function isFree(port: number): Promise<boolean> {
   const server = await listen(port)
   if (server === undefined) return false
   await new Promise((closed) => server.close(closed))
-  // Some systems allow binding a port on which another program listens at all addresses.
-  return !(await isListening(port))
+  return true
 }
 
 function listen(port: number): Promise<Server | undefined> {
-  return new Promise((resolve) => {
-    const server = createServer((socket) => socket.destroy()).on('error', () => resolve(undefined))
-    server.listen(port, HOST, () => resolve(server))
-  })
+  const server = createServer((socket) => socket.destroy()).on('error', () => undefined)
+  return openPort(server, { host: HOST, port }).then(
+    () => server,
+    () => undefined,
+  )
 }

@@ -11,6 +11,7 @@ import { endResponse, disconnectSignal, HALF_CLOSED, readBody } from '../../net/
 import { httpServer } from '../../net/http-server.ts'
 import type { Address } from '../../net/network.ts'
 import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
+import { openPort } from '../../net/open-port.ts'
 import { routeFinder } from '../../net/rest/routes.ts'
 import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
 import { type ControlRequest, Lines, type Route, routes } from './control-routes.ts'
@@ -58,12 +59,8 @@ export async function openControlPort(
       void serve(target, request, response, version)
     } else fail(response, 401, TOKEN_REQUIRED, BASIC_CHALLENGE)
   })
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject)
-    server.listen({ port, ...(host === '' ? {} : { host }) }, resolve)
-  })
   return {
-    address: { host, port: (server.address() as { readonly port: number }).port },
+    address: { host, port: await openPort(server, { host, port }) },
     wasUsed: () => wasUsed,
     stop: () => closeServer(server),
   }
