@@ -84,6 +84,11 @@ export class VirtualClock implements Clock {
     return true
   }
 
+  /** Advances time by `ms` without firing alarms, as when the machine sleeps. */
+  suspend(ms: number): void {
+    this.#elapsed += ms
+  }
+
   /** Advances time by `ms`. Each alarm on the way fires at its own time, followed by `settle`. */
   advance(ms: number): void {
     const target = this.#elapsed + ms

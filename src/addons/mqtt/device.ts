@@ -3,6 +3,7 @@
 // subscriptions are sent by its session.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
+import { wasSuspended } from '../../../base/suspension.ts'
 import type { CountedConnection } from '../../net/connection-limiter.ts'
 import type { Socket } from '../../net/network.ts'
 import { ANONYMOUS, type Principal } from '../../net/session.ts'
@@ -456,11 +457,13 @@ export class Device implements CountedConnection {
   #watchKeepAlive(): void {
     if (this.#keepAliveMs === 0) return
     const { clock, deadlines } = this.#context
-    this.#deadline = deadlines.set(this.lastActiveMs + this.#keepAliveMs, () => {
+    const dueAt = this.lastActiveMs + this.#keepAliveMs
+    this.#deadline = deadlines.set(dueAt, () => {
       // While reading is paused, the client's packets wait in the socket, so the client does not
-      // count as idle.
-      if (this.#intake.isPaused()) this.lastActiveMs = clock.monotonic()
-      if (clock.monotonic() - this.lastActiveMs < this.#keepAliveMs) this.#watchKeepAlive()
+      // count as idle. The same holds while this process is suspended.
+      const now = clock.monotonic()
+      if (this.#intake.isPaused() || wasSuspended(now - dueAt)) this.lastActiveMs = now
+      if (now - this.lastActiveMs < this.#keepAliveMs) this.#watchKeepAlive()
       else this.#disconnect(REASONS.KEEP_ALIVE_TIMEOUT, 'the keep-alive timed out')
     })
   }

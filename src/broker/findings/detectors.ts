@@ -2,6 +2,7 @@
 // routes the requests; each detector has its own file. All brokers of a cluster must share one
 // instance, because a consumer fetches from one broker and commits on another.
 import type { Clock } from '../../../base/clock.ts'
+import { awakeClock } from '../../../base/suspension.ts'
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import type { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -42,10 +43,11 @@ export class FindingDetectors implements RequestObserver {
   #ignoreRules: readonly string[] | undefined
 
   /**
-   * `clock` must be the real clock even if a test advances the broker's clock, because clients keep
-   * running in real time.
+   * `machine` must be the real clock even if a test advances the broker's clock, because clients
+   * keep running in real time.
    */
-  constructor(clock: Clock) {
+  constructor(machine: Clock) {
+    const clock = awakeClock(machine)
     const evidence = (this.#evidence = new Evidence(clock))
     const topics = (this.#topics = new MistypedTopic(clock))
     this.#partitioners = new TwoPartitioners(clock)

@@ -26,7 +26,8 @@ export class FlowObserver extends FindingDetectors {
     this.traffic = new Traffic(since)
     this.tracker.listeners.push(this.traffic)
     this.#services =
-      lookUp && new ServiceFinder(clock, lookUp, (peer) => this.#onPeerIdentified(peer))
+      lookUp &&
+      new ServiceFinder(this.tracker.clock, lookUp, (peer) => this.#onPeerIdentified(peer))
     if (this.#services) this.tracker.listeners.push(this.#services)
   }
 

@@ -276,6 +276,16 @@ test('disconnects a silent device after its keep-alive, but not one that sends p
   expect([silent.isClosed, talking.isClosed]).toEqual([true, false])
 })
 
+test('restarts the keep-alive after the machine has slept', async () => {
+  const { bench, device } = await start()
+  const silent = await device().connect('silent', { keepalive: 10 })
+  bench.clock.suspend(300_000)
+  bench.advance(8000)
+  expect(silent.isClosed).toBe(false)
+  bench.advance(8000)
+  expect(silent.isClosed).toBe(true)
+})
+
 test('rejects invalid filters, and accepts the others in the same SUBSCRIBE', async () => {
   const { device } = await start()
   const one = await device().connect('one')

@@ -1,5 +1,5 @@
 // Feeds the detectors with the requests of scripted clients, on a clock that the test advances.
-import type { Clock } from '../../../base/clock.ts'
+import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch, Codecs } from '../../../protocol/records/index.ts'
 import { FindingDetectors } from '../../../src/broker/findings/detectors.ts'
@@ -8,13 +8,10 @@ export const JAVA = 'apache-kafka-java'
 export const LIBRDKAFKA = 'confluent-kafka-python'
 
 export class Wire {
-  now = 0
+  readonly #clock = new VirtualClock(0)
   /** The value of samsa.findings.ignore. */
   ignore: string[] = []
-  readonly detectors = new FindingDetectors({
-    now: () => this.now,
-    monotonic: () => this.now,
-  } as Clock)
+  readonly detectors = new FindingDetectors(this.#clock)
   readonly image = {
     offset: 0,
     brokers: new Map([[1, {}]]),
@@ -24,6 +21,14 @@ export class Wire {
 
   constructor(topics: Record<string, number> = { orders: 1 }) {
     for (const [name, partitions] of Object.entries(topics)) this.setTopic(name, partitions)
+  }
+
+  get now(): number {
+    return this.#clock.now()
+  }
+
+  set now(time: number) {
+    this.#clock.advance(time - this.now)
   }
 
   setTopic(name: string, partitions: number, id = `id-of-${name}`): void {

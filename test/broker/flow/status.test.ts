@@ -82,6 +82,17 @@ test.each([0, 2])(
   },
 )
 
+test('does not count the time for which the machine slept', async () => {
+  const app = broker.consumer('app').fetch(0).commit(1)
+  pass(5, app)
+  expect((await current()).warnings).toEqual([])
+  broker.harness.clock.suspend(300_000)
+  pass(5, app)
+  expect((await current()).warnings).toEqual([])
+  pass(60, app)
+  expect((await current()).warnings).toEqual(['stalled-group'])
+})
+
 test('gives a consumer that prefetches two minutes for its next commit', async () => {
   const app = broker.consumer('app').fetch(0).fetch(3).commit(1)
   pass(115, app)

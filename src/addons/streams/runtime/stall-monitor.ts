@@ -4,6 +4,7 @@
 // Once a wait has lasted too long, this class asks the cluster for the cause (diagnosis.ts). It
 // warns once for each cause, and again when nothing waits because of it any more.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
+import { wasSuspended } from '../../../../base/suspension.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import { messageOf } from '../errors.ts'
 import type { Cause, Diagnose } from './diagnosis.ts'
@@ -12,8 +13,6 @@ import { BLOCKING_KINDS, listOf, type Wait } from './waits.ts'
 const CHECK_MS = 1000
 /** Together with one check and a diagnosis, this stays below ten seconds. */
 const STALL_MS = 7000
-/** A longer gap between checks means that the process was blocked or suspended, and not waiting. */
-const MAX_STEP_MS = 2000
 
 interface Entry {
   wait: Wait
@@ -50,7 +49,8 @@ export class StallMonitor {
     this.#alarm = this.#clock.at(from + CHECK_MS, () => {
       this.start(diagnose, poll)
       this.#update(poll())
-      const stepMs = Math.min(Math.max(CHECK_MS, this.#clock.monotonic() - from), MAX_STEP_MS)
+      const lateMs = Math.max(0, this.#clock.monotonic() - from - CHECK_MS)
+      const stepMs = CHECK_MS + (wasSuspended(lateMs) ? CHECK_MS : lateMs)
       for (const entry of this.#entries.values())
         entry.waitedMs = entry.waitedMs === null ? 0 : entry.waitedMs + stepMs
       this.#reportEnds()

@@ -3,9 +3,6 @@
 /** How long a member that joins for the first time may wait for the rebalance to complete. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
 
-/** A timer that fires this much later than asked means that the process was suspended. */
-export const SUSPENSION_MS = 1000
-
 /** How long a dynamic member can be without an open connection before it is evicted as a ghost. */
 export const GHOST_GRACE_MS = 1000
 

@@ -1,7 +1,7 @@
 // Session timers for the members of a classic group. They use monotonic time and restart whenever
 // the member shows that it is alive. A timer that fires far too late means that this process was
 // suspended, not that the member died.
-import { SUSPENSION_MS } from '../limits.ts'
+import { wasSuspended } from '../../../../../base/suspension.ts'
 import { type GroupContext, setTimer, cancelTimer, timerKey } from '../shard-state.ts'
 import type { ClassicGroup, Member } from './classic-group.ts'
 
@@ -29,5 +29,5 @@ export function classifyTimer(
 ): 'early' | 'due' | 'suspended' {
   const lateMs = context.environment.monotonic - deadline
   if (lateMs < 0) return 'early'
-  return lateMs > SUSPENSION_MS ? 'suspended' : 'due'
+  return wasSuspended(lateMs) ? 'suspended' : 'due'
 }

@@ -1,6 +1,6 @@
 // Timers for the members of consumer, share and streams groups, in monotonic time. A timer that
 // fires far too late means that this process was suspended, not that the member died.
-import { SUSPENSION_MS } from '../limits.ts'
+import { wasSuspended } from '../../../../../base/suspension.ts'
 import {
   type TimerName,
   type GroupContext,
@@ -41,7 +41,7 @@ export function classifyMemberTimer(
     return 'early'
   }
   context.state.soft.deadlines.delete(key)
-  return lateMs > SUSPENSION_MS ? 'suspended' : 'due'
+  return wasSuspended(lateMs) ? 'suspended' : 'due'
 }
 
 function keyOf({ kind, groupId, memberId }: TimerName): string {
