@@ -25,6 +25,9 @@ needs() { # PACKAGE FORMULA COMMAND...: records the Debian package and Homebrew 
   apt_packages+=" $1"
   [[ "$brew_formulae " == *" $2 "* ]] || brew_formulae+=" $2"
 }
+is_newer_than_build() { # FOLDER... [TEST...]: ignores hidden files, such as Finder's .DS_Store
+  [ -n "$(find "$@" -type f ! -name '.*' -newer "$root/dist/streams.js" 2>/dev/null)" ]
+}
 stop_if_missing() { # [COMMAND]: if anything is missing, prints install commands and exits; COMMAND follows `brew install`
   local npm=
   if [ -n "$is_copy" ]; then
@@ -34,7 +37,7 @@ stop_if_missing() { # [COMMAND]: if anything is missing, prints install commands
     [ -n "$apt_packages" ] || fetch_libraries
   elif [ ! -e "$root/dist/streams.js" ] || [ ! -d "$root/node_modules/kafkajs" ]; then
     npm="npm --prefix '$root' ci"
-  elif [ -n "$(cd "$root" && find src base protocol storage -newer dist/streams.js)" ]; then
+  elif is_newer_than_build "$root"/{src,base,protocol,storage}; then
     # The source is newer than the build, as after a pull.
     npm="npm --prefix '$root' run build"
   fi
@@ -97,6 +100,8 @@ port() { # VARIABLE DEFAULT
   echo "$found"
 }
 listen() { # PORT: binds the port briefly and prints it; 0 selects a free port
+  # On macOS, the bind succeeds even if another server listens on all addresses.
+  if [ "$1" != 0 ] && (: <>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; then return 1; fi
   node -e 'const s = require("net").createServer().listen(process.argv[1], "127.0.0.1", () => { console.log(s.address().port); s.close() })' "$1"
 }
 
@@ -167,7 +172,7 @@ samsa() { # COMMAND...: runs a bin/samsa command against this example's broker
 # Sets $project to the command that runs a TypeScript example. That command runs Samsa's build, not a copy's source.
 find_project() {
   [ -z "$is_copy" ] || { echo "$name: run.sh works only inside Samsa. To get your own project, run: samsa example copy $name" >&2; exit 1; }
-  [ ! -d "$root/src" ] || [ -z "$(find "$here/src" "$library" -name '*.ts' -newer "$root/dist/streams.js" 2>/dev/null)" ] ||
+  [ ! -d "$root/src" ] || ! is_newer_than_build "$here/src" "$library" -name '*.ts' ||
     echo "$name: the source is newer than the build. To update the build, run: npm --prefix '$root' run build" >&2
   project=(node "$root/bin/samsa" example run "$name")
 }

@@ -3,6 +3,7 @@
 // not found.
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
+import { type as systemType } from 'node:os'
 import process from 'node:process'
 import { setImmediate as nextTick } from 'node:timers/promises'
 import { hasPosixTools } from './spawn.ts'
@@ -301,9 +302,11 @@ export function programsIn(text: string): ReadonlyMap<number, Program> {
 /** Returns the tool's output, or '' on Windows or if the tool is not installed. */
 function toolOutput(program: string, words: readonly string[]): Promise<string> {
   if (!hasPosixTools(process.platform)) return Promise.resolve('')
+  // In the C locale, lsof and ps escape the non-ASCII characters of paths. Dates need that locale.
+  const utf8 = systemType() === 'Darwin' ? 'UTF-8' : 'C.UTF-8'
   return new Promise((resolve) => {
     const options = {
-      env: { ...process.env, LC_ALL: 'C' },
+      env: { PATH: process.env['PATH'], LC_CTYPE: utf8 },
       maxBuffer: 64 * 1024 * 1024,
       timeout: TOOL_TIMEOUT_MS,
     }

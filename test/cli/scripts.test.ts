@@ -135,3 +135,13 @@ test('kafka-server-stop.sh does not match itself, and exits with 0 after stoppin
   expect(await ended).toBe('SIGTERM')
   expect(stop()).toEqual(none)
 })
+
+test('kafka-server-stop.sh reports a missing ps, and not a missing broker', () => {
+  const options = { env: { PATH: path.join(home, 'empty') }, encoding: 'utf8' } as const
+  const result = spawnSync('/bin/sh', [path.join(bin, 'kafka-server-stop.sh')], options)
+  expect(result).toMatchObject({
+    status: 1,
+    stdout: '',
+    stderr: expect.stringContaining('ps is missing'),
+  })
+})
