@@ -1,5 +1,6 @@
 // The table of `samsa` commands and the dispatcher. Each command is imported on demand, so that
 // `start` does not pay for loading the others.
+import { splitCommand } from './shared/child-command.ts'
 import { withEscapedOutput } from './shared/untrusted-output.ts'
 import { printableLines } from '../../base/printable.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
@@ -299,14 +300,19 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
     return (await import('./completion/request.ts')).complete(context, COMMANDS, rest)
   }
   const command = commandNamed(name)
-  const end = rest.indexOf('--')
-  const own = end === -1 ? rest : rest.slice(0, end)
-  const wantsHelp = own.includes('--help') || own.includes('-h')
   // The `kafka` tools handle --help themselves, because each has its own help.
-  if (wantsHelp && name !== 'kafka') return help(context, name)
+  if (name !== 'kafka' && (await wantsHelp(command, rest))) return help(context, name)
   const { environment } = context
   const declaration = environment[RUN_SERVERS] ? await command.declaration?.() : undefined
   return command.run(context, declaration ? withRunDefaults(declaration, rest, environment) : rest)
+}
+
+/** Ignores a help option that belongs to a child command, as in `samsa run psql -h HOST`. */
+async function wantsHelp(command: Command, words: readonly string[]): Promise<boolean> {
+  const at = words.findIndex((word) => ['--help', '-h', '--'].includes(word))
+  if (at === -1 || words[at] === '--') return false
+  const declaration = await command.declaration?.()
+  return !declaration || splitCommand(declaration, words.slice(0, at)).command.length === 0
 }
 
 function commandNamed(name: string): Command {

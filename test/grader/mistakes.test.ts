@@ -39,8 +39,8 @@ const consuming = (topic, body) => `
   await consumer.subscribe({ topic: '${topic}', fromBeginning: true })
   await consumer.run({ eachMessage: async ({ message: { key, value } }) => { ${body} } })`
 
-test('asks for -- even if the command has options', async () => {
-  expect((await check(['2', 'python3', '-u', 'main.py'])).error).toContain('after --')
+test('asks for -- if an option of the command may be meant for Samsa', async () => {
+  expect((await check(['2', 'python3', '-u', 'main.py', '--verbose'])).error).toContain('after --')
 })
 
 // On Windows, cmd.exe reports a missing command.

@@ -2,6 +2,7 @@
 import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { splitCommand } from '../shared/child-command.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { table } from '../shared/table.ts'
@@ -115,16 +116,10 @@ type Target = Exercise | Stage | typeof COURSE
 type Options = Arguments<typeof exerciseDeclaration>['options']
 
 export async function exercise(context: CommandContext, words: readonly string[]): Promise<number> {
-  const end = words.includes('--') ? words.indexOf('--') : words.length
-  const [first, second = '-'] = words
-  // Otherwise an option of the learner's command would be reported as an unknown option of Samsa.
-  if ((first === 'check' || first === 'run') && end === words.length && !second.startsWith('-')) {
-    throw missingCommand(first, targetNamed(second))
-  }
+  const { own, command } = splitCommand(exerciseDeclaration, words)
   const declaration = { ...exerciseDeclaration, operands: ['[ARGUMENT...]'] }
-  const { options, operands } = parseArguments(declaration, words.slice(0, end))
-  const [action = 'list', name, extra] = operands
-  const command = words.slice(end + 1)
+  const { options, operands } = parseArguments(declaration, own)
+  const [action = 'list', name] = operands
   if (!Object.hasOwn(exerciseDeclaration.actions, action)) {
     throw usageFailure(`Unknown action '${action}': expected list, start, check or run.`)
   }
@@ -132,7 +127,7 @@ export async function exercise(context: CommandContext, words: readonly string[]
   if (action === 'check' && 'topics' in targetNamed(name)) rejectCourseOptions(options)
   if (action === 'check' || action === 'run') {
     const chosen = targetNamed(name)
-    if (command.length === 0 || extra !== undefined) throw missingCommand(action, chosen)
+    if (command.length === 0) throw missingCommand(action, chosen)
     if (action === 'check') {
       const exitCode = await check(context, chosen, command, options)
       if (exitCode === EXIT_FAILURE && STAGES.some(({ stage }) => String(stage) === name)) {
@@ -147,7 +142,7 @@ export async function exercise(context: CommandContext, words: readonly string[]
     await launch(context, chosen, command, { timeoutMs: timeoutMsOf(chosen, options), firstPort })
     return 0
   }
-  const unexpected = (action === 'list' ? name : extra) ?? command[0]
+  const unexpected = (action === 'list' ? name : undefined) ?? command[0]
   if (unexpected !== undefined) {
     throw usageFailure(
       `Unexpected argument '${unexpected}'. Run 'samsa exercise --help' for usage.`,

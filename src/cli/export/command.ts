@@ -6,7 +6,12 @@ import type { RegistryClient } from '../../addons/registry/serde/index.ts'
 import { type ExportedTopic, exportSeed } from '../../addons/seed/export.ts'
 import type { Client } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import {
+  type Arguments,
+  type CommandDeclaration,
+  parseArguments,
+  splitList,
+} from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
@@ -144,8 +149,8 @@ function inDirectory<Result>(directory: string, work: () => Result): Result {
 
 async function selectTopics(client: Client, options: Options): Promise<string[]> {
   // Topic names cannot contain commas, so a comma separates patterns.
-  const topic = options.topic.flatMap((text) => text.split(','))
-  const exclude = options.exclude.flatMap((text) => text.split(','))
+  const topic = options.topic.flatMap(splitList)
+  const exclude = options.exclude.flatMap(splitList)
   const { topics } = await client.metadata(null)
   const all = topics.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
   // Topics such as _schemas belong to tools, so only a pattern that starts with _ selects them.

@@ -10,6 +10,7 @@ import {
 } from '../../client/index.ts'
 import { byTopic } from '../../client/topic-partition.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { splitList } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'
 import { unknownPartition, unknownTopic } from '../shared/connection.ts'
@@ -81,8 +82,9 @@ export function parseReset(options: ResetOptions, now: number): ResetRequest {
 }
 
 function parseScope(text: string): TopicScope {
-  const [, topic, partitions] = /^([^:,]+)(?::(\d{1,9}(?:,\d{1,9})*))?$/.exec(text) ?? []
-  if (topic !== undefined) return { topic, partitions: partitions?.split(',').map(Number) }
+  const [, topic, partitions] = /^([^:,]+)(?::(\d{1,9}(?:[, ]\d{1,9})*))?$/.exec(text) ?? []
+  if (topic !== undefined)
+    return { topic, partitions: partitions ? splitList(partitions).map(Number) : undefined }
   throw usageFailure(
     `Invalid value '${text}' for --topic: expected a topic such as orders, or its ` +
       'partitions such as orders:0,1.',

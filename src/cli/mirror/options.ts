@@ -2,7 +2,7 @@
 import { usageFailure } from '../../config/start-failure.ts'
 import type { MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
-import type { Arguments, CommandDeclaration } from '../shared/arguments.ts'
+import { type Arguments, type CommandDeclaration, splitList } from '../shared/arguments.ts'
 import { CONFIGURATION_OPTIONS } from '../shared/configuration.ts'
 import { CONSOLE_OPTIONS } from '../shared/servers/console.ts'
 
@@ -132,7 +132,7 @@ export function mirrorSettingsOf(options: MirrorArguments): MirrorConfig {
  * contain them.
  */
 function patterns(option: string, texts: readonly string[]): string[] {
-  const all = texts.flatMap((text) => text.split(','))
+  const all = texts.flatMap(splitList)
   const wrong = all.find((pattern) => !/^[\w.*?-]+$/.test(pattern))
   if (wrong === undefined) return all
   throw usageFailure(

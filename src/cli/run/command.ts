@@ -8,6 +8,7 @@ import { PasswordMask } from '../../testing/trace/password-mask.ts'
 import type { ProbeOptions } from '../../testing/runners/probes.ts'
 import { NO_TESTS } from '../../testing/runners/test-run.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { splitCommand } from '../shared/child-command.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { notice } from '../shared/notice.ts'
 import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
@@ -180,12 +181,10 @@ export async function run(context: CommandContext, words: readonly string[]): Pr
 
 /** Rejects with StartFailure. */
 async function parseRun(context: CommandContext, words: readonly string[]): Promise<Run> {
-  const end = words.indexOf('--')
-  const command = end === -1 ? [] : words.slice(end + 1)
+  const { own: flags, command } = splitCommand(runDeclaration, words)
   if (command.length === 0) {
     throw usageFailure('Missing command. Pass it after --, for example: samsa run -- npm test')
   }
-  const flags = words.slice(0, end)
   const { options } = parseArguments({ ...runDeclaration, operands: [] }, flags)
   const variables = options.env.map(parseProjectVariable)
   const kafkaOptions = testBrokerOptions(context, {

@@ -55,24 +55,27 @@ export function parseArguments<D extends CommandDeclaration>(
   declaration: D,
   words: readonly string[],
 ): Arguments<D> {
-  const { tokens } = parseArgs({
-    args: [...words],
-    options: declaration.options,
-    strict: false,
-    allowPositionals: true,
-    tokens: true,
-  })
   const values: Record<string, unknown> = {}
   for (const [name, option] of Object.entries(declaration.options)) {
     values[name] = option.multiple ? [] : option.type === 'boolean' ? false : undefined
   }
   const operands: string[] = []
-  for (const token of tokens) {
+  for (const token of tokensOf(declaration, words)) {
     if (token.kind === 'positional') operands.push(token.value)
     if (token.kind === 'option') takeOption(declaration, values, token)
   }
   checkOperands(declaration, operands)
   return { options: values as Arguments<D>['options'], operands }
+}
+
+export function tokensOf({ options }: CommandDeclaration, words: readonly string[]) {
+  const args = [...words]
+  return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens
+}
+
+/** Splits a list whose items have no spaces. PowerShell passes an unquoted `a,b` as `a b`. */
+export function splitList(text: string): string[] {
+  return text.trim().split(/\s*,\s*|\s+/)
 }
 
 interface OptionToken {

@@ -4,6 +4,7 @@ import { Client, ClientError, KafkaError } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
+import { splitList } from './arguments.ts'
 import { warnOfOtherAddress } from './background-nearby.ts'
 import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
@@ -63,7 +64,7 @@ export async function withClient<Result>(
 
 /** Parses the addresses in --bootstrap-server or a similar option. Throws StartFailure. */
 export function bootstrapOf(servers: string | undefined, option = '--bootstrap-server'): Address[] {
-  return (servers ?? `localhost:${DEFAULT_PORT}`).split(',').map((text) => addressOf(text, option))
+  return splitList(servers ?? `localhost:${DEFAULT_PORT}`).map((text) => addressOf(text, option))
 }
 
 export function parseAddress(text: string): Address {

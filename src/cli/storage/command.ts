@@ -31,7 +31,12 @@ import { type ScramUser, scramUser } from '../../security/scram-user.ts'
 import type { VoterEndpoint } from '../../broker/raft/control-records.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
-import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import {
+  type Arguments,
+  type CommandDeclaration,
+  parseArguments,
+  splitList,
+} from '../shared/arguments.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
 import { featureAndLevel, initialFeatures } from './levels.ts'
@@ -372,7 +377,7 @@ function voterOf(
     return { standalone: own.map((listener) => voterEndpoint(listener)) }
   }
   const name = own[0]?.name ?? 'CONTROLLER'
-  const initialVoters = named.split(',').map((text) => initialVoter(text.trim(), name))
+  const initialVoters = splitList(named).map((text) => initialVoter(text, name))
   const ids = new Set(initialVoters.map(({ voterId }) => voterId))
   const self = initialVoters.find(({ voterId }) => voterId === config.nodeId)
   if (self === undefined || ids.size < initialVoters.length) {

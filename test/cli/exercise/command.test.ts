@@ -32,7 +32,7 @@ describe('samsa exercise', () => {
     [['start', 'balance'], 'Did you mean balances?'],
     [['start', '1', '--language', 'go'], 'omit --language'],
     [['check', '1'], 'after --'],
-    [['check', '1', 'node', 'main.js'], 'after --'],
+    [['check', '1', 'node', 'main.js', '--json'], 'after --'],
     [['check', '1', '--timeout', '0', '--', 'node'], "Invalid value '0' for --timeout"],
   ])('rejects %j', async (words, message) => {
     const { exitCode, error } = await samsa(words)

@@ -36,7 +36,7 @@ test('gives the command a broker and a control port, and prints nothing itself',
 
 test('explains where the command goes if it is missing', async () => {
   const context = fakeContext()
-  expect(await runCommand(context, ['run', 'npm', 'test'])).toBe(2)
+  expect(await runCommand(context, ['run', '--topic', 'a'])).toBe(2)
   expect(context.printed.error).toMatch(
     /Missing command\. Pass it after --, for example: .* run -- npm test\n$/,
   )

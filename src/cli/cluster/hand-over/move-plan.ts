@@ -29,6 +29,7 @@ import {
   SECURE_LISTENER,
   isVotingNode,
 } from '../plan.ts'
+import { splitList } from '../../shared/arguments.ts'
 import { retirementMarker } from '../retirement.ts'
 import { settingsIn } from './apache-settings.ts'
 import {
@@ -49,7 +50,7 @@ const LAST_PORT = 65_535 - CONTROLLER_PORTS
 
 /** Parses the value of --plan, such as `a,b:9093`. Throws StartFailure. */
 export function machinesIn(text: string): Address[] {
-  const machines = text.split(',').map((each) => {
+  const machines = splitList(text).map((each) => {
     const [, host = each.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(each.trim()) ?? []
     const port = Number(digits ?? DEFAULT_PORT)
     if (port >= 1 && port <= LAST_PORT) return { host: hostIn('--plan', host), port }

@@ -6,7 +6,7 @@ import { HAZARD_KINDS, type HazardKind, type HazardRule } from '../../../testing
 import { recordsName } from '../../../testing/hazards/wording.ts'
 import type { OutputFilter } from '../../../testing/output/output-log.ts'
 import type { TrafficFilter, TrafficKind } from '../../../testing/requests/traffic-summary.ts'
-import type { CommandDeclaration } from '../../shared/arguments.ts'
+import { type CommandDeclaration, splitList } from '../../shared/arguments.ts'
 import { DEFAULT_ACCEPTED_FILE } from './accepted-file.ts'
 
 export const CHAOS_OPTIONS = {
@@ -305,7 +305,7 @@ function declarationsIn(text: string): { readonly topic: string; readonly kind: 
 }
 
 function kindsIn(option: string, text: string, known: readonly HazardKind[]): HazardKind[] {
-  return text.split(',').map((name) => {
+  return splitList(text).map((name) => {
     const kind = known.find((one) => one === name.trim())
     if (kind !== undefined) return kind
     const near = closestMatch(name, known)
