@@ -11,7 +11,7 @@ import { type DirectoryWatch, directoryWatch } from './assembly/directory-watch.
 import { groupCoordinator, type GroupDeps } from './assembly/groups.ts'
 import { repairInternalTopics } from './assembly/internal-topics.ts'
 import { createLogMaintenance, type LogMaintenance } from './assembly/log-maintenance.ts'
-import { logTriggers } from './assembly/log-triggers.ts'
+import { compactReplicas, logTriggers } from './assembly/log-triggers.ts'
 import { nodeOf, type NodeDeps } from './assembly/node.ts'
 import { layersOf, openMetadata } from './assembly/open-metadata.ts'
 import { type Component, Components } from './assembly/components.ts'
@@ -114,6 +114,7 @@ function runningBroker(
   const logs = logTriggers({
     partitions,
     maintenance,
+    mayClearReplicas: dispatch.interceptor?.survivors !== undefined,
     isRunning: () => components.state === 'running',
     wakeWaiters: (partition) => env.scheduler.dirty(partition),
     cleared: (topics) => {
@@ -135,10 +136,9 @@ function runningBroker(
       shareStates.prune()
       maintenance.upkeep.expireProducers()
       const compacted = [...partitions.opened()].filter(
-        (one) => one.leads && one.settings.compacted,
+        ({ state, settings }) => state !== 'truncating' && settings.compacted,
       )
-      const topics = new Set(compacted.map(({ topic }) => topic))
-      await Promise.all(Array.from(topics, (topic) => logs.compact(topic)))
+      await Promise.all(compacted.map((one) => compactReplicas(maintenance.cleaner, [one])))
     },
     report: async (query) => {
       const { telemetry, fs, reports } = env
@@ -285,18 +285,25 @@ function dispatcherOf({ env, node }: Broker, options: BrokerOptions): RequestDis
     const topic = partitions.find((one) => one.topic !== GROUP_METADATA_TOPIC)?.topic
     node.telemetry?.timedOutTransactions.add({ transactionalId, timeoutMs, topic })
   }
+  const survivors = options.interceptor?.survivors
+  if (survivors !== undefined) {
+    node.verifications.mayHaveLostState = (producerId) => survivors.hasProducer(producerId)
+    node.transactions.isInUse = (transactionalId) => survivors.hasTransactionalId(transactionalId)
+    node.shares.startsAtEarliest = (groupId) => survivors.hasShareGroup(groupId)
+  }
   options.onInterceptorSlot?.(dispatch)
   return dispatch
 }
 
 function serverOf({ node, metadata }: Broker, dispatch: RequestDispatcher): RequestServer {
   const { groups } = node
+  const survivors = dispatch.interceptor?.survivors
   return {
     layers: () => node.configLayers(),
     image: () => metadata.image(),
     onRequest: (slot, frame, start, end) => dispatch.start(slot, frame, start, end),
-    closed({ id, heartbeatsOf }) {
-      groups.connectionClosed(id)
+    closed({ id, heartbeatsOf, clientId }) {
+      groups.connectionClosed(id, survivors?.wasDisconnected(clientId ?? ''))
       if (heartbeatsOf >= 0) metadata.brokerDisconnected(heartbeatsOf)
     },
   }

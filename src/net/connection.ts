@@ -219,6 +219,22 @@ export class Connection implements SocketEvents, BudgetHolder {
     this.#unmute = deadlines.set(until, () => this.#queueFlush())
   }
 
+  endThrottle(): void {
+    if (this.#mutedUntilMs === 0) return
+    this.#mutedUntilMs = 0
+    this.#queueFlush()
+  }
+
+  /**
+   * Returns a function that starts the current request again, for a handler that leaves it pending.
+   */
+  postpone(slot: ResponseSlot<Connection>, frame: Buffer): () => void {
+    const copy = Buffer.from(frame)
+    return () => {
+      if (slot.state === 'waiting' && this.isServing()) this.#run(slot, copy, 0, copy.length)
+    }
+  }
+
   /** Starts no further requests, and closes the connection once the pending responses are sent. */
   stop(): void {
     if (this.#state !== 'open' && this.#state !== 'peer-ended') return

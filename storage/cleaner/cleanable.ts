@@ -43,7 +43,7 @@ export function cleanablePart(
     if (segment.baseOffset < firstDirtyOffset) cleanBytes += segment.size
   }
   for (const { baseOffset, size } of sealed) if (baseOffset < limit) dirtyBytes += size
-  const isOverdue = sealed.some((segment) => isOlder(segment, now - lag.maxCompactionLagMs))
+  const isOverdue = sealed.some((segment) => isOlder(log, segment, now - lag.maxCompactionLagMs))
   return { firstDirtyOffset, upTo: limit, cleanBytes, dirtyBytes, isOverdue }
 }
 
@@ -71,8 +71,10 @@ function firstWithinMinLag(
   return sealed.find((segment) => newestTime(segment, log.context(), now) > oldest)
 }
 
-function isOlder(segment: Segment, limit: number): boolean {
+function isOlder(log: Log, segment: Segment, limit: number): boolean {
   if (limit <= 0) return false
+  const context = log.context()
+  if (context.limits.agesByArrival === true) return newestTime(segment, context, limit) < limit
   const first = segment.firstBatchTimestamp() ?? 0
   return first > 0 && first < limit
 }

@@ -192,7 +192,7 @@ export class Log {
   }
 
   expireProducers(afterMs = this.#options.producerIdExpirationMs): void {
-    this.producers.expire(this.#context.clock.now(), afterMs)
+    this.#producerState.expire(this.#segments, afterMs)
   }
 
   // Append and write

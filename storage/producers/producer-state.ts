@@ -8,6 +8,7 @@ import { readFile, removeFile, writeFile } from '../fs/whole-file.ts'
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts'
 import { endTxnMarker, type ProducerEntry, Producers } from './producers.ts'
 import type { LogContext } from '../segment/log-context.ts'
+import { newestTime } from '../segment/newest-time.ts'
 import type { Segment } from '../segment/segment.ts'
 import { SNAPSHOT_SUFFIX, segmentFileName } from '../segment/segment-file.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
@@ -55,6 +56,17 @@ export class ProducerStateManager {
     const lastStableOffset = this.producers.lastStableOffset(completed)
     const { txn } = segment.indexesToChange()
     txn.append({ producerId, firstOffset, lastOffset, lastStableOffset })
+  }
+
+  /** Removes inactive producers. Like retention, it can measure their age by arrival. */
+  expire(segments: SegmentList, afterMs: number): void {
+    const now = this.#context.clock.now()
+    if (this.#context.limits.agesByArrival !== true) return this.producers.expire(now, afterMs)
+    this.producers.expire(now, afterMs, ({ batches, lastTimestamp }) => {
+      const offset = batches.at(-1)?.lastOffset ?? Infinity
+      if (offset < segments.first().baseOffset) return lastTimestamp
+      return newestTime(segments.at(segments.floor(offset))!, this.#context, now)
+    })
   }
 
   prepareSnapshot(offset: number): void {
@@ -131,6 +143,7 @@ export class ProducerStateManager {
     const limit = Math.min(end, from.snapshot ?? end)
     this.#dropSnapshots((offset) => offset > limit || offset < logStartOffset)
     const loaded = this.#load()
+    this.expire(segments, this.#expirationMs)
     const last = Math.min(end, from.silent ?? end)
     yield* this.#replay(segments, Math.max(loaded, logStartOffset), last, from.txn ?? Infinity)
     // Compaction may have removed all batches of a transaction that was open at the snapshot, and
@@ -198,7 +211,7 @@ export class ProducerStateManager {
       const bytes = readFile(fs, this.#path(offset))
       const entries = bytes === undefined ? undefined : decodeProducerSnapshot(bytes)
       if (entries !== undefined) {
-        this.producers.load(entries, clock.now(), this.#expirationMs)
+        this.producers.load(entries, clock.now(), Infinity)
         return offset
       }
       // Report only a corrupt file. A missing file is expected if writing the snapshot failed.

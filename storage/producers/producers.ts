@@ -211,9 +211,9 @@ export class Producers {
   }
 
   /** Removes producers that have no open transaction and were inactive for `expirationMs`. */
-  expire(now: number, expirationMs: number): void {
+  expire(now: number, expirationMs: number, activeAt?: (entry: ProducerEntry) => number): void {
     for (const [producerId, entry] of this.#entries) {
-      if (isExpired(entry, now, expirationMs)) this.#entries.delete(producerId)
+      if (isExpired(entry, now, expirationMs, activeAt?.(entry))) this.#entries.delete(producerId)
     }
   }
 
@@ -360,8 +360,13 @@ function isNextSequence(
   return first === last + 1 || (first === 0 && last === MAX_SEQUENCE)
 }
 
-function isExpired(entry: ProducerEntry, now: number, expirationMs: number): boolean {
-  return entry.currentTxnFirstOffset === undefined && now - entry.lastTimestamp >= expirationMs
+function isExpired(
+  entry: ProducerEntry,
+  now: number,
+  expirationMs: number,
+  activeAt = entry.lastTimestamp,
+): boolean {
+  return entry.currentTxnFirstOffset === undefined && now - activeAt >= expirationMs
 }
 
 /** A transaction marker: the single record of the control batch that ends a transaction. */

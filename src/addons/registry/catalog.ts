@@ -108,6 +108,19 @@ export class Catalog {
     for (const settings of [this.#configs, this.#modes, this.#contexts]) settings.clear()
   }
 
+  /** Returns the changes that rebuild this catalog from an empty one. */
+  asChanges(): Change[] {
+    const versions = [...this.#subjects.values()].flat().sort((one, other) => one.id - other.id)
+    return [
+      ...[...this.#contexts].map((context): Change => ({ kind: 'CONTEXT', context, exists: true })),
+      ...versions.map((stored): Change => {
+        return { kind: 'SCHEMA', subject: stored.subject, version: stored.version, stored }
+      }),
+      ...[...this.#configs].map(([scope, config]): Change => ({ kind: 'CONFIG', scope, config })),
+      ...[...this.#modes].map(([scope, mode]): Change => ({ kind: 'MODE', scope, mode })),
+    ]
+  }
+
   /**
    * Returns all subjects in alphabetical order, including those whose versions are all
    * soft-deleted.

@@ -8,6 +8,7 @@ import { Registration } from './registration.ts'
 import { isLikeVersion7 } from './release.ts'
 import { routeRequest, type Decision, type RouteContext } from './routes.ts'
 import { SchemaTexts } from './schema-texts.ts'
+import type { SavedCatalog } from './started-registry.ts'
 
 /** Persists changes and applies them to its catalog. Its promises reject with RestError. */
 export interface Store {
@@ -45,7 +46,9 @@ export class Registry {
   readonly #processor: SchemaProcessor
   readonly #routeContext: RouteContext
 
-  /** `version` is the Samsa version that the registry reports. `like` is the value of samsa.like. */
+  /**
+   * `version` is the Samsa version that the registry reports. `like` is the value of samsa.like.
+   */
   constructor(store: Store, examiner: SchemaProcessor, version: string, like?: string | null) {
     this.#store = store
     this.#processor = examiner
@@ -87,6 +90,26 @@ export class Registry {
 
   reset(): void {
     this.#store.reset()
+  }
+
+  async save(): Promise<SavedCatalog> {
+    const store = this.#store
+    await store.loaded()
+    const changes = store.catalog.asChanges()
+    const restore = async (): Promise<void> => {
+      if (changes.length === 0) return
+      const request = {
+        method: 'POST',
+        target: '/',
+        path: [],
+        query: new URLSearchParams(),
+        headers: {},
+        body: Buffer.alloc(0),
+        user: { mayWrite: () => true },
+      }
+      await store.change(request, () => ({ changes, respond: () => ({ body: '' }) }))
+    }
+    return { topic: store.topic, restore }
   }
 
   async close(): Promise<void> {

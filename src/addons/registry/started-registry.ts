@@ -3,6 +3,13 @@
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 
+export interface SavedCatalog {
+  /** The name of the schemas topic. */
+  readonly topic: string
+  /** Stores the saved subjects and settings again. Call it after `reset`. */
+  readonly restore: () => Promise<void>
+}
+
 export interface StartedRegistry {
   readonly url: string
   readonly port: number
@@ -15,5 +22,6 @@ export interface StartedRegistry {
   accept(socket: Socket): SocketEvents
   /** Clears the registry's catalog. Call it after the topics have been deleted. */
   reset(): void
+  save(): Promise<SavedCatalog>
   stop(): Promise<void>
 }

@@ -66,11 +66,8 @@ export async function createTopic(
   log: Logger,
 ): Promise<boolean> {
   const { name, partitions: numPartitions } = topic
-  const deferred = deferredConfigOf(topic)
-  const configs = Array.from(topic.config, ([key, value]) => ({
-    name: key,
-    value: deferred.has(key) ? DEFERRED_KEYS.get(key)! : value,
-  }))
+  const config = topic.data === undefined ? topic.config : withoutTimestampRules(topic.config)
+  const configs = Array.from(config, ([key, value]) => ({ name: key, value }))
   let { replicationFactor = -1 } = topic
   const backoff = new Backoff(client.clock, {
     timeoutMs: deadline - client.clock.monotonic(),
@@ -97,6 +94,11 @@ export async function createTopic(
         `${replicationFactor}`,
     )
   }
+}
+
+/** Returns the configuration under which a topic keeps the timestamps of earlier records. */
+export function withoutTimestampRules(config: ReadonlyMap<string, string>): Map<string, string> {
+  return new Map(Array.from(config, ([key, value]) => [key, DEFERRED_KEYS.get(key) ?? value]))
 }
 
 /** Returns the settings that are applied only after the topic's records have been written. */

@@ -9,11 +9,14 @@ import type { LogCleaner } from '../partition/log-cleaner.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
+import type { CompactionRound } from '../partition/rounds.ts'
 import type { LogTriggers } from './running.ts'
 
 export interface LogTriggerDeps {
   readonly partitions: ReplicaManager
   readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
+  /** Set for a test fixture, which clears the replicas on all brokers together. */
+  readonly mayClearReplicas: boolean
   isRunning(): boolean
   /**
    * Wakes the requests that wait for the partition. Called after its log is cleared, rolled or
@@ -32,9 +35,7 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
     roll: (topic, partition) =>
       attempt(() => {
         const found = selectReplicas(deps, topic, partition)
-        // When rolling all topics, skip the partitions that other brokers lead.
-        const own = topic === undefined ? found.filter(({ state }) => state !== 'follower') : found
-        return { segments: rollAll(deps, own) }
+        return { segments: rollAll(deps, found, topic === undefined ? 'any replica' : 'leader') }
       }),
     retain: (topic, partition) =>
       attempt(() => {
@@ -47,27 +48,33 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
         if (!partitions.every(({ settings }) => settings.compacted)) {
           throw new Error(`Cannot compact ${topic}: its cleanup.policy does not include 'compact'.`)
         }
-        return new Promise((resolve, reject) => {
-          deps.maintenance.cleaner.compact(partitions, (round) => {
-            if (isError(round)) reject(round)
-            else resolve(round)
-          })
-        })
+        return compactReplicas(deps.maintenance.cleaner, partitions)
       }),
     reopen: (topic, partition) =>
       attempt(() => ({ partitions: reopenAll(deps, selectReplicas(deps, topic, partition)) })),
-    clear: (topic) =>
-      attempt(() => ({
-        partitions: clearAll(deps, selectReplicas(deps, topic).filter(isUserPartition)),
-      })),
+    clear: async (topic) => ({
+      partitions: await clearAll(deps, selectReplicas(deps, topic).filter(isUserPartition)),
+    }),
   }
+}
+
+export function compactReplicas(
+  cleaner: LogCleaner,
+  partitions: readonly Partition[],
+): Promise<CompactionRound> {
+  return new Promise((resolve, reject) => {
+    cleaner.compact(partitions, (round) => (isError(round) ? reject(round) : resolve(round)))
+  })
 }
 
 function isUserPartition({ topic }: Partition): boolean {
   return !isInternalTopic(topic)
 }
 
-function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
+async function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): Promise<number> {
+  const replicated = partitions.find((one) => one.isReplicated && one.log.logEndOffset > 0)
+  if (replicated !== undefined && !deps.mayClearReplicas)
+    throw new Error(`Cannot clear ${replicated.name}: other brokers have replicas of it.`)
   const topics = new Map<string, { readonly name: string; readonly id: Uuid }>()
   let cleared = 0
   for (const partition of partitions) {
@@ -82,7 +89,11 @@ function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]): numbe
   deps.cleared([...topics.values()])
   // Rewrite the checkpoints, because their offsets refer to the removed records and would be wrong
   // after a crash.
-  if (cleared > 0) deps.partitions.directories.writeLater(partitions)
+  const isWritten =
+    cleared === 0 ||
+    (await new Promise((resolve) => deps.partitions.directories.writeLater(partitions, resolve)))
+  if (!isWritten)
+    throw new Error('The logs were cleared, but their checkpoints could not be written.')
   return cleared
 }
 
@@ -113,11 +124,16 @@ function selectReplicas(deps: LogTriggerDeps, topic?: string, index?: number): P
   return one
 }
 
-function rollAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
+function rollAll(
+  deps: LogTriggerDeps,
+  partitions: readonly Partition[],
+  by: 'leader' | 'any replica',
+): number {
   let rolled = 0
   for (const partition of partitions) {
     const { log, name } = partition
-    const unusable = partition.check(-1)
+    if (by === 'any replica' && partition.state === 'truncating') continue
+    const unusable = partition.check(-1, by)
     if (unusable !== errors.NONE)
       throw new Error(`Cannot roll a new segment for ${name}: ${errorName(unusable)}.`)
     const before = log.segmentCount

@@ -108,6 +108,10 @@ export function metadataForHandlers(
 ): Node['metadata'] {
   return {
     image: () => metadata.image(),
+    restore(target, done) {
+      metadata.restore(target, done)
+      scheduler.schedule()
+    },
     isActive: () => metadata.controller.isLocal(),
     queryQuorum: (request, by, respond) => metadata.controller.describeQuorum(request, by, respond),
     changeVoters: (kind, request, by, respond) =>

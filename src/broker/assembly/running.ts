@@ -56,8 +56,8 @@ export interface RunningBroker {
 export interface LogTriggers {
   /**
    * Closes the active segment of each non-empty log, so that the next record starts a new segment.
-   * Only closed segments are compacted. If `topic` is omitted, applies to all topics, but skips the
-   * partitions for which this broker is a follower.
+   * Only closed segments are compacted. If `topic` is omitted, applies to all replicas on this
+   * broker, including its followers.
    */
   roll(topic?: string, partition?: number): Promise<{ readonly segments: number }>
   /**

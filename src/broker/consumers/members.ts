@@ -110,6 +110,7 @@ export class Members {
     if (member && topics) member.topics = topics
     if (member === undefined || member.peer === peer) return undefined
     this.#remove(member)
+    if (peer.library === 'unknown') peer.library = member.peer.library
     member.peer = peer
     return this.#add(member)
   }

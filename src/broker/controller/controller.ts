@@ -12,6 +12,7 @@ import { balanceLeaders, electUncleanLeaders, MAX_ELECTIONS } from './elections.
 import { enableElrRecords } from './eligible-leaders.ts'
 import { hasMetadataTransactions, METADATA_VERSION } from './features.ts'
 import { newRecord, type MetadataRecord } from './records.ts'
+import { type MetadataTarget, restoreRecords } from './restore.ts'
 import { emptyState, type MetadataState, replay } from './state.ts'
 import { upgradesKraftVersion } from './update-features.ts'
 import type { ConfigValidators } from './validators.ts'
@@ -26,6 +27,7 @@ interface CallInput<Kind extends CallKind> {
 
 export type ControllerInput<Token> =
   | { [Kind in CallKind]: CallInput<Kind> & { readonly token: Token } }[CallKind]
+  | { readonly kind: 'restore'; readonly target: MetadataTarget; readonly token: Token }
   | { readonly kind: 'brokerDisconnected'; readonly brokerId: number }
   /** The response to the broker's heartbeat has been sent. */
   | { readonly kind: 'brokerResponded'; readonly brokerId: number }
@@ -101,13 +103,10 @@ export function controllerMachine<Token>(
       switch (input.kind) {
         case 'loaded': {
           sessions.startSessions(state, now, options.predecessor())
-          const elections = [
-            scheduleElections(options, LEADER_BALANCE_TIMER, now),
-            scheduleElections(options, UNCLEAN_ELECTION_TIMER, now),
-          ].flat()
           const effects = [
             ...scheduleSessionCheck(),
-            ...elections,
+            ...scheduleElections(options, LEADER_BALANCE_TIMER, now),
+            ...scheduleElections(options, UNCLEAN_ELECTION_TIMER, now),
             ...nextSweep(options.tokens, now),
           ]
           return { records: activationRecords(state, options), effects }
@@ -126,6 +125,8 @@ export function controllerMachine<Token>(
             effects: [again],
           }
         }
+        case 'restore':
+          return restore(state, input.target, input.token)
         case 'brokerDisconnected':
           sessions.disconnected(input.brokerId, now)
           return { records: [], effects: scheduleSessionCheck() }
@@ -179,6 +180,16 @@ function runElections(state: MetadataState, options: ControllerOptions, key: str
   const isMore = records.length === MAX_ELECTIONS
   const atOnce = { kind: 'timer' as const, key, at: now + NEXT_PASS_MS }
   return { records, effects: isMore ? [atOnce] : scheduleElections(options, key, now) }
+}
+
+/** The response is empty, and only reports that the records are committed. */
+function restore<Token>(state: MetadataState, target: MetadataTarget, token: Token) {
+  const respond = {
+    kind: 'respond',
+    token,
+    response: { throttleTimeMs: 0, responses: [] },
+  } as const
+  return { records: [...restoreRecords(state, target)], effects: [respond] }
 }
 
 function decideCall<Kind extends CallKind>(

@@ -47,6 +47,7 @@ import { MetadataLog } from './metadata-log.ts'
 import { OwnRegistrations, type OwnRegistrationsOptions } from './own-registrations.ts'
 import { MetadataLoader } from './metadata-loader.ts'
 import { encodeRecord } from './record-codec.ts'
+import type { MetadataTarget } from './restore.ts'
 import { snapshotRecords } from './snapshot-records.ts'
 import type { ConfigValidators } from './validators.ts'
 
@@ -379,6 +380,15 @@ export class Metadata {
     const token: Call = { respond, heartbeatOf }
     const input = { kind, token, request, permissions } as unknown as ControllerInput<Call>
     this.#host.submit(input, token)
+  }
+
+  /** Returns the metadata to `target`. Reports false unless this node is the active controller. */
+  restore(target: MetadataTarget, done: (isRestored: boolean) => void): void {
+    const token: Call = {
+      respond: (result) => done(!('rejected' in result)),
+      heartbeatOf: undefined,
+    }
+    this.#host.submit({ kind: 'restore', target, token }, token)
   }
 
   #respond({ respond, heartbeatOf: brokerId }: Call, response: ControllerResponse): void {

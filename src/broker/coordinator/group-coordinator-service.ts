@@ -10,6 +10,7 @@ import {
   timerKey,
 } from './group/shard-state.ts'
 import { type GroupInput, groupMachine, type GroupTypes } from './group/shard.ts'
+import type { RestoredOffset } from './offsets/commit.ts'
 import { partitionFor } from './partition-for.ts'
 import type { ShardLog } from './shard-log.ts'
 import { type Outcome, type ShardDependencies, CoordinatorShards } from './shards.ts'
@@ -125,8 +126,8 @@ export class GroupCoordinatorService {
   /**
    * Notifies the shards that a client connection has closed, so that they can evict ghost members.
    */
-  connectionClosed(connection: number): void {
-    this.#shards.notifyAll({ kind: 'connection-closed', connection }, ({ soft }) =>
+  connectionClosed(connection: number, mayReconnect = false): void {
+    this.#shards.notifyAll({ kind: 'connection-closed', connection, mayReconnect }, ({ soft }) =>
       soft.presence.byConnection.has(connection),
     )
   }
@@ -134,6 +135,11 @@ export class GroupCoordinatorService {
   /** Removes expired offsets, and empty groups that have no offsets left. */
   expire(): void {
     this.#shards.fireTimer(timerKey('expiry'))
+  }
+
+  /** Does nothing unless this broker is the group's coordinator. */
+  restoreOffset(offset: RestoredOffset): void {
+    this.#shards.notify(this.partitionOf(offset.group), { kind: 'offset-restored', offset })
   }
 
   /** Writes tombstones for the committed offsets of deleted topics. */

@@ -53,6 +53,7 @@ export interface TransactionCoordinatorOptions extends ShardDependencies {
 export class TransactionCoordinator {
   /** Called when the abort of a transaction that has timed out is final. */
   onTimedOut: ((transaction: EndedTransaction, timeoutMs: number) => void) | undefined
+  isInUse: TxnImage['isInUse']
   readonly #options: TransactionCoordinatorOptions
   readonly #shards: CoordinatorShards<TxnTypes>
   /**
@@ -66,7 +67,7 @@ export class TransactionCoordinator {
       ...options,
       machine: txnMachine,
       codec: txnCodec,
-      image: () => options.image(),
+      image: () => (this.isInUse ? { ...options.image(), isInUse: this.isInUse } : options.image()),
       send: (ended, coordinator) => {
         const { exceededTimeoutMs } = ended
         if (exceededTimeoutMs !== undefined) this.onTimedOut?.(ended, exceededTimeoutMs)

@@ -100,6 +100,10 @@ export class RequestDispatcher implements InterceptorSlot {
     for (const request of Array.from(this.#node.parked)) if (request.isFetch) request.stop()
   }
 
+  endDelays(): void {
+    for (const request of Array.from(this.#node.parked)) if (request.isDelayed) request.stop()
+  }
+
   #tableOf(listener: string): readonly (Handler | undefined)[] {
     const known = this.#tables.get(listener)
     if (known !== undefined) return known
@@ -126,6 +130,11 @@ export class RequestDispatcher implements InterceptorSlot {
     header.clientId = connection.clientId
     readRequestHeaderInto(header, input)
     connection.clientId = header.clientId
+    const waiting = this.interceptor?.waitingList?.(connection, header.apiKey)
+    if (waiting !== undefined) {
+      waiting.push(connection.postpone(slot, frame.subarray(start, end)))
+      return 'pending'
+    }
     const rejection = session === null ? undefined : session.rejection(header.apiKey)
     if (
       rejection !== undefined &&
@@ -373,6 +382,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     this.#state = 'held'
     const due = deadlines.set(clock.monotonic() + delayMs, () => held.stop())
     const held = {
+      isDelayed: true as const,
       stop: (): void => {
         deadlines.cancel(due)
         parked.delete(held)

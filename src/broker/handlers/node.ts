@@ -46,12 +46,15 @@ import type { ProducerIds } from './producer-ids.ts'
 import type { Handler } from './handler.ts'
 import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
 import type { Verifications } from './verifications.ts'
+import type { MetadataTarget } from '../controller/restore.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
 export interface ParkedRequest {
   /** A fetch can also be completed at any other time, because its client just fetches again. */
   readonly isFetch?: true
+  /** Set if an interceptor delays the response. */
+  readonly isDelayed?: true
   stop(): void
 }
 
@@ -163,6 +166,8 @@ export interface Node {
     ): void
     /** Whether this node is the active controller. */
     isActive(): boolean
+    /** See `Metadata.restore`. */
+    restore(target: MetadataTarget, done: (isRestored: boolean) => void): void
     /** Gets the quorum's state from its leader. */
     queryQuorum(
       request: DescribeQuorumRequest,

@@ -39,6 +39,8 @@ interface VerificationGuard {
 const MAX_FAILED = 10_000
 
 export class Verifications {
+  /** Whether a test fixture has emptied the logs since the producer started. */
+  mayHaveLostState: ((producerId: number) => boolean) | undefined
   readonly #guards = new Map<string, VerificationGuard>()
   /** The keys of the guards that have no waiting write, oldest first. */
   readonly #idleGuardKeys = new Set<string>()
@@ -48,7 +50,9 @@ export class Verifications {
    * of a failed verification fences no write, because the coordinator may never have issued it.
    */
   start(partition: Partition, write: WaitingWrite, baseSequence: number): Check | undefined {
-    const { producerId, epoch, supportsEpochBump } = write
+    const { producerId, epoch } = write
+    // With epoch bumps, the first batch in a log must have sequence number 0.
+    const supportsEpochBump = write.supportsEpochBump && !this.hasLostState(partition, producerId)
     const guard = this.#guardOf(partition, producerId)
     const others = [...guard.waiting].filter((other) => other.epoch !== epoch)
     if (others.some((other) => other.epoch > epoch)) return undefined
@@ -63,6 +67,12 @@ export class Verifications {
     const check = { producerId, epoch, supportsEpochBump, lowestSequence: baseSequence, guard }
     if (newest === undefined || newest.epoch < epoch) guard.newest = check
     return check
+  }
+
+  hasLostState({ log }: Partition, producerId: number): boolean {
+    return (
+      this.mayHaveLostState?.(producerId) === true && log.producers.get(producerId) === undefined
+    )
   }
 
   /** Whether the verification is still current, because no write or marker has ended its guard. */

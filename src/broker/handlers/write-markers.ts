@@ -6,6 +6,7 @@ import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-channel-manager.ts'
 import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
 import { gather } from '../../../base/gather.ts'
+import type { Partition } from '../partition/partition.ts'
 import { type AppendNode, appendReplicated } from './append-replicated.ts'
 import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
 import type { Node } from './node.ts'
@@ -46,8 +47,21 @@ function writeMarker(
   if (verdict.kind === 'error') return written(errors[verdict.error])
   node.verifications.end(partition, producerId)
   if (topic === GROUP_METADATA_TOPIC) return endOffsets(node, marker, index, written)
-  const bytes = txnMarkerBatch(marker, node.clock.now())
+  // The marker would take an offset, and make the log expect sequence number 0 from the producer.
+  if (node.verifications.hasLostState(partition, producerId)) return written(errors.NONE)
+  const bytes = txnMarkerBatch(marker, markerTime(partition, producerId, node.clock.now()))
   appendReplicated(node, partition, { bytes, origin: 'coordinator' }, written)
+}
+
+/**
+ * With samsa.record.age=arrival, the broker's clock may be far ahead of the producer's. A marker
+ * with the broker's time would then match every search by timestamp, so it gets the time of its
+ * records.
+ */
+function markerTime({ log }: Partition, producerId: number, now: number): number {
+  if (log.context().limits.agesByArrival !== true) return now
+  const last = log.producers.get(producerId)?.lastTimestamp ?? -1
+  return last < 0 ? now : Math.min(last, now)
 }
 
 /**

@@ -110,6 +110,13 @@ export class ReplicaTracker {
     if (assignment.leaderEpoch > before.leaderEpoch) this.#resetFollowers(now)
   }
 
+  /** Forgets the followers' offsets, because all replicas were emptied. */
+  logCleared(): void {
+    this.#requiredStart = undefined
+    for (const [id, follower] of this.#followers)
+      this.#followers.set(id, { ...follower, endOffset: 0, logStartOffset: 0, leaderEnd: 0 })
+  }
+
   isFollower(brokerId: number): boolean {
     return brokerId !== this.#ownId && this.#assignment.replicas.includes(brokerId)
   }

@@ -26,6 +26,8 @@ interface SharePartitionEntry extends ReadWaiter {
 }
 
 export class SharePartitionManager {
+  /** Overrides a group's `share.auto.offset.reset`. */
+  startsAtEarliest: ((groupId: string) => boolean) | undefined
   readonly #options: SharePartitionManagerOptions
   /** The share partitions, by group id and then by topic id and partition index. */
   readonly #groups = new Map<string, Map<string, SharePartitionEntry>>()
@@ -108,7 +110,7 @@ export class SharePartitionManager {
   ): void {
     const steps = startOffsetFor(
       partition,
-      this.#options.resetOf(groupId),
+      this.startsAtEarliest?.(groupId) === true ? 'earliest' : this.#options.resetOf(groupId),
       this.#options.clock.now(),
     )
     const next = (): IteratorResult<void, number> => steps.next()

@@ -76,8 +76,6 @@ export async function openControlEndpoint(
         Promise.resolve({ broker, instruments, port, registry, mqtt, seed, isSeeded: true }),
       )
       await kafka.start()
-      // Topics from an earlier run may differ from the seed, so the first reset recreates them.
-      instruments.traffic.hasChangedTopics = true
       clusters = new Clusters(kafka)
       ready({ clusters })
     },

@@ -89,7 +89,8 @@ export async function takeRegistryPort(
       const serve = started.serve.bind(started)
       port.serve(serve)
       const accept = port.accept.bind(port)
-      return { url, port: bound.port, serve, accept, reset: () => started.reset(), stop }
+      const save = started.save.bind(started)
+      return { url, port: bound.port, serve, accept, reset: () => started.reset(), save, stop }
     },
     stop,
   }

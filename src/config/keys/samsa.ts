@@ -134,7 +134,7 @@ export const samsaKeys = {
   'samsa.record.age': string('timestamp', {
     oneOf: ['timestamp', 'arrival'],
     doc:
-      "How retention measures a record's age: from its `timestamp`, as in Apache Kafka, or " +
+      "How every expiry measures a record's age: from its `timestamp`, as in Apache Kafka, or " +
       'from its `arrival` at the broker, so that test data with old timestamps is not deleted ' +
       'immediately.',
   }),

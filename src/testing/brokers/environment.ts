@@ -13,6 +13,7 @@ import {
 } from '../../broker/broker.ts'
 import { FindingDetectors } from '../../broker/findings/detectors.ts'
 import { watchLeniencies } from '../../broker/findings/leniencies.ts'
+import type { InterceptorSlot } from '../../broker/handlers/interceptor.ts'
 import { fetchText } from '../../net/fetch-text.ts'
 import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
@@ -29,6 +30,8 @@ interface ConfigSources {
   readonly fetchText?: typeof fetchText
 }
 
+const MAX_WARNINGS = 100
+
 export class TestEnvironment {
   /**
    * The real clock, for the fixture's timeouts. Advancing the broker's clock does not affect it.
@@ -41,7 +44,11 @@ export class TestEnvironment {
     (socket) => this.network.isInside(socket),
     () => this.detectors.disturb(),
     this.clock,
+    (warning) => this.warnOnce(warning),
   )
+  /** Shows a warning to the user, although the fixture's log is silent by default. */
+  showWarning = (warning: string): void => process.emitWarning(warning, 'SamsaWarning')
+  readonly #warnings = new Set<string>()
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
   /** The components of each broker from its latest start, by broker ID. */
@@ -59,6 +66,12 @@ export class TestEnvironment {
     this.detectors = detectors
     this.#configSources = configSources
     this.network = new InsideNetwork(network, this.machineClock)
+  }
+
+  warnOnce(warning: string): void {
+    if (this.#warnings.has(warning) || this.#warnings.size >= MAX_WARNINGS) return
+    this.#warnings.add(warning)
+    this.showWarning(warning)
   }
 
   /**
@@ -81,6 +94,7 @@ export class TestEnvironment {
       if (this.leniencies.has(warning.kind)) return
       this.leniencies.set(warning.kind, { ...warning, timestamp: this.machineClock.now() })
     })
+    let dispatcher: InterceptorSlot
     const broker = await startBrokerOn(
       {
         clock,
@@ -97,20 +111,26 @@ export class TestEnvironment {
         leniencies,
         ...options,
         interceptor: traffic,
+        onInterceptorSlot: (slot) => {
+          dispatcher = slot
+          options.onInterceptorSlot?.(slot)
+        },
         log: this.recordingLogger(options.log),
       },
       (parts) => {
-        traffic.shares.brokerStarts(parts)
-        traffic.hazards.brokerStarts(parts)
+        traffic.brokerStarts(parts, dispatcher)
         this.internals.set(parts.id, parts)
         watch?.(parts)
       },
     )
     detectors.brokerStarted(broker.nodeId)
+    if (traffic.hasHadClients) traffic.activity.outageEnded()
     return {
       ...broker,
       stop(ending) {
         detectors.brokerStopped(broker.nodeId)
+        traffic.activity.outageStarts()
+        traffic.clients.brokerStops(broker.nodeId)
         return broker.stop(ending)
       },
     }

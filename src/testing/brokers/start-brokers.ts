@@ -106,6 +106,7 @@ async function startCluster(
   }
   const kept = count === 1 && network !== undefined ? keptPorts(network) : undefined
   const instruments = new TestEnvironment(kept ?? network)
+  instruments.showWarning = (warning) => showWarning(options.log, warning)
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {
     throw usageFailure(

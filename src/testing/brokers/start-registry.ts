@@ -49,6 +49,7 @@ export async function startRegistry(
     serve: (request) => registry.serve(request),
     accept: (socket) => port.accept(socket),
     reset: () => registry.reset(),
+    save: () => registry.save(),
     stop: async () => {
       await port.close()
       await registry.close()

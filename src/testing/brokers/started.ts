@@ -3,6 +3,8 @@
 import type { RunningMqttPort } from '../../addons/mqtt/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import type { MetadataImage } from '../../broker/controller/image.ts'
 import type { Accept } from '../../net/shared-port.ts'
 import type { Access } from './access.ts'
 import type { TestEnvironment } from './environment.ts'
@@ -60,6 +62,16 @@ export function runningBrokers({
   single,
 }: StartedCluster): readonly RunningBroker[] {
   return (nodes ?? single)?.running() ?? [broker]
+}
+
+export function runningInternals(started: StartedCluster): BrokerInternals[] {
+  return runningBrokers(started).map(({ nodeId }) => started.instruments.internals.get(nodeId)!)
+}
+
+/** Returns the newest metadata of any broker. At least one broker must be running. */
+export function imageOf(started: StartedCluster): MetadataImage {
+  const images = runningInternals(started).map(({ metadata }) => metadata.image())
+  return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest))
 }
 
 export function stopBrokers({ broker, nodes, single }: StartedCluster): Promise<void> {

@@ -4,7 +4,10 @@ import { durationText } from '../../addons/trace/events.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { checkFields, rejectValue } from '../setup/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
-import { runningBrokers, type StartedCluster } from './started.ts'
+import { until } from '../waits/waits.ts'
+import { runningBrokers, runningInternals, type StartedCluster } from './started.ts'
+
+const FOLLOWER_TIMEOUT_MS = 1000
 
 /** Options of `advance`. */
 export interface AdvanceOptions {
@@ -59,6 +62,7 @@ export class TestClock {
     const { instruments } = this.#runningCluster()
     const brokers = runningBrokers(this.#runningCluster())
     const expire = (): Promise<unknown> => Promise.all(brokers.map((one) => one.expire()))
+    await untilFollowersCommit(this.#runningCluster())
     // A real broker would roll segments during the skipped time, and only closed segments are
     // compacted. Compacting before the clock advances also starts the retention period of
     // tombstones.
@@ -69,9 +73,28 @@ export class TestClock {
     instruments.traffic.tracer?.recorder.add({ kind: 'clock', text })
     if (sessions) {
       instruments.detectors.disturb()
+      instruments.traffic.completeFetches()
+      instruments.traffic.activity.outageStarts()
+      instruments.traffic.clients.interruptAll()
       instruments.clock.advanceMonotonic(ms)
+      instruments.traffic.activity.outageEnded()
       await this.#sessionsEnded()
     }
     await expire()
   }
+}
+
+/** A follower expires only the records below the high watermark of its last Fetch response. */
+async function untilFollowersCommit(started: StartedCluster): Promise<void> {
+  const haveCommitted = async (): Promise<true | undefined> => {
+    const replicas = runningInternals(started).flatMap(({ partitions }) => [...partitions.opened()])
+    const ends = new Map(
+      replicas.filter(({ leads }) => leads).map((one) => [one.name, one.highWatermark]),
+    )
+    if (replicas.every(({ name, highWatermark }) => highWatermark >= (ends.get(name) ?? 0)))
+      return true
+    started.instruments.traffic.completeFetches()
+    return undefined
+  }
+  await until(haveCommitted, { timeoutMs: FOLLOWER_TIMEOUT_MS })
 }

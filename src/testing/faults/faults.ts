@@ -1,6 +1,7 @@
 // Fault injection. Rules describe which client requests fail, and how. They apply between the
 // connection and the broker, so they work for clients in any language.
 import { usageFailure } from '../../config/start-failure.ts'
+import { apis } from '../../../protocol/api/index.ts'
 import { type ErrorName, errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
 import { checkApi, checkFields, checkText, checkInteger, rejectName } from '../setup/arguments.ts'
@@ -61,6 +62,12 @@ interface ActiveFault {
   seen: number
 }
 
+interface FaultDependencies {
+  warn(warning: string): void
+  completeFetches(): void
+  groupsOfFetch(arrived: ArrivedRequest): readonly string[]
+}
+
 const RULE_FIELDS = ['api', 'topic', 'partition', 'group', 'clientId', 'nth', 'times', 'then']
 
 /**
@@ -73,7 +80,13 @@ const RULE_FIELDS = ['api', 'topic', 'partition', 'group', 'clientId', 'nth', 't
  */
 export class Faults {
   readonly #active = new Map<number, ActiveFault>()
+  readonly #dependencies: FaultDependencies
   #nextId = 1
+
+  /** For internal use. */
+  constructor(dependencies: FaultDependencies) {
+    this.#dependencies = dependencies
+  }
 
   /**
    * Activates a rule. If several rules match a request, the oldest one that its `nth` and `times`
@@ -81,6 +94,14 @@ export class Faults {
    */
   add(rule: FaultRule): Fault {
     check(rule)
+    if (rule.group !== undefined && !hasGroup(rule.api)) {
+      this.#dependencies.warn(
+        `The fault rule for ${rule.api} never fires, because that request belongs to no group. ` +
+          'Remove `group`, or use `clientId` instead.',
+      )
+    }
+    // A fetch that is already waiting would deliver the next record despite the rule.
+    if (rule.api === 'Fetch' || rule.api === 'ShareFetch') this.#dependencies.completeFetches()
     const id = this.#nextId++
     const remove = (): void => void this.#active.delete(id)
     const active: ActiveFault = { fault: { id, rule, fired: 0, remove }, seen: 0 }
@@ -100,28 +121,37 @@ export class Faults {
 
   /** Returns the effect of the first applicable rule on a request, or null if there is none. */
   meet(arrived: ArrivedRequest): Intervention | null {
+    let first: ActiveFault['fault'] | undefined
     for (const active of this.#active.values()) {
       const { fault } = active
-      const { nth, times = Infinity, then } = fault.rule
-      if (!matches(fault.rule, arrived)) continue
+      const { nth, times = Infinity } = fault.rule
+      if (!matches(fault.rule, arrived, this.#dependencies)) continue
       active.seen++
-      if ((nth !== undefined && active.seen !== nth) || fault.fired >= times) continue
-      fault.fired++
-      return interventionOf(then, fault.rule, arrived)
+      if ((nth === undefined || active.seen === nth) && fault.fired < times) first ??= fault
     }
-    return null
+    if (first === undefined) return null
+    first.fired++
+    return interventionOf(first.rule.then, first.rule, arrived)
   }
 }
 
-function matches(rule: FaultRule, arrived: ArrivedRequest): boolean {
+function matches(rule: FaultRule, arrived: ArrivedRequest, seen: FaultDependencies): boolean {
   const { api, topic, partition, group, clientId } = rule
   if (api !== arrived.api.name) return false
   if (clientId !== undefined && clientId !== arrived.clientId) return false
-  if (group !== undefined && !groupsIn(arrived.request).includes(group)) return false
+  if (group !== undefined) {
+    const groups = api === 'Fetch' ? seen.groupsOfFetch(arrived) : groupsIn(arrived.request)
+    if (!groups.includes(group)) return false
+  }
   return (topic === undefined && partition === undefined) || includesPartition(arrived, rule)
 }
 
 const GROUP_LISTS = ['groups', 'groupIds', 'groupsNames', 'coordinatorKeys'] as const
+
+function hasGroup(api: ApiName): boolean {
+  const fields = apis.find(({ name }) => name === api)?.request.kind.members() ?? []
+  return api === 'Fetch' || fields.some(({ name }) => ['groupId', ...GROUP_LISTS].includes(name))
+}
 
 function groupsIn(request: unknown): readonly unknown[] {
   const fields = request as Readonly<Record<string, unknown>>

@@ -150,9 +150,8 @@ function partitionsOf(topic: Fields, fields: TopicFields | undefined): readonly 
   return Array.isArray(list) ? (list as Fields[]) : []
 }
 
-function nameOf({ topicName }: ArrivedRequest, topic: Fields): string {
-  const name = topic['name'] ?? topic['topic']
-  if (typeof name === 'string' && name !== '') return name
-  const id = topic['topicId']
-  return typeof id === 'string' ? (topicName(id) ?? '') : ''
+/** Returns the name of a topic in a request or response, or '' if its ID is unknown. */
+export function nameOf({ topicName }: ArrivedRequest, entry: object): string {
+  const { name, topic, topicId } = entry as Readonly<Record<string, string | null | undefined>>
+  return name || topic || (topicName(topicId ?? '') ?? '')
 }

@@ -9,6 +9,7 @@ import {
   totalOf,
 } from './group-lag.ts'
 import type { KafkaRecord } from '../records/record.ts'
+import type { ClientActivity } from '../reset/client-activity.ts'
 import { recordLine } from '../waits/timeout-report.ts'
 import { until, type WaitLimits } from '../waits/waits.ts'
 
@@ -20,9 +21,6 @@ export interface AwaitedGroup {
   readonly nextRecord: (lag: PartitionLag) => Promise<KafkaRecord | undefined>
   /** Resolves with all groups of the cluster, or with undefined if a broker does not respond. */
   readonly allGroups: () => Promise<readonly ListedGroup[] | undefined>
-  /** Whether the group had members during the last reset. */
-  readonly isSurvivor: boolean
-  readonly hasLibrdkafka: () => boolean
 }
 
 /** Returns the group's lag once it is not rebalancing, or an error message on timeout. */
@@ -86,32 +84,44 @@ export async function untilUpToDate(
     `The group ${group.name} still has lag in ${fields.join(', ')}.`,
     `The first record that the group has not ${isSharing ? 'acknowledged' : 'committed'}:`,
     ...(await Promise.all(next)),
-    ...commitHints(group, behind),
+    ...(behind.some(({ isFetched }) => isFetched) ? [COMMIT_HINT] : []),
   ].join('\n')
 }
 
-/** Explains why a client may have fetched records without committing them. */
-function commitHints(group: AwaitedGroup, behind: readonly PartitionLag[]): string[] {
-  const fetched = behind.filter(({ isFetched }) => isFetched)
-  if (fetched.length > 0 && group.hasLibrdkafka()) return [LIBRDKAFKA_HINT]
-  const isSkipped = group.isSurvivor && fetched.some(({ committed }) => committed === null)
-  return isSkipped ? [SKIPPED_COMMIT_HINT] : []
+/** The running application, as the fixture sees it. */
+export interface AwaitedApplication {
+  readonly groups: () => readonly AwaitedGroup[]
+  readonly activity: Pick<ClientActivity, 'writes' | 'busy' | 'isWorking'>
+}
+
+/**
+ * Waits until all groups have no lag at the same time, because one group's output may be another's
+ * input. Returns an error message on timeout.
+ */
+export async function untilAllUpToDate(
+  { groups, activity }: AwaitedApplication,
+  options: WaitLimits,
+): Promise<string | undefined> {
+  const isDone = await until(async () => {
+    const { writes } = activity
+    for (const { progress } of groups()) {
+      const found = await progress('upper bound')
+      if (found === undefined || !isUpToDate(found)) return undefined
+    }
+    return (writes === activity.writes && !activity.isWorking) || undefined
+  }, options)
+  if (isDone) return undefined
+  const busy = joinShortened(activity.busy(), MAX_GROUPS_LISTED) || 'a producer'
+  const messages = await Promise.all(groups().map((one) => untilUpToDate(one, { timeoutMs: 0 })))
+  return messages.filter((one) => one !== undefined).join('\n') || `Still active: ${busy}.`
 }
 
 const MAX_NEXT_RECORDS = 10
 const MAX_GROUPS_LISTED = 20
 
-const LIBRDKAFKA_HINT =
-  "The group's consumers use librdkafka, and have fetched these records. With auto commit, set " +
-  'auto.commit.interval.ms=100, because the default is 5000, and start a new consumer in each ' +
-  'test, because librdkafka does not commit an offset again after a reset. Or set ' +
-  'enable.auto.commit=false and commit explicit offsets.'
-
-const SKIPPED_COMMIT_HINT =
-  "The group's consumers have fetched these records, but have not committed any offsets " +
-  'since the broker was last reset. Offsets start at 0 again after a reset, and some clients ' +
-  '(franz-go, librdkafka with auto commit) skip a commit if they committed the same offset ' +
-  'before the reset. With these clients, start a new consumer in each test.'
+const COMMIT_HINT =
+  "The group's consumers have fetched these records. With auto commit, most clients commit only " +
+  'every 5 seconds, so allow a longer timeout or set auto.commit.interval.ms=100.'
 
 /** Polls the group's progress until `isEnough` returns true or the wait times out. */
 async function watch(

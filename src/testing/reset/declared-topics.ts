@@ -1,4 +1,7 @@
-// The topics that a reset restores: those of the `topics` option, and those declared later.
+// The declared topics, which a reset restores: those of the `topics` option, and those declared
+// later.
+import { type MetadataImage, RESOURCE_TOPIC } from '../../broker/controller/image.ts'
+import type { TopicLayout } from '../../broker/controller/restore.ts'
 import { checkTopic } from '../setup/arguments.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 
@@ -7,8 +10,8 @@ export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>
 export class DeclaredTopics {
   readonly #declaredAtStart: TopicDeclarations
   #declaredLater: TopicDeclarations = {}
-  /** The existing topics whose partition count or configuration differs from their declaration. */
-  readonly #outdatedTopics = new Set<string>()
+  /** The layout of each topic at the time that it first matched its declaration. */
+  #layouts = new Map<string, TopicLayout>()
 
   constructor(atStart: TopicDeclarations) {
     this.#declaredAtStart = atStart
@@ -19,33 +22,51 @@ export class DeclaredTopics {
     return { ...this.#declaredAtStart, ...this.#declaredLater }
   }
 
-  /**
-   * Replaces the declarations that were added after startup. `existing` describes the topics that
-   * the broker has now.
-   */
-  replace(topics: TopicDeclarations, existing: TopicDeclarations): void {
+  /** A reset recreates the declared topics that have no layout. */
+  get layouts(): ReadonlyMap<string, TopicLayout> {
+    return this.#layouts
+  }
+
+  /** Replaces the declarations that were added after startup. */
+  replace(topics: TopicDeclarations, image: MetadataImage): void {
     this.#declaredLater = topics
-    this.#outdatedTopics.clear()
-    for (const [name, declared] of Object.entries(this.all())) {
-      if (!Object.hasOwn(existing, name)) continue
-      if (!isSame(name, declared, existing[name]!)) this.#outdatedTopics.add(name)
-    }
+    this.updateLayouts(image)
   }
 
   /** Declares the topics that the broker has now, and keeps the declarations of missing ones. */
-  addExisting(existing: TopicDeclarations): void {
-    this.replace({ ...this.#declaredLater, ...existing }, existing)
+  addExisting(existing: TopicDeclarations, image: MetadataImage): void {
+    this.replace({ ...this.#declaredLater, ...existing }, image)
   }
 
-  /** Whether the topic differs from its declaration, so that a reset has to recreate it. */
-  isOutdated(name: string): boolean {
-    return this.#outdatedTopics.has(name)
+  updateLayouts(image: MetadataImage): void {
+    const layouts = new Map<string, TopicLayout>()
+    for (const [name, declaration] of Object.entries(this.all())) {
+      const { partitions, config } = settingsOfTopic(name, declaration)
+      const entries = Object.entries(config)
+      const layout = [this.#layouts.get(name), layoutOf(image, name)].find(
+        (one) =>
+          one?.replicas.length === partitions &&
+          one.config.size === entries.length &&
+          entries.every(([key, value]) => one.config.get(key) === value),
+      )
+      if (layout !== undefined) layouts.set(name, layout)
+    }
+    this.#layouts = layouts
   }
+}
 
-  /** Records that a reset has recreated the outdated topics. */
-  markRestored(): void {
-    this.#outdatedTopics.clear()
-  }
+/** Returns the current layouts of those topics that exist. */
+export function layoutsOf(
+  image: MetadataImage,
+  names: readonly string[],
+): Map<string, TopicLayout> {
+  const existing = names.filter((name) => image.topicsByName.has(name))
+  return new Map(existing.map((name) => [name, layoutOf(image, name)!]))
+}
+
+function layoutOf(image: MetadataImage, name: string): TopicLayout | undefined {
+  const replicas = image.topicsByName.get(name)?.partitions.map((one) => one.replicas)
+  return replicas && { replicas, config: image.config(RESOURCE_TOPIC, name) }
 }
 
 /** Validates a declaration, and returns it in its long form with the defaults filled in. */
@@ -56,10 +77,4 @@ export function settingsOfTopic(
   const topic = checkTopic(name, declaration)
   const { partitions = 1, config = {} } = typeof topic === 'number' ? { partitions: topic } : topic
   return { partitions, config }
-}
-
-function isSame(name: string, first: TopicDeclaration, second: TopicDeclaration): boolean {
-  const [a, b] = [settingsOfTopic(name, first), settingsOfTopic(name, second)]
-  const keys = Object.keys({ ...a.config, ...b.config })
-  return a.partitions === b.partitions && keys.every((key) => a.config[key] === b.config[key])
 }

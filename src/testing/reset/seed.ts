@@ -6,7 +6,6 @@ import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { applySeed } from '../../addons/seed/apply.ts'
 import { loadSeed } from '../../addons/seed/load.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
-import { deferredConfigOf } from '../../addons/seed/topics.ts'
 import type { Client } from '../../client/client.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { StartKafkaOptions } from '../setup/start-kafka.ts'
@@ -58,10 +57,8 @@ export class FixtureSeed {
     return this.#seed.topics.some(({ name }) => name === topic)
   }
 
-  /** Whether a reset can empty the topic and fill it again, without recreating it. */
-  canRefill(topic: string): boolean {
-    const found = this.#seed.topics.find(({ name }) => name === topic)
-    return found !== undefined && deferredConfigOf(found).size === 0
+  get topics(): string[] {
+    return this.#seed.topics.map(({ name }) => name)
   }
 
   async apply(

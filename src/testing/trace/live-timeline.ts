@@ -85,6 +85,7 @@ export class LiveTimeline {
     this.#state = 'recording'
     this.#slot.interceptor = {
       arrived: (arrived) => this.#onRequest(recording, arrived),
+      waitingList: (connection, apiKey) => inner?.waitingList?.(connection, apiKey),
       transactionTimedOut(id, timeoutMs) {
         inner?.transactionTimedOut?.(id, timeoutMs)
         tracer.transactionTimedOut(id, timeoutMs)

@@ -1,6 +1,11 @@
 // Tests advancing the broker's clock from a test.
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest'
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { buildBatch } from '../../../protocol/records/index.ts'
+import { Client } from '../../../src/client/index.ts'
+import { produceBatches } from '../../../src/client/produce.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
 let kafka
@@ -115,14 +120,55 @@ test('aborts a transaction that exceeds its timeout', async () => {
   expect(await values('week')).toEqual(['committed', 'after'])
 })
 
-test('advancing the clock of three brokers compacts a topic that some only follow', async () => {
-  const topics = { prices: { partitions: 1, config: { 'cleanup.policy': 'compact' } } }
+test('advancing the clock applies compaction and retention on every replica', async () => {
+  const topics = { prices: { config: { 'cleanup.policy': 'compact' } }, week: 1 }
   const cluster = await startKafka({ brokers: 3, topics })
-  try {
-    await cluster.produce('prices', { key: 'tea', value: '1' }, { key: 'tea', value: '2' })
-    await cluster.clock.advance('1h')
-    expect((await cluster.records('prices')).map(({ value }) => value)).toEqual(['2'])
-  } finally {
-    await cluster.stop()
+  onTestFinished(() => cluster.stop())
+  for (const value of ['old', 'new']) {
+    for (const topic of ['prices', 'week']) await cluster.produce(topic, { key: 'tea', value })
+    await cluster.clock.advance('6d')
   }
+  for (const topic of ['prices', 'week']) {
+    for (const leader of [1, 2, 3]) {
+      await cluster.moveLeader(topic, 0, leader)
+      expect((await cluster.records(topic)).map(({ value }) => value)).toEqual(['new'])
+    }
+  }
+})
+
+test('a producer expires by the arrival of its records, also after a restart', async () => {
+  await kafka.clock.advance('8d')
+  const record = { key: null, value: Buffer.from('once'), timestamp: 1000 }
+  const send = async () => {
+    const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
+    const own = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+    const bytes = buildBatch([record], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
+    await produceBatches(own, 'week', [{ partition: 0, bytes, count: 1 }], {})
+    await own.close()
+    return values('week')
+  }
+  await send()
+  await kafka.clock.advance('1s')
+  expect(await send()).toEqual(['once'])
+  await kafka.restartBroker(1)
+  expect(await send()).toEqual(['once'])
+  await kafka.clock.advance('25h')
+  expect(await send()).toEqual(['once', 'once'])
+})
+
+test('a connected transactional producer and its timestamps outlast an advance', async () => {
+  const [sender, admin] = [client().producer({ transactionalId: 'lasting' }), client().admin()]
+  open.push(sender, admin)
+  await Promise.all([sender.connect(), admin.connect()])
+  const send = async (timestamp: string) => {
+    const transaction = await sender.transaction()
+    await transaction.send({ topic: 'week', messages: [{ value: 'a', timestamp }] })
+    await transaction.commit()
+  }
+  await send('1000')
+  await kafka.clock.advance('8d')
+  await kafka.reset()
+  for (const timestamp of ['2000', '3000']) await send(timestamp)
+  await kafka.waitFor('week', ({ offset }) => offset === 2, { timeoutMs: 60_000 })
+  expect(await admin.fetchTopicOffsetsByTimestamp('week', 3000)).toMatchObject([{ offset: '2' }])
 })

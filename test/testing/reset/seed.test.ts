@@ -4,7 +4,7 @@ import path from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { Backoff } from '../../../base/retry.ts'
+import { Connection } from '../../../src/net/connection.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { FixtureSeed } from '../../../src/testing/reset/seed.ts'
@@ -96,22 +96,14 @@ test('a client cannot write to or create a seeded topic during a reset', async (
   const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
   onTestFinished(() => client.close())
   const writes: Promise<unknown>[] = []
-  const retries = vi.spyOn(Backoff.prototype, 'failed')
-  onTestFinished(() => retries.mockRestore())
   const spy = vi.spyOn(FixtureSeed.prototype, 'apply')
   onTestFinished(() => spy.mockRestore())
   spy.mockImplementationOnce(async function (this: FixtureSeed, ...rest) {
-    // The reset empties 'orders' and deletes 'stamped'. Each write either succeeds or is retried.
-    for (const topic of ['orders', 'stamped']) {
-      await new Promise<void>((resolve) => {
-        const write = produce(client, topic, [{ key: null, value: Buffer.from('late') }])
-        writes.push(write.finally(resolve))
-        retries.mockImplementationOnce(function (this: Backoff, cause) {
-          resolve()
-          return this.failed(cause)
-        })
-      })
-    }
+    const postponed = vi.spyOn(Connection.prototype, 'postpone')
+    for (const topic of ['orders', 'stamped'])
+      writes.push(produce(client, topic, [{ key: null, value: Buffer.from('late') }]))
+    while (postponed.mock.calls.length === 0) await new Promise(setImmediate)
+    postponed.mockRestore()
     return this.apply(...rest)
   })
   await kafka.reset()

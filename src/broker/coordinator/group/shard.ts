@@ -4,7 +4,12 @@
 import { errors } from '../../../../protocol/errors.ts'
 import type { HostInput, StateMachine } from '../../machine/machine.ts'
 import { applyMarker, applyOffset } from '../offsets/committed-offsets.ts'
-import { commitOffsets, commitTxnOffsets } from '../offsets/commit.ts'
+import {
+  commitOffsets,
+  commitTxnOffsets,
+  type RestoredOffset,
+  restoreOffset,
+} from '../offsets/commit.ts'
 import { deleteOffsets, deleteOffsetsOfTopics } from '../offsets/delete.ts'
 import { fetchOffsets } from '../offsets/fetch.ts'
 import { cleanUp, deleteGroups, describeGroups, listGroups } from './administer.ts'
@@ -61,8 +66,13 @@ import { streamsHeartbeat } from './streams/heartbeat.ts'
 
 export type GroupInput =
   | GroupRequest
-  | { readonly kind: 'connection-closed'; readonly connection: number }
+  | {
+      readonly kind: 'connection-closed'
+      readonly connection: number
+      readonly mayReconnect?: boolean
+    }
   | { readonly kind: 'topics-deleted'; readonly topics: readonly DeletedTopic[] }
+  | { readonly kind: 'offset-restored'; readonly offset: RestoredOffset }
   | { readonly kind: 'topics-cleared'; readonly topics: readonly DeletedTopic[] }
 
 export interface GroupTypes {
@@ -113,12 +123,14 @@ function route(context: GroupContext, input: GroupInput | HostInput): void {
     case 'sync':
       return sync(context, input)
     case 'connection-closed':
-      return connectionClosed(context, input.connection)
+      return connectionClosed(context, input.connection, input.mayReconnect)
     case 'topics-deleted':
       for (const protocol of modernProtocols) protocol.topicsDeleted?.(context, input.topics)
       return deleteOffsetsOfTopics(context, input.topics)
     case 'topics-cleared':
       return deleteOffsetsOfTopics(context, input.topics)
+    case 'offset-restored':
+      return restoreOffset(context, input.offset)
     case 'timer':
       return timerFired(context, input.key)
     case 'loaded':

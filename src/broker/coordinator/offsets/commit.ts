@@ -2,6 +2,7 @@
 // the committer and writes the offset records. The caller has already checked that the partitions
 // exist. See KIP-211 (retention), KIP-345 (static members), KIP-447 (members in transactions) and
 // KIP-848 (errors in v9).
+import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type ClassicGroup, memberOf } from '../group/classic/classic-group.ts'
 import { trackMemberConnection } from '../group/classic/ghosts.ts'
@@ -117,6 +118,20 @@ function recordOf(
       topicId: topic.topicId,
     },
   }
+}
+
+export interface RestoredOffset {
+  readonly group: string
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+/** Stores an offset that a test fixture has saved, even if the group has members. */
+export function restoreOffset(context: GroupContext, { offset, ...key }: RestoredOffset): void {
+  const times = { commitTimestamp: context.environment.now, expireTimestamp: -1 }
+  const value = { offset, leaderEpoch: -1, metadata: '', topicId: ZERO_UUID, ...times }
+  append(context, { kind: 'offset', ...key, producerId: -1, value })
 }
 
 /**

@@ -31,6 +31,8 @@ export interface TxnImage {
   readonly timeoutCheckIntervalMs: number
   readonly expirationMs: number
   readonly expirationCheckIntervalMs: number
+  /** Exempts a transactional id from expiry. */
+  readonly isInUse?: ((transactionalId: string) => boolean) | undefined
   /**
    * The maximum size of the records that one operation writes, which is max.message.bytes of
    * __transaction_state.

@@ -151,6 +151,7 @@ function expireTransactionalIds(context: TxnContext): void {
   for (const [transactionalId, transaction] of state.hard.transactions) {
     if (isEnding(transaction) || transaction.state === 'Ongoing') continue
     if (transaction.lastUpdateTimestamp > environment.now - expirationMs) continue
+    if (environment.image.isInUse?.(transactionalId) === true) continue
     if (!fitsInBatch(context, transactionalId, [])) return setTimer(context, 'expiry', 0)
     state.soft.before.delete(transactionalId)
     context.records.push({ transactionalId, value: null, version: 0 })

@@ -104,7 +104,11 @@ function pruneDepartedMembers(context: GroupContext, connection: number, keys: S
 /**
  * Starts the eviction timer of every dynamic member for which this was the last open connection.
  */
-export function connectionClosed(context: GroupContext, connection: number): void {
+export function connectionClosed(
+  context: GroupContext,
+  connection: number,
+  mayReconnect = false,
+): void {
   const { members, byConnection } = context.state.soft.presence
   const keys = byConnection.get(connection)
   if (keys === undefined) return
@@ -114,7 +118,8 @@ export function connectionClosed(context: GroupContext, connection: number): voi
     if (present === undefined) continue
     present.connections.delete(connection)
     if (present.connections.size > 0) continue
-    if (isGhost(context, present)) setTimer(context, key, GHOST_GRACE_MS)
+    if (isGhost(context, present))
+      setTimer(context, key, mayReconnect ? RECONNECT_GRACE_MS : GHOST_GRACE_MS)
     else members.delete(key)
   }
 }

@@ -1,0 +1,222 @@
+// Decides from the clients' requests whether the application still works on an earlier test.
+//
+// A broker sees deliveries, commits, writes and open transactions. kafkajs and Java's consumer
+// fetch and commit from the processing loop, so those requests show that the handler has returned.
+// Other clients do both in the background, so for them only silence suggests it.
+import type { Clock } from '../../../base/clock.ts'
+import { type ErrorName, errorFacts, errors } from '../../../protocol/errors.ts'
+import type { Library, Peer } from '../../broker/consumers/peer.ts'
+import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
+import type { LiveClients } from '../requests/live-clients.ts'
+import { errorIn } from '../requests/request-log.ts'
+
+/** The silence after which a handler that may still be running counts as finished. */
+const QUIET_MS = 250
+/** The silence after a handler has returned, for a send that the handler did not await. */
+const LINGER_MS: Partial<Record<Library, number>> = { kafkajs: 10, java: 50 }
+/** Clients retry after at most a second, plus a random part. */
+const BACKOFF_MS = 1200
+/** The default limit of librdkafka's reconnect backoff. */
+const RECONNECT_BACKOFF_MS = 10_000
+const MAX_EXPECTED_REQUESTS = 1000
+
+/** A connection that has received records since the last reset. */
+interface Recipient {
+  /** The number of fetch requests since the last records. */
+  fetches: number
+  /** The time of the request that showed that the handler had returned. */
+  returnedAt: number
+}
+
+interface FetchResponse {
+  readonly responses?: readonly {
+    readonly partitions: readonly { readonly records?: { readonly byteLength: number } | null }[]
+  }[]
+}
+
+export class ClientActivity {
+  /** The number of Produce requests so far, including those of Samsa's own clients. */
+  writes = 0
+  /** Whether clients have met a fault or an outage since the last reset. */
+  isRecovering = false
+  readonly #clock: Clock
+  readonly #members: GroupMembers
+  readonly #clients: LiveClients
+  readonly #recipients = new Map<Peer, Recipient>()
+  /** The requests that clients are about to retry, or to send during a rebalance. */
+  readonly #expected = new Map<string, { readonly peer: Peer; since: number }>()
+  readonly #producers = new WeakSet<Peer>()
+  /** The producers that have lost their connection, and may have unsent records. */
+  readonly #cutOff = new Set<Peer>()
+  /** The time of the last delivery, write or new committed offset. */
+  #activeAt = -Infinity
+  #outageAt = -Infinity
+
+  constructor(members: GroupMembers, clients: LiveClients) {
+    this.#clock = members.tracker.clock
+    this.#members = members
+    this.#clients = clients
+    members.tracker.listeners.push({
+      onCommitRequest: ({ group, partition, offset }) => {
+        const claims = partition.attribution.claimsOf(group)
+        if (offset > 0 && claims.some((one) => one.committedOffset !== offset)) this.#markActive()
+      },
+      disconnected: (peer) => {
+        if (!clients.isLive(peer)) this.#recipients.delete(peer)
+        else if (this.#producers.has(peer) && this.#cutOff.size < MAX_EXPECTED_REQUESTS)
+          this.#cutOff.add(peer)
+      },
+    })
+  }
+
+  /** Observes a request and its fault. Returns a callback for its response. */
+  observe(arrived: ArrivedRequest, peer: Peer, fault: Intervention | null) {
+    const { name } = arrived.api
+    const isFetch = name === 'Fetch' || name === 'ShareFetch'
+    const hasFailed = fault?.reject !== undefined || fault?.loseResponse === true
+    if (isFetch) this.#onFetch(peer)
+    if (name === 'Produce') this.#onProduce(peer)
+    if (name === 'JoinGroup') this.#expect(peer, 'SyncGroup')
+    if (hasFailed) this.#expect(peer, name)
+    return (response: unknown): void => {
+      const error = errorIn(response) as ErrorName | null
+      if (isFetch) this.#onFetchResponse(peer, response as FetchResponse, error)
+      if (name === 'Produce' || name === 'EndTxn') this.#markActive()
+      if (error !== null && errorFacts(errors[error])?.retriable === true) {
+        if (fault !== null || name === 'Produce') this.#expect(peer, name)
+      } else if (fault?.loseResponse !== true) this.#expected.delete(`${name} ${peer.clientId}`)
+    }
+  }
+
+  /** Whether a handler may still be running. */
+  get isWorking(): boolean {
+    return this.#working().length > 0
+  }
+
+  /** Call this before a broker closes its connections. */
+  outageStarts(): void {
+    if (this.busy().length === 0) this.#recipients.clear()
+  }
+
+  /** Notes that clients have to reconnect or find new leaders. */
+  outageEnded(): void {
+    this.isRecovering = true
+    this.#outageAt = this.#clock.monotonic()
+  }
+
+  /** Notes that a request which hung has failed now, or that a delayed response was sent. */
+  faultsEnded(): void {
+    this.isRecovering = true
+    this.#markActive()
+    for (const one of this.#expected.values()) if (one.peer.isOpen) one.since = this.#activeAt
+  }
+
+  /** Returns the names of the groups and clients that may still be working. */
+  busy(): string[] {
+    const now = this.#clock.monotonic()
+    const peers = [
+      ...this.#working(),
+      ...[...this.#expected.values()].flatMap((one) =>
+        now - one.since < BACKOFF_MS ? one.peer : [],
+      ),
+      ...(now - this.#outageAt < BACKOFF_MS ? this.#clients.consumers() : []),
+      ...[...this.#cutOff].filter((peer) => this.#mayHaveUnsent(peer, now)),
+    ]
+    const names = peers.filter((peer) => this.#clients.isLive(peer)).flatMap(namesOf)
+    const transactions = this.#clients.openTransactions().map((id) => `transaction ${id}`)
+    return [...new Set([...names, ...transactions])]
+  }
+
+  /**
+   * Called on a reset. A client that is stuck delays no further reset until it gets new records.
+   */
+  clear(): void {
+    this.#recipients.clear()
+    this.#expected.clear()
+    this.#cutOff.clear()
+    this.isRecovering = false
+    this.#outageAt = -Infinity
+  }
+
+  #working(): Peer[] {
+    const now = this.#clock.monotonic()
+    return [...this.#recipients].flatMap(([peer, one]) =>
+      this.#isBusy(peer, one, now) ? peer : [],
+    )
+  }
+
+  #isBusy(peer: Peer, { fetches, returnedAt }: Recipient, now: number): boolean {
+    const lingerMs = LINGER_MS[this.#members.libraryOf(peer)]
+    if (now - returnedAt < (lingerMs ?? 0)) return true
+    if (lingerMs !== undefined && hasCommittedAll(peer)) return now - this.#activeAt < lingerMs
+    return (
+      (peer.isOpen && fetches < this.#fetchesUntilReturn(peer)) || now - this.#activeAt < QUIET_MS
+    )
+  }
+
+  /** Most clients send their next fetch before they pass the records to the application. */
+  #fetchesUntilReturn(peer: Peer): number {
+    return this.#members.libraryOf(peer) === 'kafkajs' ? 1 : 2
+  }
+
+  /** Whether a handler may have run since the producer lost its connection. */
+  #mayHaveUnsent({ closedAt }: Peer, now: number): boolean {
+    if (now - Math.max(closedAt, this.#outageAt) > RECONNECT_BACKOFF_MS) return false
+    return this.#recipients.size > 0 && this.#activeAt > closedAt - QUIET_MS
+  }
+
+  #onProduce(peer: Peer): void {
+    this.#markActive()
+    const isNew = !this.#producers.has(peer)
+    this.#producers.add(peer)
+    const earlier = [...this.#cutOff].find(
+      (one) => one.clientId === peer.clientId && (isNew || one.nodeId !== peer.nodeId),
+    )
+    if (earlier !== undefined) this.#cutOff.delete(earlier)
+  }
+
+  #onFetch(peer: Peer): void {
+    const recipient = this.#recipients.get(peer)
+    if (recipient === undefined || ++recipient.fetches > 2) return
+    if (recipient.fetches === this.#fetchesUntilReturn(peer))
+      recipient.returnedAt = this.#clock.monotonic()
+  }
+
+  #onFetchResponse(peer: Peer, { responses = [] }: FetchResponse, error: ErrorName | null): void {
+    const partitions = responses.flatMap((topic) => topic.partitions)
+    if (partitions.some(({ records }) => (records?.byteLength ?? 0) > 0)) {
+      this.#recipients.set(peer, { fetches: 0, returnedAt: -Infinity })
+      this.#markActive()
+    } else if (error !== null) {
+      // The consumer may never fetch from this broker again.
+      this.#onFetch(peer)
+    }
+  }
+
+  #expect(peer: Peer, api: string): void {
+    if (this.#expected.size >= MAX_EXPECTED_REQUESTS) this.#expected.clear()
+    this.#expected.set(`${api} ${peer.clientId}`, { peer, since: this.#clock.monotonic() })
+  }
+
+  #markActive(): void {
+    this.#activeAt = this.#clock.monotonic()
+  }
+}
+
+function hasCommittedAll({ readers }: Peer): boolean {
+  const served = [...readers.values()].filter(({ servedFrom }) => servedFrom >= 0)
+  return (
+    served.length > 0 &&
+    served.every(
+      ({ claims, reached }) =>
+        claims.length > 0 && claims.every(({ committedOffset }) => committedOffset >= reached),
+    )
+  )
+}
+
+function namesOf({ readers, members, name }: Peer): string[] {
+  const claimants = [...readers.values()].flatMap(({ claims }) => claims.map(({ by }) => by))
+  const groups = [...claimants, ...members].map(({ group }) => `group ${group}`)
+  return groups.length > 0 ? groups : [`client ${name}`]
+}

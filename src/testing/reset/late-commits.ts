@@ -1,0 +1,71 @@
+// Discards the commits for records that a reset has removed, but reports success. Storing one would
+// make the group appear to have no lag although nobody has read the new records.
+import type { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { nameOf, rejectPartitions } from '../faults/topic-fields.ts'
+import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
+import type { LiveClients } from '../requests/live-clients.ts'
+import type { LeaderEpochs } from './leader-epochs.ts'
+import type { RestartOffsets } from './restart-offsets.ts'
+
+type Commit = RequestOf<typeof OffsetCommit>
+
+interface SeenClients {
+  readonly clients: LiveClients
+  readonly members: GroupMembers
+  readonly readers: ConsumerPositions
+  readonly epochs: LeaderEpochs
+  readonly restarts: RestartOffsets
+}
+
+/** Removes late commits from a request. Returns a function that adds them to the response. */
+export function discardLateCommits(
+  arrived: ArrivedRequest,
+  seen: SeenClients,
+): ((response: unknown) => unknown) | undefined {
+  if (arrived.api.name !== 'OffsetCommit' && arrived.api.name !== 'TxnOffsetCommit')
+    return undefined
+  const changes = (arrived.request as Commit).topics.flatMap((named) => {
+    const topic = nameOf(arrived, named)
+    return named.partitions
+      .filter((one) => isLate(arrived, topic, one, seen))
+      .map((one) =>
+        rejectPartitions(arrived, { topic, partition: one.partitionIndex }, errors.NONE)!,
+      )
+  })
+  return (response) => changes.reduce((changed, change) => change(changed), response)
+}
+
+function isLate(
+  arrived: ArrivedRequest,
+  topic: string,
+  commit: Commit['topics'][number]['partitions'][number],
+  { clients, members, readers, epochs, restarts }: SeenClients,
+): boolean {
+  const { groupId, memberId } = arrived.request as Commit
+  const { partitionIndex: partition, committedOffset: offset } = commit
+  // After OFFSET_OUT_OF_RANGE, kafkajs commits -1 or -2, which would replace the saved offset.
+  if (offset < 0) {
+    const isSaved = restarts.savedOffsetOf(groupId, { topic, partition }) !== undefined
+    return isSaved && readers.isOutdated(readerKey(arrived.clientId, topic, partition))
+  }
+  if (offset > 0 && epochs.isBeforeReset(arrived, topic, commit.committedLeaderEpoch)) return true
+  // A transactional producer commits for a consumer that may have another client ID.
+  const consumers = clients.survivorsOf(groupId).map(({ peer }) => peer)
+  const peer = members.tracker.peerOf(arrived)
+  // A consumer with manual assignment has a claim from an earlier lookup or commit.
+  if (
+    memberId === '' &&
+    [...peer.claims].some(({ by, pool }) => by.group === groupId && pool.openReaders > 0)
+  )
+    consumers.push(peer)
+  const keys = consumers.map(({ clientId }) => readerKey(clientId, topic, partition))
+  const own = readerKey(arrived.clientId, topic, partition)
+  return (
+    keys.some((key) => readers.reachedBeforeReset(key, offset)) &&
+    ![own, ...keys].some((key) => readers.reachedSinceReset(key, offset))
+  )
+}

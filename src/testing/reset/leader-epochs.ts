@@ -1,0 +1,67 @@
+// The leader epochs that resets start. Offsets repeat after a reset, and librdkafka and franz-go
+// skip a commit unless its epoch or its offset is higher than in their last one. A new epoch also
+// shows which commits belong to an earlier test.
+import { maxOf } from '../../../base/arrays.ts'
+import type { Peer } from '../../broker/consumers/peer.ts'
+import type { MetadataImage } from '../../broker/controller/image.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { nameOf } from '../faults/topic-fields.ts'
+import type { Sweep } from '../groups/sweep.ts'
+
+interface EpochRequest {
+  readonly topics: readonly { readonly partitions: readonly { currentLeaderEpoch: number }[] }[]
+}
+
+const WITH_EPOCH: ReadonlySet<string> = new Set(['Fetch', 'ListOffsets', 'OffsetForLeaderEpoch'])
+
+export class LeaderEpochs {
+  /** By topic name, the highest epoch that clients may know. It outlasts a deletion. */
+  readonly #highest = new Map<string, number>()
+  /** By topic ID, the epoch that the last reset started. */
+  readonly #started = new Map<string, number>()
+
+  /** Chooses a new epoch for these topics, and for recreated topics, whose epoch has decreased. */
+  next(topics: ReadonlySet<string>, image: MetadataImage): Map<string, number> {
+    const epochs = new Map<string, number>()
+    for (const name of new Set([...topics, ...this.#highest.keys()])) {
+      const topic = image.topicsByName.get(name)
+      if (topic === undefined) continue
+      const current = maxOf(topic.partitions.map(({ leaderEpoch }) => leaderEpoch))
+      const highest = this.#highest.get(name) ?? 0
+      if (!topics.has(name) && current >= highest) continue
+      const epoch = Math.max(current, highest) + 1
+      epochs.set(name, epoch)
+      this.#highest.set(name, epoch)
+      this.#started.set(topic.id, epoch)
+    }
+    return epochs
+  }
+
+  isBeforeReset({ node }: ArrivedRequest, topic: string, epoch: number): boolean {
+    const id = node.metadata.image().topicsByName.get(topic)?.id ?? ''
+    return epoch >= 0 && epoch < (this.#started.get(id) ?? 0)
+  }
+
+  /** Spares a client that has an earlier epoch FENCED_LEADER_EPOCH and its backoff. */
+  observe(arrived: ArrivedRequest): void {
+    if (!WITH_EPOCH.has(arrived.api.name)) return
+    for (const topic of (arrived.request as EpochRequest).topics) {
+      const name = nameOf(arrived, topic)
+      const known = arrived.node.metadata.image().topicsByName.get(name)?.partitions ?? []
+      for (const { leaderEpoch } of known)
+        if (leaderEpoch > (this.#highest.get(name) ?? 0)) this.#highest.set(name, leaderEpoch)
+      for (const one of topic.partitions)
+        if (this.isBeforeReset(arrived, name, one.currentLeaderEpoch)) one.currentLeaderEpoch = -1
+    }
+  }
+
+  sweep({ image }: Sweep): void {
+    for (const name of this.#highest.keys())
+      if (!image.topicsByName.has(name)) this.#highest.delete(name)
+    for (const id of this.#started.keys()) if (!image.topicsById.has(id)) this.#started.delete(id)
+  }
+}
+
+export function remembersCommits({ library }: Peer): boolean {
+  return library === 'librdkafka' || library === 'franz-go'
+}

@@ -1,0 +1,57 @@
+// Removes the members that have exited without leaving their group, and the groups without members.
+import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
+import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
+import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
+import { errors } from '../../../protocol/errors.ts'
+import { deleteGroup, type ListedGroup, listGroups } from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { describeGroups, groupTypeOf } from '../../client/describe-groups.ts'
+import { KafkaError } from '../../client/errors.ts'
+import type { TestInterceptor } from '../requests/interceptor.ts'
+
+const LEAVE_EPOCH = -1
+
+export async function removeGroups(client: Client, traffic: TestInterceptor): Promise<void> {
+  const { NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND } = errors
+  for (const group of await listGroups(client)) {
+    const { groupId, groupState } = group
+    const isEmpty = groupState === 'Empty' || groupState === 'Dead'
+    if (!isEmpty && (await removeExitedMembers(client, group, traffic)) > 0) continue
+    traffic.members.forget([groupId])
+    const { errorCode } = await deleteGroup(client, groupId)
+    if ([NONE, NON_EMPTY_GROUP, GROUP_ID_NOT_FOUND].some((code) => code === errorCode)) continue
+    throw new KafkaError(errorCode, `delete group ${groupId}`)
+  }
+}
+
+/** Returns the number of members that remain. */
+async function removeExitedMembers(
+  client: Client,
+  { groupId, groupType, node: to }: ListedGroup,
+  { members, clients }: TestInterceptor,
+): Promise<number> {
+  const type = groupTypeOf(groupType)
+  const all = (await describeGroups(client, type, [groupId], to))[0]!.members
+  const exited = all.filter(({ memberId, epoch }) => {
+    const peer = members.tracker.members.byId.get(memberId)?.peer
+    // A static member that has closed stays in its group with a negative epoch.
+    return peer === undefined ? (epoch ?? 0) < 0 : !clients.isLive(peer)
+  })
+  for (const { memberId, instanceId } of exited) {
+    const leave = { groupId, memberId, memberEpoch: LEAVE_EPOCH }
+    if (type === 'share') await client.send(ShareGroupHeartbeat, leave, { to })
+    else if (type === 'streams')
+      await client.send(
+        StreamsGroupHeartbeat,
+        { ...leave, instanceId, endpointInformationEpoch: 0 },
+        { to },
+      )
+    else
+      await client.send(
+        LeaveGroup,
+        { groupId, members: [{ memberId, groupInstanceId: instanceId }] },
+        { to },
+      )
+  }
+  return all.length - exited.length
+}

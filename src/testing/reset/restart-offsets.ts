@@ -1,0 +1,180 @@
+// Tells the consumers that survive a reset where to restart.
+//
+// Such a consumer applies its auto.offset.reset, often after the next test has produced. So its
+// lookup of `latest` gets the end offset at the reset. ListOffsets names neither a group nor a
+// purpose, and other clients may share the client ID. A response is therefore changed only while
+// the consumer is known to look for a position.
+import type { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
+import type { BrokerInternals } from '../../broker/broker.ts'
+import type { Peer } from '../../broker/consumers/peer.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { LATEST } from '../../client/consume.ts'
+import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
+import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
+import type { GroupMembers } from '../groups/group-members.ts'
+import type { LiveClients } from '../requests/live-clients.ts'
+
+export interface SavedOffset extends TopicPartition {
+  readonly group: string
+  readonly offset: number
+}
+
+/** A consumer that looks for its position in one partition. */
+interface Search {
+  /** The connection that got OFFSET_OUT_OF_RANGE, or that found no committed offset. */
+  readonly peer: Peer
+  readonly cause: 'old position' | 'no commit'
+  readonly group: string | undefined
+  isAnswered: boolean
+}
+
+const MAX_SEARCHES_PER_PARTITION = 32
+
+export class RestartOffsets {
+  readonly #members: GroupMembers
+  readonly #positions: ConsumerPositions
+  readonly #clients: LiveClients
+  /** By `readerKey`. */
+  readonly #searches = new Map<string, readonly Search[]>()
+  /** The connections of group members, by the request that has shown this. */
+  readonly #memberPeers = new WeakMap<Peer, 'join' | 'commit'>()
+  #ends: ReadonlyMap<string, number> = new Map()
+  #saved: readonly SavedOffset[] = []
+
+  constructor(members: GroupMembers, positions: ConsumerPositions, clients: LiveClients) {
+    this.#members = members
+    this.#positions = positions
+    this.#clients = clients
+    members.tracker.listeners.push({
+      onJoinRequest: (peer) => void this.#memberPeers.set(peer, 'join'),
+      onCommitRequest: ({ peer, memberId }) => {
+        const member = members.tracker.members.byId.get(memberId)
+        if (member === undefined || this.#memberPeers.has(peer)) return
+        // After it has reconnected, kafkajs commits and sends heartbeats on different connections.
+        this.#memberPeers.set(peer, 'commit')
+        if (peer.library === 'unknown') peer.library = member.peer.library
+      },
+      lookedUp: ({ group, peer }, { topic, index: partition }, offset) => {
+        const search = { peer, cause: 'no commit', group, isAnswered: false } as const
+        if (offset < 0 && this.#isStarting(search, { topic, partition }))
+          this.#add(readerKey(peer.clientId, topic, partition), search)
+      },
+      outOfRange: ({ peer, partition: { topic, index }, claims }) => {
+        const key = readerKey(peer.clientId, topic, index)
+        // kafkajs asks for the committed offset next.
+        if (!positions.isOutdated(key) || members.libraryOf(peer) === 'kafkajs') return
+        this.#add(key, {
+          peer,
+          cause: 'old position',
+          group: claims[0]?.by.group,
+          isAnswered: false,
+        })
+      },
+      fetched: ({ peer, partition: { topic, index: partition } }) => {
+        if (this.#searches.size === 0) return
+        this.#retain(readerKey(peer.clientId, topic, partition), (one) => {
+          if (one.cause === 'no commit')
+            return !one.isAnswered && this.#isStarting(one, { topic, partition })
+          return one.peer !== peer && !one.isAnswered
+        })
+      },
+    })
+  }
+
+  /** Called on a reset, with the end offsets by `formatTopicPartition`. */
+  set(ends: ReadonlyMap<string, number>, saved: readonly SavedOffset[]): void {
+    this.#ends = ends
+    this.#saved = saved
+    this.#positions.hasInitialRecords = (place) => (ends.get(formatTopicPartition(place)) ?? 0) > 0
+    this.sweep()
+  }
+
+  sweep(): void {
+    for (const key of this.#searches.keys())
+      this.#retain(key, ({ peer }) => this.#clients.isLive(peer))
+  }
+
+  savedOffsetOf(
+    group: string | undefined,
+    { topic, partition }: TopicPartition,
+  ): number | undefined {
+    return this.#saved.find(
+      (one) => one.group === group && one.topic === topic && one.partition === partition,
+    )?.offset
+  }
+
+  /** For ListOffsets, returns a function that rewrites the response. */
+  observe(
+    arrived: ArrivedRequest,
+    { partitions }: BrokerInternals,
+  ): ((response: unknown) => unknown) | undefined {
+    if (arrived.api.name !== 'ListOffsets' || this.#searches.size === 0) return undefined
+    const peer = this.#members.tracker.peerOf(arrived)
+    const requested = (arrived.request as RequestOf<typeof ListOffsets>).topics
+    const restartOf = (topic: string, partition: number): number | undefined => {
+      const search = this.#answer(peer, readerKey(peer.clientId, topic, partition))
+      if (search === undefined) return undefined
+      const { timestamp } = requested
+        .flatMap(({ name, partitions }) => (name === topic ? partitions : []))
+        .find(({ partitionIndex }) => partitionIndex === partition)!
+      const end = this.#ends.get(formatTopicPartition({ topic, partition })) ?? 0
+      const saved = this.savedOffsetOf(search.group, { topic, partition })
+      const offset = saved ?? (timestamp === LATEST ? end : -1)
+      const log = partitions.get(topic, partition)?.log
+      return log && offset >= log.logStartOffset && offset <= log.logEndOffset ? offset : undefined
+    }
+    return (response) => {
+      const served = response as ResponseOf<typeof ListOffsets>
+      const topics = served.topics.map(({ name, partitions }) => ({
+        name,
+        partitions: partitions.map((one) => {
+          const offset =
+            one.errorCode === errors.NONE ? restartOf(name, one.partitionIndex) : undefined
+          return offset === undefined ? one : { ...one, offset }
+        }),
+      }))
+      return { ...served, topics }
+    }
+  }
+
+  /** Returns the search to which a lookup on this connection belongs, if its consumer survived. */
+  #answer(peer: Peer, key: string): Search | undefined {
+    const searches = (this.#searches.get(key) ?? []).filter((one) => this.#mayLookUpOn(peer, one))
+    const search = searches.find(({ isAnswered }) => !isAnswered) ?? searches[0]
+    if (search === undefined) return undefined
+    search.isAnswered = true
+    const isSurvivor =
+      search.cause === 'old position' || this.#clients.survivorsOf(search.group!).length > 0
+    return isSurvivor ? search : undefined
+  }
+
+  /** Excludes other clients with the same ID, for the libraries whose connection is known. */
+  #mayLookUpOn(peer: Peer, search: Search): boolean {
+    if (peer === search.peer || !search.peer.isOpen || peer.nodeId !== search.peer.nodeId)
+      return true
+    const { library } = search.peer
+    if (search.cause === 'no commit')
+      return library !== 'kafkajs' || this.#memberPeers.get(search.peer) !== 'join'
+    return library !== 'librdkafka' && library !== 'aiokafka'
+  }
+
+  /** Whether a lookup of the committed offset means that a member has no position. */
+  #isStarting({ peer, group }: Search, { topic, partition }: TopicPartition): boolean {
+    // A kafkajs consumer has no other use for the lookup, and sends one for each broker at once.
+    if (peer.library === 'kafkajs') return this.#memberPeers.has(peer)
+    return this.#members.isUnread(group!, { clientId: peer.clientId, topic, partition })
+  }
+
+  #add(key: string, search: Search): void {
+    const searches = [...(this.#searches.get(key) ?? []), search]
+    this.#searches.set(key, searches.slice(-MAX_SEARCHES_PER_PARTITION))
+  }
+
+  #retain(key: string, isKept: (search: Search) => boolean): void {
+    const left = this.#searches.get(key)?.filter(isKept) ?? []
+    if (left.length > 0) this.#searches.set(key, left)
+    else this.#searches.delete(key)
+  }
+}

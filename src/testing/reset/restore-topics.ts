@@ -1,0 +1,166 @@
+// Returns topics to their layouts, and empties them. A topic stays in place if possible, because
+// clients handle a new topic ID badly.
+import { isDeepStrictEqual } from 'node:util'
+import { errors } from '../../../protocol/errors.ts'
+import { RESOURCE_TOPIC, type TopicImage } from '../../broker/controller/image.ts'
+import type { MetadataTarget, TopicLayout } from '../../broker/controller/restore.ts'
+import { isInternalTopic } from '../../broker/handlers/internal-topics.ts'
+import {
+  createTopics as sendCreateTopics,
+  deleteTopics,
+  type NewTopic,
+} from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { KafkaError } from '../../client/errors.ts'
+import {
+  imageOf,
+  runningBrokers,
+  runningInternals,
+  type StartedCluster,
+} from '../brokers/started.ts'
+import { until } from '../waits/waits.ts'
+import { settingsOfTopic, type TopicDeclarations } from './declared-topics.ts'
+
+export type Layouts = ReadonlyMap<string, TopicLayout>
+
+const CONTROLLER_TIMEOUT_MS = 30_000
+/** After this long, a topic whose followers have not caught up is recreated instead. */
+const REPLICATION_TIMEOUT_MS = 5000
+
+/**
+ * Restores the partitions, leaders and configuration of these topics. Afterwards, all replicas of a
+ * partition have the same records. Returns the topics that were recreated or have new leaders.
+ */
+export async function restoreLayouts(
+  started: StartedCluster,
+  client: Client,
+  layouts: Layouts,
+): Promise<string[]> {
+  const topicOf = (name: string) => imageOf(started).topicsByName.get(name)
+  const fitting = [...layouts].filter(([name, layout]) => hasReplicas(topicOf(name), layout))
+  const isReady = ([name]: readonly [string, TopicLayout]) => isReplicated(started, topicOf(name))
+  if (!fitting.every(isReady))
+    await until(async () => fitting.every(isReady) || undefined, {
+      timeoutMs: REPLICATION_TIMEOUT_MS,
+    })
+  const kept = new Map(fitting.filter(isReady))
+  const others = [...layouts].filter(([name]) => !kept.has(name))
+  await removeTopics(
+    client,
+    others.flatMap(([name]) => topicOf(name)?.name ?? []),
+  )
+  await create(client, others.map(newTopicOf), true)
+  const moved = [...kept].filter(([name, { replicas }]) =>
+    topicOf(name)!.partitions.some(
+      (one, i) => one.leader !== replicas[i]![0] || one.replicas.join() !== replicas[i]!.join(),
+    ),
+  )
+  const isAltered = ([name, { config }]: readonly [string, TopicLayout]): boolean =>
+    !isDeepStrictEqual(imageOf(started).config(RESOURCE_TOPIC, name), config)
+  if (moved.length > 0 || [...kept].some(isAltered))
+    await restoreMetadata(started, { topics: kept })
+  await started.nodes?.syncMetadata()
+  return [...moved, ...others].map(([name]) => name)
+}
+
+/** Deletes the topics without a layout, and empties the others. */
+export async function emptyTopics(
+  started: StartedCluster,
+  client: Client,
+  layouts: Layouts,
+): Promise<void> {
+  const names = [...imageOf(started).topicsByName.keys()]
+  await removeTopics(
+    client,
+    names.filter((name) => !layouts.has(name) && !isInternalTopic(name)),
+  )
+  await restoreLayouts(started, client, layouts)
+  await Promise.all(runningBrokers(started).map(({ logs }) => logs.clear()))
+}
+
+export async function restoreMetadata(
+  started: StartedCluster,
+  target: MetadataTarget,
+): Promise<void> {
+  const attempt = async (): Promise<true | undefined> => {
+    for (const { metadata } of runningInternals(started)) {
+      if (await new Promise((resolve) => metadata.restore(target, resolve))) return true
+    }
+    return undefined
+  }
+  if (!(await until(attempt, { timeoutMs: CONTROLLER_TIMEOUT_MS })))
+    throw new KafkaError(errors.NOT_CONTROLLER, "restore the cluster's metadata")
+  await started.nodes?.syncMetadata()
+}
+
+/** Rejects with KafkaError if a topic cannot be created. */
+export function createTopics(
+  client: Client,
+  topics: TopicDeclarations,
+  { mayExist = false } = {},
+): Promise<void> {
+  const requested = Object.entries(topics).map(([name, given]) => {
+    const { partitions, config } = settingsOfTopic(name, given)
+    const configs = Object.entries(config).map(([key, value]) => ({ name: key, value }))
+    return { name, numPartitions: partitions, configs }
+  })
+  return create(client, requested, mayExist)
+}
+
+function hasReplicas(topic: TopicImage | undefined, { replicas }: TopicLayout): boolean {
+  return (
+    topic?.partitions.length === replicas.length &&
+    topic.partitions.every(
+      (one, i) =>
+        one.replicas.length === replicas[i]!.length &&
+        one.replicas.every((id) => replicas[i]!.includes(id)),
+    )
+  )
+}
+
+/** Whether all replicas are in sync, and no records are on their way to a follower. */
+function isReplicated({ instruments }: StartedCluster, topic: TopicImage | undefined): boolean {
+  return (
+    topic?.partitions.every(({ index, replicas, isr }) => {
+      if (replicas.length === 1) return true
+      const copies = replicas.map((id) =>
+        instruments.internals.get(id)?.partitions.localReplica(topic.name, index, topic.id),
+      )
+      const end = copies.find((one) => one?.state === 'leader')?.highWatermark ?? -1
+      return (
+        isr.length === replicas.length &&
+        copies.every((one) => one?.log.logEndOffset === end && one.state !== 'truncating')
+      )
+    }) === true
+  )
+}
+
+function newTopicOf([name, { replicas, config }]: readonly [string, TopicLayout]): NewTopic {
+  return {
+    name,
+    assignments: replicas.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds })),
+    configs: Array.from(config, ([key, value]) => ({ name: key, value })),
+  }
+}
+
+async function create(
+  client: Client,
+  topics: readonly NewTopic[],
+  mayExist: boolean,
+): Promise<void> {
+  if (topics.length === 0) return
+  for (const { name, errorCode, errorMessage } of await sendCreateTopics(client, topics)) {
+    if (errorCode === errors.NONE) continue
+    if (mayExist && errorCode === errors.TOPIC_ALREADY_EXISTS) continue
+    const why = errorMessage === null ? '' : ` (${errorMessage})`
+    throw new KafkaError(errorCode, `create topic ${name}${why}`)
+  }
+}
+
+async function removeTopics(client: Client, names: readonly string[]): Promise<void> {
+  if (names.length === 0) return
+  for (const { name, errorCode } of await deleteTopics(client, names)) {
+    if (errorCode === errors.NONE || errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) continue
+    throw new KafkaError(errorCode, `delete topic ${name}`)
+  }
+}

@@ -1,0 +1,66 @@
+// The state that `saveState()` copies, and that later resets restore in place of the seed.
+import { Codecs } from '../../../protocol/records/index.ts'
+import { SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
+import { type ClusterSettings, settingsIn } from '../../broker/controller/restore.ts'
+import { isInternalTopic } from '../../broker/handlers/internal-topics.ts'
+import { listGroups } from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { committedOffsets } from '../../client/group-offsets.ts'
+import { imageOf, type StartedCluster } from '../brokers/started.ts'
+import { progressOf } from '../groups/group-lag.ts'
+import { layoutsOf } from './declared-topics.ts'
+import { KeptRecords } from './kept-records.ts'
+import type { SavedOffset } from './restart-offsets.ts'
+import type { Layouts } from './restore-topics.ts'
+
+export interface SavedState {
+  readonly layouts: Layouts
+  readonly settings: ClusterSettings
+  readonly records: KeptRecords
+  readonly offsets: readonly SavedOffset[]
+  readonly restoreSchemas: (() => Promise<void>) | undefined
+}
+
+export async function saveState(started: StartedCluster, client: Client): Promise<SavedState> {
+  const schemas = await started.registry?.save()
+  const image = imageOf(started)
+  const topics = [...image.topicsByName.keys()].filter(
+    (name) => !isInternalTopic(name) && name !== SESSIONS_TOPIC && name !== schemas?.topic,
+  )
+  const records = new KeptRecords()
+  await records.keep(client, topics)
+  const offsets = (await positionsOfGroups(started, client))
+    .filter(({ topic }) => topics.includes(topic))
+    .map((one) => ({ ...one, offset: records.countBefore(one) }))
+  const layouts = layoutsOf(image, topics)
+  return {
+    layouts,
+    settings: settingsIn(image),
+    records,
+    offsets,
+    restoreSchemas: schemas?.restore,
+  }
+}
+
+/** A running consumer has processed the records that it has fetched, even if it commits later. */
+async function positionsOfGroups(
+  { instruments }: StartedCluster,
+  client: Client,
+): Promise<SavedOffset[]> {
+  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
+  const positions: SavedOffset[] = []
+  for (const { groupId: group, groupType } of await listGroups(client)) {
+    if (groupType.toLowerCase() === 'share') continue
+    const lags = (await progressOf(source, group, 'upper bound'))?.lags ?? []
+    const fetched = lags.filter(({ isFetched }) => isFetched)
+    for (const { topic, partition, end } of fetched)
+      positions.push({ group, topic, partition, offset: end })
+    for (const [topic, offsets] of await committedOffsets(client, group)) {
+      for (const [partition, offset] of offsets) {
+        const isFetched = fetched.some((one) => one.topic === topic && one.partition === partition)
+        if (!isFetched && offset >= 0) positions.push({ group, topic, partition, offset })
+      }
+    }
+  }
+  return positions
+}

@@ -1,0 +1,189 @@
+// Tests single situations in which a reset meets a running application.
+import { expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
+import { Client } from '../../../src/client/index.ts'
+import { coordinatorOf } from '../../../src/client/admin.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { application, PATIENT, until } from './application.ts'
+
+test.each([1, 3])(
+  'a consumer at `latest` misses no record after a reset (%i brokers)',
+  async (brokers) => {
+    const { kafka, consume, contents } = await application({ brokers })
+    const handled = await consume('billing')
+    for (const value of ['a', 'b', 'c']) {
+      await kafka.produce('orders', value)
+      await kafka.waitForNoLag('billing', PATIENT)
+      expect(await contents('orders')).toEqual([`0:${value}`])
+      await kafka.reset()
+    }
+    expect(handled).toEqual(['a', 'b', 'c'])
+  },
+)
+
+test('an admin client with the same client ID gets the true end offset', async () => {
+  const { kafka, consume, connected } = await application()
+  const admin = await connected('admin')
+  await consume('billing')
+  await kafka.produce('orders', 'a')
+  await kafka.waitForNoLag('billing', PATIENT)
+  await kafka.reset()
+  const fault = kafka.faults.add({ api: 'OffsetFetch', times: 1, then: { delay: '1h' } })
+  await kafka.produce('orders', 'b', 'c')
+  await until(() => fault.fired > 0)
+  expect(await admin.fetchTopicOffsets('orders')).toMatchObject([{ high: '2' }])
+  await kafka.reset()
+})
+
+test('restores leaders, configuration and deleted topics', async () => {
+  const { kafka, connected } = await application({ brokers: 3, topics: { orders: 3, invoices: 3 } })
+  const admin = await connected('admin')
+  const leaders = async () => {
+    const { topics } = await admin.fetchTopicMetadata({ topics: ['orders', 'invoices'] })
+    const lines = topics.flatMap(({ name, partitions }) =>
+      partitions.map(
+        (one) => `${name}-${one.partitionId} ${one.leader} ${one.replicas} ${one.isr.length}`,
+      ),
+    )
+    return lines.sort()
+  }
+  const before = await leaders()
+  await kafka.produce('orders', 'a', 'b', 'c')
+  const configEntries = [{ name: 'max.message.bytes', value: '100' }]
+  await admin.alterConfigs({ resources: [{ type: 2, name: 'orders', configEntries }] })
+  await admin.deleteTopics({ topics: ['invoices'] })
+  for (const partition of [0, 1, 2]) await kafka.moveLeader('orders', partition, 2)
+  await kafka.stopBroker(2)
+  await kafka.reset()
+  expect(await leaders()).toEqual(before)
+  await kafka.produce('orders', { partition: 0, value: 'x'.repeat(200) })
+  for (const leader of [1, 2, 3]) {
+    await kafka.moveLeader('orders', 0, leader)
+    expect(await kafka.records('orders')).toMatchObject([{ offset: 0, value: 'x'.repeat(200) }])
+  }
+})
+
+test.each(['hang', { delay: '1h' }] as const)('ends the effect of the fault %j', async (then) => {
+  const { kafka, consume } = await application()
+  const handled = await consume('billing')
+  const fault = kafka.faults.add({ api: 'Fetch', then })
+  await until(() => fault.fired > 0)
+  await kafka.reset()
+  await kafka.produce('orders', 'a')
+  // kafkajs would give up on the request after 35 seconds.
+  await kafka.waitForNoLag('billing', { timeoutMs: 25_000 })
+  expect(handled).toEqual(['a'])
+})
+
+test('names a group that does not finish, and discards its transactional commit', async () => {
+  const { kafka, consume, connected, warnings } = await application()
+  const producer = await connected('producer', { transactionalId: 'billing' })
+  const gates = []
+  const work = async ({ offset }) => {
+    await new Promise((resolve) => gates.push(resolve))
+    const transaction = await producer.transaction()
+    const partitions = [{ partition: 0, offset: String(Number(offset) + 1) }]
+    await transaction.sendOffsets({
+      consumerGroupId: 'billing',
+      topics: [{ topic: 'orders', partitions }],
+    })
+    await transaction.commit()
+  }
+  await consume('billing', { work, autoCommit: false })
+  await kafka.produce('orders', 'old')
+  await until(() => gates.length === 1)
+  await kafka.reset()
+  expect(warnings).toEqual([expect.stringContaining('stopped waiting for group billing')])
+  expect(await kafka.diagnostics()).toContain(warnings[0])
+  await kafka.reset()
+  expect(await kafka.diagnostics()).not.toContain('stopped waiting')
+  await kafka.produce('orders', 'new')
+  gates[0]()
+  await until(() => gates.length === 2)
+  expect(await kafka.lag('billing')).toBe(1)
+  gates[1]()
+  await kafka.waitForNoLag('billing', PATIENT)
+})
+
+test.each(['commit', 'abort'])(
+  'a transaction can %s after a reset, without a trace',
+  async (end) => {
+    const { kafka, connected, contents, warnings } = await application()
+    const producer = await connected('producer', { transactionalId: 'tx' })
+    const begin = async (value) => {
+      const transaction = await producer.transaction()
+      await transaction.send({ topic: 'invoices', messages: [{ value }] })
+      return transaction
+    }
+    const open = await begin('old')
+    await kafka.reset()
+    expect(warnings).toEqual([expect.stringContaining('transaction tx')])
+    await open[end]()
+    await (await begin('new')).commit()
+    await kafka.waitFor('invoices', undefined, PATIENT)
+    expect(await contents('invoices')).toEqual(['0:new'])
+  },
+)
+
+test('removes a static member that has closed', async () => {
+  const { kafka } = await application()
+  const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
+  const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  const member = { groupId: 'billing', memberId: 'one', instanceId: 'pod-1' }
+  const join = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] }
+  await coordinatorOf(client, 'billing')
+  while (
+    (await client.send(ConsumerGroupHeartbeat, { ...member, ...join, memberEpoch: 0 })).errorCode
+  );
+  await client.send(ConsumerGroupHeartbeat, { ...member, memberEpoch: -2 })
+  await client.close()
+  await kafka.reset()
+  await expect(kafka.lag('billing', { timeoutMs: 0 })).rejects.toThrow('There are no groups')
+})
+
+test('waitForNoLag() waits for a chain of groups, and names the one that is behind', async () => {
+  const { kafka, consume, connected } = await application()
+  await kafka.waitForNoLag()
+  const producer = await connected('producer')
+  const gates = []
+  const work = () => new Promise<void>((resolve) => gates.push(resolve))
+  const shipped = await consume('shipping', { topic: 'invoices', work })
+  await consume('billing', {
+    work: ({ value }) => producer.send({ topic: 'invoices', messages: [{ value }] }),
+  })
+  await kafka.produce('orders', 'a')
+  const finished = kafka.waitForNoLag(PATIENT).then(() => [...shipped])
+  await kafka.waitForNoLag('billing', PATIENT)
+  await expect(kafka.waitForNoLag({ timeoutMs: 50 })).rejects.toThrow(
+    'group shipping still has lag',
+  )
+  await until(() => gates.length === 1)
+  gates[0]()
+  expect(await finished).toEqual(['a'])
+})
+
+test('a Fetch rule affects a waiting fetch, and only the group that it names', async () => {
+  const { kafka, consume } = await application()
+  const [billed, shipped] = [await consume('billing'), await consume('shipping')]
+  const fault = kafka.faults.add({ api: 'Fetch', group: 'billing', then: 'hang' })
+  await kafka.produce('orders', 'a')
+  await kafka.waitForNoLag('shipping', PATIENT)
+  await until(() => fault.fired > 0)
+  expect([billed, shipped]).toEqual([[], ['a']])
+  await kafka.reset()
+})
+
+test('each rule counts all matching requests, and one that cannot fire gets a warning', async () => {
+  const { kafka, connected, warnings } = await application()
+  const then = { error: 'NOT_ENOUGH_REPLICAS' } as const
+  for (const nth of [1, 2]) kafka.faults.add({ api: 'Produce', nth, then })
+  kafka.faults.add({ api: 'Produce', group: 'billing', then })
+  await (await connected('producer')).send({ topic: 'orders', messages: [{ value: 'a' }] })
+  expect(kafka.requests('Produce').map(({ error }) => error)).toEqual([
+    then.error,
+    then.error,
+    null,
+  ])
+  expect(warnings).toEqual([expect.stringContaining('never fires')])
+})
