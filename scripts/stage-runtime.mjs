@@ -1,7 +1,8 @@
 // Copies the built npm package and its runtime dependencies into a directory, from which the Python
 // and Java packages run the broker. The result works on every platform.
 // Usage: node scripts/stage-runtime.mjs DIRECTORY
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { cp } from 'node:fs/promises'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -18,7 +19,7 @@ if (given === undefined || others.length > 0) {
   fail('Usage: node scripts/stage-runtime.mjs DIRECTORY')
 }
 if (!existsSync(path.join(root, 'dist', 'cli.cjs'))) {
-  fail('This checkout is not built yet. Run `npm ci` in it first.')
+  fail('This checkout is not built yet. Run `npm ci` and `npm run build` in it first.')
 }
 const target = path.resolve(given)
 const isStaged =
@@ -30,26 +31,26 @@ rmSync(target, { recursive: true, force: true })
 mkdirSync(target, { recursive: true })
 
 function copy(name, filter) {
-  cpSync(path.join(root, name), path.join(target, name), {
+  return cp(path.join(root, name), path.join(target, name), {
     recursive: true,
     dereference: true,
     filter,
   })
 }
 
-for (const name of ['package.json', 'LICENSE', 'bin', 'config']) copy(name)
+for (const name of ['package.json', 'LICENSE', 'bin', 'config']) await copy(name)
 // The command line needs neither the library entries nor their type declarations. The examples
 // cannot run without them.
 const dist = path.join(root, 'dist')
 const isLibrary = (file) =>
   path.dirname(file) === dist && /^(types|cjs|examples|.*\.js)$/.test(path.basename(file))
-copy('dist', (file) => !isLibrary(file))
+await copy('dist', (file) => !isLibrary(file))
 
 // Optional dependencies are left out, because they differ by platform.
 const packages = new Set(Object.keys(read(path.join(root, 'package.json')).dependencies))
 for (const name of packages) {
   const folder = path.join('node_modules', name)
-  copy(folder, (file) => !/\.(map|d\.[cm]?ts)$/.test(file))
+  await copy(folder, (file) => !/\.(map|d\.[cm]?ts)$/.test(file))
   const { dependencies = {} } = read(path.join(root, folder, 'package.json'))
   for (const dependency of Object.keys(dependencies)) packages.add(dependency)
 }
