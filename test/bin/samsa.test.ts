@@ -30,21 +30,18 @@ test('reports the required Node version when run on an older one', () => {
   )
 })
 
-test('explains how to get a missing build, both in a checkout and in node_modules', () => {
+test('advises `npm ci` in a new checkout, and `npm run build` if that did not build', () => {
   expect(versionFrom('checkout')).toMatch(/^samsa: this checkout .* run `npm ci` in it first\.\n$/)
-  expect(versionFrom('node_modules/samsa')).toMatch(
-    /^samsa: .* run `npm uninstall samsa`, then .*\n$/,
-  )
+  mkdirSync(path.join(home, 'checkout/node_modules/esbuild'), { recursive: true })
+  expect(versionFrom('checkout')).toContain('run `npm run build` in it')
 })
 
-test.each([
-  ['bun.lock', 'node_modules/samsa'],
-  ['pnpm-lock.yaml', 'node_modules/.pnpm/samsa@1/node_modules/samsa'],
-])('recommends the tarball in a project with %s', (lock, folder) => {
-  mkdirSync(path.join(home, lock))
-  writeFileSync(path.join(home, lock, lock), '')
-  expect(versionFrom(path.join(lock, folder))).toContain('Install the tarball')
-})
+test.each(['node_modules/samsa', 'node_modules/.pnpm/samsa@1/node_modules/samsa'])(
+  'recommends a built tarball in %s',
+  (folder) => {
+    expect(versionFrom(folder)).toMatch(/Install the tarball .*`npm run build`/)
+  },
+)
 
 test('a missing permission of Deno is reported with the option that grants it', () => {
   const denied = path.join(home, 'denied.cjs')
