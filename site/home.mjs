@@ -6,7 +6,8 @@ const INSTALL = `With Node.js 20.19 or newer, add Samsa to your project. It is n
 [install it](docs/guides/getting-started.md#install-samsa) from the URL of its Git repository:
 
 \`\`\`sh
-npm install --save-dev git+https://HOST/OWNER/samsa.git
+npm pack --quiet --allow-git=all git+https://HOST/OWNER/samsa.git
+npm install --save-dev ./samsa-0.3.0.tgz
 npx samsa start   # start a broker on localhost:9092
 \`\`\``
 

@@ -43,6 +43,21 @@ function resolves(target: string): boolean {
   return anchor === undefined || !name.endsWith('.md') || anchorsOf(name).includes(anchor)
 }
 
+test('install commands name the tarball of this version, and add no Git dependency', () => {
+  const { version } = JSON.parse(read('package.json'))
+  const manual = files.filter((name) => /^(docs\/.*|README)\.md$/.test(name))
+  const text = [...manual, 'site/home.mjs'].map(read).join('\n')
+  expect(new Set(text.match(/samsa-[\d.]+tgz/g))).toEqual(new Set([`samsa-${version}.tgz`]))
+  expect(text.match(/npm install.*git\+.*/g)).toBeNull()
+})
+
+test("the README's commands avoid the syntax that Windows PowerShell 5.1 rejects", () => {
+  const commands = read('README.md')
+    .match(/^```sh\n.*?^```/gms)!
+    .join('\n')
+  expect(commands.match(/.*(&&|\|\||<|\\$).*|^(\w+=|bin\/).*/gm)).toBeNull()
+})
+
 test('Markdown links resolve, and links in packaged files stay inside the package', () => {
   const { files: parts } = JSON.parse(read('package.json')) as { files: string[] }
   const isPacked = (target: string) =>
