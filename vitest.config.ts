@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { defineConfig } from 'vitest/config'
 import { BaseSequencer, type TestSpecification } from 'vitest/node'
 import { brokenRule } from './test/e2e/safety-rules/plugin.ts'
+import { progressReporter, skipReporter } from './test/support/reporters.ts'
 import { IS_FULL } from './test/support/sample.ts'
 
 /** These files mock modules or inspect the process's open handles, so each needs its own worker. */
@@ -150,6 +151,14 @@ export default defineConfig({
       'test/support/seeds.ts',
       'test/support/stack-lines.ts',
       'test/support/released-skips.ts',
+      'test/support/windows-copy.ts',
+      ...(process.env['TEST_WINE'] === '1' ? ['test/support/wine.ts'] : []),
+    ],
+    reporters: [
+      skipReporter(),
+      // Outside a terminal, the default reporter prints a line for each file and each slow test.
+      ...(process.stdout.isTTY ? ['default'] : [progressReporter(), 'minimal']),
+      ...(process.env['GITHUB_ACTIONS'] === 'true' ? ['github-actions'] : []),
     ],
     pool: 'forks',
     sequence: { sequencer: LongFirst },

@@ -1,13 +1,5 @@
-// Asks Git for the files of the working tree, and for those that have changed.
+// Asks Git for the files of the working tree that have changed.
 import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
-
-/** Returns the existing files that Git tracks or does not ignore, sorted. */
-export function workingFiles(): string[] {
-  const files = namesIn(git('ls-files', '--cached', '--others', '--exclude-standard', '-z'))
-  // Git lists a nested repository as one entry that ends with a slash.
-  return files.filter((file) => !file.endsWith('/') && existsSync(file)).toSorted()
-}
 
 /**
  * Returns the changed, new and deleted files of the working tree, compared with `commit`, and prints

@@ -6,7 +6,8 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { affectedTests } from '../test/support/affected-tests.ts'
-import { changedFiles, workingFiles } from './changed-files.ts'
+import { changedFiles } from './changed-files.ts'
+import { workingFiles } from './working-files.ts'
 
 process.exitCode = main()
 

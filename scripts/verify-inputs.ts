@@ -1,7 +1,7 @@
 // Finds the files that a stage of `npm run verify` depends on.
 import { readFileSync } from 'node:fs'
 import { posix } from 'node:path'
-import { workingFiles } from './changed-files.ts'
+import { workingFiles } from './working-files.ts'
 import { NPM_TEST_ONLY, type Stage } from './verify-stages.ts'
 
 const HARNESS = /^(test|bench)\/.*\//

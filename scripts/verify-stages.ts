@@ -43,6 +43,7 @@ export const NPM_TEST_ONLY: readonly string[] = [
   'scripts/install-packages.sh',
   'scripts/kafka-version-copies.ts',
   'scripts/verify',
+  'scripts/working-files.ts',
   'test/e2e/apache-kafka/golden/',
   'test/e2e/apache-kafka/releases/',
   'test/e2e/apache-kafka/update.ts',
@@ -193,12 +194,16 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: 'platforms',
-    covers: 'runs a smoke test of the packed package under Wine, Bun and Deno',
+    covers: 'tests Samsa under Wine, Bun and Deno, on a bare machine, and with npm 10 to 12',
     command: tsx('test/e2e/platforms/main.ts --no-build'),
     short: tsx('test/e2e/platforms/main.ts --no-build wine'),
     sources: [
       ...FIXTURE,
       'package.json',
+      'package-lock.json',
+      'README.md',
+      'docs/guides/getting-started.md',
+      'vitest.config.ts',
       'base/clock.ts',
       'bin/',
       'scripts/build.mjs',
@@ -217,6 +222,7 @@ export const STAGES: readonly Stage[] = [
       'src/cli/start/',
     ],
     needs: ['wine'],
+    fullNeeds: ['root', 'ip', 'ld', 'nsenter', 'setpriv', 'unshare'],
   },
   {
     name: 'scripts',

@@ -1,10 +1,11 @@
 // A clone must contain the same files and bytes on Windows and macOS as on Linux.
 import { execFileSync } from 'node:child_process'
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { lstatSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { describe, expect, onTestFinished, test } from 'vitest'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
 import { listFiles, root } from './support/source-tree.ts'
+import { skipWithout } from './support/platform.ts'
 
 /** Git for Windows allows 259 characters by default. This leaves about 100 for the clone's directory. */
 const MAX_PATH_LENGTH = 150
@@ -41,6 +42,8 @@ function nameProblems(names: string[]): string[] {
 }
 
 describe('line endings', () => {
+  beforeEach((context) => skipWithout(context, 'Git clone'))
+
   test('every file is checked out with LF', () => {
     expect(filesWithout('eol', 'lf', files).slice(0, 10)).toEqual([])
   })
@@ -63,11 +66,19 @@ describe('line endings', () => {
 })
 
 describe('file names', () => {
+  test('the list without Git has every tracked file, and no ignored one', (context) => {
+    skipWithout(context, 'Git clone')
+    const listed = git(['ls-files', '-coz', '--exclude-per-directory=.gitignore']).split('\0')
+    const isFile = (name) => lstatSync(path.join(root, name), { throwIfNoEntry: false })?.isFile()
+    expect(listFiles()).toEqual([...new Set(listed)].filter(isFile).toSorted())
+  })
+
   test('Windows and macOS can check out every file', () => {
     expect(nameProblems(files)).toEqual([])
   })
 
-  test('there are no symbolic links, which Git for Windows turns into text files', () => {
+  test('there are no symbolic links, which Git for Windows turns into text files', (context) => {
+    skipWithout(context, 'Git clone')
     const entries = git(['ls-files', '--stage']).split('\n')
     expect(entries.filter((entry) => entry.startsWith('120000'))).toEqual([])
   })

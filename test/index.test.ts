@@ -22,8 +22,9 @@ test('starts and stops an in-process broker without leaking a handle', async () 
   expect(broker.nodeId).toBe(7)
   expect(broker.dataDirectory).toBeNull()
   expect(broker.listeners[0]!.port).toBeGreaterThan(0)
-  // The process must be able to exit even if a test forgets to stop the broker.
-  expect(handles()).toEqual(before)
+  // The process must be able to exit even if a test forgets to stop the broker. Without IPv6, the
+  // handle that could not listen on ::1 closes at the end of this tick.
+  await expect.poll(handles, { timeout: 60_000 }).toEqual(before)
   await broker.stop()
   await broker.stop()
   expect(handles()).toEqual(before)

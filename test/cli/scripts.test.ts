@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeEach, expect, test } from 'vitest'
-import { skipWithout } from '../support/platform.ts'
+import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 
 const bin = path.resolve(import.meta.dirname, '../../bin')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
@@ -21,7 +21,10 @@ writeFileSync(path.join(home, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\n')
 chmodSync(path.join(home, 'node'), 0o755)
 
 afterAll(() => rmSync(home, { recursive: true }))
-beforeEach((context) => skipWithout(context, 'shell'))
+beforeEach((context) => {
+  skipWithout(context, 'shell')
+  skipWithoutPrograms(context, 'awk', 'dirname', 'mkdir', 'nohup')
+})
 
 function run(script: string, words: readonly string[], more: Record<string, string> = {}) {
   const env = { PATH: `${home}:${process.env['PATH']}`, LOG_DIR: home, ...more }

@@ -7,6 +7,7 @@ import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { documentOf } from '../testing/trace/saved.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
+import { skipWithout } from '../support/platform.ts'
 
 async function check(words, more = {}) {
   const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
@@ -44,10 +45,11 @@ test('asks for -- if an option of the command may be meant for Samsa', async () 
 })
 
 // On Windows, cmd.exe reports a missing command.
-test.skipIf(process.platform === 'win32').each([
+test.for([
   ['python3 main.py', 'without quotes'],
   ['main.py', 'interpreter'],
-])('says what to do if the command is %j', async (command, advice) => {
+])('says what to do if the command is %j', async ([command, advice], context) => {
+  skipWithout(context, 'shell')
   expect((await check(['2', '--', command])).error).toContain(advice)
 })
 

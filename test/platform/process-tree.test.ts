@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../src/cli/process/child.ts'
-import { skipWithout } from '../support/platform.ts'
+import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 
 /** Starts a launcher that runs `prelude`, and resolves when its child is running. */
 async function startLauncher(prelude = '', options = {}) {
@@ -61,6 +61,7 @@ test('SIGTERM spares a daemon that the command has started', async (context) => 
 
 test("the command gets SIGTERM when npm's shell exits without passing it on", async (context) => {
   skipWithout(context, '/proc')
+  skipWithoutPrograms(context, 'sleep')
   const source = new URL('../../src/cli/process/child.ts', import.meta.url)
   const CODE = `import(${JSON.stringify(source)})
     .then(({ runProgram }) => runProgram(['sh', '-c', 'echo >&2; exec sleep 15'], process.env))

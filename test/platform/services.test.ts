@@ -5,6 +5,7 @@ import { entryPointOf } from '../../src/platform/service-name.ts'
 import { localServices } from '../../src/cli/process/services.ts'
 import { Subprocess } from '../support/subprocess.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
+import { skipWithout } from '../support/platform.ts'
 
 const FILES = [
   'billing.js',
@@ -53,30 +54,28 @@ test('takes no name from a process title, or from an option that was split at a 
 })
 
 // Windows has no lookup of processes, so client IDs identify its clients.
-test.skipIf(process.platform === 'win32')(
-  'tells real processes apart by their arguments',
-  async () => {
-    const server = createServer((socket) => socket.on('error', () => {})).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    onTestFinished(() => void server.close())
-    const to = (server.address() as AddressInfo).port
-    const cwd = temporaryFolder({ 'billing.js': `require('node:net').connect(${to}, '127.0.0.1')` })
-    const start = async (argument) => {
-      const child = new Subprocess(process.execPath, ['billing.js', argument], { cwd })
-      onTestFinished(() => child.kill())
-      return { child, to, from: (await once(server, 'connection'))[0].remotePort }
-    }
-    const lookUp = localServices()
-    const all = [await start('eu'), await start('eu'), await start('us')]
-    const [eu, second, us, unknown] = await lookUp([...all, { from: 1, to }])
-    expect([eu?.name, second === eu, us?.name, us === eu, unknown]).toEqual([
-      'billing',
-      true,
-      'billing',
-      false,
-      undefined,
-    ])
-    await all[2]!.child.kill()
-    expect((await lookUp([await start('asia')]))[0]).toBe(us)
-  },
-)
+test('tells real processes apart by their arguments', async (context) => {
+  skipWithout(context, 'process arguments')
+  const server = createServer((socket) => socket.on('error', () => {})).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => void server.close())
+  const to = (server.address() as AddressInfo).port
+  const cwd = temporaryFolder({ 'billing.js': `require('node:net').connect(${to}, '127.0.0.1')` })
+  const start = async (argument) => {
+    const child = new Subprocess(process.execPath, ['billing.js', argument], { cwd })
+    onTestFinished(() => child.kill())
+    return { child, to, from: (await once(server, 'connection'))[0].remotePort }
+  }
+  const lookUp = localServices()
+  const all = [await start('eu'), await start('eu'), await start('us')]
+  const [eu, second, us, unknown] = await lookUp([...all, { from: 1, to }])
+  expect([eu?.name, second === eu, us?.name, us === eu, unknown]).toEqual([
+    'billing',
+    true,
+    'billing',
+    false,
+    undefined,
+  ])
+  await all[2]!.child.kill()
+  expect((await lookUp([await start('asia')]))[0]).toBe(us)
+})

@@ -1,24 +1,16 @@
 // Tests the stage table of `npm run verify` against this checkout, and the runner in a temporary Git
 // repository with stages of its own.
 import { execFileSync, spawnSync } from 'node:child_process'
-import {
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  utimesSync,
-  writeFileSync,
-} from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { buildSync } from 'esbuild'
 import { afterAll, beforeEach, describe, expect, test } from 'vitest'
 import { Inputs, isNpmTestOnly, matchesAny } from '../../scripts/verify-inputs.ts'
 import { NPM_TEST_ONLY, STAGES } from '../../scripts/verify-stages.ts'
-import { skipWithout } from '../support/platform.ts'
+import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 
-describe.skipIf(!existsSync('.git'))('the stage table', () => {
+describe('the stage table', () => {
   const CODE = /^(base|bench|bin|docker|examples|native|protocol|scripts|sdks|src|storage|test)\//
   let inputs
   beforeEach(() => void (inputs ??= new Inputs(STAGES)))
@@ -81,7 +73,8 @@ describe('the runner', () => {
   buildSync({ stdin, bundle: true, platform: 'node', format: 'esm', outfile: program })
 
   let tree
-  beforeEach(() => {
+  beforeEach((context) => {
+    skipWithoutPrograms(context, 'git')
     tree = mkdtempSync(path.join(scratch, 'tree-'))
     git('init', '-q')
     const scripts = { three: 'tsx test/three/main.ts', build: 'echo built >> dist/cli.cjs' }

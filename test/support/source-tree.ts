@@ -1,8 +1,8 @@
 // Reads the source tree for tests that inspect it: the list of files, their imports, and their text
 // without comments and strings.
-import { execFileSync } from 'node:child_process'
-import { existsSync, readFileSync } from 'node:fs'
+import { readFileSync } from 'node:fs'
 import path from 'node:path'
+import { workingFiles } from '../../scripts/working-files.ts'
 
 export interface SourceFile {
   readonly path: string
@@ -16,11 +16,9 @@ export interface SourceFile {
 
 export const root = path.resolve(import.meta.dirname, '../..')
 
-/** Returns all existing files that Git tracks or does not ignore, relative to the root. */
+/** Returns all files that no .gitignore excludes, relative to the root. */
 export function listFiles(): string[] {
-  const out = execFileSync('git', ['ls-files', '-coz', '--exclude-standard'], { cwd: root })
-  const names = out.toString().split('\0')
-  return names.filter((name) => name !== '' && existsSync(path.join(root, name))).toSorted()
+  return workingFiles(root)
 }
 
 export function readSource(name: string): SourceFile {

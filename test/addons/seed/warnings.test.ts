@@ -7,6 +7,7 @@ import { loadSeed } from '../../../src/addons/seed/load.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { exportFiles, type Files, lines, load, NOW, startTarget } from './harness.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 const manifest = (file: string, more = '') => `topics:\n  t:\n    records: ${file}\n${more}`
 
@@ -31,7 +32,8 @@ test.each([
   ])
 })
 
-test.skipIf(process.platform === 'win32')('names the target of a link to outside', async () => {
+test('names the target of a link to outside', async (context) => {
+  skipWithout(context, 'symbolic links')
   const home = realpathSync(mkdtempSync(path.join(tmpdir(), 'samsa-seed-')))
   onTestFinished(() => rmSync(home, { recursive: true }))
   mkdirSync(`${home}/seed`)

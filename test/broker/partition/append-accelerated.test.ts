@@ -89,10 +89,7 @@ function settingsOf(random) {
   }
 }
 
-beforeEach((context) => {
-  skipWithout(context, 'native module')
-  context.skip(!accelerator().isNative, 'the native module is not built or is disabled')
-})
+beforeEach((context) => skipWithout(context, 'native module'))
 
 test.each(seedsOf(1, 4))(
   'results and log bytes are the same with and without the accelerator, seed %i',

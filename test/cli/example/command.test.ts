@@ -16,7 +16,7 @@ import { readFiles } from '../../../src/cli/shared/project/files.ts'
 import { projectFiles } from '../../../src/cli/example/project.ts'
 import { runProgram } from '../../../src/cli/process/child.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
-import { skipWithout } from '../../support/platform.ts'
+import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { listFiles, root } from '../../support/source-tree.ts'
 import { temporaryFolder } from '../exercise/temporary-folder.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -112,7 +112,7 @@ test.each(['README.md', 'lib'])('copy writes nothing if the file %s exists', asy
 })
 
 test('copy does not write through a dangling link', async (context) => {
-  skipWithout(context, 'shell')
+  skipWithout(context, 'symbolic links')
   const folder = temporaryFolder()
   symlinkSync('elsewhere', path.join(folder, 'package.json'))
   expect((await example(['copy', 'activity', folder])).error).toContain('already exists')
@@ -121,6 +121,7 @@ test('copy does not write through a dangling link', async (context) => {
 
 test('an installed Samsa puts itself into the copy as a tarball', (context) => {
   skipWithout(context, 'shell')
+  skipWithoutPrograms(context, 'tar', 'gzip')
   const installed = temporaryFolder({ 'package.json': JSON.stringify(manifest), LICENSE: '' })
   for (const name of ['bin', 'examples/lib', 'examples/testing']) {
     cpSync(path.join(root, name), path.join(installed, name), { recursive: true })
@@ -140,6 +141,7 @@ test.for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
   'an incomplete manual copy of %s names samsa example copy',
   (names, context) => {
     skipWithout(context, 'shell')
+    skipWithoutPrograms(context, 'bash', 'dirname')
     const project = temporaryFolder()
     writeFileSync(path.join(project, 'package.json'), '{ "type": "module" }')
     for (const name of ['src', 'node_modules']) mkdirSync(path.join(project, name))

@@ -1,3 +1,4 @@
+import path from 'node:path'
 import { expect, test, vi } from 'vitest'
 import { parseArguments } from '../../../src/cli/shared/arguments.ts'
 import { builtFiles } from '../../../src/cli/shared/built-files.ts'
@@ -113,9 +114,9 @@ test('--site writes the lessons that it reports, together with their translation
     /^Exported the lab with 2 lessons to \/site\n[^]*<iframe .*mine&embed/,
   )
   expect(context.printed.error).toMatch(/mine\.fr\.md is missing ## Do it \(english: \w+\)/)
-  expect(context.fs.readdir('/site')).toHaveLength(8)
-  expect(readText(context, `/site/${NOTICES}`)).toBe(NOTICES)
-  const { files, languages } = JSON.parse(readText(context, '/site/lessons.json'))
+  expect(context.fs.readdir(path.resolve('/site'))).toHaveLength(8)
+  expect(readText(context, path.resolve('/site', NOTICES))).toBe(NOTICES)
+  const { files, languages } = JSON.parse(readText(context, path.resolve('/site/lessons.json')))
   expect(files.map(({ name }) => name)).toEqual(['mine', 'mine.de', 'mine.fr', '01-log'])
   expect(languages.map(({ name }) => name)).toEqual(['fr'])
 })

@@ -2,13 +2,13 @@
 import { once } from 'node:events'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { text } from 'node:stream/consumers'
-import { expect, onTestFinished, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { type Docker, runWithDocker } from '../docker-client.ts'
 import { fakeEngine, buildResponse } from './fake-engine.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 const HOST = '127.0.0.2'
-// Only Linux is sure to have a second loopback address.
-const onLinux = test.runIf(process.platform === 'linux')
+beforeEach((context) => skipWithout(context, '127.0.0.2'))
 
 async function engineWithDatabase(isFixed = false) {
   const database = createServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket))
@@ -35,7 +35,7 @@ async function mappedPort(docker: Docker): Promise<number> {
 
 const echo = (port: number, message: string) => text(connect(port, '127.0.0.1').end(message))
 
-onLinux.each(['TESTCONTAINERS_HOST_OVERRIDE', 'TC_HOST'])(
+test.each(['TESTCONTAINERS_HOST_OVERRIDE', 'TC_HOST'])(
   'with %s, a real container is reachable on loopback until the run ends',
   async (variable) => {
     const { run } = await engineWithDatabase()
@@ -54,7 +54,7 @@ onLinux.each(['TESTCONTAINERS_HOST_OVERRIDE', 'TC_HOST'])(
   },
 )
 
-onLinux('a fixed host port keeps its number', async () => {
+test('a fixed host port keeps its number', async () => {
   const { run, port } = await engineWithDatabase(true)
   await run({ TC_HOST: HOST }, async (docker) => {
     expect(await mappedPort(docker)).toBe(port)
@@ -62,7 +62,7 @@ onLinux('a fixed host port keeps its number', async () => {
   })
 })
 
-onLinux('reports a port that cannot be reached', async () => {
+test('reports a port that cannot be reached', async () => {
   const { run, port, database } = await engineWithDatabase()
   database.close()
   const { notices } = await run({ TC_HOST: HOST }, async (docker) => {
@@ -71,7 +71,7 @@ onLinux('reports a port that cannot be reached', async () => {
   expect(notices).toContain(`port ${port} of ${HOST} (from TC_HOST): ECONNREFUSED`)
 })
 
-onLinux('leaves the ports unchanged if the override is localhost', async () => {
+test('leaves the ports unchanged if the override is localhost', async () => {
   const { run, port } = await engineWithDatabase()
   await run({ TC_HOST: 'localhost' }, async (docker) => expect(await mappedPort(docker)).toBe(port))
 })

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { pinFile } from '../../../storage/fs/node-pin.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 /** Changes the results of `stat` for a path, and of `fstat` for a descriptor. */
 const changed = vi.hoisted(() => ({ stat: {}, fstat: {}, errorCode: undefined }))
@@ -42,7 +43,8 @@ test('stays in place if a network file system gives the file another inode numbe
   expect(pinned.isInPlace()).toBe(true)
 })
 
-test.skipIf(process.platform === 'win32')('stays in place if OverlayFS copies it up', () => {
+test('stays in place if OverlayFS copies it up', (context) => {
+  skipWithout(context, 'inodes')
   changed.stat = changed.fstat = { ino: -1n, dev: -1n, ctimeNs: 1n }
   expect(pinned.isInPlace()).toBe(true)
 })
