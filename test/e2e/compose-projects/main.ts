@@ -14,6 +14,7 @@ import path from 'node:path'
 import { runProgram } from '../../support/program.ts'
 import { runBesideEngine } from '../container-engine/beside-engine.ts'
 import { offlineBaseImage } from '../container-image/image.ts'
+import { packSamsa } from '../package/pack.ts'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-compose-'))
 try {
@@ -36,8 +37,7 @@ try {
 
 /** Returns the package's folder. Its path needs escaping, and its dependencies are hoisted. */
 function install(): string {
-  const pack = ['pack', '--silent', '--ignore-scripts', '--pack-destination', scratch]
-  const tarball = path.join(scratch, runProgram('npm', pack).trim())
+  const tarball = packSamsa(scratch)
   const cwd = path.join(scratch, 'my $HOME app')
   mkdirSync(cwd)
   writeFileSync(path.join(cwd, 'package.json'), '{}')

@@ -20,6 +20,7 @@ import { programOutput } from '../../support/program.ts'
 import { checkTimeouts } from './timeouts.ts'
 import { checkTraces } from './traces.ts'
 import { workers } from './workers.ts'
+import { packSamsa } from '../package/pack.ts'
 
 const PARTS: typeof workers = {
   brokers,
@@ -67,11 +68,10 @@ async function brokers(): Promise<void> {
 /** Creates a project in `home`, and installs the packed Samsa package and `packages` in it. */
 async function installed(home: string, packages: readonly string[]): Promise<void> {
   mkdirSync(home)
-  const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', scratch]
-  const [{ filename }] = JSON.parse(await programOutput('npm', pack))
+  const tarball = packSamsa(scratch)
   writeFileSync(path.join(home, 'package.json'), '{ "private": true }\n')
   const quiet = ['--no-audit', '--no-fund', '--silent']
-  const install = ['install', ...quiet, path.join(scratch, filename), ...packages]
+  const install = ['install', ...quiet, tarball, ...packages]
   await programOutput('npm', install, { cwd: home })
 }
 

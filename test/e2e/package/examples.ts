@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url'
 import { programOutput, startProgram } from '../../support/program.ts'
 import { freePorts } from '../platforms/examples.ts'
 import { PROJECTS, runExamples, testCopies } from './example-checks.ts'
+import { packSamsa } from './pack.ts'
 
 const SOURCES = ['tarball', 'git', 'clone']
 
@@ -42,10 +43,10 @@ for (const source of chosen) {
 async function installSamsa(source: string, home: string): Promise<string> {
   mkdirSync(home, { recursive: true })
   writeFileSync(path.join(home, 'package.json'), '{ "private": true }\n')
-  if (source === 'git') await npmInstall(home, `git+${pathToFileURL(path.resolve())}`)
+  if (source === 'git')
+    await npmInstall(home, '--allow-git=all', `git+${pathToFileURL(path.resolve())}`)
   else {
-    const packed = await programOutput('npm', ['pack', '--json', '--pack-destination', scratch])
-    const tarball = path.join(scratch, JSON.parse(packed)[0].filename)
+    const tarball = packSamsa(scratch, { builds: true })
     await npmInstall(home, tarball)
     rmSync(tarball)
   }

@@ -11,6 +11,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs'
@@ -22,6 +23,7 @@ import { stablePort } from '../../support/port.ts'
 import { linkLockedPackages, runExamples, testCopies } from './example-checks.ts'
 import { checkTypes } from './types.ts'
 import { programOutput, startProgram, type Program } from '../../support/program.ts'
+import { packSamsa } from './pack.ts'
 
 /** Of each client. */
 const RECORDS = 500
@@ -51,8 +53,7 @@ await produceAndRestart('without-module')
 await withoutDist()
 
 async function install(): Promise<void> {
-  const pack = ['pack', '--json', '--ignore-scripts', '--pack-destination', scratch]
-  const [{ filename, size, entryCount }] = JSON.parse(await programOutput('npm', pack))
+  const tarball = packSamsa(scratch)
   mkdirSync(home)
   writeFileSync(path.join(home, 'package.json'), '{ "private": true }\n')
   const words = [
@@ -63,10 +64,10 @@ async function install(): Promise<void> {
     '--no-fund',
     '--fetch-retries=5',
   ]
-  await programOutput('npm', [...words, path.join(scratch, filename)], {
+  await programOutput('npm', [...words, tarball], {
     cwd: home,
   })
-  step(`${filename} is installed: ${entryCount} files, ${size} bytes packed`)
+  step(`${path.basename(tarball)} is installed: ${statSync(tarball).size} bytes packed`)
 }
 
 async function loadEntries(): Promise<void> {

@@ -15,6 +15,7 @@ import { nodeFileSystem, TailCache, type LogOptions } from 'samsa/storage'
 import * as streams from 'samsa/streams'
 import { startKafka, type KafkaRecord, type TestKafka } from 'samsa/testing'
 import { useKafka } from 'samsa/testing/jest'
+import { packSamsa } from './pack.ts'
 
 export async function main(): Promise<number> {
   const broker: RunningBroker = await startBroker({ memory: true, port: 0 })
@@ -95,15 +96,7 @@ async function main(): Promise<void> {
   writeFileSync(path.join(scratch, 'package.json'), '{ "private": true }\n')
   const versions = process.argv.length > 2 ? process.argv.slice(2) : RELEASES
   const aliases = versions.map((version) => `typescript-${version}@npm:typescript@${version}`)
-  const [{ filename }] = JSON.parse(
-    await programOutput('npm', [
-      'pack',
-      '--json',
-      '--ignore-scripts',
-      '--pack-destination',
-      scratch,
-    ]),
-  )
+  const tarball = packSamsa(scratch)
   const words = [
     'install',
     '--no-audit',
@@ -112,7 +105,7 @@ async function main(): Promise<void> {
     '@types/node@20',
     ...aliases,
   ]
-  await programOutput('npm', [...words, path.join(scratch, filename)], {
+  await programOutput('npm', [...words, tarball], {
     cwd: scratch,
     timeoutMs: 600_000,
   })

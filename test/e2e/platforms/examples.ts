@@ -27,10 +27,7 @@ export function exampleSteps(project: Project): Step[] {
     skipReason: process.platform === 'win32' ? 'Node cannot send Ctrl-C on Windows' : undefined,
     run: () => runExample(project, name, use),
   })
-  const printed = async (example: Child, pattern: RegExp) => {
-    await project.eventually(() => example.isRunning() && assert.match(example.stdout(), pattern))
-    return (pattern.exec(example.stdout()) ?? assert.fail(example.describe())).at(-1)!
-  }
+  const printed = project.printed.bind(project)
   return [
     step('smart-meter', 'shows kWh and switches a meter', async (example) => {
       await printed(example, /meter 90296857 +0\.\d{3} kWh/)

@@ -18,6 +18,9 @@ const POLL_INTERVAL_MS = 200
 /** Relative to the project. Windows accepts forward slashes too. */
 const SAMSA = 'node_modules/samsa/bin/samsa'
 
+/** The part of a runtime that starts its processes. */
+export type Launcher = Omit<Runtime, 'test' | 'testFiles' | 'isWindows'>
+
 export interface Child {
   /** Resolves with the exit code, or with null if the process was killed. */
   readonly exited: Promise<number | null>
@@ -27,18 +30,22 @@ export interface Child {
   describe(): string
   /** Kills the process without a clean shutdown. This works on every system. */
   kill(): Promise<void>
-  /** Acts like Ctrl-C on a process that was started with `isJob`, and expects exit code 130. */
+  /** Acts like Ctrl-C on a process that was started with `isJob`, and waits for its exit. */
+  pressCtrlC(): Promise<void>
+  /** Like `pressCtrlC`, and expects exit code 130. */
   interrupt(): Promise<void>
 }
 
 interface SpawnOptions {
-  readonly env?: Readonly<Record<string, string>>
+  /** Default: the project's directory. */
+  readonly cwd?: string
+  readonly env?: NodeJS.ProcessEnv
   /** On Linux, gives the process its own process group, as a shell does. */
   readonly isJob?: boolean
 }
 
-export class Project {
-  readonly runtime: Runtime
+export class Project<R extends Launcher = Runtime> {
+  readonly runtime: R
   readonly directory: string
   readonly #children: Child[] = []
   readonly #servers: Child[] = []
@@ -46,13 +53,13 @@ export class Project {
   #isClosed = false
 
   /** Users' paths contain spaces, commas and characters outside ASCII. */
-  constructor(runtime: Runtime, folder = 'Doe, Jörg') {
+  constructor(runtime: R, folder = 'Doe, Jörg') {
     this.runtime = runtime
     this.directory = path.join(runtime.directory, folder)
+    mkdirSync(this.path('logs'), { recursive: true })
   }
 
   async install(tarball: string): Promise<void> {
-    mkdirSync(this.path('logs'), { recursive: true })
     writeFileSync(this.path('package.json'), '{ "private": true }\n')
     const flags = ['--ignore-scripts', '--no-audit', '--no-fund', '--fetch-retries=5']
     npm(['install', ...flags, ...(this.runtime.installArgs ?? []), tarball], this.directory)
@@ -84,7 +91,8 @@ export class Project {
     // The first command starts without a code cache, and later ones use it, as a user's do.
     const own = { NO_COLOR: '1', XDG_CACHE_HOME: this.path('cache'), ...this.runtime.env }
     const env = { ...process.env, ...own, ...options.env }
-    const spawned = new Subprocess(executable!, args, { cwd: this.directory, env, stdio })
+    const cwd = options.cwd ?? this.directory
+    const spawned = new Subprocess(executable!, args, { cwd, env, stdio })
     for (const descriptor of stdio) closeSync(descriptor)
     const child: Child = {
       exited: spawned.exited,
@@ -96,9 +104,13 @@ export class Project {
         if (isGroup && spawned.isRunning()) signalTo(-spawned.pid, 'SIGKILL')
         return spawned.kill()
       },
-      interrupt() {
+      async pressCtrlC() {
         signalTo(isGroup ? -spawned.pid : spawned.pid, 'SIGINT')
-        return expectExit(child, 130)
+        await spawned.exited
+      },
+      async interrupt() {
+        await child.pressCtrlC()
+        await expectExit(child, 130)
       },
     }
     this.#children.push(child)
@@ -120,11 +132,26 @@ export class Project {
   async startServer(args: readonly string[]): Promise<Child> {
     const server = this.spawnSamsa(args)
     this.#servers.push(server)
-    await this.eventually(() => {
-      if (server.isRunning()) assert.match(server.stdout(), /\bready after\b/)
-    })
+    await this.printed(server, /\bready after\b/)
     assert.ok(server.isRunning(), `samsa ${args.join(' ')} exited during start-up`)
     return server
+  }
+
+  /** Waits for a match in the child's output, and returns its last group. */
+  async printed(child: Child, pattern: RegExp): Promise<string> {
+    await this.eventually(() => child.isRunning() && assert.match(child.stdout(), pattern))
+    return (pattern.exec(child.stdout()) ?? assert.fail(child.describe())).at(-1)!
+  }
+
+  /** Prints the child's output until it exits. */
+  async follow(child: Child): Promise<void> {
+    let shown = 0
+    await this.eventually(() => {
+      const output = child.stdout()
+      process.stdout.write(output.slice(shown))
+      shown = output.length
+      assert.ok(!child.isRunning(), 'The command is still running')
+    })
   }
 
   /** Retries `check` until it does not throw. The timeout of the step ends the retries. */
@@ -143,13 +170,13 @@ export class Project {
     await until('the check to pass', Infinity, passes, POLL_INTERVAL_MS)
   }
 
-  async withTimeout(step: Promise<void>): Promise<void> {
+  async withTimeout(step: Promise<void>, timeoutMs = STEP_TIMEOUT_MS): Promise<void> {
     let timer: NodeJS.Timeout | undefined
     const timeout = new Promise<never>((_, reject) => {
       timer = setTimeout(() => {
         const detail = this.#lastPollError?.message ?? this.#children.at(-1)?.describe()
-        reject(new Error(`Timed out after ${STEP_TIMEOUT_MS / 1000} s: ${detail}`))
-      }, STEP_TIMEOUT_MS)
+        reject(new Error(`Timed out after ${timeoutMs / 1000} s: ${detail}`))
+      }, timeoutMs)
     })
     await Promise.race([step, timeout]).finally(() => clearTimeout(timer))
   }

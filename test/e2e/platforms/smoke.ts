@@ -9,6 +9,8 @@ import { signalTo } from '../../../src/platform/signals.ts'
 import { type Child, expectExit, type Project } from './project.ts'
 
 export interface Step {
+  /** Replaces the default timeout for a long step. */
+  readonly timeoutMs?: number
   readonly title: string
   readonly skipReason?: string | undefined
   run(this: void): Promise<void>
