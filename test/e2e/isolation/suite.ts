@@ -58,7 +58,8 @@ export class Suite {
     return this.#record(async () => {
       await this.#step('start the fixture', () => this.#kafka.start())
       await this.#step('start the application', () => this.#startApplication())
-      await this.#runSecond(test)
+      // The first records also create internal topics and warm up the application.
+      await this.#runSecond(test, STEP_TIMEOUT_MS)
     })
   }
 
@@ -73,7 +74,7 @@ export class Suite {
         this.#outcome.steps.push(`${time()} A failed: ${summaryOf(error)}`)
       }
       this.#outcome.resetMs = await this.#step('reset', () => this.#kafka.reset())
-      await this.#runSecond(second)
+      await this.#runSecond(second, this.#options.timeoutMs)
     })
   }
 
@@ -124,8 +125,8 @@ export class Suite {
     }
   }
 
-  async #runSecond(test: SecondTest): Promise<void> {
-    const { scenario, timeoutMs } = this.#options
+  async #runSecond(test: SecondTest, timeoutMs: number): Promise<void> {
+    const { scenario } = this.#options
     const { differences } = this.#outcome
     const values = test.records.map(({ value }) => value).join(' ')
     const text = `B: produce ${values}, wait for ${test.waitsForNoLag ? 'no lag' : 'the outputs'}`
