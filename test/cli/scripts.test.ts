@@ -118,7 +118,8 @@ test('kafka-server-stop.sh stops only brokers that were started from its own dir
   expect([status, stdout]).toEqual([0, '-s TERM 101 102\n'])
 })
 
-test('kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker', async () => {
+test('kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker', async (context) => {
+  skipWithoutPrograms(context, 'ps')
   // Use a copy so that the script cannot match real brokers of this checkout.
   const copy = path.join(home, 'copy')
   mkdirSync(copy)

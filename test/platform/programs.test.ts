@@ -1,6 +1,9 @@
 // Tests parsing the output of lsof and ps, whose format is the same on macOS and Linux.
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { expect, test } from 'vitest'
-import { holderIn, programsIn } from '../../src/platform/programs.ts'
+import { allPrograms, holderIn, programsIn } from '../../src/platform/programs.ts'
+import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 
 test('finds the process that opened a connection in lsof output', () => {
   const text = [
@@ -28,4 +31,23 @@ test('parses the parent, start time and full command of each process from ps out
     command: 'python3 -u -c import sys;exec(eval(sys.stdin.readline()))',
   })
   expect(programs.size).toBe(2)
+})
+
+test('the tools of macOS report non-ASCII paths unescaped', async (context) => {
+  skipWithout(context, 'shell')
+  skipWithoutPrograms(context, 'ps')
+  const child = spawn(process.execPath, [
+    '-e',
+    'process.stdin.resume(); console.log()',
+    'Übung/billing.js',
+  ])
+  context.onTestFinished(() => void child.kill())
+  await once(child.stdout, 'data')
+  const { platform } = process
+  Object.defineProperty(process, 'platform', { value: 'darwin' })
+  const listing = allPrograms()
+  Object.defineProperty(process, 'platform', { value: platform })
+  expect((await listing).find(({ pid }) => pid === child.pid)?.command).toContain(
+    'Übung/billing.js',
+  )
 })
