@@ -26,6 +26,7 @@ export const suite: Workload = {
     ...row('command', 'Run time of `samsa run -- true`', { atMost: 200 }),
     ...row('fixture', '`startKafka()` and `stop()` in a warmed-up process', { atMost: 20 }),
     ...row('reset', '`reset()` with 10 topics and 1,000 records', { atMost: 2 }),
+    ...row('resetWithApplication', '`reset()` with an idle kafkajs application', { atMost: 33 }),
     {
       figure: 'mb',
       what: 'Resident memory after the tests',
