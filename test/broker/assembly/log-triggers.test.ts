@@ -4,8 +4,10 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { readFile } from '../../../storage/fs/whole-file.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import {
@@ -155,6 +157,19 @@ describe('clear', () => {
     expect(readAll(link, 'kept')).toEqual(['k'])
     expect(await bench.settled(bench.broker().logs.clear())).toEqual({ partitions: 2 })
     expect(readAll(link, 'kept')).toEqual([])
+  })
+
+  test('resolves only when no checkpoint has the old log start offset', async () => {
+    createTopic(link, 'letters')
+    append(link, 'letters', ['a', 'b', 'c', 'd'])
+    const topics = [{ name: 'letters', partitions: [{ partitionIndex: 0, offset: 3 }] }]
+    link.send(DeleteRecords, 2, { topics, timeoutMs: 1000 })
+    bench.settle()
+    const checkpoint = () => String(readFile(bench.memory, `${DATA}/log-start-offset-checkpoint`))
+    expect(checkpoint()).toContain('letters 0 3')
+    const clearing = bench.broker().logs.clear('letters').then(checkpoint)
+    await new Promise(setImmediate)
+    expect(await bench.settled(clearing)).not.toContain('letters 0 3')
   })
 
   test('completes a waiting fetch with OFFSET_OUT_OF_RANGE', async () => {
