@@ -34,6 +34,8 @@ def use_everything(kafka: Kafka) -> None:
     with consuming(kafka) as consume:
         consume("billing", "orders")
         kafka.wait_for_no_lag("billing", timeout=PATIENCE)
+        kafka.wait_for_no_lag(timeout=PATIENCE)
+    kafka.save_state()
     kafka.lag("billing")
     kafka.requests()
     kafka.findings()

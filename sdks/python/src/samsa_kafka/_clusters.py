@@ -8,6 +8,7 @@ an additional cluster.
 import atexit
 import contextlib
 import os
+import re
 import sys
 import threading
 from collections.abc import Mapping
@@ -15,7 +16,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 from . import _worker_lock
-from ._control import ControlPort, Fields, PendingResponse, without_none
+from ._control import ControlPort, Fields, PendingResponse, with_python_names, without_none
 from ._errors import SamsaError, WaitTimeout
 from ._options import Options
 from ._process import BrokerProcess
@@ -90,6 +91,8 @@ class Lease:
         self.keeps_records = False
         self.trace_folder = options.trace
         self._option_topics = options.topics
+        # Identifies this lease's saved state, if it has one.
+        self._saved_as: Fields | None = None
 
     def send(
         self,
@@ -134,6 +137,19 @@ class Lease:
         cluster.update_tracing()
         cluster.call("POST", "/reset", {"after": cluster.phase})
         cluster.phase = "test"
+        self.pool.print_warnings()
+
+    def save_state(self) -> None:
+        self._saved_as = self._saved_as or {"owner": os.urandom(8).hex()}
+        self.call("POST", "/saved-state", query=self._saved_as)
+        self.pool.print_warnings()
+
+    def discard_state(self) -> None:
+        if self._saved_as is not None:
+            path = f"{self.cluster.path}/saved-state"
+            # A broker that has exited has no state to discard.
+            with contextlib.suppress(SamsaError):
+                self.cluster.port.send("DELETE", path, query=self._saved_as).read()
 
     def save_trace(
         self, title: str, failure: str | None = None, line: Fields | None = None
@@ -166,7 +182,7 @@ class Lease:
                 return str(failure)
         if self.pool.process is not None and (output := self.pool.process.error_output()):
             parts.append(f"Errors that the broker's process has printed:\n{output}")
-        return "\n".join(parts)
+        return with_python_names("\n".join(parts))
 
     def _open_cluster(self) -> Cluster:
         if self in self.cluster.leases:
@@ -180,6 +196,7 @@ class Lease:
 class Pool:
     def __init__(self) -> None:
         self.process: BrokerProcess | None = None
+        self.warnings: list[str] = []
         self._url = os.environ.get("SAMSA_CONTROL_URL", "")
         # Whether this process has set FIRST_IN_USE, as opposed to inheriting it.
         self._has_claimed_first = False
@@ -226,6 +243,7 @@ class Pool:
         cluster.leases.remove(lease)
         if self._pid != os.getpid():
             return
+        lease.discard_state()
         if cluster is self._first:
             if self._has_claimed_first and not cluster.leases:
                 os.environ.pop(FIRST_IN_USE, None)
@@ -245,6 +263,15 @@ class Pool:
         for idle in [other for other in self._others if not other.leases][:-MAX_IDLE_CLUSTERS]:
             self._others.remove(idle)
             self._stop(idle)
+
+    def print_warnings(self) -> None:
+        """Prints the child's new warnings. With warnings.warn, `-W error` would fail the test."""
+        output = "" if self.process is None else with_python_names(self.process.error_output())
+        # `samsa embed` logs only at the level ERROR, which it also uses for the fixture's warnings.
+        for warning in re.findall(r"^\S+ ERROR (.+)", output, re.MULTILINE):
+            if warning not in self.warnings:
+                self.warnings.append(warning)
+                print(f"[samsa] {warning}", file=sys.stderr)
 
     def needs_restart(self) -> bool:
         """Whether the child process has died, and no fixture still depends on its addresses."""
@@ -314,6 +341,8 @@ class Pool:
             for cluster in self._first.call("GET", "/clusters"):
                 if cluster["name"].startswith(self._name_prefix):
                     self._first.call("DELETE", f"/clusters/{cluster['name']}")
+        for lease in self._first.leases:
+            lease.discard_state()
         self._first.leases.clear()
         self._first.declare()
 
@@ -362,6 +391,10 @@ def open_lease(options: Options, *, is_shared: bool) -> Lease:
 def release_lease(lease: Lease) -> None:
     with _lock:
         lease.pool.release(lease)
+
+
+def printed_warnings() -> list[str]:
+    return [] if _pool is None else _pool.warnings
 
 
 def _forget_pool() -> None:

@@ -18,6 +18,11 @@ __tracebackhide__ = True
 # hazard holds records back.
 RESPONSE_TIMEOUT_SECONDS = 60
 MAX_IDLE_CONNECTIONS = 4
+PYTHON_CALLS = {
+    "declareCurrentTopics({ keepRecords: true })": "declare_current_topics(keep_records=True)",
+    "saveState()": "save_state()",
+    "waitForNoLag()": "wait_for_no_lag()",
+}
 
 Fields = Mapping[str, object]
 
@@ -179,10 +184,15 @@ def _error_of(status: int, data: bytes) -> SamsaError:
     return WaitTimeout(_timeout_message(message)) if status == 408 else SamsaError(message)
 
 
+def with_python_names(message: str) -> str:
+    """Replaces the calls of the Node.js fixture in a message from the broker."""
+    for call, in_python in PYTHON_CALLS.items():
+        message = message.replace(call, in_python)
+    return message
+
+
 def _timeout_message(message: str) -> str:
-    message = message.replace(
-        "declareCurrentTopics({ keepRecords: true })", "declare_current_topics(keep_records=True)"
-    )
+    message = with_python_names(message)
     if not _is_in_event_loop():
         return message
     return (

@@ -10,7 +10,7 @@ from typing import Literal
 from ._client_settings import ClientSettings
 from ._clock import Clock
 from ._clusters import Lease, open_lease, release_lease
-from ._control import segment, without_none
+from ._control import segment, with_python_names, without_none
 from ._duration import DEFAULT_TIMEOUT, Timeout, timeout_to_ms
 from ._errors import SamsaError, WaitTimeout
 from ._faults import Faults
@@ -275,9 +275,18 @@ class Kafka:
         """Waits until the group's consumers read from all their partitions, and miss no record."""
         self._wait_for_group(group, "reading", timeout)
 
-    def wait_for_no_lag(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> None:
-        """Waits until the group has committed all records of its topics."""
-        self._wait_for_group(group, "committed", timeout)
+    def wait_for_no_lag(
+        self, group: str | None = None, *, timeout: Timeout = DEFAULT_TIMEOUT
+    ) -> None:
+        """Waits until the group has committed all records of its topics.
+
+        Without a group, waits until all groups with running members have finished together.
+        """
+        if group is None:
+            wait_ms = timeout_to_ms(timeout)
+            self._lease.call("POST", "/groups/wait", {"timeoutMs": wait_ms}, wait_ms=wait_ms)
+        else:
+            self._wait_for_group(group, "committed", timeout)
 
     def lag(self, group: str, *, timeout: Timeout = DEFAULT_TIMEOUT) -> int:
         """Returns the number of records that the group has not committed.
@@ -314,16 +323,25 @@ class Kafka:
 
     def diagnostics(self, topic: str | None = None) -> str:
         """Returns a report for a failed test. With `topic`, it starts with the topic's records."""
-        return str(self._lease.call("GET", "/diagnostics", query={"topic": topic})["text"])
+        report = self._lease.call("GET", "/diagnostics", query={"topic": topic})
+        return with_python_names(report["text"])
 
     def save_trace(self, title: str = "Trace") -> Path:
         """Writes the timeline since the last reset as one HTML file. Needs the `trace` option."""
         return self._lease.save_trace(title)
 
-    def reset(self) -> None:
-        """Empties the declared topics, removes all other state and restores the seed.
+    def save_state(self) -> None:
+        """Saves the topics, records, offsets, schemas, users, ACLs, quotas and configuration.
 
-        Clients stay connected, and the clock does not move back.
+        Every reset returns to them, until this fixture stops or its pytest scope ends.
+        """
+        self._lease.save_state()
+
+    def reset(self) -> None:
+        """Lets the application finish, empties the topics and restores the seed or saved state.
+
+        Undeclared topics, offsets, schemas and faults are removed. Clients stay connected, and
+        their consumers receive every later record. The clock does not move back.
         """
         self._lease.reset()
 

@@ -1,13 +1,14 @@
 """Configures the pytest fixtures, and adds the broker's diagnostics to failed tests."""
 
 import sys
+import warnings
 from collections.abc import Generator, Iterator, Mapping
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from ._clusters import Lease, open_lease, release_lease
+from ._clusters import Lease, open_lease, printed_warnings, release_lease
 from ._errors import SamsaError
 from ._kafka import Kafka
 from ._options import Options, parse_options
@@ -41,6 +42,7 @@ class Fixtures:
         self._open: dict[str, Lease] = {}
         # The leases of the current test, including those that its teardown has released.
         self._used: dict[str, Lease] = {}
+        self._reported_warnings: set[str] = set()
 
     def provide(self, request: pytest.FixtureRequest) -> Iterator[Kafka]:
         name = str(request.fixturename)
@@ -72,6 +74,7 @@ class Fixtures:
         self, item: pytest.Item, call: "pytest.CallInfo[None]"
     ) -> Generator[None, Any, None]:
         report = (yield).get_result()
+        self._report_warnings(item)
         if not report.failed:
             return
         error = None if call.excinfo is None else call.excinfo.value
@@ -85,6 +88,17 @@ class Fixtures:
             report.longrepr.addsection("Samsa diagnostics", text)
         else:
             report.sections.append(("Samsa diagnostics", text))
+
+    def _report_warnings(self, item: pytest.Item) -> None:
+        """Adds to pytest's summary, because the output of a test that passes is hidden."""
+        for text in printed_warnings():
+            if text not in self._reported_warnings:
+                self._reported_warnings.add(text)
+                message = warnings.WarningMessage(UserWarning(text), UserWarning, str(item.path), 0)
+                place = {"when": "runtest", "nodeid": item.nodeid, "location": None}
+                item.ihook.pytest_warning_recorded.call_historic(
+                    kwargs={"warning_message": message, **place}
+                )
 
     def _save_traces(self, title: str, error: BaseException | None, file: Path) -> Iterator[str]:
         """Yields a line for each traced broker."""

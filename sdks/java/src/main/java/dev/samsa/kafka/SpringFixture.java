@@ -69,7 +69,7 @@ final class SpringFixture extends ManagedFixture {
       }
     }
     super.beforeTest();
-    listeners.forEach(SpringListeners::awaitPositions);
+    listeners.forEach(SpringListeners::awaitJoining);
   }
 
   @Override

@@ -12,10 +12,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Predicate;
-import org.springframework.beans.DirectFieldAccessor;
 import org.springframework.context.ConfigurableApplicationContext;
 import org.springframework.kafka.config.KafkaListenerEndpointRegistry;
-import org.springframework.kafka.core.ConsumerFactory;
 import org.springframework.kafka.listener.AbstractMessageListenerContainer;
 import org.springframework.kafka.listener.MessageListenerContainer;
 
@@ -24,7 +22,6 @@ import org.springframework.kafka.listener.MessageListenerContainer;
  * This class is loaded only if Spring for Apache Kafka is on the class path.
  */
 final class SpringListeners {
-  private static final String OFFSET_RESET = "auto.offset.reset";
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
 
   private final ConfigurableApplicationContext context;
@@ -44,19 +41,19 @@ final class SpringListeners {
       return false;
     }
     hasStarted = true;
-    await(container -> true);
+    await(containers -> true);
     return true;
   }
 
-  /** Waits for the listeners that would skip the records written before they have a position. */
-  void awaitPositions() {
-    await(container -> !startsAtEarliest(container));
+  /** Waits for listeners that a test has just started. A reset covers those that have joined. */
+  void awaitJoining() {
+    await(containers -> !unassigned(containers).isEmpty());
   }
 
-  private void await(Predicate<MessageListenerContainer> needsWait) {
+  private void await(Predicate<List<MessageListenerContainer>> needsWait) {
     long deadline = System.nanoTime() + TestKafka.DEFAULT_TIMEOUT.toNanos();
     runningGroups().forEach((group, containers) -> {
-      if (abandoned.contains(group) || containers.stream().noneMatch(needsWait)) {
+      if (abandoned.contains(group) || !needsWait.test(containers)) {
         return;
       }
       try {
@@ -143,18 +140,5 @@ final class SpringListeners {
 
   private <T> Collection<T> beansOf(Class<T> type) {
     return context.getBeansOfType(type, false, false).values();
-  }
-
-  private static boolean startsAtEarliest(MessageListenerContainer container) {
-    Object value =
-        container.getContainerProperties().getKafkaConsumerProperties().getProperty(OFFSET_RESET);
-    // A container has no public getter for its consumer factory.
-    DirectFieldAccessor fields = new DirectFieldAccessor(container);
-    if (value == null
-        && fields.isReadableProperty("consumerFactory")
-        && fields.getPropertyValue("consumerFactory") instanceof ConsumerFactory<?, ?> factory) {
-      value = factory.getConfigurationProperties().get(OFFSET_RESET);
-    }
-    return "earliest".equalsIgnoreCase(String.valueOf(value));
   }
 }

@@ -38,6 +38,7 @@ public final class TestKafka implements AutoCloseable {
   private final ReentrantLock testLock = new ReentrantLock();
   /** Null if tracing is off. */
   private volatile Path traceFolder;
+  private volatile boolean hasSavedState;
 
   TestKafka(ControlPort control, Runnable release) {
     this.control = control;
@@ -218,6 +219,17 @@ public final class TestKafka implements AutoCloseable {
     awaitGroup(group, "reading", timeout);
   }
 
+  /** Waits until all groups with running members have committed every record at the same time. */
+  public void waitForNoLag() {
+    waitForNoLag(DEFAULT_TIMEOUT);
+  }
+
+  /** Like {@link #waitForNoLag()}, with a timeout. */
+  public void waitForNoLag(Duration timeout) {
+    Map<String, Object> body = Map.of("timeoutMs", checked(timeout).toMillis());
+    control.await("POST", "/groups/wait", body, timeout);
+  }
+
   /** Waits until the group has committed every record of its topics. */
   public void waitForNoLag(String group) {
     waitForNoLag(group, DEFAULT_TIMEOUT);
@@ -243,9 +255,18 @@ public final class TestKafka implements AutoCloseable {
   }
 
   /**
-   * Empties the declared topics, restarts stopped brokers and restores the seed. Other topics,
-   * committed offsets, empty groups, schemas, fault rules, hazards, findings and recorded requests
-   * are removed. Clients stay connected, and consumers apply their auto.offset.reset.
+   * Saves the topics, records, offsets, schemas, users, ACLs, quotas and configuration. Every reset
+   * returns to them, until this fixture is closed with its test class or Spring context.
+   */
+  public void saveState() {
+    hasSavedState = true;
+    control.post("/saved-state", null);
+  }
+
+  /**
+   * Ends faults and outages, lets the application finish, empties the declared topics and restores
+   * the seed or the saved state. Other topics, committed offsets, schemas, findings and recorded
+   * requests are removed. Clients stay connected, and their consumers receive every later record.
    */
   public void reset() {
     control.post("/reset", null);
@@ -350,6 +371,9 @@ public final class TestKafka implements AutoCloseable {
   public synchronized void close() {
     if (!control.isClosed()) {
       try {
+        if (hasSavedState) {
+          control.delete("/saved-state");
+        }
         if (isTraced()) {
           control.delete("/trace");
         }

@@ -133,6 +133,31 @@ class TestKafkaTest {
   }
 
   @Test
+  void aSavedStateLastsUntilItsFixtureIsClosed() {
+    kafka.produce("invoices", "saved");
+    kafka.saveState();
+    kafka.produce("invoices", "later");
+    kafka.reset();
+    assertEquals(List.of("saved"), Checks.values(kafka.records("invoices")));
+
+    kafka.close();
+    ControlPort otherSuite = new ControlPort(broker.controlUrl(), null, () -> "");
+    otherSuite.post("/reset", null);
+    assertEquals(List.of(), otherSuite.getLines("/topics/invoices/records"));
+  }
+
+  @Test
+  void waitsForAllGroups() {
+    kafka.produce("invoices", "7");
+    try (var consumer = consumer("mailer", "invoices")) {
+      assertEquals(1, consumer.poll(Duration.ofMinutes(2)).count());
+      Checks.assertFails(WaitTimeoutException.class, "mailer", () -> kafka.waitForNoLag(BRIEFLY));
+      consumer.commitSync();
+      kafka.waitForNoLag();
+    }
+  }
+
+  @Test
   void aTimeoutShowsTheRecordsThatExist() {
     kafka.produce("invoices", "7", "unpaid");
     WaitTimeoutException timeout = Checks.assertFails(
