@@ -101,7 +101,7 @@ export class RequestDispatcher implements InterceptorSlot {
   }
 
   endDelays(): void {
-    for (const request of Array.from(this.#node.parked)) if (request.isDelayed) request.stop()
+    for (const request of Array.from(this.#node.parked)) request.endDelay?.()
   }
 
   #tableOf(listener: string): readonly (Handler | undefined)[] {
@@ -172,8 +172,8 @@ export class RequestDispatcher implements InterceptorSlot {
     if (quotas.size > 0) pending.measure(end - start)
     if (this.#trace.isEnabled()) pending.trace(this.#trace, request)
     if (this.#node.observer !== undefined) pending.observe(this.#node.observer, request)
-    if (this.interceptor !== null) return pending.intercept(this.interceptor, request)
-    return pending.serve(request)
+    if (this.interceptor === null) return pending.serve(request)
+    return pending.intercept(this.interceptor, request, frame.subarray(start, end))
   }
 
   #uncappedHandler({ listenerName }: Connection, { apiKey }: ReusedHead): Handler | undefined {
@@ -327,7 +327,7 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
    * Like `serve`, but first passes the request to the interceptor. The interceptor may change or
    * reject the request, and may change, delay or drop the response.
    */
-  intercept(interceptor: Interceptor, request: unknown): StartResult {
+  intercept(interceptor: Interceptor, request: unknown, frame: Buffer): StartResult {
     const { node, clientId, connection } = this
     const intervention = interceptor.arrived({
       api: this.#handler.api,
@@ -343,8 +343,10 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     const rejection = intervention?.reject
     if (rejection === undefined) return this.serve(request)
     if (rejection === 'hang')
-      this.#delayResponse(Infinity, () =>
-        this.close('a fault injection rule made the request hang'),
+      this.#delayResponse(
+        Infinity,
+        () => this.close('a fault injection rule made the request hang'),
+        connection.postpone(this.#slot, frame),
       )
     else if (rejection === 'disconnect')
       this.close('a fault injection rule disconnected the client')
@@ -376,19 +378,17 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
     else this.#delayResponse(delayMs, () => this.#send(changed))
   }
 
-  /** Delays the response for `delayMs`, or until the broker shuts down. */
-  #delayResponse(delayMs: number, release: () => void): void {
+  /** Calls `release` after `delayMs` or at shutdown, unless `endDelays` calls `resume` first. */
+  #delayResponse(delayMs: number, release: () => void, resume = release): void {
     const { deadlines, clock, parked } = this.node
     this.#state = 'held'
     const due = deadlines.set(clock.monotonic() + delayMs, () => held.stop())
-    const held = {
-      isDelayed: true as const,
-      stop: (): void => {
-        deadlines.cancel(due)
-        parked.delete(held)
-        if (this.#state === 'held') release()
-      },
+    const end = (run: () => void): void => {
+      deadlines.cancel(due)
+      parked.delete(held)
+      if (this.#state === 'held') run()
     }
+    const held = { stop: () => end(release), endDelay: () => end(resume) }
     parked.add(held)
     this.onAbandoned(() => {
       deadlines.cancel(due)

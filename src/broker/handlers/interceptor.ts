@@ -69,6 +69,6 @@ export interface InterceptorSlot {
   interceptor: Interceptor | null
   /** Responds to the fetches that are waiting, whose responses a new interceptor would miss. */
   completeFetches(): void
-  /** Sends the delayed responses, and closes the connections whose request hangs. */
+  /** Sends the delayed responses, and starts the requests that hang. */
   endDelays(): void
 }

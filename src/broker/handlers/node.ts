@@ -54,7 +54,7 @@ export interface ParkedRequest {
   /** A fetch can also be completed at any other time, because its client just fetches again. */
   readonly isFetch?: true
   /** Set if an interceptor delays the response. */
-  readonly isDelayed?: true
+  endDelay?(): void
   stop(): void
 }
 

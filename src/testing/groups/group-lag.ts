@@ -9,6 +9,7 @@ import { type DescribedGroup, describeGroup, describeGroups } from '../../client
 import { committedOffsets } from '../../client/group-offsets.ts'
 import { listShareGroupOffsets } from '../../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../../client/readable-records.ts'
+import type { ConsumerPositions } from './consumer-positions.ts'
 import type { GroupMembers } from './group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'
 import type { SchemaDecoder } from '../records/schema-decoder.ts'
@@ -49,6 +50,7 @@ export interface GroupProgress {
 /** The state of groups that the fixture has observed in clients' requests. */
 interface SeenGroups {
   readonly members: GroupMembers
+  readonly readers: ConsumerPositions
   readonly shares: ShareReaders
 }
 
@@ -97,7 +99,16 @@ export async function progressOf(
         members.flatMap(({ clientId }) =>
           seen.members.candidatesOf(group, { clientId, topic, partition }),
         )
-      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf)
+      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map((one) => {
+        // A consumer at `latest` skips the seed's records, and may never commit in their partition.
+        const [seeded, fetches] = [seen.readers.initialEndOf(one), fetchesOf(one.partition)]
+        const hasSkipped =
+          one.committed === null &&
+          fetches.length > 0 &&
+          fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
+        const from = hasSkipped && seeded <= one.end ? Math.max(one.from, seeded) : one.from
+        return { ...one, from, lag: one.end - from }
+      })
       return readableLags(source, bounds.metadata, byOffsets, precision)
     }),
   )

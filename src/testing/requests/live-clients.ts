@@ -37,6 +37,8 @@ export class LiveClients implements Survivors {
   /** The topics that each connection has fetched. */
   readonly #consumers = new Map<Peer, readonly string[]>()
   readonly #producers = new Map<string, TransactionalProducer>()
+  /** By group, a member that has learned of its removal and has yet to join again. */
+  readonly #rejoining = new Map<string, Member>()
   #survivingProducerIds: ReadonlySet<number | undefined> = new Set()
   #survivingMembers = new Set<Member>()
 
@@ -44,6 +46,8 @@ export class LiveClients implements Survivors {
     this.#tracker = tracker
     tracker.listeners.push({
       onLeave: (member) => void this.#survivingMembers.delete(member),
+      evicted: (member) => void this.#rejoining.set(member.group, member),
+      joined: ({ group }) => void this.#rejoining.delete(group),
       disconnected: (peer) => {
         this.#connections.delete(peer)
         if (this.wasDisconnected(peer.clientId)) this.#interrupted.add(peer)
@@ -62,6 +66,7 @@ export class LiveClients implements Survivors {
     }
     if (fault !== null) this.#interrupted.add(peer)
     if (typeof fault?.reject === 'string' || fault?.loseResponse === true) this.#failed.add(peer)
+    else this.#failed.delete(peer)
     const isEnd = api.name === 'EndTxn' || api.name === 'InitProducerId'
     const producer = this.#producerOf(request as ProducerFields, peer)
     if (producer !== undefined && !isEnd) producer.isInTransaction = true
@@ -105,7 +110,10 @@ export class LiveClients implements Survivors {
   }
 
   members(): Member[] {
-    return [...this.#tracker.members.byId.values()].filter(({ peer }) => this.isLive(peer))
+    const rejoining = [...this.#rejoining.values()].filter(({ peer }) => peer.isOpen)
+    return [...this.#tracker.members.byId.values(), ...rejoining].filter(({ peer }) =>
+      this.isLive(peer),
+    )
   }
 
   /** Returns the groups that have a running member. */
@@ -137,6 +145,7 @@ export class LiveClients implements Survivors {
   /** Called on a reset. */
   markSurvivors(): void {
     this.#survivingMembers = new Set(this.members())
+    this.#rejoining.clear()
     this.#survivingProducerIds = new Set(
       Array.from(this.#producers.values(), (one) => one.producerId),
     )

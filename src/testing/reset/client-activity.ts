@@ -3,6 +3,7 @@
 // A broker sees deliveries, commits, writes and open transactions. kafkajs and Java's consumer
 // fetch and commit from the processing loop, so those requests show that the handler has returned.
 // Other clients do both in the background, so for them only silence suggests it.
+import { maxOf } from '../../../base/arrays.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { type ErrorName, errorFacts, errors } from '../../../protocol/errors.ts'
 import type { Library, Peer } from '../../broker/consumers/peer.ts'
@@ -11,12 +12,20 @@ import type { GroupMembers } from '../groups/group-members.ts'
 import type { LiveClients } from '../requests/live-clients.ts'
 import { errorIn } from '../requests/request-log.ts'
 
+/** Mocha's hooks time out after two seconds. */
+const SETTLE_TIMEOUT_MS = 1500
+/** Added to the backoff after a fault or an outage. Jest's hooks time out after five seconds. */
+const RECOVERY_MS = 2800
 /** The silence after which a handler that may still be running counts as finished. */
 const QUIET_MS = 250
 /** The silence after a handler has returned, for a send that the handler did not await. */
 const LINGER_MS: Partial<Record<Library, number>> = { kafkajs: 10, java: 50 }
 /** Clients retry after at most a second, plus a random part. */
 const BACKOFF_MS = 1200
+/**
+ * franz-go retries a write only after it has refreshed its metadata, at most every five seconds.
+ */
+const FRANZ_GO_BACKOFF_MS = 5500
 /** The default limit of librdkafka's reconnect backoff. */
 const RECONNECT_BACKOFF_MS = 10_000
 const MAX_EXPECTED_REQUESTS = 1000
@@ -44,7 +53,7 @@ export class ClientActivity {
   readonly #members: GroupMembers
   readonly #clients: LiveClients
   readonly #recipients = new Map<Peer, Recipient>()
-  /** The requests that clients are about to retry, or to send during a rebalance. */
+  /** The writes in progress, and the requests that clients are about to retry or rebalance with. */
   readonly #expected = new Map<string, { readonly peer: Peer; since: number }>()
   readonly #producers = new WeakSet<Peer>()
   /** The producers that have lost their connection, and may have unsent records. */
@@ -62,6 +71,8 @@ export class ClientActivity {
         const claims = partition.attribution.claimsOf(group)
         if (offset > 0 && claims.some((one) => one.committedOffset !== offset)) this.#markActive()
       },
+      // A handler may be connecting its producer.
+      connected: () => this.#markActive(),
       disconnected: (peer) => {
         if (!clients.isLive(peer)) this.#recipients.delete(peer)
         else if (this.#producers.has(peer) && this.#cutOff.size < MAX_EXPECTED_REQUESTS)
@@ -78,7 +89,9 @@ export class ClientActivity {
     if (isFetch) this.#onFetch(peer)
     if (name === 'Produce') this.#onProduce(peer)
     if (name === 'JoinGroup') this.#expect(peer, 'SyncGroup')
-    if (hasFailed) this.#expect(peer, name)
+    const isAwaited =
+      name === 'Produce' && (arrived.request as { readonly acks: number }).acks !== 0
+    if (hasFailed || isAwaited) this.#expect(peer, name)
     return (response: unknown): void => {
       const error = errorIn(response) as ErrorName | null
       if (isFetch) this.#onFetchResponse(peer, response as FetchResponse, error)
@@ -87,6 +100,12 @@ export class ClientActivity {
         if (fault !== null || name === 'Produce') this.#expect(peer, name)
       } else if (fault?.loseResponse !== true) this.#expected.delete(`${name} ${peer.clientId}`)
     }
+  }
+
+  /** How long a reset waits for the application. */
+  get timeoutMs(): number {
+    if (!this.isRecovering) return SETTLE_TIMEOUT_MS
+    return RECOVERY_MS + maxOf([BACKOFF_MS, ...this.#clients.consumers().map(backoffMsOf)])
   }
 
   /** Whether a handler may still be running. */
@@ -105,11 +124,10 @@ export class ClientActivity {
     this.#outageAt = this.#clock.monotonic()
   }
 
-  /** Notes that a request which hung has failed now, or that a delayed response was sent. */
+  /** Notes that the requests that faults have delayed continue now. */
   faultsEnded(): void {
     this.isRecovering = true
     this.#markActive()
-    for (const one of this.#expected.values()) if (one.peer.isOpen) one.since = this.#activeAt
   }
 
   /** Returns the names of the groups and clients that may still be working. */
@@ -118,7 +136,7 @@ export class ClientActivity {
     const peers = [
       ...this.#working(),
       ...[...this.#expected.values()].flatMap((one) =>
-        now - one.since < BACKOFF_MS ? one.peer : [],
+        now - one.since < backoffMsOf(one.peer) ? one.peer : [],
       ),
       ...(now - this.#outageAt < BACKOFF_MS ? this.#clients.consumers() : []),
       ...[...this.#cutOff].filter((peer) => this.#mayHaveUnsent(peer, now)),
@@ -202,6 +220,10 @@ export class ClientActivity {
   #markActive(): void {
     this.#activeAt = this.#clock.monotonic()
   }
+}
+
+function backoffMsOf({ library }: Peer): number {
+  return library === 'franz-go' ? FRANZ_GO_BACKOFF_MS : BACKOFF_MS
 }
 
 function hasCommittedAll({ readers }: Peer): boolean {

@@ -11,7 +11,7 @@ import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { LATEST } from '../../client/consume.ts'
-import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
+import type { TopicPartition } from '../../client/topic-partition.ts'
 import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
 import type { LiveClients } from '../requests/live-clients.ts'
@@ -40,7 +40,6 @@ export class RestartOffsets {
   readonly #searches = new Map<string, readonly Search[]>()
   /** The connections of group members, by the request that has shown this. */
   readonly #memberPeers = new WeakMap<Peer, 'join' | 'commit'>()
-  #ends: ReadonlyMap<string, number> = new Map()
   #saved: readonly SavedOffset[] = []
 
   constructor(members: GroupMembers, positions: ConsumerPositions, clients: LiveClients) {
@@ -83,11 +82,9 @@ export class RestartOffsets {
     })
   }
 
-  /** Called on a reset, with the end offsets by `formatTopicPartition`. */
-  set(ends: ReadonlyMap<string, number>, saved: readonly SavedOffset[]): void {
-    this.#ends = ends
+  /** Called on a reset. */
+  set(saved: readonly SavedOffset[]): void {
     this.#saved = saved
-    this.#positions.hasInitialRecords = (place) => (ends.get(formatTopicPartition(place)) ?? 0) > 0
     this.sweep()
   }
 
@@ -119,7 +116,7 @@ export class RestartOffsets {
       const { timestamp } = requested
         .flatMap(({ name, partitions }) => (name === topic ? partitions : []))
         .find(({ partitionIndex }) => partitionIndex === partition)!
-      const end = this.#ends.get(formatTopicPartition({ topic, partition })) ?? 0
+      const end = this.#positions.initialEndOf({ topic, partition })
       const saved = this.savedOffsetOf(search.group, { topic, partition })
       const offset = saved ?? (timestamp === LATEST ? end : -1)
       const log = partitions.get(topic, partition)?.log

@@ -179,8 +179,10 @@ function hazard(context: Context): Step | undefined {
 
 function advanceClock(context: Context): Step {
   const { scenario, draw } = context
-  const by = mayBeInTransaction(context) ? '1s' : draw.pick(['1s', '10m', '2h', '8d'])
+  const drawn = mayBeInTransaction(context) ? '1s' : draw.pick(['1s', '10m', '2h', '8d'])
   const sessions = draw.chance(0.2) && canProducerReconnect(scenario)
+  // A cluster replays all its heartbeats of that time, which would stall the other scenarios.
+  const by = sessions && scenario.brokers > 1 && drawn !== '1s' ? '1m' : drawn
   return {
     text: `advance the clock by ${by}${sessions ? ' with sessions' : ''}`,
     run: (kafka) => kafka.clock.advance(by, { sessions }),
@@ -226,11 +228,13 @@ function moveLeader({ scenario, draw, stopped, deleted }: Context): Step | undef
 }
 
 function deleteTopic({ scenario, draw, deleted }: Context): Step | undefined {
-  const { client, variant, input } = scenario
+  const { client, mode, variant, input } = scenario
+  const keepsInputId = client === 'franz-go' || (client === 'java' && mode === 'transactional')
   const topic = draw.pick([
     'notes',
     ...(variant === 'bare' ? [] : ['customers']),
-    ...(client === 'franz-go' ? [] : [input, 'invoices']),
+    ...(keepsInputId ? [] : [input]),
+    ...(client === 'franz-go' ? [] : ['invoices']),
   ])
   if (deleted.has(topic)) return undefined
   deleted.add(topic)

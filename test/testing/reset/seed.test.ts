@@ -70,7 +70,7 @@ test.each([
     await kafka.waitForNoLag('live')
     seen.length = 0
     await kafka.reset()
-    await kafka.waitForGroup('live')
+    await kafka.waitForNoLag('live')
     await kafka.produce('orders', 'after')
     await kafka.waitForNoLag('live')
     expect(seen).toEqual(all)
