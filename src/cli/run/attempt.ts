@@ -62,6 +62,8 @@ export interface AttemptResult extends Observations {
    * through --env or --port.
    */
   readonly isUnused: boolean
+  /** The topics that clients asked for and never found. */
+  readonly missingTopics?: readonly string[]
 }
 
 /** Rejects with StartFailure if the brokers or the command cannot start. */
@@ -117,7 +119,12 @@ export async function runAttempt(
     // A request of a removed version is rejected before it counts as a use of the broker.
     const wasRejected = own.warnings?.some(({ kind }) => kind === 'removed-version') === true
     const observed = withoutIgnored(mergeObservations(own, folder.read()), settings)
-    return { ...ended, isUnused: ended.isUnused && !wasRejected, ...observed }
+    const isIgnored = ignoredIn(settings.kafkaOptions)
+    const missingTopics = hazards.missingTopics
+      .all()
+      .filter((one) => !isIgnored({ ...one, kind: 'missing-topic' }))
+      .map(({ topic }) => topic)
+    return { ...ended, isUnused: ended.isUnused && !wasRejected, missingTopics, ...observed }
   } finally {
     folder.remove()
     await containers?.close()
@@ -132,8 +139,7 @@ function offersOwnBroker({ variables, kafkaOptions }: RunSettings): boolean {
 /** Applies the run's settings that silence findings to the fixtures that the command started. */
 function withoutIgnored(observed: Observations, { kafkaOptions }: RunSettings): Observations {
   const { config = {} } = kafkaOptions
-  const rules = config['samsa.findings.ignore'] ?? ''
-  const isIgnored = ignoredBy(rules.split(',').map((rule) => rule.trim()))
+  const isIgnored = ignoredIn(kafkaOptions)
   const isShown = ({ kind }: Warning, index: number, all: readonly Warning[]): boolean => {
     if (!isLeniency(kind)) return true
     if (LENIENCIES[kind].key in config || isAcceptedBy(config['samsa.like'], kind)) return false
@@ -144,6 +150,10 @@ function withoutIgnored(observed: Observations, { kafkaOptions }: RunSettings): 
     findings: observed.findings.filter((one) => !isIgnored(one)),
     warnings: (observed.warnings ?? []).filter((one) => !isIgnored(one)).filter(isShown),
   }
+}
+
+function ignoredIn({ config }: SeededKafkaOptions): ReturnType<typeof ignoredBy> {
+  return ignoredBy((config?.['samsa.findings.ignore'] ?? '').split(',').map((rule) => rule.trim()))
 }
 
 async function controlTarget(

@@ -26,7 +26,7 @@ import { hasTried, resultsText } from './chaos/results-text.ts'
 import { attemptOf, calmResult, type RoundResult } from './chaos/round-result.ts'
 import { needsMqtt, needsRegistry, parseProjectVariable } from './project-variables.ts'
 import { type RunReport, writeReport } from './report-file.ts'
-import { findingsText, warningsText } from './summary.ts'
+import { findingsText, missingTopicsText, warningsText } from './summary.ts'
 import { containerOptions, TESTCONTAINERS_OPTIONS } from './testcontainers-options.ts'
 import type { TraceFiles } from './trace-files.ts'
 import { type ProbedResult, withProbes } from './with-probes.ts'
@@ -272,7 +272,7 @@ async function runRounds(
 function conclude(context: CommandContext, request: Run, progress: Progress): RunOutcome {
   const { failsOnFindings, isStrict, given, kafkaOptions, testcontainers } = request
   const { rounds, chaos, interruption } = progress
-  const { exitCode, findings, warnings = [], isUnused } = progress.calm!
+  const { exitCode, findings, warnings = [], isUnused, missingTopics } = progress.calm!
   context.error(
     chaos === undefined
       ? findingsText(findings) + warningsText(warnings)
@@ -288,6 +288,7 @@ function conclude(context: CommandContext, request: Run, progress: Progress): Ru
   if (progress.tracesText) context.error(progress.tracesText)
   if (interruption !== undefined) return { outcome: 'interrupted', exitCode: interruption }
   if (isUnused) context.error(testcontainers?.unusedText ?? unusedText(kafkaOptions))
+  if (exitCode !== 0 && missingTopics?.length) context.error(missingTopicsText(missingTopics))
   if (exitCode !== 0) return { outcome: 'failed', exitCode }
   if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive')) {
     return { outcome: 'failed', exitCode: EXIT_FAILURE }

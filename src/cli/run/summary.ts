@@ -1,7 +1,9 @@
 // Formats the notices, findings and warnings that `samsa run` prints on standard error.
-import { plural } from '../../../base/number-text.ts'
+import { joinShortened, plural } from '../../../base/number-text.ts'
 import { type Finding, formatFinding, type Warning } from '../../telemetry/finding.ts'
 import { notice } from '../shared/notice.ts'
+
+const MAX_TOPICS = 5
 
 export function seconds(ms: number, decimals = 1): string {
   return `${(ms / 1000).toFixed(decimals)} s`
@@ -20,5 +22,13 @@ export function warningsText(warnings: readonly Warning[]): string {
   const list = warnings.map((warning) => `${formatFinding(warning)}\n`).join('')
   return (
     notice(`${plural(warnings.length, 'warning')} (see docs/reference/findings.md#warnings)`) + list
+  )
+}
+
+export function missingTopicsText(topics: readonly string[]): string {
+  return notice(
+    `Clients asked for ${plural(topics.length, 'topic')} that did not exist: ` +
+      `${joinShortened(topics, MAX_TOPICS)}. Check the spelling, or create missing topics, as in ` +
+      `--topic ${topics[0]}.`,
   )
 }

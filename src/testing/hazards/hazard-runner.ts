@@ -134,6 +134,7 @@ export class HazardRunner implements Hazards {
   /** Observes a request before it is handled. `isInside` is true for the fixture's own requests. */
   meet(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined {
     if (!isInside) this.standing?.traffic?.observe(arrived)
+    if (!isInside) this.standing?.missingTopics.observe(arrived)
     this.standing?.warnings.observe(arrived, () => this.#cluster.realTime())
     const effect = this.#effectOn(arrived, isInside)
     if (effect === undefined) return undefined

@@ -2,6 +2,7 @@
 // again after each reset. Tests can neither list nor remove them.
 import type { OutputLog } from '../output/output-log.ts'
 import { ClientSummary } from '../requests/client-summary.ts'
+import { MissingTopics } from '../requests/missing-topics.ts'
 import type { TrafficSummary } from '../requests/traffic-summary.ts'
 import { HazardLog } from './hazard-log.ts'
 import type { HazardReport, HazardRule } from './hazard.ts'
@@ -29,6 +30,7 @@ export class StandingHazards {
   /** Present if the run includes 'failed-send'. */
   sends: SendPlan | undefined
   readonly warnings = new RoundWarnings()
+  readonly missingTopics = new MissingTopics()
   /** Present with `samsa run --trace`: the folder to which the clusters write their traces. */
   readonly traceFolder: string | undefined
   /** Called if a test's own process exits while its fixture is running. */

@@ -170,3 +170,25 @@ test("gives Python's workers a folder for locks, unless they should share the br
   expect((await samsaRun([], hasFolder)).exitCode).toBe(1)
   expect((await samsaRun(['--shared'], hasFolder)).exitCode).toBe(0)
 })
+
+test.each([
+  [[], 1, true],
+  [[], 0, false],
+  [['--topic', 'parcels'], 1, false],
+  [['--set', 'samsa.findings.ignore=missing-topic'], 1, false],
+])('with %j and exit code %i, naming a missing topic is %s', async (flags, code, isNamed) => {
+  const { error } = await samsaRun(flags, async ({ KAFKA_BROKERS: address }) => {
+    await produceTo(address)
+    const admin = new Kafka({
+      brokers: [address],
+      logLevel: logLevel.NOTHING,
+      retry: { retries: 0 },
+      connectionTimeout: 30_000,
+    }).admin()
+    await admin.connect()
+    await admin.fetchTopicMetadata({ topics: ['parcels'] }).catch(() => undefined)
+    await admin.disconnect()
+    return code
+  })
+  expect(/1 topic that did not exist: parcels.*--topic parcels/.test(error)).toBe(isNamed)
+})
