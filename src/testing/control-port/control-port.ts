@@ -3,7 +3,7 @@
 // its origin.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
-import { isError } from '../../../base/built-in-types.ts'
+import { isError, tagOf } from '../../../base/built-in-types.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { StartFailure } from '../../config/start-failure.ts'
@@ -16,7 +16,7 @@ import { routeFinder } from '../../net/rest/routes.ts'
 import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
 import { type ControlRequest, Lines, type Route, routes } from './control-routes.ts'
 import type { Clusters } from './clusters.ts'
-import type { TestKafka } from '../kafka.ts'
+import { TestKafka } from '../kafka.ts'
 import { openApi } from './open-api.ts'
 import { WaitTimeout } from '../waits/waits.ts'
 
@@ -105,6 +105,8 @@ async function serve(
     const kafka =
       cluster === undefined ? kafkaFor(known, request) : (await clusters.named(cluster)).kafka
     const result = await found.route.run(await kafka, requested)
+    for (const warning of ignoredInput(found.route, requested))
+      TestKafka.warnOnce(await kafka, warning)
     if (result instanceof Lines) await respondWithLines(response, result)
     else respond(response, result)
   } catch (error) {
@@ -114,6 +116,24 @@ async function serve(
     else if (isCancelled) fail(response, 400, HALF_CLOSED)
     else fail(response, statusOf(error), errorMessageOf(error))
   }
+}
+
+/** Returns a warning for each query parameter and body field that the route has ignored. */
+function ignoredInput(route: Route, { query, body }: ControlRequest): string[] {
+  const unknown = (kind: string, names: readonly string[], known: object = {}): string[] =>
+    names
+      .filter((name) => !Object.hasOwn(known, name))
+      .map(
+        (name) =>
+          `Ignoring the unknown ${kind} ${JSON.stringify(name)} of ${route.method} ${route.path}. See /openapi.json.`,
+      )
+  // A route whose schema lists no properties validates its body itself.
+  const properties = route.body === undefined ? {} : route.body['properties']
+  const hasFields = properties !== undefined && tagOf(body) === '[object Object]'
+  return [
+    ...unknown('query parameter', [...query.keys()], route.query),
+    ...(hasFields ? unknown('body field', Object.keys(body!), properties!) : []),
+  ]
 }
 
 /** Splits off the prefix /clusters/NAME, under which every route is also available. */

@@ -1,4 +1,5 @@
 // The records that tests read and produce, with keys and values as strings or as bytes.
+import { isMap, tagOf } from '../../../base/built-in-types.ts'
 import { parseExact } from '../../../base/exact-json.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import type { Partitioner } from '../../client/partitioner.ts'
@@ -165,6 +166,7 @@ export type HeaderPair = readonly [name: string, value: string | Uint8Array | nu
 export function headerPairs(
   headers: RecordToSend['headers'] | readonly HeaderPair[] = [],
 ): readonly HeaderPair[] {
+  if (isMap(headers)) return [...headers] as HeaderPair[]
   return Array.isArray(headers) ? headers : Object.entries(headers)
 }
 
@@ -196,5 +198,18 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   if (ArrayBuffer.isView(content)) {
     return new Uint8Array(content.buffer, content.byteOffset, content.byteLength)
   }
-  return Buffer.from(typeof content === 'string' ? content : JSON.stringify(content))
+  if (isArrayBuffer(content)) return new Uint8Array(content)
+  return Buffer.from(typeof content === 'string' ? content : jsonOf(content))
+}
+
+export function isArrayBuffer(value: unknown): value is ArrayBufferLike {
+  return tagOf(value).endsWith('ArrayBuffer]')
+}
+
+/** Like JSON.stringify, which would write each Map and Set as {}. */
+export function jsonOf(content: unknown): string {
+  return JSON.stringify(content, (_, value: unknown) => {
+    if (isMap(value)) return Object.fromEntries(value) as unknown
+    return tagOf(value) === '[object Set]' ? [...(value as Set<unknown>)] : value
+  })
 }

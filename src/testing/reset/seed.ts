@@ -68,7 +68,11 @@ export class FixtureSeed {
     // Wait until all brokers have dropped the topics that a reset deleted.
     await nodes?.syncMetadata()
     await applySeed(client, this.#seed, {
-      log: this.#log,
+      log: {
+        ...silentLogger,
+        info: (message, facts) => this.#log.info(message, facts),
+        warn: (message) => instruments.warnOnce(message),
+      },
       random: systemRandom(),
       nowMs: instruments.clock.now(),
       registry: registry?.serve,

@@ -6,7 +6,12 @@ import { PARTITIONERS } from '../../client/partitioner.ts'
 import { closestMatch } from '../../config/nearest.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { TopicDeclaration } from '../kafka.ts'
-import type { Content, RecordToSend, RecordWithHeaderList } from '../records/record.ts'
+import {
+  type Content,
+  headerPairs,
+  type RecordToSend,
+  type RecordWithHeaderList,
+} from '../records/record.ts'
 import type { ApiName } from '../requests/request-log.ts'
 import type { WaitOptions } from '../waits/waits.ts'
 
@@ -152,7 +157,7 @@ export function checkRecord(record: unknown): RecordToSend | RecordWithHeaderLis
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   checkPart('value', value, record['valueSchema'])
   checkPart('key', key ?? null, record['keySchema'])
-  const pairs = isPlain(headers) ? Object.entries(headers) : headers
+  const pairs = isPlain(headers) ? headerPairs(headers as RecordToSend['headers']) : headers
   if (!isPairList(pairs)) {
     rejectValue('headers', headers, "an object such as { trace: '7' }, or [name, value] pairs")
   }

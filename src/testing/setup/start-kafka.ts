@@ -10,6 +10,7 @@ import { type StandingHazards, standingHazardsIn } from '../hazards/standing-haz
 import { TestKafka, type TopicDeclaration } from '../kafka.ts'
 import { startBrokers } from '../brokers/start-brokers.ts'
 import type { StartedCluster } from '../brokers/started.ts'
+import { ignoredMaps } from './ignored-input.ts'
 
 /** Options of startKafka. */
 export interface StartKafkaOptions {
@@ -151,6 +152,8 @@ export function createKafkaOn(
   return new TestKafka(topics, async () => {
     try {
       const started = { ...((await start(given)) as StartedCluster), trace: given.trace || false }
+      for (const warning of ignoredMaps({ topics, users, config: given.config }))
+        started.instruments.warnOnce(warning)
       return joinRound(started, standingHazardsIn(options))
     } catch (error) {
       if (!(error instanceof StartFailure)) throw error
