@@ -250,7 +250,7 @@ export const STAGES: readonly Stage[] = [
   },
   {
     name: 'guides',
-    covers: 'follows the Node.js, Python, Java and Testcontainers guides as printed',
+    covers: 'follows the Node.js, NestJS, Python, Java and Testcontainers guides as printed',
     command: tsx('test/e2e/guides/main.ts'),
     short: tsx('test/e2e/guides/main.ts nodejs python'),
     sources: [...FIXTURE, 'sdks/', 'src/broker/findings/', 'src/docker-api/'],

@@ -1,6 +1,6 @@
 // Follows the testing guides as printed, each in an empty folder next to this clone: installs,
 // writes the files, runs the test, plants the bug and runs the test again.
-// Usage: npx tsx test/e2e/guides/main.ts [--verbose] [nodejs] [python] [java] [testcontainers]
+// Usage: npx tsx test/e2e/guides/main.ts [--verbose] [GUIDE...], with the names in PAGES
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -13,6 +13,7 @@ import { applyToFiles, missingLine, stepsOf } from './page.ts'
 
 const PAGES: Readonly<Record<string, string>> = {
   nodejs: 'docs/guides/nodejs.md',
+  nestjs: 'docs/guides/nestjs.md',
   python: 'docs/guides/python.md',
   java: 'docs/guides/java.md',
   testcontainers: 'docs/guides/testcontainers.md',

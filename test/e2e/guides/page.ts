@@ -53,10 +53,11 @@ export function missingLine(printed: string, actual: string): string | undefined
   return undefined
 }
 
-/** Removes the padding, times of day and measured durations, which differ between runs. */
+/** Removes the padding, times of day, durations and repeat counts, which differ between runs. */
 function comparable(line: string): string {
   return line
     .replaceAll(/\d\d:\d\d:\d\d(\.\d+)?|\d+\.\d+ ?s\b/g, 'TIME')
+    .replace(/\(\d+ times\)/, '')
     .replaceAll(/\s+/g, ' ')
     .trim()
 }

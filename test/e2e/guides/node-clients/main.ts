@@ -17,20 +17,20 @@ const edit = (name, from, to): Step => ({ kind: 'edit', name, from, to })
 /** The repetitions follow a reset. */
 const REPEAT = edit('billing.test.mjs', '{ timeout:', '{ repeats: 3, timeout:')
 const PASSED = /Tests +1 passed/
-const autoCommit = [...under('Confluent'), ...under('Keep auto commit')]
 
 check('confluent', [...under('Confluent'), REPEAT], PASSED)
-check('confluent with auto commit', [...autoCommit, REPEAT], PASSED)
 check(
   'a slow auto commit is explained',
   // The default of 5 seconds could fall within the wait on a slow machine.
-  [...autoCommit, edit('billing.mjs', ': 100,', ': 60_000,')],
-  /set auto\.commit\.interval\.ms=100/,
-)
-check(
-  'auto commit across a reset is explained',
-  [...autoCommit.filter((step) => 'name' in step && step.name === 'billing.mjs'), REPEAT],
-  /start a new consumer in each test/,
+  [
+    under('Confluent')[0],
+    edit(
+      'billing.mjs',
+      "groupId: 'billing' }",
+      "groupId: 'billing' }, 'auto.commit.interval.ms': 60_000",
+    ),
+  ],
+  /allow a longer timeout/,
 )
 check('platformatic', [...under('Platformatic'), REPEAT], PASSED)
 
