@@ -2,11 +2,13 @@
 import path from 'node:path'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 import { afterTest } from './setup/after-test.ts'
-import { failedJestTest } from './trace/failed-tests.ts'
+import { HOOK_TIMEOUT_MS } from './setup/hooks.ts'
+import { warnOfConcurrentTests } from './setup/running-tests.ts'
+import { type CircusNode, failedJestTest, jestState } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 
-type Hook = (run: () => Promise<void>) => void
+type Hook = (run: () => Promise<void>, timeoutMs?: number) => void
 
 interface JestGlobals {
   readonly beforeAll?: Hook
@@ -46,9 +48,25 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
         'own hooks.',
     )
   }
-  const kafka = kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)
+  const kafka = kafkaInHooks(
+    {
+      first: (run) => beforeAll(run, HOOK_TIMEOUT_MS),
+      each: (run) => beforeEach(run, HOOK_TIMEOUT_MS),
+      last: (run) => afterAll(run, HOOK_TIMEOUT_MS),
+    },
+    options,
+  )
+  // Jest runs no beforeEach hooks for concurrent tests.
+  const block = jestState()?.currentDescribeBlock
+  beforeAll(async () => {
+    if (block !== undefined && hasConcurrentTests(block)) warnOfConcurrentTests(kafka, options)
+  })
   const finish = afterTest(kafka, options.trace)
   const file = (): string => path.relative('.', expect?.getState().testPath ?? '.')
   afterEach?.(() => finish(failedJestTest(file())))
   return kafka
+}
+
+function hasConcurrentTests({ concurrent, mode, children = [] }: CircusNode): boolean {
+  return mode !== 'skip' && (concurrent === true || children.some(hasConcurrentTests))
 }

@@ -4,6 +4,7 @@ import process from 'node:process'
 import { after, afterEach, before, beforeEach } from 'node:test'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 import { afterTest } from './setup/after-test.ts'
+import { RunningTests, warnOfConcurrentTests } from './setup/running-tests.ts'
 import { failedWith } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
@@ -11,7 +12,7 @@ export type { UseKafkaOptions } from './index.ts'
 /**
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
  * the first test and by default is reset before each one. Use the result only inside tests and
- * hooks.
+ * hooks. Subtests share the records of their parent.
  *
  * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
  * the broker should stop last.
@@ -31,7 +32,14 @@ export type { UseKafkaOptions } from './index.ts'
  * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
-  const kafka = kafkaInHooks({ first: before, each: beforeEach, last: after }, options)
+  const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
+  const each = (reset: () => Promise<void>): void =>
+    beforeEach((context) => {
+      // The runner aborts the signal when the test has ended.
+      const isRunning = () => !(context.signal?.aborted ?? true)
+      return tests.start(context, { fullName: (context as TestOutcome).fullName, isRunning }, reset)
+    })
+  const kafka = kafkaInHooks({ first: before, each, last: after }, options)
   const finish = afterTest(kafka, options.trace)
   afterEach((context) => {
     const { name, fullName = name, error } = context as TestOutcome

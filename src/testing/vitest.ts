@@ -2,6 +2,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 import { afterTest } from './setup/after-test.ts'
+import { RunningTests, warnOfConcurrentTests } from './setup/running-tests.ts'
 import { failedWith } from './trace/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
@@ -26,7 +27,14 @@ export type { UseKafkaOptions } from './index.ts'
  * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
-  const kafka = kafkaInHooks({ first: beforeAll, each: beforeEach, last: afterAll }, options)
+  const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
+  const each = (reset: () => Promise<void>): void =>
+    beforeEach(({ task }) => {
+      // Vitest sets the duration after the test's last hook.
+      const isRunning = () => task.result?.duration === undefined && task.result?.state !== 'skip'
+      return tests.start(task, { isRunning }, reset)
+    })
+  const kafka = kafkaInHooks({ first: beforeAll, each, last: afterAll }, options)
   const finish = afterTest(kafka, options.trace)
   afterEach(({ task }) => {
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined

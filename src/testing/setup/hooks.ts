@@ -7,6 +7,9 @@ import { createKafka, OPTION_NAMES, type SeededKafkaOptions } from './start-kafk
 import { failedWith } from '../trace/failed-tests.ts'
 import { afterTest } from './after-test.ts'
 
+/** A reset may restart brokers and wait for the application, which outlasts default timeouts. */
+export const HOOK_TIMEOUT_MS = 60_000
+
 /** Options of useKafka. */
 export interface UseKafkaOptions extends SeededKafkaOptions {
   /** Whether to call `reset()` before each test. Default: true. */
@@ -48,7 +51,7 @@ export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestK
   const { reset = true, ...rest } = options
   if (typeof reset !== 'boolean') rejectValue('reset option', reset, 'true or false')
   const kafka = createKafka(rest)
-  hooks.first(() => kafka.start())
+  hooks.first(withMochaTimeout(() => kafka.start()))
   // Hooks has no afterEach. However, Mocha passes each test in `this`, and prints its error only at
   // the end of the run, so the next hook can still add to it.
   const finish = afterTest(kafka)
@@ -56,13 +59,29 @@ export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestK
   const finishPrevious = async (): Promise<void> => {
     if (previous) await finish(previous.err && failedWith(previous.title, previous.err))
   }
-  hooks.each(async function (this: { readonly currentTest?: MochaTest } | undefined) {
-    await finishPrevious()
-    previous = this?.currentTest
-    if (reset) await kafka.reset()
-  })
-  hooks.last(() => finishPrevious().finally(() => kafka.stop()))
+  hooks.each(
+    withMochaTimeout(async (context) => {
+      await finishPrevious()
+      previous = context?.currentTest
+      if (reset) await kafka.reset()
+    }),
+  )
+  hooks.last(withMochaTimeout(() => finishPrevious().finally(() => kafka.stop())))
   return kafka
+}
+
+function withMochaTimeout(run: (context?: MochaContext) => Promise<void>): () => Promise<void> {
+  return function (this: MochaContext | undefined) {
+    // 0 disables the timeout.
+    if (typeof this?.timeout === 'function' && this.timeout() > 0)
+      this.timeout(Math.max(this.timeout(), HOOK_TIMEOUT_MS))
+    return run(this)
+  }
+}
+
+interface MochaContext {
+  readonly currentTest?: MochaTest
+  timeout?(ms?: number): number
 }
 
 interface MochaTest {

@@ -45,13 +45,28 @@ interface CircusTest {
   readonly errors: unknown[]
 }
 
-/** Jest does not tell hooks the result of a test, so this reads the state of its runner. */
-export function failedJestTest(file: string): FailedTest | undefined {
+/** A describe block or a test. */
+export interface CircusNode {
+  readonly concurrent?: boolean
+  readonly mode?: string
+  readonly children?: readonly CircusNode[]
+}
+
+interface CircusState {
+  readonly currentlyRunningTest?: CircusTest
+  readonly currentDescribeBlock?: CircusNode
+}
+
+export function jestState(): CircusState | undefined {
   const key = Object.getOwnPropertySymbols(globalThis).find(
     ({ description }) => description === 'JEST_STATE_SYMBOL',
   )
-  const state = key && (Reflect.get(globalThis, key) as { currentlyRunningTest?: CircusTest })
-  const test = state?.currentlyRunningTest
+  return key && (Reflect.get(globalThis, key) as CircusState)
+}
+
+/** Jest does not tell hooks the result of a test, so this reads the state of its runner. */
+export function failedJestTest(file: string): FailedTest | undefined {
+  const test = jestState()?.currentlyRunningTest
   if (!test || test.errors.length === 0) return undefined
   const titlesOf = (one: CircusTest): string[] =>
     one.parent ? [...titlesOf(one.parent), one.name] : []

@@ -17,6 +17,7 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { programOutput } from '../../support/program.ts'
+import { checkResets } from './resets.ts'
 import { checkTimeouts } from './timeouts.ts'
 import { checkTraces } from './traces.ts'
 import { workers } from './workers.ts'
@@ -193,6 +194,7 @@ async function timeouts(): Promise<void> {
   const home = path.join(scratch, 'timeouts')
   await installed(home, ['vitest@4', 'jest@30', 'mocha@11'])
   checkTimeouts(home, step)
+  checkResets(home, step)
 }
 
 /**

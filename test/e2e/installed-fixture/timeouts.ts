@@ -6,6 +6,12 @@ import path from 'node:path'
 import { localEnvironment } from '../../support/subprocess.ts'
 import { RUNNERS } from './traces.ts'
 
+export const MOCHA = {
+  head: `const { kafkaInHooks } = require('samsa/testing')
+      const useKafka = () => kafkaInHooks({ first: before, each: beforeEach, last: after })`,
+  file: 'mocha.test.js',
+  words: ['node_modules/mocha/bin/mocha.js', '--timeout=60000'],
+}
 const LIMIT_LAST = 'test(name, run, 500)'
 const LIMITED = {
   vitest: { ...RUNNERS.vitest, define: LIMIT_LAST },
@@ -21,10 +27,7 @@ const LIMITED = {
     ]),
   ),
   mocha: {
-    head: `const { kafkaInHooks } = require('samsa/testing')
-      const useKafka = () => kafkaInHooks({ first: before, each: beforeEach, last: after })`,
-    file: 'mocha.test.js',
-    words: ['node_modules/mocha/bin/mocha.js', '--timeout=60000'],
+    ...MOCHA,
     define: 'it(name, run).timeout(500)',
   },
 }

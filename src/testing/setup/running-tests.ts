@@ -1,0 +1,41 @@
+// Tracks the tests that share a fixture, so that a reset never erases a running test's records.
+import { TestKafka } from '../kafka.ts'
+import type { UseKafkaOptions } from './hooks.ts'
+
+export interface RunningTest {
+  /** The test's titles, separated by " > ". Only runners with subtests need it. */
+  readonly fullName?: string | undefined
+  /** Asks the runner, which may omit the afterEach hooks of a skipped or failed test. */
+  isRunning(): boolean
+}
+
+export class RunningTests {
+  readonly #onOverlap: () => void
+  readonly #tests = new Map<unknown, RunningTest>()
+  #lastReset = Promise.resolve()
+
+  constructor(onOverlap: () => void) {
+    this.#onOverlap = onOverlap
+  }
+
+  /** Calls `reset` unless another test is running. A retry has the `id` of its first attempt. */
+  start(id: unknown, test: RunningTest, reset: () => Promise<void>): Promise<void> {
+    for (const [key, other] of this.#tests) {
+      if (key === id || !other.isRunning()) this.#tests.delete(key)
+      else if (test.fullName?.startsWith(`${other.fullName} > `)) return this.#lastReset
+    }
+    if (this.#tests.size === 0) this.#lastReset = reset()
+    else this.#onOverlap()
+    this.#tests.set(id, test)
+    return this.#lastReset
+  }
+}
+
+export function warnOfConcurrentTests(kafka: TestKafka, { reset }: UseKafkaOptions): void {
+  if (reset === false) return
+  TestKafka.warnOnce(
+    kafka,
+    "Concurrent tests share this broker without a reset, so they see each other's records. Call " +
+      'startKafka() in each concurrent test, or pass reset: false to useKafka() to accept this.',
+  )
+}
