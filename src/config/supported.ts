@@ -2,7 +2,6 @@
 // with the listeners or voters. Failing to start is safer than silently ignoring an authorizer or
 // the node's role in the quorum.
 import { rejectCustomClasses } from './custom-classes.ts'
-import { brokerKey, withoutListenerPrefix } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'
 import { placeholderProblem } from './placeholder.ts'
 import { usageFailure } from './start-failure.ts'
@@ -39,13 +38,11 @@ export function rejectUnsupported(config: BrokerConfig): void {
   if (error !== undefined) throw usageFailure(error)
 }
 
-function rejectPlaceholders({ explicit, listeners }: BrokerConfig): void {
-  const isPlaintext = listeners.every(({ protocol }) => protocol === 'PLAINTEXT')
-  for (const [name, text] of explicit) {
-    const key = withoutListenerPrefix(name)
-    const isUnused = isPlaintext && /^(ssl|sasl)\./.test(key)
-    if (isUnused || brokerKey(key)?.kind !== 'password') continue
-    const problem = placeholderProblem(text, name)
+/** JAAS passwords are checked when they are used, and a keystore rejects a wrong password. */
+function rejectPlaceholders(config: BrokerConfig): void {
+  const hasSasl = config.listeners.some(({ protocol }) => protocol.startsWith('SASL'))
+  for (const name of ['samsa.token', ...(hasSasl ? ['delegation.token.secret.key'] : [])]) {
+    const problem = placeholderProblem(config.explicit.get(name) ?? '', name)
     if (problem !== undefined) throw usageFailure(problem)
   }
 }

@@ -171,18 +171,22 @@ function read<Read>(source: string, parse: (text: string) => Read, text: string)
 
 /**
  * Merges the options of all modules of the mechanism, with earlier modules taking precedence.
- * Returns undefined if there is no such module. Throws SaslError if a password is a placeholder.
+ * Returns undefined if there is no such module.
  */
 function optionsOf(modules: readonly LoginModule[], mechanism: string): Options | undefined {
   const own = modules.filter(({ className }) => className === MODULES[mechanism])
   if (own.length === 0) return undefined
-  const merged = new Map(own.toReversed().flatMap(({ options }) => [...options]))
-  for (const [name, text] of merged) {
-    if (!/^user_|^(password|clientSecret)$/.test(name)) continue
+  return new Map(own.toReversed().flatMap(({ options }) => [...options]))
+}
+
+/** Returns the options. Throws SaslError if one whose name matches `used` has a placeholder. */
+export function checkSecrets(options: Options, used: RegExp): Options {
+  for (const [name, text] of options) {
+    if (!used.test(name)) continue
     const problem = placeholderProblem(text, `The JAAS option ${name}`)
     if (problem !== undefined) throw new SaslError(problem)
   }
-  return merged
+  return options
 }
 
 function keyOf(listener: string, mechanism: string): string {
@@ -205,6 +209,12 @@ function callbackHandler(mechanism: string, value: ListenerValue): string {
     named === value('sasl.server.callback.handler.class') &&
     named?.startsWith(OAUTH_PACKAGE) === true
   return named === null || isOfOther ? DEFAULT_HANDLERS[mechanism]! : named
+}
+
+/** Whether anybody can authenticate to a SASL listener without a secret. */
+export function acceptsOnlyUnsignedTokens(value: ListenerValue): boolean {
+  const mechanisms = value('sasl.enabled.mechanisms').join()
+  return mechanisms === 'OAUTHBEARER' && callbackHandler(mechanisms, value) === UNSECURED
 }
 
 interface MechanismSettings {
@@ -232,7 +242,7 @@ function exchangeFactory(
     )
   }
   if (mechanism === 'PLAIN') {
-    const users = plainUsers(options)
+    const users = plainUsers(checkSecrets(options, /^user_/))
     return () => plainExchange(users)
   }
   const scram = mechanism as ScramMechanism

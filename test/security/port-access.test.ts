@@ -1,5 +1,9 @@
 // Runs one table of access checks against each way of starting a broker in this process, on its
 // Kafka listener, its schema registry and its MQTT port.
+import { generateKeyPairSync } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { pathToFileURL } from 'node:url'
 import kafkajs from 'kafkajs'
 import mqtt from 'mqtt'
 import { describe, expect, onTestFinished, test } from 'vitest'
@@ -9,10 +13,12 @@ import { bootstrapOf } from '../../src/cli/shared/connection.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { startBroker } from '../../src/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { ownCertificates } from '../../src/security/local-ca.ts'
 import { securedNetwork } from '../../src/security/secured-network.ts'
 import { upsertUsers } from '../../src/testing/brokers/access.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { begin } from '../release/6f18e020/command-line.ts'
+import { scratchDirectory } from '../support/samsa-process.ts'
 
 type Users = Record<string, string>
 type Login = { username: string; password: string } | undefined
@@ -123,6 +129,56 @@ test('an empty PLAIN password is invalid on every port', async () => {
   for (const write of [produce, register, publish]) {
     expect(await write(kafka, { username: 'admin', password: '' })).toBe('unauthenticated')
   }
+})
+
+describe('a fixture with a listener that has no passwords', () => {
+  const classes = 'org.apache.kafka.common.security.oauthbearer'
+  const { broker, caCertificate } = ownCertificates(['localhost'], Date.now())
+  const ssl = { listeners: 'SSL://127.0.0.1:0', 'ssl.keystore.key': broker }
+  const oauth = {
+    listeners: 'SASL_PLAINTEXT://127.0.0.1:0',
+    'sasl.enabled.mechanisms': 'OAUTHBEARER',
+    'sasl.jaas.config': `${classes}.OAuthBearerLoginModule required;`,
+  }
+  const writeAnonymously = async (config: object) => {
+    const kafka = await fixture({ config })
+    return [await register(kafka, undefined), await publish(kafka, undefined)]
+  }
+
+  test.each(Object.entries({ ssl, oauth }))('is as open as its %s listener', async (_, config) => {
+    expect(await writeAnonymously(config)).toEqual(['allowed', 'allowed'])
+    expect(await writeAnonymously({ ...config, ...ACLS })).toEqual(['unauthorized', 'unauthorized'])
+  })
+
+  test('uses the passwords of another listener', async () => {
+    const results = await writeAnonymously({
+      ...saslConfig(USERS),
+      ...ssl,
+      listeners: 'SSL://127.0.0.1:0,CLIENT://127.0.0.1:0',
+      'listener.security.protocol.map': 'SSL:SSL,CLIENT:SASL_PLAINTEXT',
+    })
+    expect(results).toEqual(['unauthenticated', 'unauthenticated'])
+  })
+
+  test('uses TLS if clients need a certificate', async () => {
+    const trust = { 'ssl.client.auth': 'required', 'ssl.truststore.certificates': caCertificate }
+    const kafka = await fixture({ config: { ...ssl, ...trust } })
+    expect(`${kafka.schemaRegistryUrl} ${kafka.mqttUrl}`).toMatch(/^https:.* mqtts:/)
+  })
+
+  test('starts, but rejects all callers, if clients need a signed token', async () => {
+    const file = path.join(scratchDirectory(), 'jwks.json')
+    const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
+    writeFileSync(file, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }))
+    const results = await writeAnonymously({
+      ...oauth,
+      'sasl.server.callback.handler.class': `${classes}.OAuthBearerValidatorCallbackHandler`,
+      'sasl.oauthbearer.jwks.endpoint.url': pathToFileURL(file).href,
+      'sasl.oauthbearer.expected.audience': 'kafka',
+      'sasl.oauthbearer.expected.issuer': 'test',
+    })
+    expect(results).toEqual(['unauthenticated', 'unauthenticated'])
+  })
 })
 
 function saslConfig(users: Users) {

@@ -24,7 +24,13 @@ import {
 import { type ReadFile, storeReader } from '../../security/configured-stores.ts'
 import { serverTls, startupTls } from '../../security/listener-tls.ts'
 import { withRejectionLog } from '../../security/rejection-log.ts'
-import { loginModule, MECHANISMS, SaslError, saslListener } from '../../security/sasl-listener.ts'
+import {
+  checkSecrets,
+  loginModule,
+  MECHANISMS,
+  SaslError,
+  saslListener,
+} from '../../security/sasl-listener.ts'
 import { type SaslListener, SaslSession } from '../../security/sasl-session.ts'
 import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
 import { loginOf } from '../../security/client-security.ts'
@@ -289,9 +295,10 @@ function createOutgoingNetwork(
           `${MECHANISMS.join(', ')}.`,
       )
     }
-    const login = protocol.startsWith('SASL')
-      ? loginOf(mechanism, loginModule(listener, mechanism, value, jaasFileOf(env)).options)
+    const options = protocol.startsWith('SASL')
+      ? loginModule(listener, mechanism, value, jaasFileOf(env)).options
       : undefined
+    const login = options && loginOf(mechanism, checkSecrets(options, /^(password|clientSecret)$/))
     return withRejectionLog(
       securedNetwork(network, { tls, login }, env),
       env.clock,

@@ -3,6 +3,11 @@ import type { Logger } from '../../../base/logger.ts'
 import { systemRandom } from '../../../base/random.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
+import { staticLayers } from '../../config/layers.ts'
+import { listenerValues } from '../../config/listener-values.ts'
+import type { Listener } from '../../config/listeners.ts'
+import type { BrokerConfig } from '../../config/load.ts'
+import { acceptsOnlyUnsignedTokens } from '../../security/sasl-listener.ts'
 import { guardingListener, rejectionLogger } from './port-access.ts'
 import { runningBrokers, type StartedCluster } from './started.ts'
 
@@ -15,10 +20,28 @@ export function guardEnvironment(started: StartedCluster, log: Logger, client: s
   }
   const config = parts().configLayers().broker
   return {
-    listener: guardingListener(config)!,
+    listener: started.access === undefined ? listenerIn(config) : guardingListener(config)!,
     context: { fs: nodeFileSystem(), random: systemRandom() },
     config,
     rejected: rejectionLogger(instruments.machineClock, instruments.recordingLogger(log), client),
     parts,
+    warn: (warning: string) => instruments.warnOnce(warning),
   }
+}
+
+/**
+ * Chooses among the listeners of the `config` option. If none has passwords and one admits anybody,
+ * the ports stay plaintext and anonymous, which released test suites rely on.
+ */
+function listenerIn(config: BrokerConfig): Listener {
+  let open: Listener | undefined
+  for (const listener of config.listeners.filter(({ isController }) => !isController)) {
+    const value = listenerValues(staticLayers(config), listener.name)
+    const hasSasl = listener.protocol.startsWith('SASL')
+    if (hasSasl && value('sasl.enabled.mechanisms').some((one) => one !== 'OAUTHBEARER'))
+      return listener
+    if (listener.protocol.endsWith('SSL') && value('ssl.client.auth') === 'required') continue
+    if (!hasSasl || acceptsOnlyUnsignedTokens(value)) open = { ...listener, protocol: 'PLAINTEXT' }
+  }
+  return open ?? guardingListener(config)!
 }

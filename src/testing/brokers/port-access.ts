@@ -24,7 +24,7 @@ import { storeReader } from '../../security/configured-stores.ts'
 import { serverTls, startupTls } from '../../security/listener-tls.ts'
 import { PasswordLogin } from '../../security/password-login.ts'
 import { plainUsers } from '../../security/plain.ts'
-import { loginModule, SaslError } from '../../security/sasl-listener.ts'
+import { checkSecrets, loginModule, SaslError } from '../../security/sasl-listener.ts'
 import { type FindCredential, SCRAM_TYPES, type ScramMechanism } from '../../security/scram.ts'
 import { StoreError } from '../../security/stores.ts'
 import { permissionsFrom } from './mqtt-settings.ts'
@@ -35,6 +35,8 @@ export interface GuardEnvironment {
   readonly rejected: TlsListening['rejected']
   /** Returns the broker's components, or undefined before it has started. */
   readonly parts: () => BrokerInternals | undefined
+  /** If set, a port on which nobody can authenticate opens with a warning instead of failing. */
+  readonly warn?: (warning: string) => void
 }
 
 /**
@@ -70,13 +72,13 @@ export function listenerAuthentication(
     const jaasFile = path === null ? undefined : read(path)?.toString('utf8')
     const mechanisms = value('sasl.enabled.mechanisms')
     const plain = mechanisms.includes('PLAIN')
-      ? plainUsers(loginModule(name, 'PLAIN', value, jaasFile).options)
+      ? plainUsers(checkSecrets(loginModule(name, 'PLAIN', value, jaasFile).options, /^user_/))
       : new Map<string, string>()
     const scram = Object.keys(SCRAM_TYPES).filter((mechanism) => mechanisms.includes(mechanism))
     if (plain.size === 0 && scram.length === 0) {
-      throw new SaslError(
-        `${who} authenticate with a password, so the listener must enable PLAIN or SCRAM.`,
-      )
+      const why = `${who} authenticate with a password, so the listener must enable PLAIN or SCRAM.`
+      if (environment.warn === undefined) throw new SaslError(why)
+      environment.warn(`${option} rejects all ${who}, because it uses listener ${name}: ${why}`)
     }
     const find = scram.map((mechanism) => {
       return [
