@@ -23,7 +23,7 @@ export function reportOf(resultsFile: string): Map<string, string> {
   const results = readResults(resultsFile)
   const pictures = picturesOf(results)
   // Normalize the path, so that the page does not depend on how it was written on the command line.
-  const named = path.relative('', resultsFile)
+  const named = path.relative('', resultsFile).replaceAll(path.sep, '/')
   const page = pageOf(results, named, pictures, {
     spring: readSpringResults(),
     tasks: readTaskResults(),

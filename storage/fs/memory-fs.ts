@@ -6,7 +6,7 @@ import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode, PinnedF
 import { FsError } from './fs-error.ts'
 import { MemoryContent } from './memory-content.ts'
 import { type WindowsMode, WindowsRules } from './memory-windows.ts'
-import { namesOf as pathNames, rootOf } from './path.ts'
+import { isSamePath, namesOf as pathNames, rootOf } from './path.ts'
 
 export interface MemoryFileSystemOptions {
   /** Runs a completion callback asynchronously. Usually the Clock's end-of-tick method. */
@@ -392,11 +392,15 @@ function newDirectory(): DirectoryNode {
   return { kind: 'directory', entries: new Map(), durable: new Map() }
 }
 
-/** Splits a path. Relative paths start at the root, and a Windows drive or share is a directory. */
+/**
+ * Splits a path. Relative paths start at the root. On Windows the root is the working drive, so
+ * `/a` and its resolved form are the same file. Any other drive or share is a directory.
+ */
 function namesOf(path: string): string[] {
   const names = pathNames(path)
   const root = rootOf(path)
-  return root.length > 1 ? [...root.split(/[/\\]/).filter((name) => name !== ''), ...names] : names
+  if (root.length <= 1 || isSamePath(root, rootOf(process.cwd()))) return names
+  return [...root.split(/[/\\]/).filter((name) => name !== ''), ...names]
 }
 
 function rejectReplacement(node: Node, replaced: Node, to: string): void {

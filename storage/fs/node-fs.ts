@@ -97,6 +97,11 @@ class NodeFile implements FileHandle {
   constructor(path: string, mode: OpenMode) {
     this.path = path
     this.fd = openSync(path, FLAGS[mode])
+    // Windows opens a directory in any mode, and it would pass for an empty file.
+    if (process.platform === 'win32' && fstatSync(this.fd).isDirectory()) {
+      closeSync(this.fd)
+      throw new FsError('EISDIR', 'open', path)
+    }
   }
 
   size(): number {

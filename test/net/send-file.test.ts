@@ -25,6 +25,7 @@ afterAll(() => rmSync(scratch, { recursive: true, force: true }))
 const MEGABYTE = 1 << 20
 const material = Buffer.from(seededRandom(5).bytes(4 * MEGABYTE))
 const handle = nodeFileSystem().open(path.join(scratch, 'material'), 'create')
+afterAll(() => handle.close())
 handle.write(material, 0, material.length, 0)
 const FINAL = { cut: { position: Infinity }, isFinal: true }
 

@@ -80,7 +80,7 @@ export class ConsoleHarness {
     const { signal } = new AbortController()
     const work = call(this.around, request, signal) as Promise<ResponseOf<Name>>
     // This call imports a module, which takes real time under Vitest even if it is loaded.
-    if (name === 'sample') return played(this.broker.clock, work, () => vi.dynamicImportSettled())
+    if (name === 'sample') return played(this.broker.clock, work, generatorLoaded)
     return this.run(work)
   }
 
@@ -119,4 +119,10 @@ async function allOf<Line>(lines: AsyncIterable<Line>): Promise<Line[]> {
 
 export function record(value: string | null, more: Partial<OutgoingRecord> = {}): OutgoingRecord {
   return { key: null, value: value === null ? null : Buffer.from(value), ...more }
+}
+
+/** Vitest does not see the imports of modules that Node loads directly, so this repeats the import. */
+async function generatorLoaded(): Promise<void> {
+  await import('../../../src/addons/registry/generator/index.ts')
+  await vi.dynamicImportSettled()
 }

@@ -1,6 +1,7 @@
 // Sends large batches through a complete broker with real sockets and files. One consumer keeps up
 // and reads from memory, and another starts late and reads from the files.
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
+import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, expect, test } from 'vitest'
@@ -12,7 +13,8 @@ import { startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 
 const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-large-'))
-afterAll(() => rmSync(dataDir, { recursive: true, force: true }))
+// A background fsync may still hold a file open, which on Windows can delay its removal.
+afterAll(() => rm(dataDir, { recursive: true, force: true, maxRetries: 20 }))
 
 const ROUNDS = 40
 const codecs = new Codecs()

@@ -1,5 +1,5 @@
 // Tests what a hand-over checks and writes before it stops any node.
-import { describe, expect, test } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { cluster } from '../../../src/cli/cluster/command.ts'
 import { javaReason } from '../../../src/cli/cluster/apache-process.ts'
@@ -119,6 +119,9 @@ describe('settings for Apache Kafka', () => {
 })
 
 describe('machine checks', () => {
+  // On Windows, a hand-over on the same machine is rejected.
+  beforeEach((context) => skipWithout(context, 'shell'))
+
   const SIGNED_TOKENS =
     'listener.name.plaintext.oauthbearer.sasl.server.callback.handler.class=' +
     'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler'
@@ -173,8 +176,7 @@ describe('machine checks', () => {
     expect(await checked(machine)).toMatch(sentence)
   })
 
-  test('detects Apache Kafka 4 by its jar and reads the same variables as its scripts', (context) => {
-    skipWithout(context, 'POSIX paths')
+  test('detects Apache Kafka 4 by its jar and reads the same variables as its scripts', () => {
     const { fs, addFile } = fakeContext()
     addFile('/old/libs/kafka_2.13-3.9.2.jar', '')
     addFile('/new/libs/kafka_2.13-4.3.1.jar', '')

@@ -1,5 +1,6 @@
 // Tests in-place hand-overs with a real launcher and real nodes on virtual time. Samsa also stands
 // in for Apache Kafka, so only the way the launcher starts, finds and stops a node differs.
+import path from 'node:path'
 import { afterEach, expect, test } from 'vitest'
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
 import { seededRandom } from '../../../base/random.ts'
@@ -136,7 +137,10 @@ test('moves nodes to Apache Kafka and back one at a time, waiting for a full ISR
   expect(state.starts.toSorted()).toEqual(['apache 1', 'apache 2', 'apache 3'])
   expect(state.starts.at(-1)).toBe(`apache ${active}`)
   expect(await programs()).toEqual(Array(3).fill(`${APACHE} running`))
-  expect(readPlan(on.fs, '/c')!.apache![2]).toEqual({ folder: '/kafka', release: KAFKA_VERSION })
+  expect(readPlan(on.fs, '/c')!.apache![2]).toEqual({
+    folder: path.resolve('/kafka'),
+    release: KAFKA_VERSION,
+  })
   expect(text('/c/node2.apache.sh')).toContain('kafka.Kafka /c/node2.apache.properties')
   expect(text('/c/node2.apache.properties')).toContain('group.min.session.timeout.ms=100\n')
   await done(roll(on, toSamsa(on), []))

@@ -79,7 +79,8 @@ test('a hazard fails a wrong application, and the report says why', async () => 
     messages: [expect.stringMatching(/orders-0@0.*orders-0@1/)],
     advice: [expect.stringMatching('idempoten')],
     repeat:
-      'bin/samsa run --chaos-only lost-ack --report /out/report.json --topic orders -- pytest',
+      'bin/samsa run --chaos-only lost-ack --report /out/report.json --topic orders ' +
+      (process.platform === 'win32' ? '"--" pytest' : '-- pytest'),
   })
 })
 

@@ -37,7 +37,8 @@ function folder() {
   onTestFinished(() => rmSync(directory, { recursive: true }))
   return (name, text?) => {
     if (text !== undefined) writeFileSync(path.join(directory, name), text)
-    return path.join(directory, name)
+    // In a properties file, a backslash starts an escape sequence.
+    return path.join(directory, name).replaceAll(path.sep, '/')
   }
 }
 

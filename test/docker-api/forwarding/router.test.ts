@@ -7,6 +7,7 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { until } from '../../support/until.ts'
 import { type Docker, IMAGE, runWithDocker } from '../docker-client.ts'
 import { fakeEngine, buildResponse } from './fake-engine.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 function forwardTo({ url }, command: (docker: Docker, clock: VirtualClock) => Promise<unknown>) {
   const clock = new VirtualClock()
@@ -89,7 +90,9 @@ test('closes each connection itself, so that no write can fail after the respons
   expect([...requested]).toEqual(['keep-alive'])
 })
 
-test('keeps an upgraded connection open, and passes on its body and its half-close', async () => {
+test('keeps an upgraded connection open, and passes on its body and its half-close', async (context) => {
+  // A named pipe has no half-close.
+  skipWithout(context, 'Unix sockets')
   const engine = await fakeEngine()
   engine.server.on('upgrade', async (request, socket, head) => {
     socket.write('HTTP/1.1 101 UPGRADED\r\n\r\n')

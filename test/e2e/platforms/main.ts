@@ -8,7 +8,7 @@
 //   wine-source       The README's commands under Wine (windows.ts)
 //   npm-10 to npm-12  The documented installation with that version of npm (install.ts)
 //
-// With filters, the `-source` places only build, and run the test files whose paths contain one.
+// With filters, the `-source` places run only the test files whose paths contain one.
 // For the smoke test, --tarball FILE tests that file instead of packing the checkout, --no-build
 // packs the existing dist/, and --port N uses ports N to N + 102.
 // The `node` runtime must not depend on a shell, on signals or on a path separator.

@@ -29,7 +29,7 @@ interface ShellOptions {
 export const INSTALL_TIMEOUT_MS = 20 * 60_000
 const TEST_TIMEOUT_MS = 120 * 60_000
 
-/** With `filters`, only the matching test files run after the build. */
+/** With `filters`, `npm test` runs only the matching files. */
 export function readmeSteps(
   project: Project<Launcher>,
   machine: Machine,
@@ -94,7 +94,7 @@ export function readmeSteps(
       assert.match(child.stdout(), /^ +Tests +\d+ passed/m)
     },
   }
-  return filters.length > 0 ? [install, tests] : [install, broker, ...demos, tests]
+  return [install, broker, ...demos, tests]
 }
 
 /** Writes `git archive` of the working tree, with its uncommitted changes, to `parent`/samsa. */

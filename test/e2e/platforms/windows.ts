@@ -18,6 +18,10 @@ ProcessPrng = advapi32.SystemFunction036
 /** npm's own wrappers continue after a `goto` that fails, at which Wine's cmd.exe exits. */
 const VITEST_WRAPPER = '@node "%~dp0..\\vitest\\vitest.mjs" %*\r\n'
 
+/** Wine 8 cannot connect a socket that has TCP keep-alive, as those of `fetch` and KafkaJS do. */
+const NO_KEEP_ALIVE =
+  "require('node:net').Socket.prototype.setKeepAlive = function () { return this }"
+
 export async function windowsMachine(prefix: string): Promise<Machine> {
   const runtime = await wine(prefix)
   const onDrive = (name: string) => path.join(runtime.directory, name)
@@ -35,6 +39,8 @@ export async function windowsMachine(prefix: string): Promise<Machine> {
 
   cpSync(windowsPackages(), onDrive('npm-cache'), { recursive: true })
 
+  writeFileSync(onDrive('no-keep-alive.cjs'), NO_KEEP_ALIVE)
+
   const home = onDrive('users/Jürgen Doe')
   mkdirSync(home)
   const env = {
@@ -43,6 +49,7 @@ export async function windowsMachine(prefix: string): Promise<Machine> {
     ...registrySettings(),
     npm_config_cache: String.raw`C:\npm-cache`,
     npm_config_offline: 'true',
+    NODE_OPTIONS: '--require=C:/no-keep-alive.cjs',
     TEST_WINE: '1',
     WINEPATH: String.raw`C:\Program Files\nodejs`,
   }
@@ -55,10 +62,7 @@ export async function windowsMachine(prefix: string): Promise<Machine> {
   }
 }
 
-/**
- * Returns an npm cache with the dependencies for Windows. npm cannot download under Wine 8, which
- * fails to connect a socket that has TCP keep-alive.
- */
+/** Returns an npm cache with the dependencies for Windows, so that Wine needs no network. */
 function windowsPackages(): string {
   const manifests = ['package.json', 'package-lock.json'].map((name) => path.join(root, name))
   const directory = fetched('windows-packages', manifests, (cwd) => {

@@ -9,7 +9,7 @@ import { join } from '../../../../storage/fs/path.ts'
 import { replaceFile } from '../../../../storage/fs/whole-file.ts'
 import type { Environment } from '../../../config/environment.ts'
 import { usageFailure } from '../../../config/start-failure.ts'
-import { shellWord } from '../../shared/hints.ts'
+import { posixWord } from '../../../platform/shell.ts'
 import { javaReason } from '../apache-process.ts'
 import { type ApacheKafka, apacheScript, apacheSettingsFile } from '../plan.ts'
 import { allowedUrls, type ApacheSettings, settingsText } from './apache-settings.ts'
@@ -213,7 +213,7 @@ export function writeApacheFiles(
     [`-Dlog4j2.configurationFile=${logging}`],
     ['-cp', path.join(folder, 'libs', '*')],
     ['kafka.Kafka', path.resolve(apacheSettingsFile(directory, id))],
-  ].flatMap((words) => (words.length === 0 ? [] : words.map(shellWord).join(' ')))
+  ].flatMap((words) => (words.length === 0 ? [] : words.map(posixWord).join(' ')))
   const script =
     `#!/bin/sh\n# Starts node ${id} with Apache Kafka ${release}. Its bin/kafka-server-start.sh takes the ` +
     `same settings.\nexec ${lines.join(' \\\n  ')}\n`
