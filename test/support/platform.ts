@@ -2,7 +2,6 @@
 // `TEST_PLATFORM=win32 npx vitest run FILE --reporter=verbose` shows what another system would skip.
 // With TEST_NO_SKIPS=1, which .ci/run sets, such a test fails instead.
 import { existsSync } from 'node:fs'
-import { networkInterfaces } from 'node:os'
 import path from 'node:path'
 import type { TestContext } from 'vitest'
 import { accelerator } from '../../base/accelerator.ts'
@@ -37,13 +36,6 @@ const FEATURES = {
   'symbolic links': { isOn: isPosix, reason: 'needs the permission to create symbolic links' },
   inodes: { isOn: isPosix, reason: 'needs POSIX inodes' },
   'process arguments': { isOn: isPosix, reason: 'needs the arguments of other processes' },
-  IPv6: {
-    isOn: () =>
-      Object.values(networkInterfaces())
-        .flat()
-        .some((one) => one?.address === '::1'),
-    reason: 'needs the IPv6 loopback address',
-  },
   'Git clone': {
     isOn: () => isOnPath('git') && existsSync(new URL('../../.git', import.meta.url)),
     reason: 'needs Git and a clone of the repository',

@@ -7,6 +7,20 @@ const BROKEN: Record<string, Record<string, string[]>> = {
   'Wine lets two processes listen on one named pipe': {
     'test/storage/fs/node-fs.test.ts': ['a directory lock has only one holder'],
   },
+  "Wine's taskkill has no /T": {
+    'test/cli/exercise/command.test.ts': ['ends the program and its children on Ctrl-C'],
+  },
+  "Wine's cmd.exe exits with 9009 instead of 1 for a missing program": {
+    'test/cli/exercise/command.test.ts': ['rejects a command that does not exist'],
+  },
+  // These start a program without NODE_OPTIONS, through which the stage turns keep-alive off.
+  'Wine cannot connect a socket that has TCP keep-alive': {
+    'test/release/9b417b4/commands.test.ts': ['a command finds a broker'],
+    'test/release/57bc89de/commands.test.ts': [
+      'the topics in samsa-accepted.json do not',
+      'the lost send fails the run',
+    ],
+  },
   'Wine cannot create links': {
     'test/storage/fs/node-fs.test.ts': ['the Windows lock has one name for all spellings'],
   },

@@ -19,6 +19,7 @@ import { rejectUnsupported } from '../../../src/config/supported.ts'
 import { formatDirectory } from '../../../src/broker/controller/format.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { skipWithout } from '../../support/platform.ts'
 
 const NOTHING = { voters: undefined, port: undefined, set: [] }
 const random = seededRandom(1)
@@ -83,7 +84,8 @@ test('rejects an invalid setting before writing it, and warns about a misspelled
   expect(checkPlan(planned('num.partitions=3'), '/c')).toEqual([])
 })
 
-test('adds a shell-quoted --data-dir to suggested commands', () => {
+test('adds a shell-quoted --data-dir to suggested commands', (context) => {
+  skipWithout(context, 'shell')
   const text = 'Node 2 does not run: samsa cluster restart 2 starts it.'
   expect(withDataDirOption(text, './samsa-cluster')).toBe(text)
   expect(withDataDirOption(text, "it's/ü 1")).toBe(

@@ -39,7 +39,8 @@ test('sends the same records for the same random seed and start time', async () 
   for (const seed of [7, 7, 8])
     expect(await run(produce, `${line} ${seed}`)).toMatchObject({
       code: 0,
-      error: '3 records sent to same\n',
+      // A slow machine also prints progress.
+      error: expect.stringMatching(/^(.* so far\n)*3 records sent to same\n$/),
     })
   const { out } = await run(consume, 'same @ --from-beginning --json')
   const all = out
@@ -74,7 +75,9 @@ test('warns if one --set seems to list several fields', async () => {
   const line = 'commas --value-schema /a.proto --generate 1 --set'
   expect((await run(produce, `${line} city=Rome,id=7`)).error).toContain('repeat --set')
   for (const pair of ['city=Rome,Italy', 'city="Rome,id=7"'])
-    expect((await run(produce, `${line} ${pair}`)).error).toBe('1 record sent to commas\n')
+    expect((await run(produce, `${line} ${pair}`)).error).toMatch(
+      /^(.* so far\n)*1 record sent to commas\n$/,
+    )
 })
 
 test('stops after the first batch that the broker rejects', async () => {
