@@ -15,6 +15,10 @@ const BROKEN: Record<string, Record<string, string[]>> = {
   },
   // These start a program without NODE_OPTIONS, through which the stage turns keep-alive off.
   'Wine cannot connect a socket that has TCP keep-alive': {
+    'test/release/aa8a4389/commands.test.ts': [
+      'a test in samsa-accepted.json does not',
+      'the same test fails the run',
+    ],
     'test/release/9b417b4/commands.test.ts': ['a command finds a broker'],
     'test/release/57bc89de/commands.test.ts': [
       'the topics in samsa-accepted.json do not',
@@ -22,6 +26,8 @@ const BROKEN: Record<string, Record<string, string[]>> = {
     ],
   },
   'Wine cannot create links': {
+    'test/bin/linked-examples.test.ts': ['runs day'],
+    'test/testing/runners/gradle.test.ts': ['deletes nothing if app', 'deletes only if allowed'],
     'test/storage/fs/node-fs.test.ts': ['the Windows lock has one name for all spellings'],
   },
 }

@@ -17,6 +17,7 @@ import { checkHealth, surveyOf } from '../../../src/cli/cluster/hand-over/survey
 import { Launcher, type LauncherStatus } from '../../../src/cli/cluster/launcher.ts'
 import { planFor, readPlan, writePlan } from '../../../src/cli/cluster/plan.ts'
 import { renderView } from '../../../src/cli/cluster/view.ts'
+import { posixWord } from '../../../src/platform/shell.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -141,7 +142,9 @@ test('moves nodes to Apache Kafka and back one at a time, waiting for a full ISR
     folder: path.resolve('/kafka'),
     release: KAFKA_VERSION,
   })
-  expect(text('/c/node2.apache.sh')).toContain('kafka.Kafka /c/node2.apache.properties')
+  expect(text('/c/node2.apache.sh')).toContain(
+    `kafka.Kafka ${posixWord(path.resolve('/c/node2.apache.properties'))}`,
+  )
   expect(text('/c/node2.apache.properties')).toContain('group.min.session.timeout.ms=100\n')
   await done(roll(on, toSamsa(on), []))
   expect(await programs()).toEqual(Array(3).fill('Samsa running'))
