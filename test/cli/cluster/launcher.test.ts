@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest'
 import { readyText } from '../../../src/cli/cluster/launcher.ts'
 import { withDataDirOption } from '../../../src/cli/cluster/plan.ts'
+import { skipWithout } from '../../support/platform.ts'
 
-test('the suggested commands name the directory once and kill a node they do not connect to', () => {
+test('the suggested commands name the directory once and kill a node they do not connect to', (context) => {
+  skipWithout(context, 'shell')
   const nodes = [1, 2, 3].map((id) => {
     return { id, address: `localhost:${5000 + id}`, state: 'running', pid: id, votes: true }
   })
