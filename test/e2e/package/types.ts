@@ -6,6 +6,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { programOutput } from '../../support/program.ts'
+import { packSamsa } from './pack.ts'
 
 /** A wrong argument has to be an error: types that are not found are `any`. */
 const PROGRAM = `
@@ -15,7 +16,6 @@ import { nodeFileSystem, TailCache, type LogOptions } from 'samsa/storage'
 import * as streams from 'samsa/streams'
 import { startKafka, type KafkaRecord, type TestKafka } from 'samsa/testing'
 import { useKafka } from 'samsa/testing/jest'
-import { packSamsa } from './pack.ts'
 
 export async function main(): Promise<number> {
   const broker: RunningBroker = await startBroker({ memory: true, port: 0 })
