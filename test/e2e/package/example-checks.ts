@@ -12,7 +12,6 @@ export const PROJECTS = ['smart-meter', 'activity', 'three-brokers']
 /** `home` is a project that has Samsa installed. */
 export async function runExamples(home: string): Promise<void> {
   const project = new Project(await RUNTIMES['node']!(home), '.')
-  mkdirSync(project.path('logs'))
   try {
     for (const { title, run } of exampleSteps(project)) {
       await project.withTimeout(run())
