@@ -266,8 +266,8 @@ test('rejects invalid options, and the directory of a broker or of another clust
   expect(await rejection('--from', 'localhost:1')).toBe(
     'No broker is responding at localhost:1. Check the address in --from.',
   )
-  expect(await rejection('--from', 'a b')).toBe(
-    "Invalid value 'a b' for --from: expected HOST:PORT.",
+  expect(await rejection('--from', 'a:b')).toBe(
+    "Invalid value 'a:b' for --from: expected HOST:PORT.",
   )
   expect(await rejection('--max-size', '100')).toMatch(
     /^Invalid value '100' for --max-size: expected a number with/,

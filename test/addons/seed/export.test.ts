@@ -52,6 +52,7 @@ async function seedAndExport(
   const config = {
     ...(like !== '' && { 'samsa.like': like }),
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:ANONYMOUS',
   }
   const target = await startTarget({ schemaRegistry: true, config })
   const { url } = target.started.registry
