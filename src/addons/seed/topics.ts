@@ -12,7 +12,7 @@ import { NO_TIME_LIMIT, reloadAdvice, type SeedTopic } from './seed.ts'
  * These keys would reject or replace the seed's timestamps, so they are set after its records.
  * Until then they have these values, which override the broker's defaults.
  */
-const DEFERRED_KEYS: ReadonlyMap<string, string> = new Map([
+export const DEFERRED_KEYS: ReadonlyMap<string, string> = new Map([
   ['message.timestamp.type', 'CreateTime'],
   ['message.timestamp.before.max.ms', NO_TIME_LIMIT],
 ])

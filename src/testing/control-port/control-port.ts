@@ -132,7 +132,7 @@ function ignoredInput(route: Route, { query, body }: ControlRequest): string[] {
   const hasFields = properties !== undefined && tagOf(body) === '[object Object]'
   return [
     ...unknown('query parameter', [...query.keys()], route.query),
-    ...(hasFields ? unknown('body field', Object.keys(body!), properties!) : []),
+    ...(hasFields ? unknown('body field', Object.keys(body as object), properties as object) : []),
   ]
 }
 

@@ -91,7 +91,7 @@ export async function untilUpToDate(
 /** The running application, as the fixture sees it. */
 export interface AwaitedApplication {
   readonly groups: () => readonly AwaitedGroup[]
-  readonly activity: Pick<ClientActivity, 'writes' | 'busy' | 'isWorking'>
+  readonly activity: Pick<ClientActivity, 'busy' | 'isWorking'>
 }
 
 /**
@@ -102,13 +102,18 @@ export async function untilAllUpToDate(
   { groups, activity }: AwaitedApplication,
   options: WaitLimits,
 ): Promise<string | undefined> {
+  // The groups are checked one after the other, so two passes must find the same end offsets.
+  let previous = ''
   const isDone = await until(async () => {
-    const { writes } = activity
+    const ends: number[] = []
     for (const { progress } of groups()) {
       const found = await progress('upper bound')
       if (found === undefined || !isUpToDate(found)) return undefined
+      for (const { end } of found.lags) ends.push(end)
     }
-    return (writes === activity.writes && !activity.isWorking) || undefined
+    const isUnchanged = previous === ends.join()
+    previous = ends.join()
+    return (isUnchanged && !activity.isWorking) || undefined
   }, options)
   if (isDone) return undefined
   const busy = joinShortened(activity.busy(), MAX_GROUPS_LISTED) || 'a producer'

@@ -7,6 +7,7 @@ import type { ConsumerTracker } from '../../broker/consumers/tracker.ts'
 import type { ArrivedRequest, Intervention, Survivors } from '../../broker/handlers/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { topicsIn } from '../faults/topic-fields.ts'
+import { errorIn } from './request-log.ts'
 
 /** A client that has not reconnected after this long counts as gone. */
 const RECONNECT_MS = 30_000
@@ -69,14 +70,13 @@ export class LiveClients implements Survivors {
     else this.#failed.delete(peer)
     const isEnd = api.name === 'EndTxn' || api.name === 'InitProducerId'
     const producer = this.#producerOf(request as ProducerFields, peer)
-    if (producer !== undefined && !isEnd) producer.isInTransaction = true
     return (response: unknown): void => {
       const { errorCode, producerId = -1 } = response as { errorCode?: number; producerId?: number }
       if (errorCode) this.#interrupted.add(peer)
       else if (fault === null && !this.#stoppedBrokers.has(peer.nodeId))
         this.#interrupted.delete(peer)
-      if (producer === undefined || !isEnd || errorCode) return
-      producer.isInTransaction = false
+      if (producer === undefined || errorIn(response) !== null) return
+      producer.isInTransaction = !isEnd
       if (producerId >= 0) producer.producerId = producerId
     }
   }

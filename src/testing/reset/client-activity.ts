@@ -45,8 +45,6 @@ interface FetchResponse {
 }
 
 export class ClientActivity {
-  /** The number of Produce requests so far, including those of Samsa's own clients. */
-  writes = 0
   /** Whether clients have met a fault or an outage since the last reset. */
   isRecovering = false
   readonly #clock: Clock
@@ -55,6 +53,8 @@ export class ClientActivity {
   readonly #recipients = new Map<Peer, Recipient>()
   /** The writes in progress, and the requests that clients are about to retry or rebalance with. */
   readonly #expected = new Map<string, { readonly peer: Peer; since: number }>()
+  /** The connections whose last records were not committed when a reset removed them. */
+  readonly #uncommitted = new Set<Peer>()
   readonly #producers = new WeakSet<Peer>()
   /** The producers that have lost their connection, and may have unsent records. */
   readonly #cutOff = new Set<Peer>()
@@ -150,11 +150,18 @@ export class ClientActivity {
    * Called on a reset. A client that is stuck delays no further reset until it gets new records.
    */
   clear(): void {
+    for (const peer of this.#recipients.keys()) this.#uncommitted.add(peer)
+    for (const peer of this.#uncommitted)
+      if (hasCommittedAll(peer) || !this.#clients.isLive(peer)) this.#uncommitted.delete(peer)
     this.#recipients.clear()
     this.#expected.clear()
     this.#cutOff.clear()
     this.isRecovering = false
     this.#outageAt = -Infinity
+  }
+
+  hadUncommittedRecords(clientId: string): boolean {
+    return [...this.#uncommitted].some((peer) => peer.clientId === clientId)
   }
 
   #working(): Peer[] {
@@ -167,7 +174,12 @@ export class ClientActivity {
   #isBusy(peer: Peer, { fetches, returnedAt }: Recipient, now: number): boolean {
     const lingerMs = LINGER_MS[this.#members.libraryOf(peer)]
     if (now - returnedAt < (lingerMs ?? 0)) return true
-    if (lingerMs !== undefined && hasCommittedAll(peer)) return now - this.#activeAt < lingerMs
+    if (hasCommittedAll(peer)) {
+      // Writes long after the last commit come from an unrelated producer.
+      const claims = [...peer.readers.values()].flatMap((reader) => reader.claims)
+      const latest = maxOf(claims.map(({ committedAt }) => committedAt)) + QUIET_MS
+      return now - Math.min(this.#activeAt, latest) < (lingerMs ?? QUIET_MS)
+    }
     return (
       (peer.isOpen && fetches < this.#fetchesUntilReturn(peer)) || now - this.#activeAt < QUIET_MS
     )

@@ -3,17 +3,20 @@
 import type { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
+import type { Peer } from '../../broker/consumers/peer.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { nameOf, rejectPartitions } from '../faults/topic-fields.ts'
 import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
 import type { LiveClients } from '../requests/live-clients.ts'
+import type { ClientActivity } from './client-activity.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { RestartOffsets } from './restart-offsets.ts'
 
 type Commit = RequestOf<typeof OffsetCommit>
 
 interface SeenClients {
+  readonly activity: ClientActivity
   readonly clients: LiveClients
   readonly members: GroupMembers
   readonly readers: ConsumerPositions
@@ -43,14 +46,17 @@ function isLate(
   arrived: ArrivedRequest,
   topic: string,
   commit: Commit['topics'][number]['partitions'][number],
-  { clients, members, readers, epochs, restarts }: SeenClients,
+  { activity, clients, members, readers, epochs, restarts }: SeenClients,
 ): boolean {
   const { groupId, memberId } = arrived.request as Commit
   const { partitionIndex: partition, committedOffset: offset } = commit
   // After OFFSET_OUT_OF_RANGE, kafkajs commits -1 or -2, which would replace the saved offset.
   if (offset < 0) {
     const isSaved = restarts.savedOffsetOf(groupId, { topic, partition }) !== undefined
-    return isSaved && readers.isOutdated(readerKey(arrived.clientId, topic, partition))
+    const isSurvivor = clients.survivorsOf(groupId).some((one) => one.memberId === memberId)
+    return (
+      isSaved && isSurvivor && readers.isOutdated(readerKey(arrived.clientId, topic, partition))
+    )
   }
   if (offset > 0 && epochs.isBeforeReset(arrived, topic, commit.committedLeaderEpoch)) return true
   // A transactional producer commits for a consumer that may have another client ID.
@@ -62,10 +68,16 @@ function isLate(
     [...peer.claims].some(({ by, pool }) => by.group === groupId && pool.openReaders > 0)
   )
     consumers.push(peer)
-  const keys = consumers.map(({ clientId }) => readerKey(clientId, topic, partition))
-  const own = readerKey(arrived.clientId, topic, partition)
+  const keyOf = ({ clientId }: Peer): string => readerKey(clientId, topic, partition)
+  const mayBeOld = (consumer: Peer): boolean => {
+    const oldEnd = readers.endBeforeReset(keyOf(consumer))
+    if (activity.hadUncommittedRecords(consumer.clientId)) return offset > 0 && offset <= oldEnd
+    // Most clients commit an unchanged position again. kafkajs does not, but it seeks by
+    // committing.
+    return offset > 0 && offset === oldEnd && consumer.library !== 'kafkajs'
+  }
   return (
-    keys.some((key) => readers.reachedBeforeReset(key, offset)) &&
-    ![own, ...keys].some((key) => readers.reachedSinceReset(key, offset))
+    consumers.some(mayBeOld) &&
+    ![peer, ...consumers].some((one) => readers.reachedSinceReset(keyOf(one), offset))
   )
 }

@@ -37,6 +37,14 @@ export class LeaderEpochs {
     return epochs
   }
 
+  /** Call this before topics are deleted. */
+  remember({ topicsByName }: MetadataImage): void {
+    for (const { name, partitions } of topicsByName.values()) {
+      for (const { leaderEpoch } of partitions)
+        if (leaderEpoch > (this.#highest.get(name) ?? 0)) this.#highest.set(name, leaderEpoch)
+    }
+  }
+
   isBeforeReset({ node }: ArrivedRequest, topic: string, epoch: number): boolean {
     const id = node.metadata.image().topicsByName.get(topic)?.id ?? ''
     return epoch >= 0 && epoch < (this.#started.get(id) ?? 0)
@@ -47,9 +55,6 @@ export class LeaderEpochs {
     if (!WITH_EPOCH.has(arrived.api.name)) return
     for (const topic of (arrived.request as EpochRequest).topics) {
       const name = nameOf(arrived, topic)
-      const known = arrived.node.metadata.image().topicsByName.get(name)?.partitions ?? []
-      for (const { leaderEpoch } of known)
-        if (leaderEpoch > (this.#highest.get(name) ?? 0)) this.#highest.set(name, leaderEpoch)
       for (const one of topic.partitions)
         if (this.isBeforeReset(arrived, name, one.currentLeaderEpoch)) one.currentLeaderEpoch = -1
     }

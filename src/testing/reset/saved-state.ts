@@ -3,11 +3,13 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { type ClusterSettings, settingsIn } from '../../broker/controller/restore.ts'
 import { isInternalTopic } from '../../broker/handlers/internal-topics.ts'
-import { listGroups } from '../../client/admin.ts'
+import { listGroups, listTransactions } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { committedOffsets } from '../../client/group-offsets.ts'
+import { usageFailure } from '../../config/start-failure.ts'
 import { imageOf, type StartedCluster } from '../brokers/started.ts'
 import { progressOf } from '../groups/group-lag.ts'
+import { until } from '../waits/waits.ts'
 import { layoutsOf } from './declared-topics.ts'
 import { KeptRecords } from './kept-records.ts'
 import type { SavedOffset } from './restart-offsets.ts'
@@ -21,7 +23,31 @@ export interface SavedState {
   readonly restoreSchemas: (() => Promise<void>) | undefined
 }
 
+const FETCH_TIMEOUT_MS = 2000
+
+/**
+ * Waits until the running groups have fetched the records of the set-up, unless they are paused.
+ */
+export async function untilFetched({ instruments }: StartedCluster, client: Client): Promise<void> {
+  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
+  const haveFetched = async (): Promise<true | undefined> => {
+    for (const group of source.seen.clients.groups()) {
+      const progress = await progressOf(source, group, 'upper bound')
+      if (!progress?.lags.every(({ lag, isFetched }) => lag === 0 || isFetched)) return undefined
+    }
+    return !source.seen.activity.isWorking || undefined
+  }
+  await until(haveFetched, { timeoutMs: FETCH_TIMEOUT_MS })
+}
+
 export async function saveState(started: StartedCluster, client: Client): Promise<SavedState> {
+  const open = (await listTransactions(client, 'open')).find(
+    (one) => one.transactionState === 'Ongoing',
+  )
+  if (open !== undefined)
+    throw usageFailure(
+      `Cannot save the state while the transaction ${open.transactionalId} is open. Commit or abort it first.`,
+    )
   const schemas = await started.registry?.save()
   const image = imageOf(started)
   const topics = [...image.topicsByName.keys()].filter(

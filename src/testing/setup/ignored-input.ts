@@ -12,6 +12,8 @@ export function ignoredMaps(options: object, depth = 3): string[] {
   return Object.entries(options).flatMap(([name, value]: [string, unknown]) => {
     if (isMap(value))
       return `Ignoring the Map in ${name}: expected an object. Use Object.fromEntries().`
-    return depth > 1 && tagOf(value) === '[object Object]' ? ignoredMaps(value!, depth - 1) : []
+    return depth > 1 && tagOf(value) === '[object Object]'
+      ? ignoredMaps(value as object, depth - 1)
+      : []
   })
 }

@@ -187,3 +187,16 @@ test('each rule counts all matching requests, and one that cannot fire gets a wa
   ])
   expect(warnings).toEqual([expect.stringContaining('never fires')])
 })
+
+test('stores a new commit of a consumer that had finished before the reset', async () => {
+  const { kafka, connected } = await application()
+  const consumer = await connected('consumer', { groupId: 'billing', maxWaitTimeInMs: 50 })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  await kafka.produce('orders', 'a', 'b', 'c')
+  await consumer.run({ eachBatch: async ({ pause }) => void pause() })
+  await kafka.waitForNoLag('billing', PATIENT)
+  await kafka.reset()
+  await kafka.produce('orders', 'd', 'e', 'f')
+  await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '2' }])
+  expect(await kafka.lag('billing')).toBe(1)
+})

@@ -98,3 +98,22 @@ test('restores users, ACLs and broker configuration', async () => {
   await bob.send({ topic: 'orders', messages })
   await expect(bob.send({ topic: 'invoices', messages })).rejects.toThrow('Not authorized')
 })
+
+test("restores records despite the topic's limits, and those kept later only once", async () => {
+  const config = { 'log.message.timestamp.before.max.ms': '3600000', 'message.max.bytes': '300' }
+  const { kafka, connected, contents } = await application({ config })
+  const producer = await connected('producer', { transactionalId: 'tx' })
+  const transaction = await producer.transaction()
+  const value = 'x'.repeat(200)
+  await transaction.send({ topic: 'orders', messages: [{ value }] })
+  await expect(kafka.saveState()).rejects.toThrow('the transaction tx is open')
+  await transaction.commit()
+  await kafka.waitFor('orders', undefined, PATIENT)
+  await kafka.produce('orders', value)
+  await kafka.saveState()
+  await kafka.declareCurrentTopics({ keepRecords: true })
+  await kafka.clock.advance('1d')
+  await kafka.reset()
+  expect(await contents('orders')).toEqual([`0:${value}`, `1:${value}`])
+  await expect(kafka.produce('orders', value + value)).rejects.toThrow('MESSAGE_TOO_LARGE')
+})

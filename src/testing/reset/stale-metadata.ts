@@ -1,0 +1,60 @@
+// Makes consumers refresh their metadata after a reset has recreated a topic or restored its
+// leaders. Without topic IDs and leader epochs, kafkajs and aiokafka notice neither change.
+import type { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import type { Peer } from '../../broker/consumers/peer.ts'
+import type { ConsumerTracker } from '../../broker/consumers/tracker.ts'
+import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import { nameOf, rejectPartitions, topicsIn } from '../faults/topic-fields.ts'
+import { readerKey } from '../groups/consumer-positions.ts'
+
+const FIRST_VERSION_WITH_TOPIC_IDS = 13
+
+export class StaleMetadata {
+  readonly #tracker: ConsumerTracker
+  #topics = new WeakMap<Peer, readonly string[]>()
+
+  constructor(tracker: ConsumerTracker) {
+    this.#tracker = tracker
+  }
+
+  topicsRecreated(topics: readonly string[], consumers: readonly Peer[]): void {
+    this.#topics = new WeakMap(consumers.map((peer) => [peer, topics]))
+  }
+
+  /** Fails a connection's first Fetch from a recreated topic, which may have more partitions. */
+  observe(arrived: ArrivedRequest): ((response: unknown) => unknown) | undefined {
+    if (arrived.api.name !== 'Fetch' || arrived.version >= FIRST_VERSION_WITH_TOPIC_IDS)
+      return undefined
+    const peer = this.#tracker.peerOf(arrived)
+    const topic = this.#topics.get(peer)?.find((name) => topicsIn(arrived).includes(name))
+    if (topic === undefined) return undefined
+    this.#topics.delete(peer)
+    return rejectPartitions(arrived, { topic }, errors.NOT_LEADER_OR_FOLLOWER)
+  }
+}
+
+/**
+ * Returns a function that replaces a follower's OFFSET_OUT_OF_RANGE for the selected readers.
+ * aiokafka would ask that follower for an offset for ever.
+ */
+export function redirectToLeader(
+  arrived: ArrivedRequest,
+  isSelected: (readerKey: string) => boolean,
+): ((response: unknown) => unknown) | undefined {
+  if (arrived.api.name !== 'Fetch') return undefined
+  return (response) => {
+    for (const topic of (response as ResponseOf<typeof Fetch>).responses) {
+      const name = nameOf(arrived, topic)
+      for (const one of topic.partitions) {
+        if (one.errorCode !== errors.OFFSET_OUT_OF_RANGE) continue
+        const partitions = arrived.node.metadata.image().topicsByName.get(name)?.partitions
+        const isFollower = partitions?.[one.partitionIndex]?.leader !== arrived.nodeId
+        if (isFollower && isSelected(readerKey(arrived.clientId, name, one.partitionIndex)))
+          Object.assign(one, { errorCode: errors.NOT_LEADER_OR_FOLLOWER })
+      }
+    }
+    return response
+  }
+}
