@@ -21,7 +21,12 @@ export async function application(options = {}) {
   /** Returns the values that the consumer has handled. */
   const consume = async (
     groupId: string,
-    { topic = 'orders', work = async (_message) => {}, fromBeginning = false, autoCommit = true } = {},
+    {
+      topic = 'orders',
+      work = async (_message) => {},
+      fromBeginning = false,
+      autoCommit = true,
+    } = {},
   ) => {
     const consumer = await connected('consumer', { groupId })
     const handled: string[] = []
