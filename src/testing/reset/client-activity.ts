@@ -55,6 +55,10 @@ export class ClientActivity {
   readonly #expected = new Map<string, { readonly peer: Peer; since: number }>()
   /** The connections whose last records were not committed when a reset removed them. */
   readonly #uncommitted = new Set<Peer>()
+  /**
+   * The groups that connections wait to join. A NestJS client sends nothing until it has joined.
+   */
+  readonly #joining = new Map<Peer, string>()
   readonly #producers = new WeakSet<Peer>()
   /** The producers that have lost their connection, and may have unsent records. */
   readonly #cutOff = new Set<Peer>()
@@ -74,6 +78,7 @@ export class ClientActivity {
       // A handler may be connecting its producer.
       connected: () => this.#markActive(),
       disconnected: (peer) => {
+        this.#joining.delete(peer)
         if (!clients.isLive(peer)) this.#recipients.delete(peer)
         else if (this.#producers.has(peer) && this.#cutOff.size < MAX_EXPECTED_REQUESTS)
           this.#cutOff.add(peer)
@@ -88,12 +93,14 @@ export class ClientActivity {
     const hasFailed = fault?.reject !== undefined || fault?.loseResponse === true
     if (isFetch) this.#onFetch(peer)
     if (name === 'Produce') this.#onProduce(peer)
-    if (name === 'JoinGroup') this.#expect(peer, 'SyncGroup')
+    if (name === 'JoinGroup')
+      this.#joining.set(peer, (arrived.request as { readonly groupId: string }).groupId)
     const isAwaited =
       name === 'Produce' && (arrived.request as { readonly acks: number }).acks !== 0
     if (hasFailed || isAwaited) this.#expect(peer, name)
     return (response: unknown): void => {
       const error = errorIn(response) as ErrorName | null
+      if (name === 'JoinGroup' && this.#joining.delete(peer)) this.#expect(peer, 'SyncGroup')
       if (isFetch) this.#onFetchResponse(peer, response as FetchResponse, error)
       if (name === 'Produce' || name === 'EndTxn') this.#markActive()
       if (error !== null && errorFacts(errors[error])?.retriable === true) {
@@ -143,7 +150,11 @@ export class ClientActivity {
     ]
     const names = peers.filter((peer) => this.#clients.isLive(peer)).flatMap(namesOf)
     const transactions = this.#clients.openTransactions().map((id) => `transaction ${id}`)
-    return [...new Set([...names, ...transactions])]
+    const rebalances = Array.from(
+      this.#joining.values(),
+      (group) => `the rebalance of group ${group}`,
+    )
+    return [...new Set([...names, ...rebalances, ...transactions])]
   }
 
   /**
@@ -156,6 +167,7 @@ export class ClientActivity {
     this.#recipients.clear()
     this.#expected.clear()
     this.#cutOff.clear()
+    this.#joining.clear()
     this.isRecovering = false
     this.#outageAt = -Infinity
   }

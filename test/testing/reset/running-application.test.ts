@@ -1,6 +1,8 @@
 // Tests single situations in which a reset meets a running application.
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
+import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { Client } from '../../../src/client/index.ts'
 import { coordinatorOf } from '../../../src/client/admin.ts'
@@ -128,8 +130,7 @@ test.each(['commit', 'abort'])(
 
 test('removes a static member that has closed', async () => {
   const { kafka } = await application()
-  const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
-  const client = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  const client = plainClient(kafka)
   const member = { groupId: 'billing', memberId: 'one', instanceId: 'pod-1' }
   const join = { rebalanceTimeoutMs: 60_000, subscribedTopicNames: ['orders'], topicPartitions: [] }
   await coordinatorOf(client, 'billing')
@@ -200,3 +201,35 @@ test('stores a new commit of a consumer that had finished before the reset', asy
   await consumer.commitOffsets([{ topic: 'orders', partition: 0, offset: '2' }])
   expect(await kafka.lag('billing')).toBe(1)
 })
+
+test('names a group whose rebalance has not ended', async () => {
+  const { kafka, warnings } = await application({
+    config: { 'group.initial.rebalance.delay.ms': '600000' },
+  })
+  const client = plainClient(kafka)
+  await coordinatorOf(client, 'replies')
+  const protocols = [{ name: 'any', metadata: Buffer.alloc(0) }]
+  const timeouts = { sessionTimeoutMs: 600_000, rebalanceTimeoutMs: 600_000 }
+  const request = { groupId: 'replies', protocolType: 'test', protocols, ...timeouts }
+  let memberId = ''
+  while (memberId === '') ({ memberId } = await client.send(JoinGroup, { ...request, memberId }))
+  const joining = client.send(JoinGroup, { ...request, memberId }).catch(() => {})
+  await until(() => kafka.requests('JoinGroup').some(({ body }) => body.memberId === memberId))
+  await kafka.reset()
+  expect(warnings).toEqual([expect.stringContaining('the rebalance of group replies')])
+  await Promise.all([client.close(), joining])
+})
+
+test('waitForNoLag() warns if no consumer has a group', async () => {
+  const { kafka, warnings } = await application()
+  const client = plainClient(kafka)
+  await client.send(Fetch, { maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] })
+  await kafka.waitForNoLag()
+  expect(warnings).toEqual([expect.stringContaining('only consumers without a group')])
+  await client.close()
+})
+
+function plainClient(kafka) {
+  const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
+  return new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+}
