@@ -77,7 +77,7 @@ export class TestClock {
       instruments.traffic.activity.outageStarts()
       instruments.traffic.clients.interruptAll()
       instruments.clock.advanceMonotonic(ms)
-      instruments.traffic.activity.outageEnded()
+      instruments.traffic.activity.sessionsEnded()
       await this.#sessionsEnded()
     }
     await expire()

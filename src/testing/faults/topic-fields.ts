@@ -131,9 +131,26 @@ export function rejectPartitions(
     [fields.responses]: rejected,
   })
   return (response) => {
-    const served = (response as Fields)[fields.responses] as readonly unknown[]
-    return { ...(response as Fields), [fields.responses]: [...served, ...(errors as unknown[])] }
+    const served = (response as Fields)[fields.responses] as readonly Fields[]
+    const all = mergeTopics(served, errors as readonly Fields[], fields.responsePartitions)
+    return { ...(response as Fields), [fields.responses]: all }
   }
+}
+
+/** franz-go rejects a response that lists a topic twice. */
+function mergeTopics(
+  served: readonly Fields[],
+  added: readonly Fields[],
+  partitions: string | undefined,
+): Fields[] {
+  const all = [...served]
+  for (const topic of added) {
+    const key = ['name', 'topic', 'topicId'].find((name) => Boolean(topic[name]))
+    const at = key === undefined ? -1 : all.findIndex((one) => one[key] === topic[key])
+    if (at === -1 || partitions === undefined) all.push(topic)
+    else all[at] = { ...all[at], [partitions]: [all[at]![partitions], topic[partitions]].flat() }
+  }
+  return all
 }
 
 function topicFieldsOf(arrived: ArrivedRequest): {

@@ -65,6 +65,7 @@ export class ClientActivity {
   /** The time of the last delivery, write or new committed offset. */
   #activeAt = -Infinity
   #outageAt = -Infinity
+  #sessionsEndedAt = -Infinity
 
   constructor(members: GroupMembers, clients: LiveClients) {
     this.#clock = members.tracker.clock
@@ -131,6 +132,12 @@ export class ClientActivity {
     this.#outageAt = this.#clock.monotonic()
   }
 
+  /** Notes that members may have been removed, which they learn only from their next heartbeat. */
+  sessionsEnded(): void {
+    this.outageEnded()
+    this.#sessionsEndedAt = this.#outageAt
+  }
+
   /** Notes that the requests that faults have delayed continue now. */
   faultsEnded(): void {
     this.isRecovering = true
@@ -142,6 +149,9 @@ export class ClientActivity {
     const now = this.#clock.monotonic()
     const peers = [
       ...this.#working(),
+      ...this.#clients
+        .members()
+        .flatMap((one) => (one.acceptedAt < this.#sessionsEndedAt ? one.peer : [])),
       ...[...this.#expected.values()].flatMap((one) =>
         now - one.since < backoffMsOf(one.peer) ? one.peer : [],
       ),
@@ -169,7 +179,7 @@ export class ClientActivity {
     this.#cutOff.clear()
     this.#joining.clear()
     this.isRecovering = false
-    this.#outageAt = -Infinity
+    this.#outageAt = this.#sessionsEndedAt = -Infinity
   }
 
   hadUncommittedRecords(clientId: string): boolean {
@@ -251,7 +261,9 @@ function backoffMsOf({ library }: Peer): number {
 }
 
 function hasCommittedAll({ readers }: Peer): boolean {
-  const served = [...readers.values()].filter(({ servedFrom }) => servedFrom >= 0)
+  const served = [...readers.values()].filter(
+    (one) => one.servedFrom >= 0 || one.reached > Math.max(one.fetchOffset, 0),
+  )
   return (
     served.length > 0 &&
     served.every(

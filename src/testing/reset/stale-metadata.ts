@@ -4,7 +4,6 @@ import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
-import type { ConsumerTracker } from '../../broker/consumers/tracker.ts'
 import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
 import { nameOf, rejectPartitions, topicsIn } from '../faults/topic-fields.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
@@ -12,25 +11,21 @@ import { readerKey } from '../groups/consumer-positions.ts'
 const FIRST_VERSION_WITH_TOPIC_IDS = 13
 
 export class StaleMetadata {
-  readonly #tracker: ConsumerTracker
-  #topics = new WeakMap<Peer, readonly string[]>()
-
-  constructor(tracker: ConsumerTracker) {
-    this.#tracker = tracker
-  }
+  /** By client ID, because the next Fetch may go to another broker. */
+  #topics = new Map<string, Set<string>>()
 
   topicsRecreated(topics: readonly string[], consumers: readonly Peer[]): void {
-    this.#topics = new WeakMap(consumers.map((peer) => [peer, topics]))
+    if (topics.length > 0)
+      this.#topics = new Map(consumers.map(({ clientId }) => [clientId, new Set(topics)]))
   }
 
-  /** Fails a connection's first Fetch from a recreated topic, which may have more partitions. */
+  /** Fails a client's first Fetch from a recreated topic, which may have more partitions. */
   observe(arrived: ArrivedRequest): ((response: unknown) => unknown) | undefined {
     if (arrived.api.name !== 'Fetch' || arrived.version >= FIRST_VERSION_WITH_TOPIC_IDS)
       return undefined
-    const peer = this.#tracker.peerOf(arrived)
-    const topic = this.#topics.get(peer)?.find((name) => topicsIn(arrived).includes(name))
+    const stale = this.#topics.get(arrived.clientId ?? '')
+    const topic = stale && topicsIn(arrived).find((name) => stale.delete(name))
     if (topic === undefined) return undefined
-    this.#topics.delete(peer)
     return rejectPartitions(arrived, { topic }, errors.NOT_LEADER_OR_FOLLOWER)
   }
 }

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { Client } from '../../../src/client/index.ts'
@@ -227,6 +228,17 @@ test('waitForNoLag() warns if no consumer has a group', async () => {
   await kafka.waitForNoLag()
   expect(warnings).toEqual([expect.stringContaining('only consumers without a group')])
   await client.close()
+})
+
+test('a response lists a topic once if a rule fails only one of its partitions', async () => {
+  const { kafka } = await application({ topics: { orders: 2 } })
+  const client = plainClient(kafka)
+  kafka.faults.add({ api: 'ListOffsets', partition: 1, then: { error: 'LEADER_NOT_AVAILABLE' } })
+  const partitions = [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: -1 }))
+  const request = { replicaId: -1, isolationLevel: 0, topics: [{ name: 'orders', partitions }] }
+  const { topics } = await client.send(ListOffsets, request)
+  await client.close()
+  expect(topics).toMatchObject([{ partitions: [{ errorCode: 0 }, { errorCode: 5 }] }])
 })
 
 function plainClient(kafka) {
