@@ -13,14 +13,13 @@ import { CreatePartitions } from '../../protocol/api/37-create-partitions.ts'
 import { DeleteGroups } from '../../protocol/api/42-delete-groups.ts'
 import { DescribeTransactions } from '../../protocol/api/65-describe-transactions.ts'
 import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
+import { COORDINATOR_TYPE } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import { PeerError } from '../net/peer.ts'
 import type { Client } from './client.ts'
 import { ClientError, hasCode, hasRetriableCode, KafkaError } from './errors.ts'
 
-/** FindCoordinator's key types. The key of share state is `group:topicId:partition`. */
-const KEY_TYPES = { group: 0, transaction: 1, share: 2 } as const
 /** The first version of FindCoordinator that accepts a list of keys. */
 const FIRST_BATCHED_VERSION = 4
 /** The first version of CreateTopics that accepts -1 for the broker's defaults. */
@@ -33,7 +32,7 @@ const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_COORDINATOR,
 ])
 
-export type CoordinatorKind = keyof typeof KEY_TYPES
+export type CoordinatorKind = keyof typeof COORDINATOR_TYPE
 
 export interface CoordinatorOptions {
   /** How long each call keeps retrying, in milliseconds. Default: the client's request timeout. */
@@ -133,7 +132,7 @@ export class Coordinator {
   }
 
   async #lookUp(): Promise<number> {
-    const [key, keyType] = [this.#key, KEY_TYPES[this.#kind]]
+    const [key, keyType] = [this.#key, COORDINATOR_TYPE[this.#kind]]
     const link = await this.#client.link()
     const takesMany = (link.version(FindCoordinator) ?? 0) >= FIRST_BATCHED_VERSION
     const draft = takesMany ? { keyType, coordinatorKeys: [key] } : { keyType, key }

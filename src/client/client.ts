@@ -7,6 +7,7 @@ import { Deadlines } from '../../base/deadlines.ts'
 import { Backoff, retry, type RetryOptions } from '../../base/retry.ts'
 import { Metadata } from '../../protocol/api/03-metadata.ts'
 import { DescribeCluster } from '../../protocol/api/60-describe-cluster.ts'
+import { ENDPOINT_TYPE } from '../../protocol/codes.ts'
 import type { DraftOf, Read, Shape } from '../../protocol/schema/field.ts'
 import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import type { Address, Network } from '../net/network.ts'
@@ -73,8 +74,6 @@ interface ClusterCache {
 
 /** The maximum response size. It leaves room for fetch.max.bytes plus protocol overhead. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024
-/** The DescribeCluster endpoint type that selects controllers. */
-const CONTROLLERS = 2
 
 /**
  * Creates a client and connects to the first reachable bootstrap address. Rejects with the
@@ -256,7 +255,10 @@ export class Client {
 
   async #findNodes(): Promise<void> {
     if (!(await this.isControllerBootstrap())) return void (await this.metadata([]))
-    const draft = { includeClusterAuthorizedOperations: false, endpointType: CONTROLLERS }
+    const draft = {
+      includeClusterAuthorizedOperations: false,
+      endpointType: ENDPOINT_TYPE.controllers,
+    }
     const { errorCode, brokers, controllerId } = await this.send(DescribeCluster, draft)
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeCluster')
     this.#cache.brokers = new Map(

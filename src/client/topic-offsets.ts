@@ -1,11 +1,11 @@
 // Lists the offsets of many topics at once, with one request per broker.
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
+import { EARLIEST, LATEST } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 
-export const LATEST = -1
-export const EARLIEST = -2
+export { EARLIEST, LATEST }
 /**
  * Selects the last stable offset, which is where the log ends for read_committed consumers: the
  * start of the earliest open transaction.

@@ -1,6 +1,7 @@
 // Builds the entries of a DescribeConfigs response: the value, source and synonyms of each key of a
 // broker, topic or group. The counterpart in Apache Kafka is ConfigHelper. This file does not
 // depend on the wire format.
+import { CONFIG_SOURCE } from '../../protocol/codes.ts'
 import { effectiveText, type ConfigLayers, type Overrides } from './layers.ts'
 import {
   type BrokerKeyName,
@@ -18,17 +19,6 @@ import { clientMetricsKeys } from './keys/client-metrics.ts'
 import { groupConfig } from './group.ts'
 import { topicConfig } from './topic.ts'
 import { canonicalText, initialValue, parseLenient, printValue } from './value.ts'
-
-/** Kafka's protocol codes for the source of a value. */
-export const CONFIG_SOURCE = {
-  topic: 1,
-  broker: 2,
-  clusterDefault: 3,
-  static: 4,
-  default: 5,
-  clientMetrics: 7,
-  group: 8,
-} as const
 
 type ConfigSource = (typeof CONFIG_SOURCE)[keyof typeof CONFIG_SOURCE]
 

@@ -5,7 +5,6 @@
 // no Kafka client sends it and other brokers reject it. Its only configuration key is the password,
 // if there is one. The values in the response are consecutive pieces of one JSON text.
 
-export const INQUIRY_RESOURCE_TYPE = 4
 /** The resource name is this prefix followed by the name of the report. */
 export const INQUIRY_PREFIX = 'samsa-report:'
 

@@ -1,5 +1,6 @@
 // Finds the error codes at any depth of a response, each with the topic, partition or other names
 // that enclose it. This works for all APIs, because their responses use the same field names.
+import { RESOURCE_TOPIC } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import { ERROR_CODES } from '../../protocol/schema/kind.ts'
 import type { Subject } from './report.ts'
@@ -66,7 +67,7 @@ function messageIn(fields: Fields): string | null {
 
 function subjectIn(fields: Fields, topicName: (id: string) => string | undefined): Subject {
   const { resourceType, topicId } = fields
-  const isOther = typeof resourceType === 'number' && resourceType !== TOPIC_RESOURCE
+  const isOther = typeof resourceType === 'number' && resourceType !== RESOURCE_TOPIC
   const topic = isOther
     ? undefined
     : (textIn(fields, ['topic', 'topicName', 'name', 'resourceName']) ??
@@ -83,8 +84,6 @@ function subjectIn(fields: Fields, topicName: (id: string) => string | undefined
     ...(name === undefined ? {} : { name }),
   }
 }
-
-const TOPIC_RESOURCE = 2
 
 function textIn(fields: Fields, names: readonly string[]): string | undefined {
   for (const name of names) {

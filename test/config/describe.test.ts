@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
+import { CONFIG_SOURCE } from '../../protocol/codes.ts'
 import {
-  CONFIG_SOURCE,
   type DescribedConfig,
   describeBrokerConfigs,
   describeGroupConfigs,

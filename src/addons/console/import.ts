@@ -1,6 +1,6 @@
 // Parses an import file with the reader that seeds and `samsa produce` use. The page writes the
 // returned records in separate requests.
-import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { type Warn, warningOnce } from '../record-files/entry.ts'
 import { negativeTimeMessage, ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'

@@ -1,40 +1,29 @@
 // Describes and changes the settings of nodes and topics, including the source of each value.
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { CONFIG_SOURCE, RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { alterConfigs, describeConfigs } from '../../client/configs.ts'
 import { topicKeys } from '../../config/keys/topic.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Setting, SettingChange, SettingsOf, SettingSource, TopicKey } from './contract.ts'
 import { kafkaFailure } from './errors.ts'
 
-const TOPIC = 2
-const BROKER = 4
-
 /** Maps Kafka's ConfigSource IDs to the sources that the page shows. */
 const SOURCES: Readonly<Record<number, SettingSource>> = {
-  1: 'topic',
-  2: 'node',
-  3: 'cluster',
-  4: 'file',
-}
-const SET = 0
-const DELETE = 1
-
-function resourceOf({ node, topic }: SettingsOf) {
-  if (topic !== undefined) return { resourceType: TOPIC, resourceName: topic }
-  return { resourceType: BROKER, resourceName: node === undefined ? '' : `${node}` }
+  [CONFIG_SOURCE.topic]: 'topic',
+  [CONFIG_SOURCE.broker]: 'node',
+  [CONFIG_SOURCE.clusterDefault]: 'cluster',
+  [CONFIG_SOURCE.static]: 'file',
 }
 
-/** Returns the routing option for a request. A node's settings must be requested from that node. */
-function toNode({ node }: SettingsOf): { readonly to?: number } {
-  return node === undefined ? {} : { to: node }
+function resourceOf({ node, topic }: SettingsOf): [type: number, name: string] {
+  return topic === undefined ? [RESOURCE_BROKER, `${node ?? ''}`] : [RESOURCE_TOPIC, topic]
 }
 
 export async function settingsOf(session: ClusterSession, of: SettingsOf): Promise<Setting[]> {
   const client = await session.client()
-  const resources = [{ ...resourceOf(of), configurationKeys: null }]
-  const request = { resources, includeSynonyms: true, includeDocumentation: true }
-  const { results } = await client.send(DescribeConfigs, request, toNode(of))
+  const [type, resource] = resourceOf(of)
+  const details = { includeSynonyms: true, includeDocumentation: true }
+  const results = await describeConfigs(client, type, [resource], details)
   const { errorCode, errorMessage, configs } = results[0]!
   if (errorCode !== errors.NONE)
     throw kafkaFailure('Could not read the settings', errorCode, errorMessage)
@@ -72,11 +61,7 @@ export async function changeSetting(
   { name, value, ...of }: SettingChange,
 ): Promise<void> {
   const client = await session.client()
-  const configs = [{ name, configOperation: value === null ? DELETE : SET, value }]
-  const resources = [{ ...resourceOf(of), configs }]
-  const draft = { resources, validateOnly: false }
-  const { responses } = await client.send(IncrementalAlterConfigs, draft, toNode(of))
-  const { errorCode, errorMessage } = responses[0]!
+  const { errorCode, errorMessage } = await alterConfigs(client, resourceOf(of), [{ name, value }])
   if (errorCode !== errors.NONE)
     throw kafkaFailure(`Could not change ${name}`, errorCode, errorMessage)
 }

@@ -3,10 +3,11 @@
 import { maxOf } from '../../../base/arrays.ts'
 import { Backoff } from '../../../base/retry.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import {
   type Client,
   EARLIEST,
@@ -20,9 +21,6 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse } from './contract.ts'
 import { readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
-
-const TOPIC_RESOURCE = 2
-const DYNAMIC_TOPIC_CONFIG = 1
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
@@ -115,10 +113,7 @@ async function sizesOf(
 }
 
 async function policiesOf(client: Client, names: readonly string[]): Promise<Map<string, string>> {
-  const resources = names.map((resourceName) => {
-    return { resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: ['cleanup.policy'] }
-  })
-  const { results } = await client.send(DescribeConfigs, { resources })
+  const results = await describeTopicConfigs(client, names, ['cleanup.policy'])
   return new Map(
     results.flatMap(({ resourceName, configs }) => {
       const value = configs[0]?.value
@@ -135,16 +130,15 @@ export async function describeTopic(
   const { topics } = await client.metadata([name])
   const topic = topics[0]!
   if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `Topic ${name}`)
-  const resource = { resourceType: TOPIC_RESOURCE, resourceName: name, configurationKeys: null }
   const [starts, stable, ends, sizes, described] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LAST_STABLE),
     topicOffsets(client, topics, LATEST),
     sizesOf(client, topics),
-    client.send(DescribeConfigs, { resources: [resource] }),
+    describeTopicConfigs(client, [name]),
   ])
-  const configs = described.results[0]?.configs ?? []
-  const set = configs.filter(({ configSource }) => configSource === DYNAMIC_TOPIC_CONFIG)
+  const configs = described[0]?.configs ?? []
+  const set = configs.filter(({ configSource }) => configSource === CONFIG_SOURCE.topic)
   return {
     name,
     id: topic.topicId,

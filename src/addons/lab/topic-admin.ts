@@ -3,10 +3,11 @@
 import { retry } from '../../../base/retry.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
+import { alterConfigs } from '../../client/configs.ts'
 import { EARLIEST, listOffsets } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
@@ -15,9 +16,6 @@ import type { TopicSetup } from './events.ts'
 import { phrase } from './language.ts'
 
 const TIMEOUT_MS = 4000
-/** Kafka's resource types for configuration requests. */
-const TOPIC_RESOURCE = 2
-const BROKER_RESOURCE = 4
 
 export interface Setting {
   /** The topic to configure, or null for all brokers. */
@@ -61,16 +59,8 @@ export class TopicAdmin {
 
   /** Sets a configuration value. Resolves with null on success, or with an error message. */
   set({ topic, name, value }: Setting): Promise<string | null> {
-    const configs = [{ name, configOperation: 0, value }]
-    const resourceType = topic === null ? BROKER_RESOURCE : TOPIC_RESOURCE
-    const resources = [{ resourceType, resourceName: topic ?? '', configs }]
-    return this.#retry(errors.NONE, async () => {
-      const response = await this.#client.send(IncrementalAlterConfigs, {
-        resources,
-        validateOnly: false,
-      })
-      return response.responses[0]!
-    })
+    const resource = [topic === null ? RESOURCE_BROKER : RESOURCE_TOPIC, topic ?? ''] as const
+    return this.#retry(errors.NONE, () => alterConfigs(this.#client, resource, [{ name, value }]))
   }
 
   /** Changes the partition count. Resolves with null on success, or with an error message. */

@@ -6,6 +6,7 @@ import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-txn.ts'
 import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
+import { COORDINATOR_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
 import type { Client } from '../../client/client.ts'
@@ -15,7 +16,6 @@ import { partitionOfKey } from '../../client/partitioner.ts'
 /** The longest timeout that brokers allow by default, so the learner has time to read. */
 const TIMEOUT_MS = 900_000
 const REQUEST_MS = 3000
-const TRANSACTION = 1
 
 export interface Written {
   readonly partition: number
@@ -121,7 +121,7 @@ export class TransactionClient {
   }
 
   async #coordinator(): Promise<number> {
-    const draft = { keyType: TRANSACTION, coordinatorKeys: [this.#id] }
+    const draft = { keyType: COORDINATOR_TYPE.transaction, coordinatorKeys: [this.#id] }
     const response = await this.#client.send(FindCoordinator, draft)
     const { errorCode, nodeId } = response.coordinators[0]!
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, this.#id)

@@ -1,5 +1,6 @@
 // Chooses the configuration of a mirrored topic so that it behaves as it does at the source, even
 // if the source's brokers have different defaults.
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { topicKey } from '../../config/keys/index.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
@@ -14,9 +15,6 @@ export interface CopiedSettings {
   readonly isLimited: boolean
   readonly deleteRetentionMs: number
 }
-
-/** The DescribeConfigs source DYNAMIC_TOPIC_CONFIG: the value is set on the topic itself. */
-const DYNAMIC_TOPIC_CONFIG = 1
 
 /** Matches keys that refer to the source's brokers or tiered storage. */
 const CLUSTER_SPECIFIC_KEYS = /\.throttled\.replicas$|^remote\.|^local\.retention\./
@@ -42,7 +40,7 @@ export function copiedSettings(described: Described | undefined): CopiedSettings
   const values = new Map<string, string>()
   const leftOut: string[] = []
   for (const { name, value, configSource } of described.configs) {
-    const isOwn = configSource === DYNAMIC_TOPIC_CONFIG
+    const isOwn = configSource === CONFIG_SOURCE.topic
     if (value === null || (!isOwn && value === topicKey(name)?.defaultValue)) continue
     const fits = !CLUSTER_SPECIFIC_KEYS.test(name) && validateTopicConfig(name, value) === undefined
     if (fits) values.set(name, value)

@@ -11,7 +11,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
-import { describeTopicConfigs, type TopicConfigs } from '../../client/topic-configs.ts'
+import { describeTopicConfigs, type DescribedConfigs } from '../../client/configs.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 
 export interface SourcePartition extends TopicPartition {
@@ -21,7 +21,7 @@ export interface SourcePartition extends TopicPartition {
 }
 
 export type FetchedPartition = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
-export type Described = TopicConfigs
+export type Described = DescribedConfigs
 
 export interface CommittedOffset extends TopicPartition {
   readonly offset: number
@@ -32,8 +32,6 @@ export interface GroupOffsetsResult {
   readonly errorCode: number
   readonly offsets: readonly CommittedOffset[]
 }
-
-export const TOPIC_RESOURCE = 2
 
 const FETCH_BYTES = 8 * 1024 * 1024
 const PARTITION_FETCH_BYTES = 1024 * 1024

@@ -2,7 +2,6 @@
 // deleting them, and owns their `PartitionCopy` objects. Topics to which local producers have
 // written are left unchanged, unless `overwrites` is set.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/assembly/mirror-target.ts'
 import {
@@ -12,11 +11,12 @@ import {
   type AdminResult,
 } from '../../client/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
+import { alterTopicConfigs } from '../../client/configs.ts'
 import type { MirrorState, TopicState } from './state.ts'
 import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
 import type { Selection } from './selection.ts'
 import { type CopiedSettings, copiedSettings, UNKNOWN_SETTINGS } from './settings.ts'
-import { type Source, TOPIC_RESOURCE } from './source.ts'
+import type { Source } from './source.ts'
 
 export interface TopicsOptions extends CopyContext {
   readonly source: Source
@@ -37,10 +37,6 @@ interface MirroredTopic extends CopiedTopic {
 }
 
 type NamedTopic = TopicMetadata & { readonly name: string }
-
-/** Operations of IncrementalAlterConfigs. */
-const SET = 0
-const DELETE = 1
 
 /** Thrown when a local topic cannot be created, changed or used for the mirror. */
 class LocalTopicError extends Error {}
@@ -252,14 +248,9 @@ export class MirroredTopics {
     const present = target.topic(resourceName)?.settings ?? settings.values
     const configs = [...new Set([...present.keys(), ...settings.values.keys()])]
       .filter((name) => present.get(name) !== settings.values.get(name))
-      .map((name) => {
-        const value = settings.values.get(name) ?? null
-        return { name, value, configOperation: value === null ? DELETE : SET }
-      })
+      .map((name) => ({ name, value: settings.values.get(name) ?? null }))
     if (configs.length === 0) return
-    const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configs }]
-    const response = await local.send(IncrementalAlterConfigs, { resources, validateOnly: false })
-    const failure = firstErrorMessage(response.responses)
+    const failure = firstErrorMessage([await alterTopicConfigs(local, resourceName, configs)])
     if (failure !== undefined)
       warnOnce(`Cannot update the configuration of topic ${resourceName}: ${failure}`)
   }

@@ -2,11 +2,11 @@
 // on the first write, by which time all brokers should have started. The caller decides which
 // registry may write.
 import { Backoff } from '../../../base/retry.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
 import { Client, type ClientOptions, type TopicMetadata } from '../../client/client.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { decodedParts } from '../../client/completed-fetch.ts'
 import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
@@ -32,7 +32,6 @@ const MIB = 1024 * 1024
 const LIMITS = { maxWaitMs: 5000, maxBytes: MIB, partitionMaxBytes: MIB, committed: false }
 /** The number of records to apply before yielding to the event loop. */
 const SLICE = 200
-const TOPIC_RESOURCE = 2
 
 export class SchemasTopic {
   readonly #options: TopicOptions
@@ -156,12 +155,7 @@ export class SchemasTopic {
           'requires exactly one.',
       )
     }
-    const resource = {
-      resourceType: TOPIC_RESOURCE,
-      resourceName: topic,
-      configurationKeys: ['cleanup.policy'],
-    }
-    const { results } = await client.send(DescribeConfigs, { resources: [resource] })
+    const results = await describeTopicConfigs(client, [topic], ['cleanup.policy'])
     // No value is returned without the DescribeConfigs permission.
     const policy = results[0]?.configs[0]?.value ?? 'compact'
     if (policy !== 'compact') {

@@ -1,8 +1,12 @@
 // Reads and changes topic and broker configurations for API v2 and v3.
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import type { Client } from '../../client/client.ts'
+import {
+  alterConfigs,
+  type ConfigChange,
+  describeConfigs,
+  type DescribedConfigs,
+} from '../../client/configs.ts'
 import { byText } from './call.ts'
 import { check } from './errors.ts'
 
@@ -12,15 +16,9 @@ export interface ConfigOwner {
   readonly name: string
 }
 
-export type Config = ResponseOf<typeof DescribeConfigs>['results'][number]['configs'][number]
+export type Config = DescribedConfigs['configs'][number]
 
-export interface ConfigChange {
-  readonly name: string
-  readonly value: string | null
-  readonly isDeleted: boolean
-}
-
-const RESOURCE_TYPES = { topic: 2, broker: 4 } as const
+const RESOURCE_TYPES = { topic: RESOURCE_TOPIC, broker: RESOURCE_BROKER } as const
 
 /**
  * Returns the configuration of each owner, sorted by key. `owners` must be either topics or a
@@ -31,9 +29,8 @@ export async function configsOf(
   owners: readonly ConfigOwner[],
 ): Promise<Config[][]> {
   if (owners.length === 0) return []
-  const resources = owners.map((owner) => ({ ...resourceOf(owner), configurationKeys: null }))
-  const draft = { resources, includeSynonyms: true }
-  const { results } = await client.send(DescribeConfigs, draft, { to: nodeOf(owners[0]!) })
+  const [type, names] = [RESOURCE_TYPES[owners[0]!.kind], owners.map(({ name }) => name)]
+  const results = await describeConfigs(client, type, names, { includeSynonyms: true })
   const byName = new Map(results.map((result) => [result.resourceName, result]))
   return owners.map(({ kind, name }) => {
     const result = byName.get(name)!
@@ -44,22 +41,10 @@ export async function configsOf(
 
 export async function changeConfigs(
   client: Client,
-  owner: ConfigOwner,
+  { kind, name }: ConfigOwner,
   changes: readonly ConfigChange[],
   validateOnly = false,
 ): Promise<void> {
-  const configs = changes.map(({ name, value, isDeleted }) => {
-    return { name, value, configOperation: isDeleted ? 1 : 0 }
-  })
-  const draft = { resources: [{ ...resourceOf(owner), configs }], validateOnly }
-  const { responses } = await client.send(IncrementalAlterConfigs, draft, { to: nodeOf(owner) })
-  check(responses[0]!, `configuration of ${owner.kind} ${owner.name}`)
-}
-
-function resourceOf({ kind, name }: ConfigOwner): { resourceType: number; resourceName: string } {
-  return { resourceType: RESOURCE_TYPES[kind], resourceName: name }
-}
-
-function nodeOf({ kind, name }: ConfigOwner): number | 'any' {
-  return kind === 'broker' && name !== '' ? Number(name) : 'any'
+  const result = await alterConfigs(client, [RESOURCE_TYPES[kind], name], changes, validateOnly)
+  check(result, `configuration of ${kind} ${name}`)
 }

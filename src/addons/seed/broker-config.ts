@@ -1,23 +1,19 @@
 // Reads the configuration of a running broker.
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import type { Client } from '../../client/client.ts'
-
-const BROKER_RESOURCE = 4
+import { describeConfigs } from '../../client/configs.ts'
 
 /**
- * Returns one broker's values of `configurationKeys` (null: all keys). The map is empty if the
- * broker is too old, or if this client may not describe it.
+ * Returns one broker's values of `keys` (null: all keys). The map is empty if this client
+ * may not describe it.
  */
 export async function brokerConfigOf(
   client: Client,
-  configurationKeys: readonly string[] | null,
+  keys: readonly string[] | null,
 ): Promise<Map<string, string | null>> {
   const to = (await client.metadata([])).brokers[0]?.nodeId
-  if (to === undefined || (await client.link()).version(DescribeConfigs) === undefined) {
-    return new Map()
-  }
-  const resources = [{ resourceType: BROKER_RESOURCE, resourceName: `${to}`, configurationKeys }]
-  const { results } = await client.send(DescribeConfigs, { resources }, { to })
+  if (to === undefined) return new Map()
+  const results = await describeConfigs(client, RESOURCE_BROKER, [`${to}`], { keys })
   return new Map(results[0]?.configs.map(({ name, value }) => [name, value]))
 }
 

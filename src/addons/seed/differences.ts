@@ -1,7 +1,7 @@
 // Warns if a topic that already exists differs from its declaration in a seed folder.
 import type { Logger } from '../../../base/logger.ts'
 import type { Client } from '../../client/client.ts'
-import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { hasLostRecords } from './retention.ts'
 import { reloadAdvice, type SeedTopic } from './seed.ts'
 import { hasOtherSeedRecords } from './topic-writer.ts'

@@ -1,11 +1,12 @@
 // Reads topics, records, group offsets, schemas and ACLs from a cluster, and writes the files of a
 // seed folder. The result depends neither on offsets nor on schema IDs, which seeding changes.
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
-import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 import type { RegistryClient } from '../registry/serde/index.ts'
@@ -39,7 +40,6 @@ export interface ExportedTopic {
   readonly isTruncated: boolean
 }
 
-const DYNAMIC_TOPIC_CONFIG = 1
 /** These topic settings are not exported, because they depend on the source cluster's brokers. */
 const CLUSTER_KEYS =
   /^(min\.insync\.replicas|.*\.throttled\.replicas|remote\..*|local\.retention\..*)$/
@@ -200,7 +200,7 @@ async function configOf(
   } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `describe topic ${topic}`)
   const config = new Map<string, string | number>()
   for (const { name, value, configSource } of configs) {
-    if (configSource !== DYNAMIC_TOPIC_CONFIG || value === null || CLUSTER_KEYS.test(name)) continue
+    if (configSource !== CONFIG_SOURCE.topic || value === null || CLUSTER_KEYS.test(name)) continue
     if (validateTopicConfig(name, value) !== undefined) {
       warn(`Skipping ${name} of topic ${topic}: Samsa does not support this setting.`)
     } else config.set(name, String(Number(value)) === value ? Number(value) : value)

@@ -1,16 +1,16 @@
 // Keeps the broker's default retention from deleting a seed's records, and notices if they are gone.
 import type { Logger } from '../../../base/logger.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { EARLIEST, listOffsets } from '../../client/consume.ts'
-import { alterTopicConfigs, describeTopicConfigs } from '../../client/topic-configs.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../client/configs.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { withRetries } from './retry.ts'
 import type { SeedTopic } from './seed.ts'
 
 const LIMIT_KEYS = ['retention.ms', 'retention.bytes']
-const TOPIC_SOURCE = 1
 
 export interface TopicRetention {
   /** The known values of cleanup.policy, retention.ms and retention.bytes. */
@@ -30,7 +30,7 @@ export async function currentRetention(client: Client, topic: SeedTopic): Promis
     [topic.name],
     ['cleanup.policy', ...LIMIT_KEYS],
   )
-  const own = found!.configs.filter(({ configSource }) => configSource === TOPIC_SOURCE)
+  const own = found!.configs.filter(({ configSource }) => configSource === CONFIG_SOURCE.topic)
   return {
     config: new Map(found!.configs.map(({ name, value }) => [name, value])),
     isChosen:

@@ -1,10 +1,10 @@
 // Creates the topics of a seed that do not exist yet.
 import { Backoff } from '../../../base/retry.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { createTopics } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
+import { alterTopicConfigs } from '../../client/configs.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { NO_TIME_LIMIT, reloadAdvice, type SeedTopic } from './seed.ts'
 
@@ -16,8 +16,6 @@ export const DEFERRED_KEYS: ReadonlyMap<string, string> = new Map([
   ['message.timestamp.type', 'CreateTime'],
   ['message.timestamp.before.max.ms', NO_TIME_LIMIT],
 ])
-const TOPIC_RESOURCE = 2
-const SET = 0
 
 export interface CreateOptions {
   readonly log: Logger
@@ -107,16 +105,9 @@ export function deferredConfigOf({ config, data }: SeedTopic): Map<string, strin
 }
 
 export async function applyDeferredConfig(client: Client, topic: SeedTopic): Promise<void> {
-  const configs = Array.from(deferredConfigOf(topic), ([name, value]) => {
-    return { name, value, configOperation: SET }
-  })
+  const configs = Array.from(deferredConfigOf(topic), ([name, value]) => ({ name, value }))
   if (configs.length === 0) return
-  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic.name, configs }]
-  const { responses } = await client.send(IncrementalAlterConfigs, {
-    resources,
-    validateOnly: false,
-  })
-  const { errorCode, errorMessage } = responses[0]!
+  const { errorCode, errorMessage } = await alterTopicConfigs(client, topic.name, configs)
   if (errorCode === errors.NONE) return
   throw new StartFailure(
     `Cannot configure topic ${topic.name}: ${errorMessage ?? errorName(errorCode)}`,

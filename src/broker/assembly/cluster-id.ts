@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto'
 import type { Uuid } from '../../../base/uuid.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import { Link } from '../../net/link.ts'
@@ -19,8 +20,6 @@ import {
   warnOfUnreachable,
 } from './unreachable-controllers.ts'
 
-/** The DescribeCluster endpoint type for a request sent to a controller listener. */
-const CONTROLLER_ENDPOINT_TYPE = 2
 const MAX_RESPONSE_BYTES = 1024 * 1024
 /**
  * The request timeout. A new node that is looking for the cluster ID accepts connections but does
@@ -81,7 +80,7 @@ function requestClusterId(
   const pool = new BufferPool()
   const draft = () => ({
     includeClusterAuthorizedOperations: false,
-    endpointType: CONTROLLER_ENDPOINT_TYPE,
+    endpointType: ENDPOINT_TYPE.controllers,
     includeFencedBrokers: false,
   })
   return new Promise((resolve) => {

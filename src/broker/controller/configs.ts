@@ -1,5 +1,6 @@
 // Stores configuration overrides by resource, and converts changes to a resource into records. The
 // validators decide which keys and values are allowed.
+import { CONFIG_OPERATION } from '../../../protocol/codes.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_BROKER, RESOURCE_GROUP, RESOURCE_TOPIC } from './image.ts'
@@ -53,10 +54,7 @@ export type ConfigChanges = ReadonlyMap<
 >
 
 /** The operations of IncrementalAlterConfigs. The legacy AlterConfigs uses only SET and DELETE. */
-export const SET = 0
-export const DELETE = 1
-const APPEND = 2
-export const SUBTRACT = 3
+export const { set: SET, delete: DELETE, subtract: SUBTRACT } = CONFIG_OPERATION
 
 /** Converts the changes to one resource into records, or returns an error if they are invalid. */
 export function changeConfigs(
@@ -73,9 +71,9 @@ export function changeConfigs(
     const before = current.get(name) ?? null
     let next = value
     if (operation === DELETE) next = null
-    else if (operation === APPEND || operation === SUBTRACT) {
+    else if (operation === CONFIG_OPERATION.append || operation === SUBTRACT) {
       if (!validators.isList(resource.type, name)) {
-        const verb = operation === APPEND ? 'APPEND' : 'SUBTRACT'
+        const verb = operation === CONFIG_OPERATION.append ? 'APPEND' : 'SUBTRACT'
         const text = `Can't ${verb} to key ${name} because its type is not LIST.`
         return { error: apiError(errors.INVALID_CONFIG, text), records: [] }
       }
@@ -106,7 +104,7 @@ export function applyListOperation(current: string, operation: number, value: st
   const items = current.split(',').filter((item) => item !== '')
   for (const item of value.split(',')) {
     const at = items.indexOf(item)
-    if (operation === APPEND && at < 0) items.push(item)
+    if (operation === CONFIG_OPERATION.append && at < 0) items.push(item)
     else if (operation === SUBTRACT && at >= 0) items.splice(at, 1)
   }
   return items.join(',')

@@ -61,12 +61,8 @@ export interface BrokerImage {
   readonly cordonedDirectories: readonly Uuid[] | null
 }
 
-/** Kafka's resource types in Config records and requests. */
-export const RESOURCE_TOPIC = 2
-export const RESOURCE_BROKER = 4
-export const RESOURCE_BROKER_LOGGER = 8
-export const RESOURCE_CLIENT_METRICS = 16
-export const RESOURCE_GROUP = 32
+export { RESOURCE_BROKER, RESOURCE_GROUP, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
+export { RESOURCE_BROKER_LOGGER, RESOURCE_CLIENT_METRICS } from '../../../protocol/codes.ts'
 
 export interface ClientQuotaImage {
   readonly entity: ValueOf<'ClientQuotaRecord'>['entity']

@@ -3,6 +3,7 @@
 // other requests. The error codes and their order match Apache Kafka. Samsa has no tiered storage,
 // so the two tiered storage lookups respond as if the remote tier were empty.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -21,8 +22,7 @@ type RequestedPartition = Request['topics'][number]['partitions'][number]
 type PartitionResponse = Response['topics'][number]['partitions'][number]
 type Context = RequestContext<Response>
 
-export const LATEST = -1
-export const EARLIEST = -2
+export { EARLIEST, LATEST }
 const MAX_TIMESTAMP = -3
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5

@@ -2,6 +2,7 @@
 // coordinator is the leader of the internal topic's partition that the key hashes to. The first
 // request creates that topic.
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
+import { COORDINATOR_TYPE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { partitionFor } from '../coordinator/partition-for.ts'
@@ -20,9 +21,7 @@ type Request = RequestOf<typeof FindCoordinator>
 type Response = ResponseDraft<typeof FindCoordinator>
 type Context = RequestContext<Response>
 
-const GROUP = 0
-const TRANSACTION = 1
-const SHARE = 2
+const { group: GROUP, transaction: TRANSACTION, share: SHARE } = COORDINATOR_TYPE
 
 const TOPICS: ReadonlyMap<number, string> = new Map([
   [GROUP, GROUP_METADATA_TOPIC],

@@ -1,10 +1,10 @@
 // DescribeConfigs: returns configuration values with their sources and synonyms (KIP-133, KIP-226,
 // KIP-569). It covers topics, brokers, groups, client metrics subscriptions and the root logger.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import {
-  CONFIG_SOURCE,
   describeBrokerConfigs,
   describeClientMetricsConfigs,
   type DescribedConfig,
@@ -151,7 +151,6 @@ function withoutThrottleDefault(config: DescribedConfig): DescribedConfig {
   return { ...config, synonyms }
 }
 
-const DYNAMIC_BROKER_LOGGER_CONFIG = 6
 const UNKNOWN_TYPE = 0
 
 function describeRootLogger(level: string): Described {
@@ -159,7 +158,7 @@ function describeRootLogger(level: string): Described {
     name: ROOT_LOGGER,
     value: level,
     isReadOnly: false,
-    source: DYNAMIC_BROKER_LOGGER_CONFIG,
+    source: CONFIG_SOURCE.brokerLogger,
     isSensitive: false,
     synonyms: [],
     type: UNKNOWN_TYPE,

@@ -1,6 +1,7 @@
 // DescribeCluster: returns the cluster ID, the brokers and the controller (KIP-700, KIP-919,
 // KIP-1073).
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
+import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
@@ -12,28 +13,31 @@ import { authorizeOnCluster, operationsOn } from './permissions.ts'
 type Request = RequestOf<typeof DescribeCluster>
 type Response = ResponseDraft<typeof DescribeCluster>
 
-const BROKERS = 1
-const CONTROLLERS = 2
-
 export const describeCluster = handle(
   DescribeCluster,
   '0-2',
   (context: RequestContext<Response>, request: Request): Response => {
     const { endpointType } = request
     const { node, connection } = context
-    const own = node.isControllerListener(connection.listenerName) ? CONTROLLERS : BROKERS
-    if (own === CONTROLLERS && !authorizeOnCluster(context, 'ALTER')) {
+    const own = node.isControllerListener(connection.listenerName)
+      ? ENDPOINT_TYPE.controllers
+      : ENDPOINT_TYPE.brokers
+    if (own === ENDPOINT_TYPE.controllers && !authorizeOnCluster(context, 'ALTER')) {
       return { throttleTimeMs: 0, ...CLUSTER_UNAUTHORIZED, clusterId: '', brokers: [] }
     }
     if (endpointType !== own) {
-      const known = endpointType === CONTROLLERS || endpointType === BROKERS
+      const known =
+        endpointType === ENDPOINT_TYPE.controllers || endpointType === ENDPOINT_TYPE.brokers
       const errorCode = known ? errors.MISMATCHED_ENDPOINT_TYPE : errors.UNSUPPORTED_ENDPOINT_TYPE
       const errorMessage =
         "The requested endpoint type does not match this listener. The listener's endpoint " +
         `type is ${own} (1 = broker, 2 = controller).`
       return { throttleTimeMs: 0, errorCode, errorMessage, clusterId: '', brokers: [] }
     }
-    const all = own === CONTROLLERS ? controllerEndpoints(context) : registeredEndpoints(context)
+    const all =
+      own === ENDPOINT_TYPE.controllers
+        ? controllerEndpoints(context)
+        : registeredEndpoints(context)
     const listedBrokers = all.filter(({ isFenced }) => !isFenced || request.includeFencedBrokers)
     const live = listedBrokers.find(({ isFenced }) => !isFenced)
     if (live === undefined && !listedBrokers.some(({ nodeId }) => nodeId === node.id)) {
@@ -43,12 +47,14 @@ export const describeCluster = handle(
     return {
       throttleTimeMs: 0,
       errorCode: errors.NONE,
-      ...(own === CONTROLLERS ? { endpointType: CONTROLLERS } : {}),
+      ...(own === ENDPOINT_TYPE.controllers ? { endpointType: ENDPOINT_TYPE.controllers } : {}),
       clusterId: context.node.clusterId,
       // Any broker can forward requests to the controller, but among controllers only the active
       // one handles them.
       controllerId:
-        own === CONTROLLERS ? node.quorum.raft.quorum.leaderId : (live?.nodeId ?? node.id),
+        own === ENDPOINT_TYPE.controllers
+          ? node.quorum.raft.quorum.leaderId
+          : (live?.nodeId ?? node.id),
       brokers,
       ...(request.includeClusterAuthorizedOperations
         ? { clusterAuthorizedOperations: authorizedOperations(context) }

@@ -1,8 +1,9 @@
 // Responds to the DescribeConfigs requests that carry an inquiry (src/telemetry/inquiry.ts).
 import type { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { INQUIRY_PREFIX, INQUIRY_RESOURCE_TYPE } from '../../telemetry/inquiry.ts'
+import { INQUIRY_PREFIX } from '../../telemetry/inquiry.ts'
 import type { DeferredResponse, RequestContext } from './handler.ts'
 
 type Response = ResponseDraft<typeof DescribeConfigs>
@@ -18,7 +19,7 @@ export function serveInquiry(
   const { node } = context
   if (node.inquire === undefined || resources.length !== 1) return undefined
   const { resourceType, resourceName, configurationKeys } = resources[0]!
-  if (resourceType !== INQUIRY_RESOURCE_TYPE || !resourceName.startsWith(INQUIRY_PREFIX)) {
+  if (resourceType !== RESOURCE_BROKER || !resourceName.startsWith(INQUIRY_PREFIX)) {
     return undefined
   }
   const later = context.defer()

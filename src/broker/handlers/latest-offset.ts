@@ -1,6 +1,7 @@
 // Gets the latest offset (the high watermark) of a partition from its leader, which may be this
 // broker or another.
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { LATEST } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Node } from './node.ts'
 
@@ -8,8 +9,6 @@ export interface LatestOffset {
   readonly errorCode: number
   readonly offset: number
 }
-
-const LATEST = -1
 
 /** Calls the callback once, possibly before this function returns. */
 export function latestOffset(

@@ -8,6 +8,7 @@ import { assert } from '../../../base/assert.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
+import { EARLIEST, LATEST } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { BatchView, MAGIC_V2, nextBatch } from '../../../protocol/records/batch.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
@@ -71,10 +72,6 @@ const MAX_SYNC_WAIT_MS = 20
  * follow, and the leader may not know the new one yet.
  */
 const CHANGING_MS = 500
-
-/** ListOffsets timestamps for the leader's log start offset and log end offset. */
-const EARLIEST = -2
-const LATEST = -1
 
 const batch = new BatchView(new Uint8Array(0))
 

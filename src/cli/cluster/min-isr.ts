@@ -3,16 +3,14 @@
 import { CLIENT_SOFTWARE } from '../../../base/version.ts'
 import type { Clock } from '../../../base/clock.ts'
 import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { alterConfigs, describeConfigs } from '../../client/configs.ts'
 import { connectClient, KafkaError } from '../../client/index.ts'
 import { ELR_VERSION } from '../../broker/controller/features.ts'
-import { RESOURCE_BROKER } from '../../broker/controller/image.ts'
 import type { Address, Network } from '../../net/network.ts'
 
 const KEY = 'min.insync.replicas'
-const SET = 0
 
 /**
  * Sets min.insync.replicas and returns the previous value if it changed. Does nothing if eligible
@@ -28,17 +26,11 @@ export async function alterMinIsr(
     const { finalizedFeatures } = await client.send(ApiVersions, CLIENT_SOFTWARE)
     const elr = finalizedFeatures.find(({ name }) => name === ELR_VERSION)
     if ((elr?.maxVersionLevel ?? 0) === 0) return undefined
-    const resource = { resourceType: RESOURCE_BROKER, resourceName: '' }
-    const request = { resources: [{ ...resource, configurationKeys: [KEY] }] }
-    const described = await client.send(DescribeConfigs, request)
-    const before = described.results[0]?.configs.find(({ name }) => name === KEY)?.value
+    const described = await describeConfigs(client, RESOURCE_BROKER, [''], { keys: [KEY] })
+    const before = described[0]?.configs.find(({ name }) => name === KEY)?.value
     if (before === minimum) return undefined
-    const configs = [{ name: KEY, configOperation: SET, value: minimum }]
-    const altered = await client.send(IncrementalAlterConfigs, {
-      resources: [{ ...resource, configs }],
-      validateOnly: false,
-    })
-    const errorCode = altered.responses[0]?.errorCode ?? errors.NONE
+    const changes = [{ name: KEY, value: minimum }]
+    const { errorCode } = await alterConfigs(client, [RESOURCE_BROKER, ''], changes)
     if (errorCode !== errors.NONE) throw new KafkaError(errorCode, KEY)
     return before ?? ''
   } finally {

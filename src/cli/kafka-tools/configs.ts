@@ -1,12 +1,17 @@
 // Implements kafka-configs, which describes and alters the configuration of topics, brokers,
 // groups, users and clients. Quotas and credentials are handled in client-quotas.ts.
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { ListConfigResources } from '../../../protocol/api/74-list-config-resources.ts'
+import {
+  CONFIG_SOURCE,
+  RESOURCE_BROKER,
+  RESOURCE_BROKER_LOGGER,
+  RESOURCE_CLIENT_METRICS,
+  RESOURCE_GROUP,
+  RESOURCE_TOPIC,
+} from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import { CONFIG_SOURCE } from '../../config/describe.ts'
+import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../client/configs.ts'
 import { parseProperties } from '../../config/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
@@ -168,11 +173,11 @@ type ResourceType = Exclude<EntityType, 'users' | 'clients' | 'ips'>
  * the entity.
  */
 export const RESOURCES: Readonly<Record<ResourceType, readonly [type: number, source: number]>> = {
-  topics: [2, CONFIG_SOURCE.topic],
-  brokers: [4, CONFIG_SOURCE.broker],
-  'broker-loggers': [8, 6],
-  'client-metrics': [16, CONFIG_SOURCE.clientMetrics],
-  groups: [32, CONFIG_SOURCE.group],
+  topics: [RESOURCE_TOPIC, CONFIG_SOURCE.topic],
+  brokers: [RESOURCE_BROKER, CONFIG_SOURCE.broker],
+  'broker-loggers': [RESOURCE_BROKER_LOGGER, CONFIG_SOURCE.brokerLogger],
+  'client-metrics': [RESOURCE_CLIENT_METRICS, CONFIG_SOURCE.clientMetrics],
+  groups: [RESOURCE_GROUP, CONFIG_SOURCE.group],
 }
 
 const SOURCES: Readonly<Record<number, string>> = {
@@ -221,7 +226,7 @@ async function describe(
   }
 }
 
-type Settings = ResponseOf<typeof DescribeConfigs>['results'][number]['configs']
+type Settings = DescribedConfigs['configs']
 
 /**
  * Fetches all configuration values of a resource, including defaults. Throws if the broker returns
@@ -232,19 +237,16 @@ export async function settingsOf(
   type: ResourceType,
   resourceName: string,
 ): Promise<Settings> {
-  const resources = [{ resourceType: RESOURCES[type][0], resourceName, configurationKeys: null }]
-  const draft = { resources, includeSynonyms: true }
-  const response = await client.send(DescribeConfigs, draft, { to: nodeFor(type, resourceName) })
-  const { errorCode, errorMessage, configs: found } = response.results[0]!
+  checkEntityName(type, resourceName)
+  const details = { includeSynonyms: true }
+  const results = await describeConfigs(client, RESOURCES[type][0], [resourceName], details)
+  const { errorCode, errorMessage, configs: found } = results[0]!
   if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
   return found
 }
 
-/** Returns the node to send the request to. Only a broker itself knows its own configuration. */
-function nodeFor(type: ResourceType, name: string): number | 'any' {
-  if (type !== 'brokers' && type !== 'broker-loggers') return 'any'
-  if (name === '') return 'any'
-  if (/^\d{1,9}$/.test(name)) return Number(name)
+function checkEntityName(type: EntityType, name: string): void {
+  if ((type !== 'brokers' && type !== 'broker-loggers') || /^\d{0,9}$/.test(name)) return
   throw new ToolFailure(
     `The entity name for ${type} must be a valid integer broker id, but it is: ${name}`,
   )
@@ -278,9 +280,6 @@ async function namesOf(client: Client, type: ResourceType): Promise<string[]> {
   return [...names].sort()
 }
 
-const SET = 0
-const DELETE = 1
-
 /**
  * Sets and deletes configuration values with IncrementalAlterConfigs. Throws if the broker returns
  * an error.
@@ -292,18 +291,10 @@ export async function alterSettings(
 ): Promise<void> {
   const [resourceType] = RESOURCES[type as ResourceType]
   const changes = [
-    ...Array.from(added, ([key, value]) => ({ name: key, configOperation: SET, value })),
-    ...deleted.map((key) => ({ name: key, configOperation: DELETE, value: null })),
+    ...Array.from(added, ([key, value]) => ({ name: key, value })),
+    ...deleted.map((key) => ({ name: key, value: null })),
   ]
-  const resources = [{ resourceType, resourceName: name, configs: changes }]
-  const node = nodeFor(type as ResourceType, name)
-  // Any broker forwards the change, but among controllers only the active one accepts it.
-  const to = (await client.isControllerBootstrap()) ? 'controller' : node
-  const response = await client.send(
-    IncrementalAlterConfigs,
-    { resources, validateOnly: false },
-    { to },
-  )
-  const { errorCode, errorMessage } = response.responses[0]!
+  checkEntityName(type, name)
+  const { errorCode, errorMessage } = await alterConfigs(client, [resourceType, name], changes)
   if (errorCode !== errors.NONE) throw new BrokerError(errorCode, errorMessage)
 }

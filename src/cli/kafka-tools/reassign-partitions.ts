@@ -1,9 +1,10 @@
 // Implements kafka-reassign-partitions, which moves replicas to other brokers or log directories,
 // optionally with a throttle, and reports their progress.
-import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-partition-reassignments.ts'
 import { ListPartitionReassignments } from '../../../protocol/api/46-list-partition-reassignments.ts'
+import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { alterConfigs } from '../../client/configs.ts'
 import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -243,7 +244,7 @@ async function execute(call: Call): Promise<void> {
   if (ofDirectories >= 0) {
     const rate = { [BROKER_THROTTLES[2]]: `${ofDirectories}` }
     for (const id of new Set(within.map(({ broker }) => broker))) {
-      await alterConfigs(client, [BROKER, `${id}`], rate)
+      await setConfigs(client, [RESOURCE_BROKER, `${id}`], rate)
     }
     context.out(`The replica-alter-dir throttle limit was set to ${ofDirectories} B/s\n`)
   }
@@ -353,7 +354,6 @@ async function cancel(call: Call): Promise<void> {
   await clearThrottles(call, moves)
 }
 
-const [TOPIC, BROKER, SET, DELETE] = [2, 4, 0, 1]
 const TOPIC_THROTTLES = [
   'leader.replication.throttled.replicas',
   'follower.replication.throttled.replicas',
@@ -400,31 +400,24 @@ async function throttle(
     const to = (move: Move): number[] => move.replicas.filter((id) => !from(move).includes(id))
     const [leaders, followers] = TOPIC_THROTTLES
     const values = { [leaders]: formatMoves(all, from), [followers]: formatMoves(all, to) }
-    await alterConfigs(client, [TOPIC, topic], values)
+    await setConfigs(client, [RESOURCE_TOPIC, topic], values)
   }
   const brokers = new Set(moves.flatMap((move) => [...from(move), ...move.replicas]))
   const [leader, follower] = BROKER_THROTTLES
   const rates = { [leader]: `${bytesPerSecond}`, [follower]: `${bytesPerSecond}` }
-  for (const id of brokers) await alterConfigs(client, [BROKER, `${id}`], rates)
+  for (const id of brokers) await setConfigs(client, [RESOURCE_BROKER, `${id}`], rates)
   context.out(`The inter-broker throttle limit was set to ${bytesPerSecond} B/s\n`)
 }
 
 /** Sets configuration values. A null value deletes the key. */
-async function alterConfigs(
+async function setConfigs(
   client: Client,
-  [resourceType, resourceName]: readonly [type: number, name: string],
+  resource: readonly [type: number, name: string],
   values: Readonly<Record<string, string | null>>,
 ): Promise<void> {
-  const configs = Object.entries(values).map(([name, value]) => {
-    return { name, configOperation: value === null ? DELETE : SET, value }
-  })
-  const resources = [{ resourceType, resourceName, configs }]
-  const to = resourceType === BROKER ? Number(resourceName) : 'any'
-  const request = { resources, validateOnly: false }
-  const { responses } = await client.send(IncrementalAlterConfigs, request, { to })
-  const failed = responses.find(({ errorCode }) => errorCode !== errors.NONE)
-  if (failed === undefined) return
-  throw new ToolError(`Error: ${javaError(failed.errorCode, failed.errorMessage)}`)
+  const changes = Object.entries(values).map(([name, value]) => ({ name, value }))
+  const { errorCode, errorMessage } = await alterConfigs(client, resource, changes)
+  if (errorCode !== errors.NONE) throw new ToolError(`Error: ${javaError(errorCode, errorMessage)}`)
 }
 
 async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void> {
@@ -434,12 +427,12 @@ async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void>
   const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
   const topics = [...new Set(moves.map(({ topic }) => topic))].sort()
   const clear = (type: number, name: string, keys: readonly string[]): Promise<void> =>
-    alterConfigs(client, [type, name], Object.fromEntries(keys.map((key) => [key, null])))
+    setConfigs(client, [type, name], Object.fromEntries(keys.map((key) => [key, null])))
   const plural = (word: string, names: readonly unknown[]): string => {
     return `${word}${names.length === 1 ? '' : 's'} ${names.join(',')}`
   }
   context.out(`Clearing broker-level throttles on ${plural('broker', ids)}\n`)
-  for (const id of ids) await clear(BROKER, `${id}`, BROKER_THROTTLES)
+  for (const id of ids) await clear(RESOURCE_BROKER, `${id}`, BROKER_THROTTLES)
   context.out(`Clearing topic-level throttles on ${plural('topic', topics)}\n`)
-  for (const topic of topics) await clear(TOPIC, topic, TOPIC_THROTTLES)
+  for (const topic of topics) await clear(RESOURCE_TOPIC, topic, TOPIC_THROTTLES)
 }

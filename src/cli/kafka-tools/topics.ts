@@ -1,10 +1,11 @@
 // Implements kafka-topics on top of Samsa's client. Its options and output match Apache Kafka's
 // tool.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { type Client, ClientError, type TopicMetadata } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
@@ -278,22 +279,15 @@ async function eligibleLeaders(
   return lines
 }
 
-const TOPIC = 2
-const DEFAULT_SOURCE = 5
-
 async function changedSettings(
   client: Client,
   found: readonly TopicMetadata[],
 ): Promise<Map<string, string[]>> {
-  if (found.length === 0) return new Map()
-  const resources = found.map(({ name }) => {
-    return { resourceType: TOPIC, resourceName: name!, configurationKeys: null }
-  })
-  const response = await client.send(DescribeConfigs, { resources })
+  const names = found.map(({ name }) => name!)
   return new Map(
-    response.results.map(({ resourceName, configs }) => {
+    (await describeTopicConfigs(client, names)).map(({ resourceName, configs }) => {
       const changed = inHashMapOrder(configs, ({ name }) => stringHash(name)).filter(
-        ({ configSource }) => configSource !== DEFAULT_SOURCE,
+        ({ configSource }) => configSource !== CONFIG_SOURCE.default,
       )
       return [resourceName, changed.map(({ name, value }) => `${name}=${value ?? ''}`)]
     }),

@@ -2,7 +2,7 @@
 import { errors } from '../../../protocol/errors.ts'
 import { brokerConfigOf } from '../../addons/seed/broker-config.ts'
 import { type Client, ClientError } from '../../client/index.ts'
-import { describeTopicConfigs } from '../../client/topic-configs.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import { PeerError } from '../../net/peer.ts'
 
 /** Returns the max.message.bytes that the topic has or would get, or Infinity if it is unknown. */

@@ -1,14 +1,11 @@
 // Asks the broker of `samsa start` for a report, over its Kafka port (src/telemetry/inquiry.ts).
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { describeConfigs } from '../../client/configs.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { StartFailure } from '../../config/start-failure.ts'
 import type { FlowReport, NotWatched } from '../../telemetry/flow.ts'
-import {
-  INQUIRY_PREFIX,
-  INQUIRY_RESOURCE_TYPE,
-  type PasswordRequired,
-} from '../../telemetry/inquiry.ts'
+import { INQUIRY_PREFIX, type PasswordRequired } from '../../telemetry/inquiry.ts'
 import type { ProblemsReport } from '../../telemetry/problem.ts'
 import { withCommandConfig } from './command-config.ts'
 import { type CONNECTION_OPTIONS, withClient } from './connection.ts'
@@ -55,12 +52,8 @@ export async function inquireWith<About extends keyof Inquiries>(
 }
 
 async function send(client: Client, about: string, password?: string): Promise<Response> {
-  const resource = {
-    resourceType: INQUIRY_RESOURCE_TYPE,
-    resourceName: INQUIRY_PREFIX + about,
-    configurationKeys: password === undefined ? null : [password],
-  }
-  const { results } = await client.send(DescribeConfigs, { resources: [resource] })
+  const keys = password === undefined ? null : [password]
+  const results = await describeConfigs(client, RESOURCE_BROKER, [INQUIRY_PREFIX + about], { keys })
   const { errorCode = errors.NONE, configs = [] } = results[0] ?? {}
   if (errorCode === errors.UNKNOWN_SERVER_ERROR) throw new KafkaError(errorCode, 'the report')
   if (errorCode === errors.NONE && configs[0]?.name === '0') {

@@ -2,10 +2,10 @@
 import { pushAll } from '../../../base/arrays.ts'
 import { plural } from '../../../base/number-text.ts'
 import { ownValue } from '../../../base/own-value.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../client/admin.ts'
-import { alterTopicConfigs, describeTopicConfigs } from '../../client/topic-configs.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../client/configs.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
 import { closestMatch } from '../../config/nearest.ts'
@@ -264,7 +264,9 @@ async function checkConfigKeys(
   const known = described.configs.map(({ name }) => name)
   const unknown = keys.find((key) => !known.includes(key))
   if (unknown === undefined) {
-    const inherited = described.configs.filter(({ configSource }) => configSource !== SOURCE_TOPIC)
+    const inherited = described.configs.filter(
+      ({ configSource }) => configSource !== CONFIG_SOURCE.topic,
+    )
     return inherited.map(({ name }) => name).filter((name) => keys.includes(name))
   }
   const near = closestMatch(unknown, known)
@@ -327,15 +329,10 @@ async function describeOne(client: Client, name: string): Promise<string[]> {
   return texts
 }
 
-const TOPIC = 2
-const SOURCE_TOPIC = 1
-
 async function changedConfigs(client: Client, name: string): Promise<[string, string][]> {
-  const resource = { resourceType: TOPIC, resourceName: name, configurationKeys: null }
-  const response = await client.send(DescribeConfigs, { resources: [resource] })
-  const configs = response.results[0]?.configs ?? []
+  const configs = (await describeTopicConfigs(client, [name]))[0]?.configs ?? []
   return configs
-    .filter((config) => config.configSource === SOURCE_TOPIC)
+    .filter((config) => config.configSource === CONFIG_SOURCE.topic)
     .map(({ name: key, value }) => [key, value ?? ''])
 }
 

@@ -1,9 +1,9 @@
 // Looks up the topic to which the fixture produces. A client cannot tell whether a missing topic is
 // about to be created, so it would retry until its timeout if automatic creation is off.
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { RESOURCE_BROKER } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { RESOURCE_BROKER } from '../../broker/controller/image.ts'
 import type { Client } from '../../client/client.ts'
+import { describeConfigs } from '../../client/configs.ts'
 import { KafkaError } from '../../client/errors.ts'
 
 const KEY = 'auto.create.topics.enable'
@@ -30,8 +30,6 @@ export async function partitionCountToProduce(
 }
 
 async function createsTopics(client: Client, brokerId: number): Promise<boolean> {
-  const resourceName = String(brokerId)
-  const resources = [{ resourceType: RESOURCE_BROKER, resourceName, configurationKeys: [KEY] }]
-  const { results } = await client.send(DescribeConfigs, { resources }, { to: brokerId })
+  const results = await describeConfigs(client, RESOURCE_BROKER, [`${brokerId}`], { keys: [KEY] })
   return results[0]?.configs[0]?.value !== 'false'
 }

@@ -1,14 +1,11 @@
 // Describes the topics of running brokers as declarations, so that another fixture can create the
 // same topics.
-import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
+import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
+import { describeTopicConfigs } from '../../client/configs.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-
-const TOPIC = 2
-/** The config source DYNAMIC_TOPIC_CONFIG, which marks values set on the topic itself. */
-const DYNAMIC_TOPIC_CONFIG = 1
 
 export async function topicsOf({
   instruments,
@@ -26,15 +23,13 @@ export async function topicsOf({
     const { topics } = await client.metadata(null)
     const ofMqtt = mqtt === undefined ? [] : [RETAINED_TOPIC, SESSIONS_TOPIC]
     const own = topics.filter(({ name, isInternal }) => !isInternal && !ofMqtt.includes(name!))
-    const resources = own.map(({ name }) => {
-      return { resourceType: TOPIC, resourceName: name!, configurationKeys: null }
-    })
-    const { results } = await client.send(DescribeConfigs, { resources })
+    const names = own.map(({ name }) => name!)
+    const results = await describeTopicConfigs(client, names)
     return Object.fromEntries(
       own.map(({ name, partitions }) => {
         const configs = results.find((one) => one.resourceName === name)?.configs ?? []
         const config = configs
-          .filter((one) => one.configSource === DYNAMIC_TOPIC_CONFIG && one.value !== null)
+          .filter((one) => one.configSource === CONFIG_SOURCE.topic && one.value !== null)
           .map((one) => [one.name, one.value!])
         return [name!, { partitions: partitions.length, config: Object.fromEntries(config) }]
       }),

@@ -5,7 +5,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { fitsRequest } from '../../../src/addons/seed/export-omissions.ts'
 import { newestRanges, recordsIn } from '../../../src/addons/seed/export-ranges.ts'
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
-import { alterTopicConfigs } from '../../../src/client/topic-configs.ts'
+import { alterTopicConfigs } from '../../../src/client/configs.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
 
 async function startSource(records: readonly object[], more = '') {

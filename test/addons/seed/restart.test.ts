@@ -3,7 +3,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { createTopics, deleteTopics, listGroups } from '../../../src/client/admin.ts'
 import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
-import { describeTopicConfigs } from '../../../src/client/topic-configs.ts'
+import { describeTopicConfigs } from '../../../src/client/configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
 

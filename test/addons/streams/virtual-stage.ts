@@ -10,7 +10,7 @@ import {
 import { NETWORK } from '../../../src/addons/streams/options.ts'
 import { Coordinator } from '../../../src/client/admin.ts'
 import { consume, type ConsumedRecord, produce } from '../../../src/client/index.ts'
-import { alterTopicConfigs } from '../../../src/client/topic-configs.ts'
+import { alterTopicConfigs } from '../../../src/client/configs.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'
 import { startHarness } from '../../client/cluster-harness.ts'
 import { text } from './stage.ts'

@@ -1,8 +1,9 @@
 // The API v3 routes for topic configurations, broker configurations and cluster-wide broker
 // defaults.
+import type { ConfigChange } from '../../../client/configs.ts'
 import { json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { isTopicName, NO_CONTENT, reject, type Route } from '../call.ts'
-import type { Config, ConfigChange, ConfigOwner } from '../configs.ts'
+import type { Config, ConfigOwner } from '../configs.ts'
 import { changeConfigs, configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
 import { brokersOf, requireBroker } from './clusters.ts'

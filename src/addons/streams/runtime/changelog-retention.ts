@@ -1,13 +1,10 @@
 // Raises retention.ms of existing changelogs when their windows have become longer. Otherwise the
 // broker would delete windows that are still open, and a restore would miss them.
-import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
-import { IncrementalAlterConfigs } from '../../../../protocol/api/44-incremental-alter-configs.ts'
 import { errors } from '../../../../protocol/errors.ts'
+import { alterTopicConfigs, describeTopicConfigs } from '../../../client/configs.ts'
 import { type Client, isRetriableError, KafkaError } from '../../../client/index.ts'
 import type { InternalTopic } from './plan.ts'
 
-const TOPIC_RESOURCE = 2
-const SET = 0
 const KEY = 'retention.ms'
 const UNLIMITED = -1
 
@@ -39,17 +36,13 @@ export async function raiseRetention(
   return longer
 }
 
-async function retentionOf(client: Client, resourceName: string): Promise<number> {
-  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configurationKeys: [KEY] }]
-  const { errorCode, configs } = (await client.send(DescribeConfigs, { resources })).results[0]!
+async function retentionOf(client: Client, topic: string): Promise<number> {
+  const { errorCode, configs } = (await describeTopicConfigs(client, [topic], [KEY]))[0]!
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'DescribeConfigs')
   return Number(configs.find(({ name }) => name === KEY)?.value ?? UNLIMITED)
 }
 
-async function setRetention(client: Client, resourceName: string, ms: number): Promise<void> {
-  const configs = [{ name: KEY, value: String(ms), configOperation: SET }]
-  const resources = [{ resourceType: TOPIC_RESOURCE, resourceName, configs }]
-  const response = await client.send(IncrementalAlterConfigs, { resources, validateOnly: false })
-  const { errorCode } = response.responses[0]!
+async function setRetention(client: Client, topic: string, ms: number): Promise<void> {
+  const { errorCode } = await alterTopicConfigs(client, topic, [{ name: KEY, value: String(ms) }])
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'IncrementalAlterConfigs')
 }

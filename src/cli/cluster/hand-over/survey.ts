@@ -6,12 +6,11 @@ import type { Clock } from '../../../../base/clock.ts'
 import { retry } from '../../../../base/retry.ts'
 import { ApiVersions } from '../../../../protocol/api/18-api-versions.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
-import { DescribeConfigs } from '../../../../protocol/api/32-describe-configs.ts'
 import { DescribeLogDirs } from '../../../../protocol/api/35-describe-log-dirs.ts'
 import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { errors } from '../../../../protocol/errors.ts'
-import { RESOURCE_TOPIC } from '../../../broker/controller/image.ts'
+import { describeTopicConfigs } from '../../../client/configs.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
 import { formatTopicPartition } from '../../../client/topic-partition.ts'
 import { StartFailure } from '../../../config/start-failure.ts'
@@ -245,11 +244,7 @@ async function minIsrByTopic(
   client: Client,
   topics: readonly string[],
 ): Promise<Map<string, number>> {
-  const configurationKeys = ['min.insync.replicas']
-  const resources = topics.map((resourceName) => {
-    return { resourceType: RESOURCE_TOPIC, resourceName, configurationKeys }
-  })
-  const { results } = await client.send(DescribeConfigs, { resources })
+  const results = await describeTopicConfigs(client, topics, ['min.insync.replicas'])
   return new Map(results.map((each) => [each.resourceName, Number(each.configs[0]?.value ?? 1)]))
 }
 
