@@ -2,19 +2,44 @@
 // file with this output, and `npx vitest run test/cli/cli-page.test.ts -u` rewrites it.
 import { type CommandDeclaration, optionRows, usageOf } from '../../src/cli/shared/arguments.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
+import { ADMIN_PROPERTIES } from '../../src/cli/kafka-tools/options.ts'
+import { TOOLS } from '../../src/cli/kafka-tools/tools.ts'
 import { table } from '../config/configuration-page.ts'
 
 export async function cliPage(): Promise<string> {
   const overview = COMMANDS.map(({ name, summary }) => [`[\`${name}\`](#samsa-${name})`, summary])
   const sections = await Promise.all(
     COMMANDS.map(async ({ name, declaration }) => {
-      const body = declaration === undefined ? [KAFKA_TOOLS] : referenceOf(await declaration())
+      const body =
+        declaration === undefined
+          ? [KAFKA_TOOLS, await toolTable()]
+          : referenceOf(await declaration())
       const guide = GUIDES[name]
       return [`## samsa ${name}\n`, ...body, ...(guide === undefined ? [] : [`See ${guide}.\n`])]
     }),
   )
   const commands = table(['Command', 'Description'], overview)
   return [INTRODUCTION, commands, EXIT_CODES, ...sections.flat()].join('\n')
+}
+
+async function toolTable(): Promise<string> {
+  const list = (names: readonly string[], prefix = ''): string =>
+    names
+      .toSorted()
+      .map((name) => `\`${prefix}${name}\``)
+      .join(', ') || 'None'
+  const rows: string[][] = []
+  for (const [name, load] of Object.entries(TOOLS)) {
+    const { withoutEffect, properties } = (await load()).declaration
+    if (withoutEffect === undefined && properties === undefined) continue
+    rows.push([
+      `\`${name}\``,
+      list(Object.keys(withoutEffect ?? {}), '--'),
+      list(properties ?? ADMIN_PROPERTIES),
+    ])
+  }
+  rows.push(['All others', 'None', list(ADMIN_PROPERTIES)])
+  return table(['Tool', 'Options without effect', 'Client properties'], rows)
 }
 
 function referenceOf(declaration: CommandDeclaration): string[] {
@@ -87,6 +112,9 @@ const KAFKA_TOOLS = `Run the equivalent of one of Apache Kafka's \`kafka-*.sh\` 
 \`\`\`text
 samsa kafka TOOL [OPTIONS]
 \`\`\`
+
+Every tool reads the client properties for TLS and SASL, and those in this table. Any other property
+causes a warning, and so does an option without effect.
 `
 
 const TERMINAL_GUIDE = '[Working from the command line](../guides/terminal.md)'

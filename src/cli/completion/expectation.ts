@@ -59,7 +59,8 @@ async function inKafkaTool([name, ...rest]: readonly string[], current: string) 
     options[option] = { type: kind === 'flag' ? 'boolean' : 'string', value, doc }
   }
   options['command-config'] = { type: 'string', value: 'FILE', doc: 'Read client properties' }
-  const operands = tool.actions === undefined ? [] : [Object.keys(tool.actions).join('|')]
+  const subcommands = (await import('../kafka-tools/options.ts')).subcommandsOf(tool)
+  const operands = subcommands.length === 0 ? [] : [subcommands.join('|')]
   return inCommand({ name, summary: tool.summary, operands, options }, rest, current)
 }
 

@@ -53,6 +53,9 @@ export function resourcesOf(options: ToolOptions): Resource[] {
   const named = (type: ResourceType, option: string): Resource[] =>
     options.all(option).map((name) => ({ type, name: name.trim(), pattern }))
   const hasCluster = options.has('cluster') || options.has('idempotent')
+  if (pattern !== 'LITERAL') {
+    for (const name of ['cluster', 'idempotent']) options.ignore(name, `with a ${pattern} pattern`)
+  }
   const all = [
     ...named('TOPIC', 'topic'),
     ...(pattern === 'LITERAL' && hasCluster ? [CLUSTER] : []),
@@ -79,9 +82,12 @@ export function aclsOf(options: ToolOptions): AclsOf[] {
   const isRole = options.has('producer') || options.has('consumer')
   const wanted = resources.flatMap((resource) => {
     const operations = isRole ? operationsOfRoles(options, resource) : namedOperations(options)
-    return operations.length === 0 ? [] : [{ resource, entries: entriesOf(options, operations) }]
+    if (operations.length > 0) return [{ resource, entries: entriesOf(options, operations) }]
+    options.warn(`Ignoring ${resource.type} ${resource.name}: the role needs no ACL on it.`)
+    return []
   })
   for (const { resource, entries } of wanted) checkOperations(resource, entries)
+  if (wanted[0]?.entries.length === 0) options.ignore('operation', 'without a principal')
   return wanted
 }
 
@@ -113,6 +119,7 @@ function operationsOfRoles(options: ToolOptions, { type }: Resource): Operation[
 function entriesOf(options: ToolOptions, operations: readonly Operation[]): Entry[] {
   return (['allow', 'deny'] as const).flatMap((word) => {
     const principals = principalsOf(options, `${word}-principal`).map(principalText)
+    if (principals.length === 0) options.ignore(`${word}-host`, `without --${word}-principal`)
     const hosts = options.has(`${word}-host`)
       ? options.all(`${word}-host`).map((host) => host.trim())
       : ['*']

@@ -14,9 +14,13 @@ import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from '
 import { principalsOf, principalText } from './principals.ts'
 import { onlyAction, rejectCombination, withToolClient } from './tool-client.ts'
 
+const ENTRY_OPTIONS =
+  'operation allow-principal deny-principal allow-host deny-host producer consumer idempotent'
+
 export const aclsTool = {
   name: 'kafka-acls',
   summary: 'List, add and remove access control lists (ACLs)',
+  actions: { list: 'principal', add: ENTRY_OPTIONS, remove: `${ENTRY_OPTIONS} force` },
   options: {
     list: ['flag', 'List the ACLs of the selected resources (default: all resources)'],
     add: ['flag', 'Add ACLs'],

@@ -12,6 +12,7 @@ export const brokerApiVersionsTool = {
   options: {
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
   },
+  properties: ['client.id'],
 } as const satisfies ToolDeclaration
 
 /**

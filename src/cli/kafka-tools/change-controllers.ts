@@ -56,8 +56,8 @@ export async function removeController(
   options: ToolOptions,
   servers: string,
 ): Promise<number> {
-  const voterId = options.number('controller-id') ?? options.number('i')
-  const directory = options.one('controller-directory-id') ?? options.one('d')
+  const voterId = options.number('controller-id')
+  const directory = options.one('controller-directory-id')
   if (voterId === undefined) throw new ToolFailure('argument --controller-id/-i is required')
   if (directory === undefined) {
     throw new ToolFailure('argument --controller-directory-id/-d is required')

@@ -110,7 +110,7 @@ export async function resetShareOffsets(
     for (const { topic, partition, startOffset } of await shareOffsets(client, groupId)) {
       known.set(topic, (known.get(topic) ?? new Map<number, number>()).set(partition, startOffset))
     }
-  }
+  } else options.ignore('all-topics', 'with --topic')
   const scope = options.has('topic')
     ? await partitionsOf(client, options.all('topic'))
     : partitionsIn(known)

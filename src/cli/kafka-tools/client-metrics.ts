@@ -15,6 +15,12 @@ import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool
 export const clientMetricsTool = {
   name: 'kafka-client-metrics',
   summary: 'List, describe, alter and delete client metrics subscriptions',
+  actions: {
+    alter: 'name generate-name metrics interval match',
+    delete: 'name',
+    describe: 'name',
+    list: '',
+  },
   options: {
     list: ['flag', 'List the subscription names'],
     describe: [

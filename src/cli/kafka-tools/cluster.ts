@@ -15,6 +15,7 @@ export const clusterTool = {
   summary:
     'Print the cluster id (cluster-id), list the brokers (list-endpoints) or unregister a ' +
     'decommissioned broker (unregister --id N)',
+  actions: { 'cluster-id': '', 'list-endpoints': 'include-fenced-brokers', unregister: 'id' },
   options: {
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     id: ['value', 'With unregister, remove the broker with this id'],
@@ -23,7 +24,7 @@ export const clusterTool = {
       'With list-endpoints, include fenced brokers, such as those that are not running',
     ],
   },
-  ignored: { config: 'value' },
+  aliases: { config: 'command-config' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS: Readonly<Record<string, (client: Client, options: ToolOptions) => Promise<string>>> =

@@ -57,9 +57,10 @@ const SHORT_DEFAULTS: Readonly<Record<string, EntityType>> = {
  * combined.
  */
 export function entitiesOf(options: ToolOptions): Entity[] {
-  const names = options.typed.inOrder.flatMap(([option, value]) => {
-    if (option === 'entity-name') return [value ?? '']
-    return option === 'entity-default' ? [''] : []
+  const named = [...options.all('entity-name')]
+  const names = options.typed.inOrder.flatMap(([option]) => {
+    if (option === 'entity-name') return [named.shift()!]
+    return option === 'entity-default' && options.has(option) ? [''] : []
   })
   const entities: Entity[] = options
     .all('entity-type')

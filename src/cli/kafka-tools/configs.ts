@@ -25,6 +25,7 @@ import { onlyAction, withToolClient } from './tool-client.ts'
 export const configsTool = {
   name: 'kafka-configs',
   summary: 'Describe and alter the configuration of topics, brokers, groups, users and clients',
+  actions: { describe: 'all', alter: 'add-config add-config-file delete-config' },
   options: {
     describe: ['flag', 'Show the configuration that is set for the selected entities'],
     alter: ['flag', 'Change the configuration with --add-config and --delete-config'],
@@ -72,7 +73,7 @@ export const configsTool = {
     'add-config-file': ['value', 'With --alter, read the values to set from this properties file'],
     'delete-config': ['value', 'With --alter, delete these comma-separated configuration keys'],
   },
-  ignored: { force: 'flag' },
+  withoutEffect: { force: 'flag' },
 } as const satisfies ToolDeclaration
 
 export async function configs(context: CommandContext, options: ToolOptions): Promise<number> {
@@ -85,6 +86,8 @@ export async function configs(context: CommandContext, options: ToolOptions): Pr
   if (servers === undefined) {
     throw new ToolFailure('Either --bootstrap-server or --bootstrap-controller must be specified.')
   }
+  if (options.has('bootstrap-server'))
+    options.ignore('bootstrap-controller', 'with --bootstrap-server')
   const entities = entitiesOf(options)
   try {
     return await withToolClient(context, servers, actionOf(context, options, action, entities))
@@ -110,6 +113,7 @@ function actionOf(
   const [{ type, name }] = entities as [Entity]
   const isQuota = type === 'users' || type === 'clients' || type === 'ips'
   if (action === 'describe') {
+    if (isQuota) options.ignore('all', `for ${type}`)
     return async (client) => {
       if (isQuota) await describeQuotas(client, entities, context.out)
       else await describe(client, entities[0]!, options.has('all'), context.out)

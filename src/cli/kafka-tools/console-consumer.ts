@@ -6,6 +6,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
 import { formatterOf } from './formatters.ts'
 import {
+  CONSUMER_PROPERTIES,
   type ConsumerSettings,
   consumerSettings,
   readInGroup,
@@ -74,10 +75,9 @@ export const consoleConsumerTool = {
         'read_uncommitted)',
     ],
   },
-  ignored: {
-    'consumer.config': 'value',
-    'enable-systest-events': 'flag',
-  },
+  aliases: { 'consumer.config': 'command-config' },
+  properties: [...CONSUMER_PROPERTIES, 'auto.offset.reset', 'exclude.internal.topics', 'group.id'],
+  withoutEffect: { 'enable-systest-events': 'flag' },
 } as const satisfies ToolDeclaration
 
 export async function consoleConsumer(

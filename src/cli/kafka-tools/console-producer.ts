@@ -50,13 +50,14 @@ export const consoleProducerTool = {
       'Read client properties, including security settings, from this file',
     ],
   },
-  ignored: {
+  aliases: { 'broker-list': 'bootstrap-server', 'producer.config': 'command-config' },
+  properties: ['acks', 'client.id', 'compression.type', 'max.block.ms'],
+  withoutEffect: {
     'batch-size': 'value',
     'max-memory-bytes': 'value',
     'max-partition-memory-bytes': 'value',
     'message-send-max-retries': 'value',
     'metadata-expiry-ms': 'value',
-    'producer.config': 'value',
     'request-timeout-ms': 'value',
     'retry-backoff-ms': 'value',
     'socket-buffer-size': 'value',

@@ -21,6 +21,14 @@ import {
 export const consumerGroupsTool = {
   name: 'kafka-consumer-groups',
   summary: 'List, describe and delete consumer groups, and reset their offsets',
+  actions: {
+    list: 'state type',
+    describe: 'group all-groups offsets members state verbose',
+    delete: 'group all-groups',
+    'reset-offsets': `group all-groups topic all-topics ${Object.keys(RESET_OPTIONS).join(' ')}`,
+    'delete-offsets': 'group topic',
+    'validate-regex': '',
+  },
   options: {
     list: ['flag', 'List the consumer groups'],
     describe: ['flag', 'Show offsets and lag, or the view selected by --members or --state'],
@@ -62,6 +70,7 @@ export const consumerGroupsTool = {
     ...RESET_OPTIONS,
     timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
+  properties: ['client.id'],
 } as const satisfies ToolDeclaration
 
 const ACTIONS = [
@@ -84,6 +93,7 @@ export async function consumerGroups(
   const action = onlyAction(options, ACTIONS, `Command must include exactly one action: ${names}`)
   checkGroupChange(options)
   if (action === 'validate-regex') {
+    for (const name of ['bootstrap-server', 'timeout']) options.ignore(name, `with --${action}`)
     context.out(regexText(options.one(action)!))
     return 0
   }

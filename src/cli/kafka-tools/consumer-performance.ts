@@ -4,7 +4,7 @@ import { isoTime } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume, type ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { consumerSettings, readInGroup } from './group-reading.ts'
+import { CONSUMER_PROPERTIES, consumerSettings, readInGroup } from './group-reading.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import { clientProperties, serversOf, withToolClient } from './tool-client.ts'
 
@@ -30,8 +30,13 @@ export const consumerPerformanceTool = {
     ],
     'hide-header': ['flag', 'Print the results without the header line'],
   },
-  ignored: {
-    'consumer.config': 'value',
+  aliases: {
+    'broker-list': 'bootstrap-server',
+    'consumer.config': 'command-config',
+    messages: 'num-records',
+  },
+  properties: CONSUMER_PROPERTIES,
+  withoutEffect: {
     'date-format': 'value',
     'fetch-size': 'value',
     'print-metrics': 'flag',
@@ -53,7 +58,7 @@ export async function consumerPerformance(
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
   const topic = options.one('topic')
   if (topic === undefined) throw new ToolFailure('Missing required argument "[topic]"')
-  const wanted = options.number('num-records') ?? options.number('messages')
+  const wanted = options.number('num-records')
   if (wanted === undefined) throw new ToolFailure('Missing required argument "[num-records]"')
   const timeoutMs = options.number('timeout') ?? 10_000
   const properties = clientProperties(context, options, 'consumer')

@@ -16,6 +16,12 @@ import { onlyAction, rejectCombination, requireOptions, withToolClient } from '.
 export const delegationTokensTool = {
   name: 'kafka-delegation-tokens',
   summary: 'Create, renew, expire and describe delegation tokens',
+  actions: {
+    create: 'owner-principal renewer-principal max-life-time-period',
+    renew: 'hmac renew-time-period',
+    expire: 'hmac expiry-time-period',
+    describe: 'owner-principal',
+  },
   options: {
     create: ['flag', 'Create a token (requires --max-life-time-period)'],
     renew: ['flag', "Extend a token's expiry time (requires --hmac and --renew-time-period)"],
@@ -96,7 +102,8 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
     `Calling create token operation with renewers :${formatPrincipals(renewers)} , ` +
       `max-life-time-period :${maxLifetimeMs}\n`,
   )
-  const [owner] = principalsOf(options, 'owner-principal')
+  const [owner, other] = principalsOf(options, 'owner-principal')
+  if (other !== undefined) options.warn('--create uses only the first --owner-principal.')
   const response = await client.send(CreateDelegationToken, {
     ownerPrincipalType: owner?.principalType ?? null,
     ownerPrincipalName: owner?.principalName ?? null,

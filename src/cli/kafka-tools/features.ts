@@ -37,13 +37,14 @@ export const featuresTool = {
     "Manage the cluster's feature levels with describe, upgrade, downgrade and disable. Use " +
     'version-mapping to show the levels of a release, and feature-dependencies to show the ' +
     'levels that a feature requires.',
+  isStrict: true,
   actions: {
-    describe: ['node-id'],
-    upgrade: ['metadata', 'release-version', 'feature', 'dry-run'],
-    downgrade: ['metadata', 'release-version', 'feature', 'unsafe', 'dry-run'],
-    disable: ['feature', 'unsafe', 'dry-run'],
-    'version-mapping': ['release-version'],
-    'feature-dependencies': ['feature'],
+    describe: 'node-id',
+    upgrade: 'metadata release-version feature dry-run',
+    downgrade: 'metadata release-version feature unsafe dry-run',
+    disable: 'feature unsafe dry-run',
+    'version-mapping': 'release-version',
+    'feature-dependencies': 'feature',
   },
   options: {
     'bootstrap-server': [
@@ -76,8 +77,11 @@ const UNSAFE_DOWNGRADE = 3
 
 export async function features(context: CommandContext, options: ToolOptions): Promise<number> {
   const action = actionOf(featuresTool, options)
+  if (action === 'version-mapping' || action === 'feature-dependencies') {
+    for (const to of ['server', 'controller']) options.ignore(`bootstrap-${to}`, `with ${action}`)
+  }
   if (action === 'version-mapping') {
-    const release = options.all('release-version').at(-1) ?? nameOfLevel(NEWEST_RELEASED_LEVEL)!
+    const release = options.last('release-version') ?? nameOfLevel(NEWEST_RELEASED_LEVEL)!
     context.out(versionMapping(release, levelOfOption(release)))
     return 0
   }
@@ -93,8 +97,9 @@ export async function features(context: CommandContext, options: ToolOptions): P
 }
 
 function serversOf(options: ToolOptions): string {
-  const [servers] = options.all('bootstrap-server')
-  const [controllers] = options.all('bootstrap-controller')
+  const [servers, otherServers] = options.all('bootstrap-server')
+  const [controllers, otherControllers] = options.all('bootstrap-controller')
+  if (otherServers ?? otherControllers) options.warn('Only the first bootstrap option is used.')
   if (servers !== undefined && controllers !== undefined) {
     throw commandLineError(
       'argument --bootstrap-controller: not allowed with argument --bootstrap-server',
@@ -168,7 +173,7 @@ async function describe(client: Client, options: ToolOptions): Promise<string> {
 }
 
 function nodeIdOf(options: ToolOptions): number | undefined {
-  const text = options.all('node-id').at(-1)
+  const text = options.last('node-id')
   if (text === undefined) return undefined
   const nodeId = /^[+-]?\d{1,10}$/.test(text) ? Number(text) : NaN
   if (!(Math.abs(nodeId) < 2 ** 31)) {
@@ -229,8 +234,8 @@ function levelsOf(context: CommandContext, { action, options }: Update): Map<str
     }
     levels.set(feature, level)
   }
-  const release = options.all('release-version').at(-1)
-  const metadata = options.all('metadata').at(-1)
+  const release = options.last('release-version')
+  const metadata = options.last('metadata')
   if (release !== undefined) {
     if (metadata !== undefined || options.has('feature')) {
       throw new ToolError('Can not specify `release-version` with other feature flags.')

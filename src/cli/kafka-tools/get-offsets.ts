@@ -27,6 +27,7 @@ export const getOffsetsTool = {
     ],
     'exclude-internal-topics': ['flag', 'Exclude internal topics such as __consumer_offsets'],
   },
+  aliases: { 'broker-list': 'bootstrap-server' },
 } as const satisfies ToolDeclaration
 
 export async function getOffsets(context: CommandContext, options: ToolOptions): Promise<number> {
@@ -41,7 +42,7 @@ export async function getOffsets(context: CommandContext, options: ToolOptions):
     const lines: string[] = []
     let isAny = false
     for (const topic of topics.toSorted((one, other) => (one.name! < other.name! ? -1 : 1))) {
-      if (topic.isInternal && options.has('exclude-internal-topics')) continue
+      if (options.has('exclude-internal-topics') && topic.isInternal) continue
       const wanted = partitionsOf(topic).filter((partition) => isWanted(topic.name!, partition))
       if (wanted.length === 0) continue
       isAny = true

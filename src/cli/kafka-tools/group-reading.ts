@@ -24,6 +24,15 @@ const AUTO_COMMIT_INTERVAL_MS = 3000
 /** The interval at which metadata is refreshed to find new topics and partitions. */
 const METADATA_MAX_AGE_MS = 15_000
 
+/** The client properties that both consumer tools read. */
+export const CONSUMER_PROPERTIES = [
+  'client.id',
+  'group.protocol',
+  'group.remote.assignor',
+  'enable.auto.commit',
+  'isolation.level',
+] as const
+
 export interface ConsumerSettings {
   /** Returns the starting point from auto.offset.reset, or undefined for `none`. */
   readonly reset: () => StartingPoint | undefined

@@ -26,7 +26,7 @@ export const leaderElectionTool = {
         '"partition": 0}]}',
     ],
   },
-  ignored: { 'admin.config': 'value' },
+  aliases: { 'admin.config': 'command-config' },
 } as const satisfies ToolDeclaration
 
 const TYPES: readonly string[] = ['preferred', 'unclean']
@@ -44,6 +44,12 @@ export async function leaderElection(
     throw new ToolFailure(`Invalid election type ${type}: expected ${TYPES.join(' or ')}`)
   }
   const wanted = selectedPartitions(context, options)
+  if (options.has('partition') && !options.has('topic')) {
+    // An unclean election can lose the records of partitions that the user meant to exclude.
+    if (type === 'unclean')
+      throw new ToolFailure('Option partition is only allowed if topic is used')
+    options.ignore('partition', 'without --topic')
+  }
   const timeoutMs = apiTimeoutMs(context, DEFAULT_TIMEOUT_MS)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {
     const topicPartitions =

@@ -16,6 +16,11 @@ export const metadataQuorumTool = {
   summary:
     "Show the controller quorum's leader and lag with describe --status or describe " +
     '--replication. Change its voters with add-controller and remove-controller.',
+  actions: {
+    describe: 'status replication human-readable',
+    'add-controller': 'dry-run',
+    'remove-controller': 'controller-id controller-directory-id dry-run',
+  },
   options: {
     'bootstrap-server': [
       'value',
@@ -40,7 +45,7 @@ export const metadataQuorumTool = {
       'Show which controller would be added or removed, without changing the quorum',
     ],
   },
-  ignored: { i: 'value', d: 'value' },
+  aliases: { i: 'controller-id', d: 'controller-directory-id' },
 } as const satisfies ToolDeclaration
 
 type Quorum = ResponseOf<typeof DescribeQuorum>
@@ -69,6 +74,7 @@ export async function metadataQuorum(
         : 'One of --status or --replication must be specified with describe sub-command',
     )
   }
+  if (options.has('status')) options.ignore('human-readable', 'with --status')
   return withToolClient(context, requestedControllers(options), async (client) => {
     const partitions = [{ partitionIndex: 0 }]
     const topics = [{ topicName: '__cluster_metadata', partitions }]
@@ -90,6 +96,8 @@ export async function metadataQuorum(
 }
 
 function requestedControllers(options: ToolOptions): string {
+  if (options.has('bootstrap-controller'))
+    options.ignore('bootstrap-server', 'with --bootstrap-controller')
   return (
     options.one('bootstrap-controller') ??
     serversOf(options, 'One of --bootstrap-server or --bootstrap-controller must be specified')

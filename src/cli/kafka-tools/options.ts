@@ -1,9 +1,9 @@
 // Parses the options of Apache Kafka's command line tools, following the rules of their parser,
 // JOpt Simple. An option is written as `--name value` or `--name=value`, and a single dash is
-// accepted too. Arguments that belong to no option are collected as operands, which most tools
-// ignore.
+// accepted too. Arguments that belong to no option are collected as operands.
 import { ownValue } from '../../../base/own-value.ts'
 import { columns, wrapText } from '../shared/arguments.ts'
+import { notice } from '../shared/notice.ts'
 
 /** An `optional` option can be given with or without a value. */
 type OptionKind = 'flag' | 'value' | 'optional'
@@ -13,20 +13,28 @@ export interface ToolDeclaration {
   readonly name: string
   readonly summary: string
   /**
-   * The subcommands, each with the options that belong to it. Apache Kafka's tools with subcommands
-   * use a different parser, which has its own error messages.
+   * The actions, each with the options that it reads, separated by spaces. An option that no action
+   * lists applies to all. An action is an option such as --list, or else a subcommand.
    */
-  readonly actions?: Readonly<Record<string, readonly string[]>>
+  readonly actions?: Readonly<Record<string, string>>
+  /** Follows argparse4j, which has its own messages and rejects the options of other actions. */
+  readonly isStrict?: true
   /**
    * The supported options with their help texts, in addition to the options that all tools have.
    */
   readonly options: Readonly<Record<string, readonly [OptionKind, string]>>
+  /** Maps other names to the option that they stand for. They need no help entry. */
+  readonly aliases?: Readonly<Record<string, string>>
+  /** The options that are accepted with a warning, because they have no effect in Samsa. */
+  readonly withoutEffect?: Readonly<Record<string, OptionKind>>
   /**
-   * Options that are accepted but need no help entry, mostly because they only tune the Java client
-   * and have no effect here.
+   * The client properties that the tool reads, apart from those for TLS and SASL (default:
+   * ADMIN_PROPERTIES). All others cause a warning.
    */
-  readonly ignored?: Readonly<Record<string, OptionKind>>
+  readonly properties?: readonly string[]
 }
+
+export const ADMIN_PROPERTIES: readonly string[] = ['client.id', 'default.api.timeout.ms']
 
 /** The options that every tool has. */
 const COMMON: ToolDeclaration['options'] = {
@@ -39,9 +47,23 @@ const COMMON: ToolDeclaration['options'] = {
  */
 const COMMAND_CONFIG = 'command-config'
 
-function kindOf({ options, ignored }: ToolDeclaration, name: string): OptionKind | undefined {
-  const declared = options[name] ?? COMMON[name]
-  return declared?.[0] ?? ignored?.[name] ?? (name === COMMAND_CONFIG ? 'value' : undefined)
+function kindOf(tool: ToolDeclaration, typed: string): OptionKind | undefined {
+  const name = ownValue(tool.aliases ?? {}, typed) ?? typed
+  const kind = (tool.options[name] ?? COMMON[name])?.[0] ?? ownValue(tool.withoutEffect ?? {}, name)
+  return kind ?? (name === COMMAND_CONFIG ? 'value' : undefined)
+}
+
+export function subcommandsOf({ actions = {}, options }: ToolDeclaration): string[] {
+  return Object.keys(actions).filter((name) => !(name in options))
+}
+
+/** Returns the actions that read an option, or undefined if all do. */
+export function actionsWith(
+  { actions = {} }: ToolDeclaration,
+  option: string,
+): string[] | undefined {
+  const found = Object.keys(actions).filter((name) => actions[name]!.split(' ').includes(option))
+  return found.length === 0 ? undefined : found
 }
 
 /** An error, usually in the command line. The tool prints the message and exits with code 1. */
@@ -82,27 +104,63 @@ interface RawArguments {
   readonly inOrder: readonly GivenOption[]
 }
 
+/** A parsed command line. It records which options were read, and collects warnings about it. */
 export class ToolOptions {
+  readonly #tool: ToolDeclaration
   readonly #values: ReadonlyMap<string, readonly string[]>
+  readonly #read = new Set<string>()
+  readonly #warnings = new Set<string>()
+  #print: ((text: string) => void) | undefined
   readonly typed: RawArguments
 
-  constructor(given: ReadonlyMap<string, readonly string[]>, typed: RawArguments) {
+  constructor(
+    tool: ToolDeclaration,
+    given: ReadonlyMap<string, readonly string[]>,
+    typed: RawArguments,
+  ) {
+    this.#tool = tool
     this.#values = given
     this.typed = typed
   }
 
+  /** Returns the names under which an option was given, with its own name last. */
+  #spellings(name: string): string[] {
+    const { aliases = {} } = this.#tool
+    const others = Object.keys(aliases).filter((alias) => aliases[alias] === name)
+    return [...others, name].filter((each) => this.#values.has(each))
+  }
+
+  /** Like `has`, but for validation: it does not count as reading the option. */
+  isGiven(name: string): boolean {
+    return this.#spellings(name).length > 0
+  }
+
+  /** Counts as reading the option only if it has no value. */
   has(name: string): boolean {
-    return this.#values.has(name)
+    if (this.#values.get(name)?.length === 0) this.#read.add(name)
+    return this.isGiven(name)
   }
 
   /** Returns all values of a repeatable option. */
   all(name: string): readonly string[] {
-    return this.#values.get(name) ?? []
+    const names = this.#spellings(name)
+    for (const each of names) this.#read.add(each)
+    return names.flatMap((each) => this.#values.get(each)!)
+  }
+
+  /** Returns an option's last value, and warns if there are others. */
+  last(name: string): string | undefined {
+    const values = this.all(name)
+    if (new Set(values).size > 1) this.warn(`--${name} is repeated. Only its last value is used.`)
+    return values.at(-1)
   }
 
   /** Returns an option's value. Throws ToolFailure if it was given more than once. */
   one(name: string): string | undefined {
-    const values = this.all(name)
+    const [used = name, ...aliases] = this.#spellings(name).reverse()
+    for (const alias of aliases) this.ignore(alias, `with --${used}`)
+    this.#read.add(used)
+    const values = this.#values.get(used) ?? []
     if (values.length > 1) {
       throw new ToolFailure(
         `Found multiple arguments for option ${name}, but you asked for only one`,
@@ -125,11 +183,36 @@ export class ToolOptions {
    */
   pairs(...names: readonly string[]): Map<string, string> {
     const pairs = new Map<string, string>()
-    for (const text of names.flatMap((name) => this.all(name))) {
-      const equals = text.indexOf('=')
-      if (equals > 0) pairs.set(text.slice(0, equals), text.slice(equals + 1))
+    for (const name of names) {
+      for (const text of this.all(name)) {
+        const equals = text.indexOf('=')
+        if (equals > 0) pairs.set(text.slice(0, equals), text.slice(equals + 1))
+        else this.warn(`Ignoring a value of --${name} that is not written as NAME=VALUE.`)
+      }
     }
     return pairs
+  }
+
+  /** Warns, if the option is given, that it has no effect under a condition such as 'with --all'. */
+  ignore(name: string, condition: string): void {
+    if (this.isGiven(name)) this.warn(`--${name} has no effect ${condition}.`)
+    this.all(name)
+  }
+
+  warn(text: string): void {
+    if (!this.#warnings.has(text)) this.#print?.(notice(text))
+    this.#warnings.add(text)
+  }
+
+  /** Prints the warnings so far, and later ones immediately. */
+  printWarnings(print: (text: string) => void): void {
+    if (this.#print === undefined) for (const text of this.#warnings) print(notice(text))
+    this.#print = print
+  }
+
+  /** Returns the given options that were neither read nor warned about. Tests expect none. */
+  unread(): string[] {
+    return [...this.#values.keys()].filter((name) => !this.#read.has(name))
   }
 }
 
@@ -147,7 +230,7 @@ export function parseToolOptions(tool: ToolDeclaration, words: readonly string[]
     const [, name, inline] = match as unknown as [string, string, string | undefined]
     const kind = kindOf(tool, name)
     if (kind === undefined) {
-      if (tool.actions !== undefined) throw unrecognized(words[i]!)
+      if (tool.isStrict) throw unrecognized(words[i]!)
       throw new ToolFailure(`${name} is not a recognized option`)
     }
     const values = given.get(name) ?? []
@@ -162,14 +245,14 @@ export function parseToolOptions(tool: ToolDeclaration, words: readonly string[]
       values.push(next)
       i++
     } else if (kind === 'value') {
-      if (tool.actions !== undefined) {
+      if (tool.isStrict) {
         throw commandLineError(`argument --${name}: expected one argument`)
       }
       throw new ToolFailure(`Option ${name} requires an argument`)
     }
     inOrder.push([name, values.at(-1)])
   }
-  return new ToolOptions(given, { words, operands, inOrder })
+  return new ToolOptions(tool, given, { words, operands, inOrder })
 }
 
 /**
@@ -177,19 +260,17 @@ export function parseToolOptions(tool: ToolDeclaration, words: readonly string[]
  * different subcommand.
  */
 export function actionOf<Tool extends ToolDeclaration & Required<Pick<ToolDeclaration, 'actions'>>>(
-  { actions }: Tool,
+  tool: Tool,
   { typed }: ToolOptions,
 ): keyof Tool['actions'] & string {
   const [action, ...others] = typed.operands
   if (action === undefined) throw commandLineError('too few arguments')
-  const own = ownValue(actions, action)
-  if (own === undefined) {
-    const known = Object.keys(actions).map((name) => `'${name}'`)
+  if (!Object.hasOwn(tool.actions, action)) {
+    const known = Object.keys(tool.actions).map((name) => `'${name}'`)
     throw commandLineError(`invalid choice: '${action}' (choose from ${known.join(', ')})`)
   }
   if (others.length > 0) throw unrecognized(others[0]!)
-  const ofActions = new Set(Object.values(actions).flat())
-  const wrong = typed.inOrder.find(([name]) => ofActions.has(name) && !own.includes(name))
+  const wrong = typed.inOrder.find(([name]) => actionsWith(tool, name)?.includes(action) === false)
   if (wrong !== undefined) throw unrecognized(`--${wrong[0]}`)
   return action
 }

@@ -43,10 +43,11 @@ export const producerPerformanceTool = {
       'Print progress at this interval in milliseconds (default: 5000)',
     ],
   },
-  ignored: {
+  aliases: { 'producer.config': 'command-config' },
+  properties: ['acks', 'bootstrap.servers', 'client.id', 'compression.type', 'max.block.ms'],
+  withoutEffect: {
     'payload-delimiter': 'value',
     'print-metrics': 'flag',
-    'producer.config': 'value',
   },
 } as const satisfies ToolDeclaration
 

@@ -17,6 +17,13 @@ import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
 export const reassignPartitionsTool = {
   name: 'kafka-reassign-partitions',
   summary: 'Move partition replicas to other brokers or log directories',
+  actions: {
+    generate: 'topics-to-move-json-file broker-list',
+    execute: 'reassignment-json-file throttle replica-alter-log-dirs-throttle timeout',
+    verify: 'reassignment-json-file preserve-throttles',
+    cancel: 'reassignment-json-file preserve-throttles timeout',
+    list: '',
+  },
   options: {
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     execute: ['flag', 'Start the reassignments in --reassignment-json-file'],
@@ -61,7 +68,7 @@ export const reassignPartitionsTool = {
         'be created before moving them to those directories (default: 10000)',
     ],
   },
-  ignored: {
+  withoutEffect: {
     additional: 'flag',
     'disable-rack-aware': 'flag',
     'disallow-replication-factor-change': 'flag',

@@ -52,6 +52,7 @@ export async function resetOffsets(
   if (!options.has('execute') && !options.has('dry-run')) {
     context.error('WARN: No action will be performed as the --execute option is missing.\n')
   }
+  warnOfUnusedScope(options, 'topic', 'all-topics')
   const rows = await resetGroups(context, client, options, {
     ids,
     target,
@@ -60,6 +61,13 @@ export async function resetOffsets(
   })
   const isSingle = options.all('group').length === 1
   context.out(options.has('export') ? planText(rows, isSingle) : tableOf(ids, rows))
+}
+
+/** Warns about topic options that lose to another: --from-file comes first, and then `all`. */
+export function warnOfUnusedScope(options: ToolOptions, some: string, all: string): void {
+  if (options.has('reset-offsets') && options.has('from-file')) {
+    for (const name of [some, all]) options.ignore(name, 'with --from-file')
+  } else if (options.has(all)) options.ignore(some, `with --${all}`)
 }
 
 /** The parts of a reset that differ between consumer groups and streams groups. */

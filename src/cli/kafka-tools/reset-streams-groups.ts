@@ -21,7 +21,13 @@ export async function resetStreamsGroups(
   const rows = await resetGroups(context, client, options, {
     ids,
     target: targetIn(options),
-    stateOf: (id) => stateOf(client, id),
+    stateOf: async (id) => {
+      const state = await stateOf(client, id)
+      for (const name of ['delete-internal-topic', 'delete-all-internal-topics']) {
+        if (state === 'Dead') options.ignore(name, `for the unknown group ${id}`)
+      }
+      return state
+    },
     scopeOf: async (id, committed) => {
       if (options.has('all-input-topics')) return partitionsIn(await inputOffsets(client, id))
       if (!options.has('input-topic')) {

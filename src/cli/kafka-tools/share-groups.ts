@@ -13,6 +13,7 @@ import {
   checkGroupChange,
   groupToolTimeoutMs,
   onlyAction,
+  rejectCombination,
   serversOf,
   withToolClient,
 } from './tool-client.ts'
@@ -20,6 +21,13 @@ import {
 export const shareGroupsTool = {
   name: 'kafka-share-groups',
   summary: 'List, describe and delete share groups, and reset their offsets',
+  actions: {
+    list: 'state',
+    describe: 'group all-groups offsets members state verbose',
+    delete: 'group all-groups',
+    'reset-offsets': 'group topic all-topics to-earliest to-latest to-datetime dry-run execute',
+    'delete-offsets': 'group topic',
+  },
   options: {
     list: ['flag', 'List the share groups'],
     describe: [
@@ -64,6 +72,7 @@ export const shareGroupsTool = {
     execute: ['flag', 'With --reset-offsets, apply the new offsets'],
     timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
+  properties: ['client.id'],
 } as const satisfies ToolDeclaration
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
@@ -79,6 +88,11 @@ export async function shareGroups(context: CommandContext, options: ToolOptions)
     '--delete-offsets.'
   const action = onlyAction(options, ACTIONS, message)
   checkGroupChange(options)
+  if (action === 'delete-offsets' || (action === 'reset-offsets' && options.has('execute'))) {
+    rejectCombination(options, 'group', ['all-groups'])
+  }
+  if (action === 'describe' && options.has('all-groups'))
+    options.ignore('group', 'with --all-groups')
   const states = filterValuesOf(options, 'state', ['Dead', 'Empty', 'Stable'])
   const timeoutMs = groupToolTimeoutMs(options)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {

@@ -10,13 +10,22 @@ import { describeStreamsText } from './describe-streams-groups.ts'
 import { failureOf } from './group-failure.ts'
 import { groupNames, listedGroups, filterValuesOf } from './list-groups.ts'
 import type { ToolDeclaration, ToolOptions } from './options.ts'
-import { RESET_OPTIONS } from './reset-offsets.ts'
+import { RESET_OPTIONS, warnOfUnusedScope } from './reset-offsets.ts'
 import { inputOffsets, resetStreamsGroups } from './reset-streams-groups.ts'
 import { groupToolTimeoutMs, onlyAction, serversOf, withToolClient } from './tool-client.ts'
 
 export const streamsGroupsTool = {
   name: 'kafka-streams-groups',
   summary: 'List, describe and delete streams groups, and reset their offsets',
+  actions: {
+    list: 'state',
+    describe: 'group all-groups offsets members state verbose',
+    delete: 'group all-groups delete-all-internal-topics',
+    'reset-offsets':
+      'group all-groups input-topic all-input-topics delete-internal-topic ' +
+      `delete-all-internal-topics ${Object.keys(RESET_OPTIONS).join(' ')}`,
+    'delete-offsets': 'group input-topic all-input-topics',
+  },
   options: {
     list: ['flag', 'List the streams groups'],
     describe: [
@@ -50,6 +59,7 @@ export const streamsGroupsTool = {
     ...RESET_OPTIONS,
     timeout: ['value', 'Wait up to this many milliseconds to connect to a broker (default: 30000)'],
   },
+  properties: ['client.id'],
 } as const satisfies ToolDeclaration
 
 const ACTIONS = ['list', 'describe', 'delete', 'reset-offsets', 'delete-offsets'] as const
@@ -65,6 +75,10 @@ export async function streamsGroups(
   checkStreamsOptions(options)
   const names = '--list, --describe, --delete, --reset-offsets, or --delete-offsets.'
   const action = onlyAction(options, ACTIONS, `Command must include exactly one action: ${names}`)
+  warnOfUnusedScope(options, 'input-topic', 'all-input-topics')
+  if (options.isGiven('delete-all-internal-topics')) {
+    options.ignore('delete-internal-topic', 'with --delete-all-internal-topics')
+  }
   const timeoutMs = groupToolTimeoutMs(options)
   return withToolClient(context, { servers, timeoutMs }, async (client) => {
     const ids = options.has('all-groups')

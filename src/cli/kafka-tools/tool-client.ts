@@ -51,7 +51,8 @@ export async function withToolClient<Result>(
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const connection: ToolConnection = typeof to === 'string' ? { servers: to } : to
-  const { clientId, signal, timeoutMs = apiTimeoutMs(context) } = connection
+  const { signal, timeoutMs = apiTimeoutMs(context) } = connection
+  const clientId = connection.clientId ?? context.clientProperties?.get('client.id')
   const servers = connection.servers.replace(/\b[A-Z_]+:\/\//g, '')
   const limit = timeoutMs === Infinity ? '' : ` up to ${Math.ceil(timeoutMs / 1000)} s`
   const onWaiting = ({ message }: Error): void => {
@@ -124,8 +125,8 @@ export function rejectCombination(
   used: string,
   others: readonly string[],
 ): void {
-  if (!options.has(used)) return
-  const wrong = others.find((name) => options.has(name))
+  if (!options.isGiven(used)) return
+  const wrong = others.find((name) => options.isGiven(name))
   if (wrong === undefined) return
   throw new ToolFailure(`Option "[${used}]" can't be used with option "[${wrong}]"`)
 }

@@ -6,13 +6,16 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName, replicationFactorHint } from '../shared/hints.ts'
 import {
+  ADMIN_PROPERTIES,
   parseToolOptions,
+  subcommandsOf,
   type ToolDeclaration,
   ToolFailure,
   toolHelp,
   type ToolOptions,
   ToolError,
 } from './options.ts'
+import { warnOfUnusedOptions } from './unused-options.ts'
 
 interface Tool {
   readonly declaration: ToolDeclaration
@@ -116,15 +119,6 @@ export const TOOLS: Readonly<Record<string, () => Promise<Tool>>> = {
   },
 }
 
-/** The options that can name the client properties file. Which of them a tool accepts varies. */
-const CONFIG_OPTIONS = [
-  'command-config',
-  'producer.config',
-  'consumer.config',
-  'admin.config',
-  'config',
-]
-
 const PROPERTY_OPTIONS = ['consumer-property', 'producer-property', 'command-property']
 
 const INSTEAD_OF_ZOOKEEPER =
@@ -151,35 +145,23 @@ export async function runKafkaTool(
     )
     return wantsHelp ? 0 : 2
   }
-  const { declaration, run, propertiesOf } = await load()
+  const tool = await load()
+  const { declaration } = tool
   try {
     const options = parseToolOptions(declaration, words)
     if (options.has('version')) {
       context.out(`${nameAndVersion()}\n`)
       return 0
     }
-    const hasActions = declaration.actions !== undefined
-    if (hasActions && options.has('help')) {
+    if (declaration.isStrict && options.has('help')) {
       context.out(toolHelp(declaration))
       return 0
     }
-    if (options.has('help') || (words.length === 0 && !hasActions)) {
+    if (options.has('help') || (words.length === 0 && !declaration.isStrict)) {
       context.error(toolHelp(declaration))
       return 1
     }
-    // In kafka-topics, --config sets a topic configuration. So apart from --command-config, these
-    // options name a properties file only in tools that declare them under `ignored`.
-    const config = CONFIG_OPTIONS.filter(
-      (option) => option === 'command-config' || option in (declaration.ignored ?? {}),
-    )
-      .map((option) => options.all(option).at(-1))
-      .find((path) => path !== undefined)
-    const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
-    // The tools also read producer and consumer settings from the file.
-    return await run(
-      withCommandConfig(context, config, given, () => true),
-      options,
-    )
+    return await runTool(context, tool, options)
   } catch (error) {
     if (error instanceof ToolError) {
       context.error(`${error.message}\n`)
@@ -193,4 +175,36 @@ export async function runKafkaTool(
     if (hint !== undefined) context.error(`${withProgramName(hint, context.program)}\n`)
     return 1
   }
+}
+
+/** Runs a tool with its client properties, and warns about everything that it ignores. */
+export async function runTool(
+  context: CommandContext,
+  { declaration, run, propertiesOf }: Tool,
+  options: ToolOptions,
+): Promise<number> {
+  warnOfUnusedOptions(declaration, options)
+  const { operands } = options.typed
+  const subcommand = subcommandsOf(declaration).find((name) => name === operands[0])
+  if (propertiesOf === undefined && operands.some((word) => word !== subcommand && word !== '')) {
+    // The arguments are not shown, because they may be the rest of an unquoted password.
+    options.warn('Ignoring arguments that belong to no option. Quote a value that has spaces.')
+  }
+  const given = propertiesOf?.(options) ?? options.pairs(...PROPERTY_OPTIONS)
+  // The file of add-controller is a server.properties.
+  const isUsed = (key: string): boolean =>
+    subcommand === 'add-controller' || (declaration.properties ?? ADMIN_PROPERTIES).includes(key)
+  const configured = withCommandConfig(context, options.all('command-config').at(-1), given, isUsed)
+  // Warnings wait until the tool connects, so that an invalid command line prints only its error.
+  const network: CommandContext['network'] = async () => {
+    options.printWarnings(context.error)
+    if (![...given.keys()].every(isUsed)) {
+      const { warnOfIgnoredKeys } = await import('../shared/ignored-properties.ts')
+      warnOfIgnoredKeys(context, '--command-property', [...given.keys()], isUsed)
+    }
+    return configured.network()
+  }
+  const exitCode = await run({ ...configured, network }, options)
+  options.printWarnings(context.error)
+  return exitCode
 }

@@ -15,6 +15,15 @@ import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool
 export const topicsTool = {
   name: 'kafka-topics',
   summary: 'List, create, describe, alter and delete topics',
+  actions: {
+    list: 'exclude-internal',
+    describe:
+      'if-exists exclude-internal topics-with-overrides unavailable-partitions ' +
+      'under-replicated-partitions',
+    create: 'partitions replication-factor replica-assignment config if-not-exists',
+    alter: 'partitions if-exists exclude-internal',
+    delete: 'if-exists exclude-internal',
+  },
   options: {
     list: ['flag', 'List the topics'],
     describe: [
@@ -50,7 +59,7 @@ export const topicsTool = {
       'With --describe, show only partitions that have out-of-sync replicas',
     ],
   },
-  ignored: { 'partition-size-limit-per-response': 'value' },
+  withoutEffect: { 'partition-size-limit-per-response': 'value' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS = { list, alter, describe, create, delete: remove }
@@ -104,7 +113,7 @@ async function matchingTopics(client: Client, options: ToolOptions): Promise<Top
   const matches = pattern === undefined ? () => true : includeList(pattern)
   return all
     .filter(({ name, isInternal }) => {
-      return matches(name ?? '') && !(isInternal && options.has('exclude-internal'))
+      return matches(name ?? '') && !(options.has('exclude-internal') && isInternal)
     })
     .sort((one, other) => ((one.name ?? '') < (other.name ?? '') ? -1 : 1))
 }
@@ -141,7 +150,7 @@ export function includeList(text: string): (name: string) => boolean {
 
 async function requireTopics(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
   const found = await matchingTopics(client, options)
-  if (found.length > 0 || !options.has('topic') || options.has('if-exists')) return found
+  if (options.has('if-exists') || found.length > 0 || !options.has('topic')) return found
   throw new TopicFailure(`Topic '${options.one('topic')}' does not exist as expected`)
 }
 
@@ -164,7 +173,7 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
   const { errorCode, errorMessage } = (
     await createTopics(client, [{ name, configs, ...shape }])
   )[0]!
-  if (errorCode === errors.TOPIC_ALREADY_EXISTS && options.has('if-not-exists')) return
+  if (options.has('if-not-exists') && errorCode === errors.TOPIC_ALREADY_EXISTS) return
   throwIfError(errorCode, errorMessage)
   print(`Created topic ${name}.\n`)
 }

@@ -81,8 +81,8 @@ async function allowedArguments(
   const { declaration } = await TOOLS[tool]!()
   const allowed = ['help', 'version', ...ALLOWED_OPTIONS[tool]!.split(' ')]
   // The Node.js module creates SCRAM users through ZooKeeper.
-  const ignored = { ...declaration.ignored, zookeeper: 'value' } as const
-  const { inOrder } = parseToolOptions({ ...declaration, ignored }, words).typed
+  const withoutEffect = { ...declaration.withoutEffect, zookeeper: 'value' } as const
+  const { inOrder } = parseToolOptions({ ...declaration, withoutEffect }, words).typed
   return inOrder.map(([name, value]) => {
     if (name === 'bootstrap-server' || name === 'zookeeper') {
       return `--bootstrap-server=localhost:${ownPort(container, name, value!)}`

@@ -23,9 +23,13 @@ export function checkActionOptions(
   const warnings = Object.entries(declaration.options).flatMap(([name, { actions, isStrict }]) => {
     const isGiven = [options[name]].flat().some((value) => value !== undefined && value !== false)
     if (!isGiven || actions === undefined || actions.includes(action)) return []
-    const option = `--${name}, which applies only to ${actions.join(' and ')}`
+    const option = optionOfActions(name, actions)
     if (destroysData || isStrict) throw usageFailure(`${command} does not take ${option}.`)
     return `samsa: ${command} ignores ${option}.\n`
   })
   for (const warning of warnings) context.error(warning)
+}
+
+export function optionOfActions(name: string, actions: readonly string[]): string {
+  return `--${name}, which applies only to ${actions.join(' and ')}`
 }

@@ -1,5 +1,6 @@
 // Runs Samsa's versions of the kafka-*.sh tools against an in-memory broker and captures their
-// output.
+// output. A tool that succeeds must have read, or warned about, every option that it was given.
+import assert from 'node:assert/strict'
 import { acls, aclsTool } from '../../../src/cli/kafka-tools/acls.ts'
 import { configs, configsTool } from '../../../src/cli/kafka-tools/configs.ts'
 import { clientMetrics, clientMetricsTool } from '../../../src/cli/kafka-tools/client-metrics.ts'
@@ -46,6 +47,7 @@ import {
 import { shareGroups, shareGroupsTool } from '../../../src/cli/kafka-tools/share-groups.ts'
 import { streamsGroups, streamsGroupsTool } from '../../../src/cli/kafka-tools/streams-groups.ts'
 import { topics, topicsTool } from '../../../src/cli/kafka-tools/topics.ts'
+import { warnOfUnusedOptions } from '../../../src/cli/kafka-tools/unused-options.ts'
 import type { CommandContext } from '../../../src/cli/shared/context.ts'
 import type { Network } from '../../../src/net/network.ts'
 import type { BrokerHarness } from '../../support/broker-harness.ts'
@@ -136,7 +138,14 @@ export function launch(
   const work = async (): Promise<void> => {
     try {
       const all = [...words, '--bootstrap-server', '127.0.0.1:9092']
-      await tool(context, parseToolOptions(declaration, all))
+      const options = parseToolOptions(declaration, all)
+      warnOfUnusedOptions(declaration, options)
+      const exitCode = await tool(context, options)
+      options.printWarnings(context.error)
+      // Like Apache Kafka's, the group tools exit with 0 after some errors.
+      if (exitCode === 0 && !context.printed.out.includes('\nError: ')) {
+        assert.deepEqual(options.unread(), [], `'${line}' ignores options in silence`)
+      }
     } catch (error) {
       if (!(error instanceof ToolFailure || error instanceof ToolError)) throw error
       context.printed.out += error.message
