@@ -209,6 +209,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/addons/lab/page': ['src/simulation', 'src/addons/ui', 'src/addons/lab'],
   'src/testing': ['base', 'protocol', 'storage', 'src'],
+  'src/broker/local-broker.ts': ['LOW', 'src/broker', 'src/platform'],
   'src/platform': ['base', 'storage', 'src/config'],
   'src/docker-api': [
     'LOW',

@@ -297,13 +297,12 @@ function dispatcherOf({ env, node }: Broker, options: BrokerOptions): RequestDis
 
 function serverOf({ node, metadata }: Broker, dispatch: RequestDispatcher): RequestServer {
   const { groups } = node
-  const survivors = dispatch.interceptor?.survivors
   return {
     layers: () => node.configLayers(),
     image: () => metadata.image(),
     onRequest: (slot, frame, start, end) => dispatch.start(slot, frame, start, end),
-    closed({ id, heartbeatsOf, clientId }) {
-      groups.connectionClosed(id, survivors?.wasDisconnected(clientId ?? ''))
+    closed({ id, heartbeatsOf }) {
+      groups.connectionClosed(id)
       if (heartbeatsOf >= 0) metadata.brokerDisconnected(heartbeatsOf)
     },
   }

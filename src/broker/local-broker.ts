@@ -13,6 +13,7 @@ import {
 import { fetchText } from '../net/fetch-text.ts'
 import type { Network } from '../net/network.ts'
 import { tcpNetwork } from '../net/tcp-network.ts'
+import { clientProcesses } from '../platform/client-process.ts'
 
 /** `watch` is called with the broker's components before they start. */
 export function startBroker(
@@ -35,6 +36,7 @@ export function startBroker(
       network,
       configFiles: nodeFileSystem(),
       fetchText,
+      processOf: clientProcesses(clock),
       security: () => import('./assembly/listener-security.ts'),
       reports: () => import('./assembly/node-report.ts'),
     },

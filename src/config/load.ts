@@ -38,6 +38,7 @@ import { nodeRoleEntries } from './node-role.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
 import { parseProperties } from './properties.ts'
 import { validateBrokerRules } from './rules.ts'
+import { type Scope, shortcutValues } from './shortcuts.ts'
 import { usageFailure } from './start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
@@ -59,8 +60,8 @@ export interface ConfigInput {
   readonly port?: number
   /** The default for `listeners`. It takes precedence over the profile's default. */
   readonly defaultListeners?: string | undefined
-  /** Further defaults, which count as the profile's and not as the user's. */
-  readonly profileValues?: Partial<Record<BrokerKeyName, string>>
+  /** Selects further shortcuts, whose values count as the profile's and not as the user's. */
+  readonly scopes?: readonly Scope[] | undefined
   /** Makes an unknown key in the file or in `overrides` an error instead of a warning. */
   readonly strict?: boolean
   /** Ignores an invalid variable that may be a client's. For commands that start no broker. */
@@ -111,15 +112,14 @@ interface LoadState {
 /** Loads and validates the configuration. Throws StartFailure (exit code 2) for the first error. */
 export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   const state: LoadState = { settings: new Map(), warnings: [], debugMessages: [] }
-  for (const [name, text] of Object.entries(input.profileValues ?? {})) {
-    state.settings.set(name, { text, source: 'profile' })
-  }
   if (input.file) gatherFile(state, input.file, input.strict ?? false)
   gatherEnvironment(state, input)
   for (const text of input.overrides ?? []) {
     const entry = { ...splitAssignment(text, '--override'), origin: '--override' }
     gatherProperty(state, entry, 'command line', input.strict ?? false)
   }
+  // A file or a container's variables were not written with the needs of a test broker in mind.
+  for (const name in shortcutValues(input.scopes ?? [], false)) state.settings.delete(name)
   for (const assignment of input.set ?? []) gatherAssignment(state, assignment)
   if (isInContainer(state)) gatherNodeRole(state, input)
   if (input.defaultListeners !== undefined && !state.settings.has('listeners')) {
@@ -127,7 +127,7 @@ export function loadConfig(input: ConfigInput = {}): BrokerConfig {
   }
   const isFromAdvertised = listenOnAdvertised(state)
   applyContainer(state)
-  applyProfile(state)
+  applyProfile(state, input.scopes)
   resolveNodeId(state)
   const hasOwnListeners = state.settings.get('listeners')?.source === 'profile'
   if (input.port !== undefined) applyPort(state, input.port)
@@ -333,7 +333,9 @@ function applyDefaults({ settings }: LoadState, values: typeof CONTAINER_VALUES)
   }
 }
 
-function applyProfile(state: LoadState): void {
+function applyProfile(state: LoadState, scopes: readonly Scope[] = []): void {
+  const hasShortcuts = state.settings.get('samsa.shortcuts')?.text.trim().toLowerCase() !== 'false'
+  applyDefaults(state, shortcutValues(scopes, hasShortcuts))
   const profile = state.settings.get('samsa.profile')?.text.trim()
   if ((profile ?? defaultProfile(state)) === 'kafka') {
     if (profile === undefined) {
@@ -341,7 +343,11 @@ function applyProfile(state: LoadState): void {
     }
     return
   }
-  applyDefaults(state, DEVELOPMENT_VALUES)
+  applyDefaults(state, { ...DEVELOPMENT_VALUES, ...shortcutValues(['development'], hasShortcuts) })
+}
+
+export function hasDevelopmentShortcuts(config: Pick<BrokerConfig, 'get'>): boolean {
+  return config.get('samsa.profile') === 'development' && config.get('samsa.shortcuts')
 }
 
 /**

@@ -89,19 +89,6 @@ const LENIENT_LISTS: readonly string[] = [
 ] satisfies BrokerKeyName[]
 const RELEASES_WITH_TRAILING_COMMA = /^(3\.|4\.[01]\b)/
 
-/** Fewer partitions mean fewer logs to open. A container's variables override these. */
-const DEFAULTS = {
-  KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: '1',
-  KAFKA_TRANSACTION_STATE_LOG_NUM_PARTITIONS: '1',
-  KAFKA_SHARE_COORDINATOR_STATE_TOPIC_NUM_PARTITIONS: '1',
-}
-
-const REQUIRED = [
-  'samsa.container=true',
-  // Hazards need every Fetch request to list all its partitions.
-  'max.incremental.fetch.session.cache.slots=0',
-]
-
 interface ConfigSources {
   readonly environment: Environment
   readonly files: FileSystem
@@ -115,7 +102,6 @@ interface ConfigSources {
 export function brokerConfigOf(sources: ConfigSources): BrokerConfig {
   const variables = withImageSecurity(sources.environment, imageFiles(sources.files))
   const environment: Record<string, string | undefined> = {
-    ...DEFAULTS,
     SAMSA_LIKE: sources.like,
     ...variables,
   }
@@ -134,7 +120,11 @@ export function brokerConfigOf(sources: ConfigSources): BrokerConfig {
     }
   }
   const overrides = Object.entries(sources.overrides).map(([name, value]) => `${name}=${value}`)
-  const config = loadConfig({ environment, set: [...REQUIRED, ...overrides] })
+  const config = loadConfig({
+    environment,
+    set: ['samsa.container=true', ...overrides],
+    scopes: ['testcontainers'],
+  })
   rejectUnsupported(config)
   return config
 }

@@ -68,6 +68,11 @@ export async function isSessionLeader({ pid }: Program): Promise<boolean> {
   return (await toolOutput('ps', ['-o', 'stat=', '-p', String(pid)])).includes('s')
 }
 
+/** A zombie has exited, although its parent has not collected the exit code yet. */
+export function isRunningOnLinux({ pid, startTime }: Program): boolean {
+  return statFields(pid)?.[0] !== 'Z' && statOf(pid)?.startTime === startTime
+}
+
 class LinuxPrograms implements Programs {
   /**
    * Processes that have held a connection before. They are checked first, because most clients open
@@ -77,14 +82,14 @@ class LinuxPrograms implements Programs {
 
   behind(connection: Connection): Promise<readonly Program[]> {
     const [socket] = socketsOf([connection])
-    if (socket === undefined) return Promise.resolve([])
+    if (socket === undefined || holdsSocket(process.pid, socket)) return Promise.resolve([])
     const holder =
       [...this.#knownPids].find((pid) => holdsSocket(pid, socket)) ?? this.#find(socket)
     return Promise.resolve(holder === undefined ? [] : withAncestors(holder, linuxProgram))
   }
 
-  isRunning({ pid, startTime }: Program): Promise<boolean> {
-    return Promise.resolve(linuxProgram(pid)?.startTime === startTime)
+  isRunning(program: Program): Promise<boolean> {
+    return Promise.resolve(isRunningOnLinux(program))
   }
 
   listeningOn(port: number): Promise<Program | undefined> {

@@ -43,8 +43,14 @@ export const WARNING_KINDS = [
   'removed-version',
 ] as const
 
-/** The warnings about requests that Apache Kafka rejects by default. */
-export const LENIENCY_KINDS = ['future-timestamp', 'short-session-timeout'] as const
+/** The warnings about requests that work only with Samsa's defaults. */
+export const LENIENCY_KINDS = [
+  'future-timestamp',
+  'short-session-timeout',
+  'old-timestamp',
+  'shortened-fetch-wait',
+  'topic-not-ready',
+] as const
 
 export type WarningKind = (typeof WARNING_KINDS)[number]
 

@@ -112,9 +112,9 @@ Samsa is then slower, but otherwise behaves the same. The setting applies to the
 
 const DEVELOPMENT_PROFILE = `## The development profile
 
-By default, Samsa uses the development profile, which changes the defaults below to suit a single developer machine. You
-can override each key individually, or set \`samsa.profile=kafka\` to use Apache Kafka's defaults. Samsa selects the
-\`kafka\` profile automatically if several controllers are configured.
+By default, Samsa uses the development profile, which changes the defaults below to suit a single developer machine, and
+has [shortcuts](shortcuts.md). You can override each key individually, or set \`samsa.profile=kafka\` to use Apache
+Kafka's defaults. Samsa selects the \`kafka\` profile automatically if several controllers are configured.
 `
 
 function profileRows(): string[][] {

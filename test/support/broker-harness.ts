@@ -5,7 +5,12 @@ import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
 import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
 import * as nodeReport from '../../src/broker/assembly/node-report.ts'
-import { type BrokerInternals, type RunningBroker, startBrokerOn } from '../../src/broker/broker.ts'
+import {
+  type BrokerInternals,
+  type HostInterfaces,
+  type RunningBroker,
+  startBrokerOn,
+} from '../../src/broker/broker.ts'
 import type { Interceptor } from '../../src/broker/handlers/interceptor.ts'
 import type { RequestObserver } from '../../src/broker/handlers/observer.ts'
 import { loadConfig } from '../../src/config/load.ts'
@@ -37,6 +42,7 @@ export interface HarnessOptions {
   readonly isShared?: boolean
   /** Enables telemetry, which records the clients' requests and errors. */
   readonly isWatched?: boolean
+  readonly processOf?: HostInterfaces['processOf']
   readonly interceptor?: Interceptor
   /** Creates the observer of each start. */
   readonly observer?: (clock: VirtualClock) => RequestObserver
@@ -103,6 +109,7 @@ export class BrokerHarness {
       random: seededRandom(seed + 1000 * this.#starts++),
       fs: this.files,
       network: this.network,
+      processOf: this.#options.processOf,
       security: () => Promise.resolve(listenerSecurity),
       reports: () => Promise.resolve(nodeReport),
     }

@@ -10,6 +10,7 @@ import type { Network } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { Inquire } from '../../telemetry/inquiry.ts'
+import type { ProcessLookup } from '../coordinator/group/shard-state.ts'
 
 export interface BrokerOptions {
   readonly config: BrokerConfig
@@ -57,6 +58,8 @@ export interface HostInterfaces {
   readonly security?: () => Promise<typeof import('./listener-security.ts')>
   /** Loads the code that serves the console's queries. Not called until a query arrives. */
   readonly reports?: () => Promise<typeof import('./node-report.ts')>
+  /** Watches the local process behind a connection, for the eviction of group members. */
+  readonly processOf?: ProcessLookup
   /** Fetches the text at a URL. Used to download the signing keys of an OAuth token server. */
   readonly fetchText?: (url: string) => Promise<string>
 }

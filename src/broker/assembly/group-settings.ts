@@ -1,7 +1,8 @@
 // Provides group settings to the group coordinator and to share partition leaders. Every heartbeat
 // and share fetch reads them, so they are computed once per metadata image.
 import { brokerGroupConfig, type GroupConfig, groupConfig } from '../../config/group.ts'
-import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
+import type { ConfigLayers } from '../../config/layers.ts'
+import { hasDevelopmentShortcuts } from '../../config/load.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_GROUP, RESOURCE_TOPIC } from '../controller/image.ts'
 import { knownAssignors } from '../coordinator/group/consumer/epoch.ts'
@@ -30,7 +31,7 @@ export function groupSettings(layers: ConfigLayers, image: Image): GroupCoordina
   const broker = brokerGroupConfig(layers)
   const topic = topicConfig(layers, image.config(RESOURCE_TOPIC, GROUP_METADATA_TOPIC))
   const eviction = broker['samsa.group.ghost.eviction']
-  const isDevelopment = effectiveValue(layers, 'samsa.profile') === 'development'
+  const isDevelopment = hasDevelopmentShortcuts(layers.broker)
   return {
     broker,
     of: groupConfigs(layers, image),
@@ -39,6 +40,9 @@ export function groupSettings(layers: ConfigLayers, image: Image): GroupCoordina
     // connections to other brokers.
     ghostEviction:
       image.brokers.size === 1 && (eviction === 'on' || (eviction === 'auto' && isDevelopment)),
+    hasProfileInterval: (type, groupId) =>
+      layers.broker.sourceOf(`group.${type}.heartbeat.interval.ms`) === 'profile' &&
+      !image.config(RESOURCE_GROUP, groupId).has(`${type}.heartbeat.interval.ms`),
     consumerAssignors: knownAssignors(broker['group.consumer.assignors']),
   }
 }

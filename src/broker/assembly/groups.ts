@@ -10,7 +10,7 @@ import { GroupCoordinatorService } from '../coordinator/group-coordinator-servic
 import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
 import { currentGroupSettings } from './group-settings.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { MemberLoss } from '../coordinator/group/shard-state.ts'
+import type { MemberLoss, ProcessLookup } from '../coordinator/group/shard-state.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 
 export interface GroupDeps {
@@ -21,6 +21,7 @@ export interface GroupDeps {
   readonly config: BrokerConfig
   readonly telemetry: Telemetry | undefined
   readonly partitions: Pick<ReplicaManager, 'get'>
+  readonly processOf?: ProcessLookup
   image(): MetadataImage
   layers(): ConfigLayers
   /** Called when a shard has failed and resigned. */
@@ -43,6 +44,7 @@ export function groupCoordinator(deps: GroupDeps): GroupCoordinatorService {
     codecs,
     decompressedMaxBytes: config.get('samsa.decompressed.max.bytes'),
     settings: currentGroupSettings(deps),
+    processOf: deps.processOf,
     cluster: () => deps.image(),
     partitionCount: () =>
       deps.image().topicsByName.get(GROUP_METADATA_TOPIC)?.partitions.length ??

@@ -23,6 +23,7 @@ import type { PersisterStateManager } from './persister-state-manager.ts'
 import { clientQuotas, replicationThrottle } from './quotas.ts'
 import { shareGroups } from './share-groups.ts'
 import type { BrokerEnvironment } from './environment.ts'
+import { hasDevelopmentShortcuts } from '../../config/load.ts'
 
 export interface NodeDeps {
   readonly partitions: ReplicaManager
@@ -51,7 +52,7 @@ export function nodeOf(
   const { partitions, groups, shareStates, links, maintenance, replicas } = deps
   const { nodeId: id, clusterId } = identity
   const metadata = metadataForHandlers(deps.metadata, scheduler)
-  const takesMetrics = env.telemetry !== undefined && config.get('samsa.profile') !== 'kafka'
+  const takesMetrics = env.telemetry !== undefined && hasDevelopmentShortcuts(config)
   const ofClients = takesMetrics ? handlersWithMetrics : handlers
   const like = config.get('samsa.like')
   const quotaEnv = { ...env, nodeId: id, metadata }

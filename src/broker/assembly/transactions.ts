@@ -47,6 +47,7 @@ export function transactionCoordinator(deps: TransactionDeps): TransactionCoordi
         give(typeof id === 'number' ? id : { errorCode: id.errorCode }),
       ),
     maxWaitMs: config.get('add.partitions.to.txn.retry.backoff.max.ms'),
+    retriesWhileEnding: config.get('samsa.shortcuts'),
     initWaitsForAbort: config.get('samsa.profile') !== 'kafka',
     maxOpenRequestsPerShard: MAX_REQUESTS_PER_SHARD,
     commitTimeoutMs: config.get('request.timeout.ms'),

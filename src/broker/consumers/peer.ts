@@ -9,6 +9,7 @@ import type { Claim } from './attribution.ts'
 import type { Member } from './members.ts'
 import type { TrackedPartition } from './partitions.ts'
 import type { Reader } from './reader.ts'
+import { LIBRDKAFKA } from '../../net/client-software.ts'
 
 export type Library =
   | 'java'
@@ -24,7 +25,7 @@ export type Library =
 /** Patterns for the software name from ApiVersions, or else for the library's default client ID. */
 const LIBRARIES: readonly (readonly [Library, RegExp])[] = [
   ['java', /^apache-kafka-java$/],
-  ['librdkafka', /rdkafka|^confluent-kafka-/],
+  ['librdkafka', LIBRDKAFKA],
   ['kafkajs', /^kafkajs$/],
   ['franz-go', /^kgo$/],
   ['sarama', /^sarama$/],
@@ -37,7 +38,7 @@ const LIBRARIES: readonly (readonly [Library, RegExp])[] = [
  * Matches the client IDs of Samsa's tools. The software name is not enough, because Samsa's streams
  * library reports the same one.
  */
-const TOOLS = /^samsa(-|$)/
+export const TOOLS = /^samsa(-|$)/
 /** The default client IDs of the commands with which users look at a topic. */
 const VIEWER_CLIENT_IDS = /^(samsa-cli|console-consumer|perf-consumer-client)$/
 const BYSTANDERS = /^samsa-(console|mirror|seed)$/

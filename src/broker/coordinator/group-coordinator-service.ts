@@ -16,6 +16,7 @@ import type { ShardLog } from './shard-log.ts'
 import { type Outcome, type ShardDependencies, CoordinatorShards } from './shards.ts'
 
 export type { Outcome } from './shards.ts'
+import { evictionChecks } from './group/eviction.ts'
 
 export interface GroupCoordinatorOptions extends ShardDependencies {
   /**
@@ -32,6 +33,7 @@ export interface GroupCoordinatorOptions extends ShardDependencies {
    * Returns the partition count of __consumer_offsets, or the count that it would be created with.
    */
   partitionCount(): number
+  readonly processOf?: GroupTypes['image']['processOf']
   memberLost?(loss: MemberLoss): void
 }
 
@@ -55,7 +57,11 @@ export class GroupCoordinatorService {
       machine: groupMachine,
       codec: groupCodec,
       send: (loss) => options.memberLost?.(loss),
-      image: () => ({ settings: options.settings(), cluster: options.cluster() }),
+      image: () => ({
+        settings: options.settings(),
+        cluster: options.cluster(),
+        processOf: options.processOf,
+      }),
     })
   }
 
@@ -93,7 +99,13 @@ export class GroupCoordinatorService {
     call: CallerRequest<Kind>,
     onResponse: ResponseCallback<Kind>,
   ): void {
-    this.submitToShard(kind, this.partitionOf(groupId), call, onResponse)
+    const partition = this.partitionOf(groupId)
+    const state = this.#shards.stateOf(partition)
+    if (state !== undefined && state.soft.presence.disconnected.size > 0) {
+      for (const check of evictionChecks(state, groupId, { kind, ...call } as GroupRequest))
+        this.#shards.notify(partition, check)
+    }
+    this.submitToShard(kind, partition, call, onResponse)
   }
 
   /**
@@ -126,8 +138,8 @@ export class GroupCoordinatorService {
   /**
    * Notifies the shards that a client connection has closed, so that they can evict ghost members.
    */
-  connectionClosed(connection: number, mayReconnect = false): void {
-    this.#shards.notifyAll({ kind: 'connection-closed', connection, mayReconnect }, ({ soft }) =>
+  connectionClosed(connection: number): void {
+    this.#shards.notifyAll({ kind: 'connection-closed', connection }, ({ soft }) =>
       soft.presence.byConnection.has(connection),
     )
   }

@@ -48,6 +48,8 @@ export interface TransactionCoordinatorOptions extends ShardDependencies {
    * it fails with CONCURRENT_TRANSACTIONS as in Apache Kafka, and the client must retry.
    */
   readonly initWaitsForAbort: boolean
+  /** If false, a client always gets CONCURRENT_TRANSACTIONS and retries, as with Apache Kafka. */
+  readonly retriesWhileEnding?: boolean
 }
 
 export class TransactionCoordinator {
@@ -209,7 +211,8 @@ export class TransactionCoordinator {
     submit: (done: (response: Response) => void) => void,
     onResponse: (response: Response) => void,
   ): void {
-    const { clock, deadlines, maxWaitMs } = this.#options
+    const { clock, deadlines, maxWaitMs, retriesWhileEnding = true } = this.#options
+    if (!retriesWhileEnding) return submit(onResponse)
     const end = clock.monotonic() + maxWaitMs
     const attempt = (): void =>
       submit((response) => {

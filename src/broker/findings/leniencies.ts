@@ -1,64 +1,111 @@
 // Warns once about each kind of request that succeeds only because of Samsa's lenient defaults. It
 // needs no history of requests, so it also runs on brokers without a request observer.
+import type { Clock } from '../../../base/clock.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
-import { isAcceptedBy, LENIENCIES, type Leniency } from '../../config/leniencies.ts'
+import { isAcceptedBy, LENIENCY_KEYS } from '../../config/leniencies.ts'
 import { topicConfig } from '../../config/topic.ts'
-import type { Warning } from '../../telemetry/finding.ts'
-import { MAX_NAME_LENGTH } from '../consumers/peer.ts'
+import type { LENIENCY_KINDS, Warning } from '../../telemetry/finding.ts'
+import { MAX_NAME_LENGTH, TOOLS } from '../consumers/peer.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
 import type {
   Exchange,
+  JoinFields,
   LeniencyObserver,
   LeniencyWatch,
   WatchedBroker,
 } from '../handlers/observer.ts'
 import { ignoredBy, type Subject } from './ignored.ts'
+import { UnreadyTopics } from './unready-topics.ts'
 
-export function watchLeniencies(warn: (warning: Warning) => void): LeniencyWatch {
-  return (broker) => new Leniencies(broker, warn)
+type Leniency = (typeof LENIENCY_KINDS)[number]
+
+const HOUR_MS = 3_600_000
+const KAFKA_MIN_SESSION_MS = 6000
+
+/** `clientClock` is the machine's clock, which a test cannot advance. */
+export function watchLeniencies(
+  clientClock: Pick<Clock, 'now'>,
+  warn: (warning: Warning) => void,
+): LeniencyWatch {
+  return (broker) => new Leniencies({ ...broker, clientClock }, warn)
+}
+
+interface Environment extends WatchedBroker {
+  readonly clientClock: Pick<Clock, 'now'>
 }
 
 class Leniencies implements LeniencyObserver {
-  readonly #env: WatchedBroker
+  readonly #env: Environment
   readonly #warn: (warning: Warning) => void
   readonly #isIgnored: (subject: Subject) => boolean
   /** The kinds that apply to this broker and have not been reported. */
-  readonly #unreportedKinds: Set<Leniency>
+  readonly #unreportedKinds: Set<string>
+  readonly #topics = new UnreadyTopics((exchange, topic, consequence) =>
+    this.#report('topic-not-ready', exchange, {
+      topic,
+      message:
+        `A client used topic ${topic} before it existed. Samsa creates the topic in time, but ` +
+        `Apache Kafka first returns UNKNOWN_TOPIC_OR_PARTITION, so ${consequence}.`,
+      fix:
+        'Create the topic before the client starts. To silence this warning, set the broker key ' +
+        'samsa.auto.create.wait=true.',
+    }),
+  )
 
-  constructor(env: WatchedBroker, warn: (warning: Warning) => void) {
+  constructor(env: Environment, warn: (warning: Warning) => void) {
     const { config } = env
     this.#env = env
     this.#warn = warn
     this.#isIgnored = ignoredBy(config.get('samsa.findings.ignore'))
-    const applies = (kind: Leniency): boolean =>
+    const applies = (kind: string): boolean =>
       config.get('samsa.findings.enable') &&
-      config.sourceOf(LENIENCIES[kind].key) === 'profile' &&
+      config.sourceOf(LENIENCY_KEYS.get(kind)!) === 'profile' &&
       !isAcceptedBy(config.get('samsa.like'), kind)
-    this.#unreportedKinds = new Set((Object.keys(LENIENCIES) as Leniency[]).filter(applies))
+    this.#unreportedKinds = new Set([...LENIENCY_KEYS.keys()].filter(applies))
   }
 
-  joins(exchange: Exchange, groupId: string, sessionTimeoutMs: number): void {
-    const kind = 'short-session-timeout'
-    const { key, kafkaMs } = LENIENCIES[kind]
-    if (sessionTimeoutMs >= kafkaMs || !this.#unreportedKinds.has(kind)) return
+  joins(exchange: Exchange, request: JoinFields): void {
+    const { groupId, sessionTimeoutMs } = request
+    this.#topics.joins(exchange, request)
+    if (sessionTimeoutMs >= KAFKA_MIN_SESSION_MS) return
     const group = groupId.slice(0, MAX_NAME_LENGTH)
-    this.#report(kind, exchange, {
+    this.#report('short-session-timeout', exchange, {
       group,
       message:
         `A consumer joined group ${group} with a session timeout of ${sessionTimeoutMs} ms. Samsa ` +
         'accepts this, but Apache Kafka returns INVALID_SESSION_TIMEOUT by default.',
       fix:
-        `Use a session.timeout.ms of at least ${kafkaMs} in production. To silence this warning, ` +
-        `set the broker key ${key}=${sessionTimeoutMs}.`,
+        `Use a session.timeout.ms of at least ${KAFKA_MIN_SESSION_MS} in production. To silence ` +
+        `this warning, set the broker key group.min.session.timeout.ms=${sessionTimeoutMs}.`,
     })
   }
 
-  appended(exchange: Exchange, topic: string, batch: Uint8Array): void {
+  created(exchange: Exchange, topic: string, version: number): void {
+    this.#topics.created(exchange, topic, version)
+  }
+
+  fetchedEarly(exchange: Exchange, topic: string, minBytes: number, maxWaitMs: number): void {
+    const key = 'samsa.test.fetch.max.wait.ms'
+    const limitMs = this.#env.config.get(key)
+    this.#report('shortened-fetch-wait', exchange, {
+      topic,
+      message:
+        `A consumer of topic ${topic} asked for at least ${minBytes} bytes. Samsa sent fewer ` +
+        `after ${limitMs} ms, but Apache Kafka delays such records by up to ${maxWaitMs} ms.`,
+      fix:
+        'Lower fetch.min.bytes if that delay is too long. To test with the delay, set the broker ' +
+        `key ${key}=${maxWaitMs}. To silence this warning, set it to ${limitMs}.`,
+    })
+  }
+
+  appended(exchange: Exchange, topic: string, batch: Uint8Array, baseOffset: number): void {
+    this.#topics.appended(exchange, topic)
+    // A later batch may share its segment with newer records, which would keep it.
+    if (baseOffset === 0) this.#warnIfExpired(exchange, topic, batch)
     const kind = 'future-timestamp'
     if (!this.#unreportedKinds.has(kind)) return
-    const { key, kafkaMs } = LENIENCIES[kind]
     const aheadMs = new BatchView(batch).maxTimestamp - this.#env.clock.now()
-    if (aheadMs <= kafkaMs || this.#allowsFuture(exchange, topic)) return
+    if (aheadMs <= HOUR_MS || this.#allowsFuture(exchange, topic)) return
     this.#report(kind, exchange, {
       topic,
       message:
@@ -67,13 +114,35 @@ class Leniencies implements LeniencyObserver {
         'INVALID_TIMESTAMP by default.',
       fix:
         'Correct the timestamp, or handle that error. To silence this warning, as for a test with ' +
-        `fake timers, set the broker key ${key}=9223372036854775807.`,
+        `fake timers, set the broker key ${LENIENCY_KEYS.get(kind)}=9223372036854775807.`,
+    })
+  }
+
+  #warnIfExpired(exchange: Exchange, topic: string, batch: Uint8Array): void {
+    const { maxTimestamp } = new BatchView(batch)
+    const ageMs = this.#env.clientClock.now() - maxTimestamp
+    // Seeds and the fixture's `produce` write test data, which may be old on purpose.
+    if (ageMs <= HOUR_MS || maxTimestamp < 0 || TOOLS.test(exchange.clientId ?? '')) return
+    const overrides = exchange.node.metadata.image().config(RESOURCE_TOPIC, topic)
+    const config = topicConfig(this.#env.layers(), overrides)
+    const expires = config['cleanup.policy'].includes('delete') && config['retention.ms'] >= 0
+    if (!expires || ageMs <= config['retention.ms']) return
+    if (config['message.timestamp.type'] === 'LogAppendTime') return
+    this.#report('old-timestamp', exchange, {
+      topic,
+      message:
+        `A record in topic ${topic} has the timestamp ${new Date(maxTimestamp).toISOString()}, ` +
+        "which is older than the topic's retention.ms. Samsa keeps it, but Apache Kafka can " +
+        'delete it at the next retention check.',
+      fix:
+        'Give timestamps in milliseconds, or raise retention.ms. To silence this warning, as for ' +
+        'old test data, set the broker key samsa.record.age=arrival.',
     })
   }
 
   /** Whether the user's own configuration would make Apache Kafka accept the timestamp. */
   #allowsFuture({ node }: Exchange, topic: string): boolean {
-    const { key } = LENIENCIES['future-timestamp']
+    const key = 'log.message.timestamp.after.max.ms'
     const layers = this.#env.layers()
     const overrides = node.metadata.image().config(RESOURCE_TOPIC, topic)
     return (
@@ -89,6 +158,7 @@ class Leniencies implements LeniencyObserver {
     exchange: Exchange,
     details: Pick<Warning, 'group' | 'topic' | 'message' | 'fix'>,
   ): void {
+    if (!this.#unreportedKinds.has(kind)) return
     const clientId = exchange.clientId?.slice(0, MAX_NAME_LENGTH) ?? ''
     const warning = { kind, clientId, ...details, timestamp: this.#env.clock.now() }
     if (this.#isIgnored(warning)) return

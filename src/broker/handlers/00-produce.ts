@@ -435,7 +435,7 @@ class PendingProduce {
     }
     const { baseOffset } = result
     node.observer?.appended(this.#context, { topic: name, partition: index, baseOffset, bytes })
-    node.leniencies?.appended(this.#context, name, bytes)
+    node.leniencies?.appended(this.#context, name, bytes, baseOffset)
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
     node.scheduler.dirty(partition)
     this.#pendingAppends++

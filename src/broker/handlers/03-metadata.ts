@@ -59,7 +59,11 @@ function serve(context: Context, request: Request): Response | DeferredResponse<
   if (!creates || missing.length === unauthorized.size) return finish()
   const later = context.defer()
   const toCreate = missing.filter((name) => !unauthorized.has(name))
-  autoCreate(context, toCreate, (rejections) => later.respond(finish(rejections)))
+  autoCreate(context, toCreate, (rejections) => {
+    for (const name of toCreate)
+      if (exists(context, name)) context.node.leniencies?.created(context, name, context.version)
+    later.respond(finish(rejections))
+  })
   return later
 }
 

@@ -28,7 +28,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
   if (!allowsSessionTimeout(node.groups.settings(), sessionTimeoutMs)) {
     return failure(version, errors.INVALID_SESSION_TIMEOUT, memberId)
   }
-  node.leniencies?.joins(context, groupId, sessionTimeoutMs)
+  node.leniencies?.joins(context, request)
   const later = context.defer()
   const call = { caller: callerOf(context), request }
   const isDelayed = memberId === '' && needsTimeForMetadata(context)

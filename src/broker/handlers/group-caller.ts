@@ -4,16 +4,19 @@
 import type { Caller } from '../coordinator/group/messages.ts'
 import { javaAddress } from '../../net/java-address.ts'
 import type { RequestContext } from './handler.ts'
+import { LIBRDKAFKA } from '../../net/client-software.ts'
 
 export function callerOf(
   context: Pick<RequestContext<never>, 'version' | 'clientId' | 'connection'>,
 ): Caller {
-  const { id, socket } = context.connection
+  const { id, socket, softwareName, softwareVersion } = context.connection
   return {
     apiVersion: context.version,
     clientId: context.clientId ?? '',
     clientHost: javaHost(socket.remote.host),
     connection: id,
+    socket,
+    isLibrdkafka: LIBRDKAFKA.test(softwareName) || LIBRDKAFKA.test(softwareVersion),
   }
 }
 

@@ -61,7 +61,6 @@ export interface Survivors {
   /**
    * Whether a fault has just closed a connection of this client, which will therefore reconnect.
    */
-  wasDisconnected(clientId: string): boolean
 }
 
 /** Lets the owner of a running broker replace its interceptor. */

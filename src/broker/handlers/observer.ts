@@ -21,6 +21,7 @@ export interface Exchange {
     readonly config: Pick<BrokerConfig, 'get'>
     readonly metadata: { image(): MetadataImage }
     readonly observer?: RequestObserver | undefined
+    readonly leniencies?: LeniencyObserver | undefined
     readonly unexpected: (error: unknown) => void
   }
   readonly clientId: string | null
@@ -75,10 +76,20 @@ export interface RequestObserver {
   recordWay?(node: Node, place: RecordPlace): Promise<RecordWayReport>
 }
 
-/** Sees the accepted requests that Apache Kafka may reject by default. */
+export interface JoinFields {
+  readonly groupId: string
+  readonly sessionTimeoutMs: number
+  readonly protocols: readonly { readonly name: string; readonly metadata: Uint8Array }[]
+}
+
+/** Sees the requests that may work only because of Samsa's shortcuts. */
 export interface LeniencyObserver {
-  joins(exchange: Exchange, groupId: string, sessionTimeoutMs: number): void
-  appended(exchange: Exchange, topic: string, batch: Uint8Array): void
+  joins(exchange: Exchange, request: JoinFields): void
+  appended(exchange: Exchange, topic: string, batch: Uint8Array, baseOffset: number): void
+  /** Called when a Metadata request of this version has created a topic, and waited for it. */
+  created(exchange: Exchange, topic: string, version: number): void
+  /** Called when a Fetch returns records before it has either `minBytes` or waited `maxWaitMs`. */
+  fetchedEarly(exchange: Exchange, topic: string, minBytes: number, maxWaitMs: number): void
 }
 
 export interface WatchedBroker {

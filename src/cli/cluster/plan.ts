@@ -21,6 +21,7 @@ import { rejectUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
 import { bracketIpv6, shellWord } from '../shared/hints.ts'
 import { isDataAtUnescapedPath } from './unescaped-paths.ts'
+import { shortcutValues } from '../../config/shortcuts.ts'
 
 export const DEFAULT_DIRECTORY = './samsa-cluster'
 
@@ -469,6 +470,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
   const data = path.resolve(dataDirectory(directory, id))
   const copies = Math.min(3, plan.voters)
   const inSync = Math.max(1, copies - 1)
+  const hasShortcuts = !plan.set.some((one) => /^samsa\.shortcuts\s*=\s*false\s*$/i.test(one))
   const settings = [
     `process.roles=${isVoter ? 'broker,controller' : 'broker'}`,
     `node.id=${id}`,
@@ -479,8 +481,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     // The path is absolute, because a node may be started manually from any directory.
     `log.dirs=${plan.hasUnescapedPaths === true ? data : escapeProperty(directoryEntry(data))}`,
     'samsa.profile=development',
-    // A restarted node soon leads its preferred partitions again. Apache Kafka's default is 300 s.
-    'leader.imbalance.check.interval.seconds=10',
+    ...Object.entries(shortcutValues(['cluster'], hasShortcuts)).map((entry) => entry.join('=')),
     `default.replication.factor=${copies}`,
     `min.insync.replicas=${inSync}`,
     `offsets.topic.replication.factor=${copies}`,

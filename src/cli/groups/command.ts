@@ -105,7 +105,10 @@ export async function groups(context: CommandContext, words: readonly string[]):
     if (reset !== undefined) {
       // No group is changed unless all of them can be.
       const plans = []
-      for (const name of new Set(names)) plans.push(await planReset(context, client, name, reset))
+      for (const name of new Set(names))
+        plans.push(
+          await planReset(context, client, name, { ...reset, isAlone: names.length === 1 }),
+        )
       for (const [i, { report, apply }] of plans.entries()) {
         await apply()
         print(

@@ -16,6 +16,7 @@ import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'
 import { unknownPartition, unknownTopic } from '../shared/connection.ts'
 import { integerOption, timeOption } from '../shared/option-values.ts'
 import { type GroupReport, reportGroup, unknownGroup } from './report.ts'
+import { KafkaError } from '../../client/errors.ts'
 
 interface ResetOptions {
   readonly 'to-earliest': boolean
@@ -99,12 +100,16 @@ export async function planReset(
   context: CommandContext,
   client: Client,
   group: string,
-  { target, topics, dryRun }: ResetRequest,
+  { target, topics, dryRun, isAlone }: ResetRequest & { readonly isAlone: boolean },
 ): Promise<{ readonly report: ResetReport; readonly apply: () => Promise<void> }> {
   const report = await reportGroup(client, group)
-  if (report !== undefined && report.members.length > 0) {
-    const message = `Cannot reset group ${group} while it has members. ${STOP_CONSUMERS}`
-    if (!dryRun) throw new StartFailure(message)
+  const hasMembers = report !== undefined && report.members.length > 0
+  const inUse = new StartFailure(
+    `Cannot reset group ${group} while it has members. ${STOP_CONSUMERS}`,
+  )
+  // For a single group the broker decides, because it may evict members that have disconnected.
+  if (hasMembers && !dryRun && !isAlone) throw inUse
+  if (hasMembers && dryRun) {
     context.error(
       `Group ${printable(group)} has members. Stop its consumers before you reset its offsets.\n`,
     )
@@ -153,7 +158,9 @@ export async function planReset(
       client,
       group,
       new Map(offsets),
-    )
+    ).catch((error: unknown) => {
+      throw hasMembers && error instanceof KafkaError ? inUse : error
+    })
   }
   return { report: { group, dryRun, partitions: changes }, apply }
 }

@@ -1,6 +1,6 @@
 // Runs the user's command once, with new brokers, and collects what the brokers observed.
 import { ignoredBy } from '../../broker/findings/ignored.ts'
-import { isAcceptedBy, isLeniency, LENIENCIES } from '../../config/leniencies.ts'
+import { isAcceptedBy, LENIENCY_KEYS } from '../../config/leniencies.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import { type ControlTarget, openControlPort } from '../../testing/control-port/control-port.ts'
@@ -91,11 +91,13 @@ export async function runAttempt(
       // The multiprocessing workers of the Python package take turns on a broker with lock files.
       const locks = { SAMSA_RUN_LOCK_FOLDER: settings.isShared ? undefined : round?.folder }
       const project = projectVariables(settings.variables, target.clusters.first)
+      const shortcuts = settings.kafkaOptions.config?.['samsa.shortcuts']
       const environment = {
         ...context.environment,
         ...proxyVariables(context.environment),
         ...variables,
         ...locks,
+        ...(shortcuts !== undefined && { SAMSA_SHORTCUTS: shortcuts }),
         ...project,
         ...folder.variables,
       }
@@ -141,8 +143,9 @@ function withoutIgnored(observed: Observations, { kafkaOptions }: RunSettings): 
   const { config = {} } = kafkaOptions
   const isIgnored = ignoredIn(kafkaOptions)
   const isShown = ({ kind }: Warning, index: number, all: readonly Warning[]): boolean => {
-    if (!isLeniency(kind)) return true
-    if (LENIENCIES[kind].key in config || isAcceptedBy(config['samsa.like'], kind)) return false
+    const key = LENIENCY_KEYS.get(kind)
+    if (key === undefined) return true
+    if (key in config || isAcceptedBy(config['samsa.like'], kind)) return false
     return all.findIndex((one) => one.kind === kind) === index
   }
   return {

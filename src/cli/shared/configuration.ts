@@ -1,7 +1,7 @@
 // The options with which `start`, `config`, `ready` and `mirror` specify the broker configuration.
 import type { Environment } from '../../config/environment.ts'
 import { imageFiles, withImageSecurity } from '../../config/image-security.ts'
-import { type BrokerConfig, loadConfig } from '../../config/load.ts'
+import { type BrokerConfig, type ConfigInput, loadConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
 
@@ -34,15 +34,6 @@ export const CONFIGURATION_OPTIONS = {
   'strict-config': { type: 'boolean', doc: 'Fail if the properties file contains an unknown key' },
 } as const
 
-/**
- * The settings for a broker that is controlled by tests. Fetch sessions are off, so that every
- * Fetch request lists all its partitions, and records age by the clock that the test advances.
- */
-export const TEST_CONTROL_SETTINGS = [
-  'max.incremental.fetch.session.cache.slots=0',
-  'samsa.record.age=arrival',
-]
-
 export interface ConfigurationOptions {
   readonly port: string | undefined
   readonly 'data-dir': string | undefined
@@ -50,6 +41,7 @@ export interface ConfigurationOptions {
   readonly override?: readonly string[]
   readonly 'strict-config': boolean
   readonly skipsClientVariables?: boolean
+  readonly scopes?: ConfigInput['scopes']
   readonly defaultListeners?: string | undefined
 }
 
@@ -74,6 +66,7 @@ export function loadConfiguration(
     environment: environmentOf(context),
     overrides: options.override ?? [],
     set,
+    scopes: options.scopes,
     defaultListeners: options.defaultListeners,
     skipsClientVariables: options.skipsClientVariables,
     strict: options['strict-config'],

@@ -95,13 +95,15 @@ export function testBrokerOptions(
   const port = integerOption('--port', flags.port)
   const schemaRegistryPort = integerOption('--schema-registry-port', flags['schema-registry-port'])
   const mqttPort = integerOption('--mqtt-port', flags['mqtt-port'])
+  const shortcuts = context.environment['SAMSA_SHORTCUTS']
+  const set = [...(shortcuts ? [`samsa.shortcuts=${shortcuts}`] : []), ...flags.set]
   const hasRoutes = flags.route.length > 0 || flags.routes !== undefined
   return {
     topics: Object.fromEntries(
       flags.topic.map(parseTopicOption).map(({ name, partitions }) => [name, partitions]),
     ),
     ...(flags.seed !== undefined && { seed: flags.seed }),
-    config: Object.fromEntries([...flags.set, ...likeSettings(flags.like)].map(setting)),
+    config: Object.fromEntries([...set, ...likeSettings(flags.like)].map(setting)),
     brokers: Number(flags.brokers ?? 1),
     ...(flags.user.length > 0 && { users: Object.fromEntries(flags.user.map(userIn)) }),
     ...(flags.tls && { tls: true }),

@@ -12,11 +12,7 @@ import type { RequestObserver } from '../../broker/handlers/observer.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
 import { Telemetry } from '../../telemetry/telemetry.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import {
-  CONFIGURATION_OPTIONS,
-  TEST_CONTROL_SETTINGS,
-  loadConfiguration,
-} from '../shared/configuration.ts'
+import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import type { Address } from '../../net/network.ts'
 import type { ConsolePort } from '../process/console-port.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
@@ -398,10 +394,10 @@ function configurationOf(
   secure?: SecureOverrides,
 ): BrokerConfig {
   const set = [...(secure?.set ?? []), ...options.set, ...likeSettings(options.like)]
-  if (options['control-port'] !== undefined) set.unshift(...TEST_CONTROL_SETTINGS)
+  const scopes = options['control-port'] === undefined ? [] : (['control-port'] as const)
   if (options['log-level'] !== undefined) set.push(`samsa.log.level=${options['log-level']}`)
   if (options['log-format'] !== undefined) set.push(`samsa.log.format=${options['log-format']}`)
-  return loadConfiguration(context, operands[0], { ...options, ...secure, set })
+  return loadConfiguration(context, operands[0], { ...options, ...secure, set, scopes })
 }
 
 interface AnnounceOptions {

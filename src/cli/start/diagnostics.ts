@@ -1,5 +1,5 @@
-// Connects the broker of `samsa start` to its problem log, and to `samsa findings` and `samsa flow`.
-// The code for both is loaded on first use, so that it does not delay the startup.
+// Connects the broker of `samsa start` to its problem log, and to `samsa findings` and `samsa
+// flow`. The code for both is loaded on first use, so that it does not delay the startup.
 import { isLogged } from '../../../base/logger.ts'
 import { watchLeniencies } from '../../broker/findings/leniencies.ts'
 import { formatFinding } from '../../telemetry/finding.ts'
@@ -45,16 +45,19 @@ export class Diagnostics {
     return hasLinks ? { ...report, consoleUrl: broker.consoleUrl } : report
   }
 
-  readonly leniencies = watchLeniencies((warning) => {
-    const { context, config, log } = this.#environment
-    const { message, ...facts } = warning
-    if (config.get('samsa.log.format') === 'json') log.warn(message, facts)
-    else if (isLogged('warn', log.level ?? 'info')) {
-      const [heading, ...details] = formatFinding(warning, '').split('\n')
-      log.warn(heading!)
-      context.log(`${details.join('\n')}\n`)
-    }
-  })
+  readonly leniencies = watchLeniencies(
+    { now: () => this.#environment.context.clock.now() },
+    (warning) => {
+      const { context, config, log } = this.#environment
+      const { message, ...facts } = warning
+      if (config.get('samsa.log.format') === 'json') log.warn(message, facts)
+      else if (isLogged('warn', log.level ?? 'info')) {
+        const [heading, ...details] = formatFinding(warning, '').split('\n')
+        log.warn(heading!)
+        context.log(`${details.join('\n')}\n`)
+      }
+    },
+  )
 
   /** Call this after the banner. In the development profile, it starts printing problems. */
   start(broker: ReadyBroker): void {

@@ -2,12 +2,13 @@
 // memory a client or another node can make this process use. The `samsa.` prefix prevents
 // collisions with Kafka's keys.
 import { KAFKA_RELEASE } from '../../../base/kafka-version.ts'
+import { LENIENCY_KEYS } from '../leniencies.ts'
 import { LIKE_RULES } from '../like.ts'
 import { boolean, int, list, long, password, string } from './key.ts'
 
 const MEBIBYTE = 1_048_576
 /** The kinds in src/telemetry/finding.ts and problem.ts, which this layer cannot import. */
-const FINDING_KINDS = [
+const FINDING_KINDS: readonly string[] = [
   'two-partitioners',
   'began-at-end',
   'mistyped-topic',
@@ -19,8 +20,7 @@ const FINDING_KINDS = [
   'commit-never-advances',
   'key-in-several-partitions',
   'removed-version',
-  'future-timestamp',
-  'short-session-timeout',
+  ...LENIENCY_KEYS.keys(),
   'client-error',
   'missing-topic',
   'topic-auto-created',
@@ -67,6 +67,13 @@ export const samsaKeys = {
       'Set of defaults to use: `development` for a single developer machine, or `kafka` for ' +
       "Apache Kafka's defaults (`kafka` is chosen automatically if several controllers are " +
       'configured).',
+  }),
+  'samsa.shortcuts': boolean(true, {
+    doc: "Whether to use the defaults that are faster or more lenient than Apache Kafka's.",
+  }),
+  'samsa.test.fetch.max.wait.ms': int(2_147_483_647, {
+    min: 0,
+    doc: "Limit on the wait of a consumer's Fetch, for a broker that tests control.",
   }),
   'samsa.findings.enable': boolean(false, {
     doc:
@@ -121,9 +128,9 @@ export const samsaKeys = {
   'samsa.group.ghost.eviction': string('auto', {
     oneOf: ['auto', 'on', 'off'],
     doc:
-      'Whether to remove a group member whose connections have all closed without waiting for ' +
-      'its session timeout: `on`, `off` or `auto` (on for a single broker with the ' +
-      'development profile).',
+      'When a single broker removes a group member whose connections have all closed: `auto` (in ' +
+      'the development profile, if it has exited or is replaced), `on` (after one second) or ' +
+      '`off` (after its session timeout).',
   }),
   'samsa.record.validation': string('full', {
     oneOf: ['full', 'header'],

@@ -23,6 +23,7 @@ import type { Warning } from '../../telemetry/finding.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
 import { TestInterceptor } from '../requests/interceptor.ts'
+import { clientProcesses } from '../../platform/client-process.ts'
 
 /** Where a broker reads the files and URLs that its configuration names. */
 interface ConfigSources {
@@ -90,10 +91,11 @@ export class TestEnvironment {
   ): Promise<RunningBroker> {
     const { clock, network, traffic, detectors } = this
     const observer = options.config.get('samsa.findings.enable') ? detectors : undefined
-    const leniencies = watchLeniencies((warning) => {
+    const leniencies = watchLeniencies(this.machineClock, (warning) => {
       if (this.leniencies.has(warning.kind)) return
       this.leniencies.set(warning.kind, { ...warning, timestamp: this.machineClock.now() })
     })
+    const processOf = clientProcesses(this.machineClock)
     let dispatcher: InterceptorSlot
     const broker = await startBrokerOn(
       {
@@ -103,6 +105,7 @@ export class TestEnvironment {
         workingDirectory: process.cwd(),
         network: network.outer,
         ...this.#configSources,
+        processOf: (socket) => (network.isInside(socket) ? undefined : processOf(socket)),
         security: () => import('../../broker/assembly/listener-security.ts'),
         reports: () => import('../../broker/assembly/node-report.ts'),
       },

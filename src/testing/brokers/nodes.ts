@@ -203,9 +203,6 @@ export class Nodes {
       `controller.quorum.voters=${ids.map((voter, i) => `${voter}@127.0.0.1:${i + 1}`).join(',')}`,
       'controller.listener.names=CONTROLLER',
       ...this.#listeners(id, port),
-      // In-memory connections lose nothing, so the election timeouts can be short.
-      'controller.quorum.election.timeout.ms=100',
-      'controller.quorum.election.backoff.max.ms=50',
       `default.replication.factor=${copies}`,
       `offsets.topic.replication.factor=${copies}`,
       `transaction.state.log.replication.factor=${copies}`,

@@ -18,23 +18,6 @@ import type { SeededKafkaOptions, StartKafkaOptions } from '../setup/start-kafka
 import { type StartedCluster, stopBrokers } from './started.ts'
 
 /**
- * Defaults for tests. The internal topics have one partition, so that fewer logs are opened. Fetch
- * sessions are off, so that every Fetch lists all its partitions.
- */
-const DEFAULTS = [
-  'offsets.topic.num.partitions=1',
-  'transaction.state.log.num.partitions=1',
-  'share.coordinator.state.topic.num.partitions=1',
-  'max.incremental.fetch.session.cache.slots=0',
-  'log.segment.delete.delay.ms=0',
-  // Age records by their arrival, because advancing the broker's clock does not change the clients'
-  // timestamps.
-  'samsa.record.age=arrival',
-]
-/** Accepts timestamps far in the future, which clients write under fake timers. */
-const LENIENT_VALUES = { 'log.message.timestamp.after.max.ms': '9223372036854775807' }
-
-/**
  * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
  * (default: TCP). If `network` is given, stopping a single broker leaves its ports open, because
  * other brokers may share them. Rejects with StartFailure.
@@ -94,10 +77,11 @@ async function startCluster(
   const id = firstBrokerId === undefined ? [] : [`node.id=${firstBrokerId}`]
   const configOf = (more: readonly string[], port?: number, own = options.config): BrokerConfig => {
     const given = Object.entries(own ?? {}).map(([name, value]) => `${name}=${value}`)
-    const set = [...DEFAULTS, ...id, ...more, ...given]
+    const set = [...id, ...more, ...given]
     const config = loadConfig({
       set,
-      profileValues: LENIENT_VALUES,
+      environment: { SAMSA_SHORTCUTS: process.env['SAMSA_SHORTCUTS'] || undefined },
+      scopes: count === 1 ? ['fixture'] : ['fixture', 'fixture-cluster'],
       ...(port !== undefined && { port }),
     })
     rejectUnsupported(config)

@@ -1,10 +1,6 @@
 // Recognizes the client libraries that hazards must treat differently.
 import type { Connection } from '../../net/connection.ts'
-
-/** kafka-go sends no software name, so it is recognized only by its default client ID. */
-export function isKafkaGo(clientId: string): boolean {
-  return clientId.includes('github.com/segmentio/kafka-go')
-}
+import { isKafkaGo, LIBRDKAFKA } from '../../net/client-software.ts'
 
 /** All kafka-go writers in a process share the default transport, which sends no client ID. */
 export function mayPoolConnections(clientId: string): boolean {
@@ -40,7 +36,7 @@ export function libraryOf(
 ): string | undefined {
   if (softwareName === 'apache-kafka-java') return 'java'
   if (softwareName === 'kgo') return 'franz-go'
-  if (/rdkafka|^confluent-kafka-/.test(softwareName)) return 'librdkafka'
+  if (LIBRDKAFKA.test(softwareName)) return 'librdkafka'
   if (isKafkaGo(clientId)) return 'kafka-go'
   const named = /^(sarama|kafkajs|kafka-python|aiokafka)/
   return (named.exec(softwareName) ?? named.exec(clientId))?.[1]
@@ -48,7 +44,8 @@ export function libraryOf(
 
 /**
  * Returns the name that a user has given to a client or group, without its role and number, as
- * "billing" for billing-producer-1. Returns '' for a default client ID, which unrelated clients share.
+ * "billing" for billing-producer-1. Returns '' for a default client ID, which unrelated clients
+ * share.
  */
 export function chosenName(id: string): string {
   if (/^(rdkafka|kgo)\b/.test(id) || libraryOf({ softwareName: '' }, id) !== undefined) return ''

@@ -17,7 +17,7 @@ import type { FileRegion } from '../../../storage/segment/file-region.ts'
 import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { GroupMember } from '../groups/group-members.ts'
-import { isKafkaGo } from './libraries.ts'
+import { isKafkaGo } from '../../net/client-software.ts'
 
 /** Hazards leave a batch alone if it decompresses to more than this. */
 export const MAX_DECOMPRESSED_BYTES = 64 * 1024 * 1024

@@ -6,7 +6,8 @@ import type {
   HazardOutcome,
   RecordPosition,
 } from './hazard.ts'
-import { isKafkaGo, isOldKafkaPython } from './libraries.ts'
+import { isOldKafkaPython } from './libraries.ts'
+import { isKafkaGo } from '../../net/client-software.ts'
 
 /** An event without the messages that are derived from it. */
 export type EventData = Omit<HazardEvent, 'message' | 'advice'>

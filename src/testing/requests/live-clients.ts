@@ -51,7 +51,7 @@ export class LiveClients implements Survivors {
       joined: ({ group }) => void this.#rejoining.delete(group),
       disconnected: (peer) => {
         this.#connections.delete(peer)
-        if (this.wasDisconnected(peer.clientId)) this.#interrupted.add(peer)
+        if (this.#wasDisconnected(peer.clientId)) this.#interrupted.add(peer)
         if (!this.isLive(peer)) this.#consumers.delete(peer)
       },
     })
@@ -171,7 +171,7 @@ export class LiveClients implements Survivors {
     return this.survivorsOf(groupId).length > 0
   }
 
-  wasDisconnected(clientId: string): boolean {
+  #wasDisconnected(clientId: string): boolean {
     const since = this.#tracker.clock.monotonic() - CLOSE_ALL_MS
     for (const peer of this.#failed) if (peer.closedAt < since) this.#failed.delete(peer)
     return [...this.#failed].some((peer) => peer.clientId === clientId)

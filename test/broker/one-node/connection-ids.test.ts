@@ -11,7 +11,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import { RawLink } from '../../support/raw-link.ts'
 
 test('a consumer is evicted when its own connection closes, not an in-process one', async () => {
-  const harness = await BrokerHarness.start({ set: ['group.initial.rebalance.delay.ms=0'] })
+  const harness = await BrokerHarness.start({ set: ['samsa.group.ghost.eviction=on'] })
   await harness.stop()
   const { clock } = harness
   const outside = memoryNetwork(clock)

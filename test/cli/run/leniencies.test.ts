@@ -83,3 +83,68 @@ test('samsa start warns once, even without a console', async () => {
   expect(errorsIn(context.printed.out)).toEqual([BOTH[1]])
   expect(context.printed.out).toContain('group.min.session.timeout.ms=5999')
 })
+
+async function withKafkajs(flags, use) {
+  const printed = await run([QUIET, ...flags], async ({ KAFKA_BROKERS }) => {
+    const client = new Kafka({
+      clientId: 'app',
+      brokers: [KAFKA_BROKERS],
+      logLevel: logLevel.NOTHING,
+    })
+    const producer = client.producer()
+    await producer.connect()
+    const consumers = []
+    await use({
+      send: (fields) =>
+        producer.send({ topic: 't', messages: [{ key: 'k', value: 'x', ...fields }] }),
+      async subscribe(options) {
+        const consumer = client.consumer({ groupId: 'g', ...options })
+        consumers.push(consumer)
+        await consumer.subscribe({ topic: 't', fromBeginning: true })
+        return () =>
+          new Promise((resolve) => void consumer.run({ eachMessage: async () => resolve() }))
+      },
+    }).finally(() => Promise.all([producer, ...consumers].map((one) => one.disconnect())))
+  })
+  return printed.replaceAll(/\s+/g, ' ')
+}
+
+test.each([
+  [[], {}, /subscribe\(\) of kafkajs would throw/],
+  [['--set=samsa.auto.create.wait=true'], {}, /^$/],
+  [['--topic=t'], {}, /^$/],
+  [['--topic=t'], { minBytes: 10 }, /^$/],
+  [['--topic=t'], { minBytes: 9000 }, /at least 9000 bytes.* up to 5000 ms/],
+  [['--topic=t'], { minBytes: 9000, maxWaitTimeInMs: 100 }, /^$/],
+  [['--topic=t', '--set=samsa.test.fetch.max.wait.ms=100'], { minBytes: 9000 }, /^$/],
+])('with %j, a consumer with %j that starts first gets %s', async (flags, options, expected) => {
+  const printed = await withKafkajs(flags, async ({ send, subscribe }) => {
+    const receive = await subscribe(options)
+    await send()
+    await receive()
+  })
+  expect(printed).toMatch(expected)
+})
+
+test.each([
+  [QUIET, /timestamp 1970-01-21.* Apache Kafka can delete it/],
+  ['--set=log.retention.ms=-1', /^$/],
+  ['--set=log.cleanup.policy=compact', /^$/],
+  ['--set=log.message.timestamp.type=LogAppendTime', /^$/],
+  ['--set=samsa.record.age=arrival', /^$/],
+])('with %s, a timestamp in seconds gets %s', async (flag, expected) => {
+  expect(await withKafkajs([flag], ({ send }) => send({ timestamp: '1790000000' }))).toMatch(
+    expected,
+  )
+})
+
+test('samsa.shortcuts=false also applies to the fixtures of the command', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs())
+  await run(['--set=samsa.shortcuts=false'], async ({ SAMSA_SHORTCUTS, SAMSA_RUN_ROUND }) => {
+    vi.stubEnv('SAMSA_RUN_ROUND', SAMSA_RUN_ROUND)
+    vi.stubEnv('SAMSA_SHORTCUTS', SAMSA_SHORTCUTS)
+    await using kafka = await startKafka({ topics: { t: 1 } })
+    const future = { value: '', timestamp: Date.now() + 2 * HOUR }
+    await expect(kafka.produce('t', future)).rejects.toThrow('INVALID_TIMESTAMP')
+  })
+})

@@ -3,7 +3,7 @@
 /** How long a member that joins for the first time may wait for the rebalance to complete. */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS = 5 * 60 * 1000
 
-/** How long a dynamic member can be without an open connection before it is evicted as a ghost. */
+/** How long a ghost has to reconnect, and how often its process is checked after that. */
 export const GHOST_GRACE_MS = 1000
 
 /**

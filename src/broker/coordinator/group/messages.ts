@@ -22,6 +22,7 @@ import type { RequestOf, ResponseOf } from '../../../../protocol/schema/message.
 import type { TxnMarker } from '../../../../storage/producers/txn-marker.ts'
 import type { ShareGroupExchange } from './share/messages.ts'
 import type { NewTopic } from './streams/internal-topics.ts'
+import type { Socket } from '../../../net/network.ts'
 
 export type JoinGroupRequest = RequestOf<typeof JoinGroup>
 export type JoinGroupResponse = ResponseOf<typeof JoinGroup>
@@ -115,6 +116,8 @@ export interface Caller {
   readonly clientHost: string
   /** Identifies the connection for as long as it is open. */
   readonly connection: number
+  readonly socket?: Socket
+  readonly isLibrdkafka?: boolean
 }
 
 /** Identifies an outstanding request. The sender chooses the number. */

@@ -22,6 +22,7 @@ export interface ModernProtocol {
   loaded(context: GroupContext): void
   /** Called for a timer whose kind starts with this protocol's type. */
   timerFired(context: GroupContext, timer: TimerName): void
+  evictMember(context: GroupContext, groupId: string, memberId: string): void
   topicsDeleted?(context: GroupContext, topics: readonly DeletedTopic[]): void
   list(context: GroupContext): ListedGroup[]
   validateDelete(context: GroupContext, groupId: string): number

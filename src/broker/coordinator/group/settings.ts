@@ -17,6 +17,8 @@ export interface GroupCoordinatorConfig {
    * samsa.group.ghost.eviction set to `on`, or to `auto` with the development profile.
    */
   readonly ghostEviction: boolean
+  /** Whether the group's heartbeat interval comes from the profile, and not from the user. */
+  hasProfileInterval(type: 'consumer' | 'share' | 'streams', groupId: string): boolean
   /**
    * The entries of group.consumer.assignors that Samsa implements, or all built-in assignors if
    * there are none. The first one is the default.

@@ -11,6 +11,7 @@ import { type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
 import type { GroupCoordinatorConfig } from './settings.ts'
 import { type HardState, storedGroup } from './stored-groups.ts'
 import type { StreamsSoftState } from './streams/soft-state.ts'
+import type { Socket } from '../../../net/network.ts'
 
 export interface ShardState {
   readonly hard: HardState
@@ -47,6 +48,8 @@ export interface DeletedTopic {
 /** Tracks which connections have carried requests for which members (see classic/ghosts.ts). */
 interface Presence {
   readonly members: Map<string, MemberPresence>
+  /** The entries of `members` that have no open connection. */
+  readonly disconnected: Map<string, MemberPresence>
   readonly byConnection: Map<number, Set<string>>
   /**
    * The members that were loaded from the log and have sent no request since, by group ID and
@@ -59,13 +62,22 @@ export interface MemberPresence {
   readonly groupId: string
   readonly memberId: string
   readonly connections: Set<number>
+  process?: ReturnType<ProcessLookup>
+  /** The monotonic time at which its last connection closed. */
+  closedAt?: number
+  /** Whether a new member has joined the group since then. */
+  isReplaced?: boolean
 }
+
+/** Returns a function that reports the current state of the process behind a client's socket. */
+export type ProcessLookup = (socket: Socket) => (() => 'running' | 'exited' | 'unknown') | undefined
 
 /** The configuration and cluster metadata that a shard can read. */
 export interface ShardImage {
   readonly settings: GroupCoordinatorConfig
   /** The most recently published topics, brokers and feature levels. */
   readonly cluster: ClusterView
+  readonly processOf?: ProcessLookup | undefined
 }
 
 export type ClusterView = Pick<
@@ -104,7 +116,12 @@ export function createShardState(): ShardState {
     hard: { groups: new Map(), offsets: createOffsets() },
     soft: {
       groups: new Map(),
-      presence: { members: new Map(), byConnection: new Map(), restored: new Map() },
+      presence: {
+        members: new Map(),
+        disconnected: new Map(),
+        byConnection: new Map(),
+        restored: new Map(),
+      },
       deadlines: new Map(),
       extendedTimers: new Set(),
       patternSearches: new Map(),

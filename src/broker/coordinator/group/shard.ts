@@ -13,12 +13,7 @@ import {
 import { deleteOffsets, deleteOffsetsOfTopics } from '../offsets/delete.ts'
 import { fetchOffsets } from '../offsets/fetch.ts'
 import { cleanUp, deleteGroups, describeGroups, listGroups } from './administer.ts'
-import {
-  connectionClosed,
-  ghostTimerFired,
-  startEvictionTimers,
-  trackRestoredMembers,
-} from './classic/ghosts.ts'
+import { connectionClosed, startEvictionTimers, trackRestoredMembers } from './classic/ghosts.ts'
 import { heartbeat, sessionTimerFired } from './classic/heartbeat.ts'
 import { joinGroup } from './classic/join.ts'
 import { leaveGroup } from './classic/leave.ts'
@@ -40,6 +35,7 @@ import {
 import { describeConsumerGroups } from './consumer/describe.ts'
 import { isJustDowngraded } from './consumer/downgrade.ts'
 import { consumerHeartbeat } from './consumer/heartbeat.ts'
+import { checkEviction, type EvictionCheck, ghostTimerFired } from './eviction.ts'
 import { expireOverdueSessions } from './overdue-sessions.ts'
 import { handleShareRequest } from './share/protocol.ts'
 import type { GroupResponse, GroupRequest, Token } from './messages.ts'
@@ -66,11 +62,8 @@ import { streamsHeartbeat } from './streams/heartbeat.ts'
 
 export type GroupInput =
   | GroupRequest
-  | {
-      readonly kind: 'connection-closed'
-      readonly connection: number
-      readonly mayReconnect?: boolean
-    }
+  | EvictionCheck
+  | { readonly kind: 'connection-closed'; readonly connection: number }
   | { readonly kind: 'topics-deleted'; readonly topics: readonly DeletedTopic[] }
   | { readonly kind: 'offset-restored'; readonly offset: RestoredOffset }
   | { readonly kind: 'topics-cleared'; readonly topics: readonly DeletedTopic[] }
@@ -123,7 +116,9 @@ function route(context: GroupContext, input: GroupInput | HostInput): void {
     case 'sync':
       return sync(context, input)
     case 'connection-closed':
-      return connectionClosed(context, input.connection, input.mayReconnect)
+      return connectionClosed(context, input.connection)
+    case 'eviction-check':
+      return checkEviction(context, input)
     case 'topics-deleted':
       for (const protocol of modernProtocols) protocol.topicsDeleted?.(context, input.topics)
       return deleteOffsetsOfTopics(context, input.topics)

@@ -30,6 +30,7 @@ import {
   type RejectionReason,
 } from '../../../../src/broker/machine/host.ts'
 import { ManualClock } from '../../machine/manual-clock.ts'
+import { evictionChecks } from '../../../../src/broker/coordinator/group/eviction.ts'
 
 export const NO_TOPICS: ClusterView = {
   brokers: new Map(),
@@ -40,7 +41,15 @@ export const NO_TOPICS: ClusterView = {
 }
 
 const DEFAULTS = groupSettings(
-  staticLayers(loadConfig({ set: ['samsa.profile=kafka', 'group.initial.rebalance.delay.ms=0'] })),
+  staticLayers(
+    loadConfig({
+      set: [
+        'samsa.profile=kafka',
+        'group.initial.rebalance.delay.ms=0',
+        'samsa.group.ghost.eviction=on',
+      ],
+    }),
+  ),
   { brokers: new Map(), config: () => new Map() },
 )
 
@@ -71,6 +80,7 @@ export class ShardHarness {
   readonly clock = new ManualClock()
   readonly records: GroupRecord[] = []
   cluster: ClusterView = NO_TOPICS
+  processOf: GroupTypes['image']['processOf']
   #settings: GroupCoordinatorConfig
   readonly losses: GroupTypes['message'][] = []
   readonly #host: StateMachineHost<GroupTypes>
@@ -100,7 +110,7 @@ export class ShardHarness {
       clock: this.clock,
       deadlines: new Deadlines(this.clock),
       random: seededRandom(seed),
-      image: () => ({ settings: this.#settings, cluster: this.cluster }),
+      image: () => ({ settings: this.#settings, cluster: this.cluster, processOf: this.processOf }),
       respond: (token, response) => this.#settle(token, { response }),
       reject: (token, rejected) => this.#settle(token, { rejected }),
       unexpected: (error) => {
@@ -149,7 +159,10 @@ export class ShardHarness {
       else options.responded?.(outcome.response)
     })
     const caller = { ...CALLER, ...options.caller }
-    this.#host.submit({ kind, token, caller, request } as GroupRequest, token)
+    const input = { kind, token, caller, request } as GroupRequest
+    const groupId = request.groupId ?? request.groups?.[0]
+    for (const check of evictionChecks(this.state(), groupId, input)) this.tell(check)
+    this.#host.submit(input, token)
   }
 
   /** Sends a request and returns its response. Throws if the response is not immediate. */

@@ -1,12 +1,5 @@
-// Evicts ghost members (samsa.group.ghost.eviction). A ghost is a dynamic member whose process has
-// exited. Without eviction, it would block its group until its session timed out.
-//
-// A member is a ghost once every connection that carried a request for it has closed. It is removed
-// after one second without a new request. In a classic group, it is removed immediately when a
-// client with the same id and host joins as a new member. In a consumer group, only the one-second
-// rule applies.
-//
-// Eviction is always off with more than one broker, and is off by default with the `kafka` profile.
+// Tracks the connections of dynamic members, so that eviction.ts can remove ghosts. A ghost is a
+// member for which every connection that carried one of its requests has closed.
 //
 // After a broker restart, no member has a connection, and a live one may be slow to reconnect. Such
 // a restored member gets a longer grace period, and is evicted only if a new member has joined.
@@ -14,22 +7,17 @@
 // need more than 20 seconds for its first heartbeat.
 import type { ConsumerMember } from '../consumer/consumer-group.ts'
 import { consumerGroupOf } from '../consumer/consumer-records.ts'
-import { fenceMember } from '../consumer/leave.ts'
 import { GHOST_GRACE_MS, RECONNECT_GRACE_MS } from '../limits.ts'
 import type { Caller } from '../messages.ts'
 import {
   type MemberPresence,
   type GroupContext,
+  type ShardState,
   setTimer,
   cancelTimer,
   findGroup,
-  parseTimerKey,
   timerKey,
 } from '../shard-state.ts'
-import type { ClassicGroup } from './classic-group.ts'
-import { dropMember, dropPendingMember } from './rebalance.ts'
-import { endSession } from './session.ts'
-import { reportLostMember } from '../lost-member.ts'
 
 /**
  * Records that the caller's connection carried a request for the member, and cancels a pending
@@ -47,7 +35,7 @@ export function trackMemberConnection(
 }
 
 /**
- * Starts tracking the connection of a member that joins a consumer group. The member may not be in
+ * Tracks the connection of a member of a consumer, share or streams group. The member may not be in
  * the stored group yet, because the records of its join have not been applied.
  */
 export function trackNewMemberConnection(
@@ -62,11 +50,11 @@ export function trackNewMemberConnection(
 
 function trackConnection(
   context: GroupContext,
-  { connection }: Caller,
+  { connection, socket }: Caller,
   groupId: string,
   memberId: string,
 ): void {
-  const { members, byConnection, restored } = context.state.soft.presence
+  const { members, disconnected, byConnection, restored } = context.state.soft.presence
   restored.get(groupId)?.delete(memberId)
   const key = timerKey('ghost', groupId, memberId)
   let present = members.get(key)
@@ -75,6 +63,9 @@ function trackConnection(
     members.set(key, present)
   }
   if (present.connections.size === 0) cancelTimer(context, key)
+  disconnected.delete(key)
+  if (socket && !present.connections.has(connection) && present.process?.() !== 'running')
+    present.process = context.environment.image.processOf?.(socket)
   present.connections.add(connection)
   const keys = byConnection.get(connection)
   if (keys === undefined) byConnection.set(connection, new Set([key]))
@@ -104,12 +95,8 @@ function pruneDepartedMembers(context: GroupContext, connection: number, keys: S
 /**
  * Starts the eviction timer of every dynamic member for which this was the last open connection.
  */
-export function connectionClosed(
-  context: GroupContext,
-  connection: number,
-  mayReconnect = false,
-): void {
-  const { members, byConnection } = context.state.soft.presence
+export function connectionClosed(context: GroupContext, connection: number): void {
+  const { members, disconnected, byConnection } = context.state.soft.presence
   const keys = byConnection.get(connection)
   if (keys === undefined) return
   byConnection.delete(connection)
@@ -118,9 +105,14 @@ export function connectionClosed(
     if (present === undefined) continue
     present.connections.delete(connection)
     if (present.connections.size > 0) continue
-    if (isGhost(context, present))
-      setTimer(context, key, mayReconnect ? RECONNECT_GRACE_MS : GHOST_GRACE_MS)
-    else members.delete(key)
+    if (!isGhost(context, present)) {
+      members.delete(key)
+      continue
+    }
+    present.closedAt = context.environment.monotonic
+    present.isReplaced = false
+    disconnected.set(key, present)
+    setTimer(context, key, GHOST_GRACE_MS)
   }
 }
 
@@ -152,48 +144,11 @@ export function startEvictionTimers(context: GroupContext, groupId: string): voi
   }
 }
 
-export function ghostTimerFired(context: GroupContext, key: string): void {
-  const { members, restored } = context.state.soft.presence
-  const { groupId, memberId } = parseTimerKey(key)
-  const present = restored.get(groupId)?.delete(memberId)
-    ? { groupId, memberId, connections: new Set<number>() }
-    : members.get(key)
-  if (present !== undefined && isGhost(context, present)) evict(context, key, present)
+export function disconnectedMembers({ soft }: ShardState, groupId: string): MemberPresence[] {
+  return [...soft.presence.disconnected.values()].filter((one) => one.groupId === groupId)
 }
 
-/**
- * Evicts the ghosts that have the caller's client id and host, on the assumption that the caller is
- * the same application after a restart.
- */
-export function evictGhostsOf(context: GroupContext, group: ClassicGroup, caller: Caller): void {
-  const { members } = context.state.soft.presence
-  const memberIds = [...group.members.keys(), ...group.pendingMembers.keys()]
-  for (const memberId of memberIds) {
-    const key = timerKey('ghost', group.groupId, memberId)
-    const present = members.get(key)
-    if (present === undefined || !isGhost(context, present)) continue
-    const { clientId, clientHost } = identityOf(context, group.groupId, memberId)!
-    if (clientId === caller.clientId && clientHost === caller.clientHost)
-      evict(context, key, present)
-  }
-}
-
-function evict(context: GroupContext, key: string, present: MemberPresence): void {
-  const { groupId, memberId } = parseTimerKey(key)
-  reportLostMember(context, groupId, memberId)
-  context.state.soft.presence.members.delete(key)
-  cancelTimer(context, key)
-  const modern = consumerGroupOf(context.state, groupId)
-  if (modern !== undefined) return fenceMember(context, modern, memberId)
-  const group = findGroup(context, groupId)
-  const member = group?.members.get(present.memberId)
-  if (group === undefined) return
-  endSession(context, group, memberId)
-  if (member !== undefined) dropMember(context, group, member)
-  else dropPendingMember(context, group, memberId)
-}
-
-function isGhost(context: GroupContext, present: MemberPresence): boolean {
+export function isGhost(context: GroupContext, present: MemberPresence): boolean {
   if (!context.environment.image.settings.ghostEviction || present.connections.size > 0)
     return false
   return isEvictable(context, present.groupId, present.memberId)
@@ -210,13 +165,18 @@ interface Identity {
   readonly groupInstanceId: string | null
 }
 
-function identityOf(
+export function identityOf(
   context: GroupContext,
   groupId: string,
   memberId: string,
 ): Identity | undefined {
-  const modern = consumerGroupOf(context.state, groupId)?.members.get(memberId)
-  if (modern !== undefined) return { ...modern, groupInstanceId: modern.instanceId }
+  const stored = context.state.hard.groups.get(groupId)
+  if (stored !== undefined && stored.type !== 'classic') {
+    const member = stored.members.get(memberId)
+    if (member === undefined) return undefined
+    const known = 'metadata' in member ? member.metadata : member
+    return { ...known, groupInstanceId: 'instanceId' in known ? known.instanceId : null }
+  }
   const group = findGroup(context, groupId)
   if (group === undefined) return undefined
   const member = group.members.get(memberId)

@@ -33,7 +33,7 @@ import {
   supportsProtocols,
   toMetadata,
 } from './classic-group.ts'
-import { evictGhostsOf, trackMemberConnection } from './ghosts.ts'
+import { trackMemberConnection } from './ghosts.ts'
 import {
   respondToJoin,
   respondToSync,
@@ -55,14 +55,12 @@ interface Join {
 }
 
 export function joinGroup(context: GroupContext, join: Join): void {
-  const { request, caller } = join
-  const { groupId, memberId } = request
+  const { groupId, memberId } = join.request
   const before = context.records.length
   const found = findGroup(context, groupId)
   if (found === undefined && memberId !== '')
     return rejectJoin(context, join, errors.UNKNOWN_MEMBER_ID, memberId)
   const group = found ?? findOrCreateGroup(context, groupId)
-  if (found !== undefined && memberId === '') evictGhostsOf(context, group, caller)
   if (!acceptsJoin(group, memberId, context.environment.image.settings.broker['group.max.size'])) {
     removeMember(group, memberId)
     rejectJoin(context, join, errors.GROUP_MAX_SIZE_REACHED, '')

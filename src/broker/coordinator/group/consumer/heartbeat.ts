@@ -10,7 +10,11 @@ import {
   isWithin,
   topicPartitionsOf,
 } from '../modern/assignment.ts'
-import { trackNewMemberConnection, trackMemberConnection } from '../classic/ghosts.ts'
+import {
+  disconnectedMembers,
+  trackNewMemberConnection,
+  trackMemberConnection,
+} from '../classic/ghosts.ts'
 import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { validateMemberId, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
@@ -21,6 +25,7 @@ import { type GroupContext, findGroup, hasGroup } from '../shard-state.ts'
 import { checkSize, replaceStaticMember } from './admission.ts'
 import {
   blankMember,
+  isReconciled,
   type ConsumerMember,
   type MemberMetadata,
   staticMember,
@@ -33,6 +38,7 @@ import { changePattern, refreshPatterns } from './patterns.ts'
 import { reconcileMember } from './reconcile-member.ts'
 import { renewSession } from './sessions.ts'
 import { retireClassicGroup, upgradeGroup } from './upgrade.ts'
+import { heartbeatInterval } from '../modern/heartbeat-interval.ts'
 
 export function consumerHeartbeat(
   context: GroupContext,
@@ -105,10 +111,24 @@ function heartbeat(
   return {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs:
-      context.environment.image.settings.of(groupId)['consumer.heartbeat.interval.ms'],
+    heartbeatIntervalMs: heartbeatInterval(
+      context,
+      draft.group,
+      caller.isLibrdkafka === true && isSettled(draft, member),
+    ),
     assignment: sendsAssignment ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
+}
+
+/** Whether the member expects no new assignment, unless another member joins or leaves. */
+function isSettled({ context, group }: Draft, member: ConsumerMember): boolean {
+  const { topicsByName } = context.environment.image.cluster
+  return (
+    isReconciled(member, group.epoch) &&
+    member.assigned.size > 0 &&
+    member.subscribedTopicNames.every((name) => topicsByName.has(name)) &&
+    disconnectedMembers(context.state, group.groupId).length === 0
+  )
 }
 
 /**

@@ -26,6 +26,8 @@ export const consumerProtocol: ModernProtocol = {
   loaded: (context) =>
     restartSessions(context, storedGroups(context.state.hard, 'consumer'), SESSIONS),
   timerFired,
+  evictMember: (context, groupId, memberId) =>
+    fenceMember(context, consumerGroupOf(context.state, groupId)!, memberId),
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'consumer'), (group) => ({
       groupId: group.groupId,

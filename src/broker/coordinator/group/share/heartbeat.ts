@@ -33,6 +33,8 @@ import {
 } from './share-group.ts'
 import { missingStates, startInitializeTimers } from './states.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
+import { heartbeatInterval } from '../modern/heartbeat-interval.ts'
+import { trackNewMemberConnection } from '../classic/ghosts.ts'
 
 interface HeartbeatResult {
   readonly response: Partial<ShareHeartbeatResponse>
@@ -98,6 +100,7 @@ function heartbeat(
   const member = reconcile(draft, memberId, isNewEpoch)
   const toInitialize = missingStates(draft)
   renewSession(context, groupId, memberId)
+  trackNewMemberConnection(context, caller, groupId, { memberId, instanceId: null })
   const sendsAssignment =
     memberEpoch === 0 ||
     subscribedTopicNames !== null ||
@@ -105,8 +108,11 @@ function heartbeat(
   const response = {
     memberId,
     memberEpoch: member.epoch,
-    heartbeatIntervalMs:
-      context.environment.image.settings.of(groupId)['share.heartbeat.interval.ms'],
+    heartbeatIntervalMs: heartbeatInterval(
+      context,
+      draft.group,
+      caller.isLibrdkafka === true && member.assigned.size > 0,
+    ),
     assignment: sendsAssignment ? { topicPartitions: topicPartitionsOf(member.assigned) } : null,
   }
   return { response, toInitialize }

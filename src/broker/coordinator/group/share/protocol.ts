@@ -27,6 +27,7 @@ export const shareProtocol: ModernProtocol = {
     }
   },
   timerFired,
+  evictMember,
   topicsDeleted: removeDeletedTopics,
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'share'), (group) => ({
@@ -88,8 +89,12 @@ function timerFired(context: GroupContext, timer: TimerName): void {
   if (verdict === 'early' || kind !== 'share-session') return
   if (group?.members.has(memberId) !== true) return
   if (verdict === 'suspended') return renewSession(context, groupId, memberId)
+  evictMember(context, groupId, memberId)
+}
+
+function evictMember(context: GroupContext, groupId: string, memberId: string): void {
   runOrRollBack(context, () => {
-    const draft = draftOf(context, group)
+    const draft = draftOf(context, shareGroupOf(context.state, groupId)!)
     removeMember(draft, memberId)
     return draft
   })

@@ -27,6 +27,8 @@ import type { StreamsGroup, StreamsMember } from './streams-group.ts'
 import { tasksOf, write, writeCurrent, writeEpoch, writeMetadata } from './streams-records.ts'
 import { isSame, parseTaskId, taskId, taskIdsOf, type TaskId, type Tasks } from './tasks.ts'
 import { isSameTopology, type Topology } from './topology.ts'
+import { heartbeatInterval } from '../modern/heartbeat-interval.ts'
+import { trackNewMemberConnection } from '../classic/ghosts.ts'
 
 export function streamsHeartbeat(
   context: GroupContext,
@@ -64,11 +66,14 @@ function handleHeartbeat(
   const next = writeIfChanged(context, group, reconcile(group, member, target, owned), member)
   renewSession(context, group.groupId, next.memberId)
   if (request.shutdownApplication) softState.shutdownBy ??= next.memberId
+  trackNewMemberConnection(context, caller, group.groupId, { ...next, ...next.metadata })
+  const lacksSource = seen.configured.notReadyStatus?.statusCode === STATUS.MISSING_SOURCE_TOPICS
   const isStale = next.metadata.topologyEpoch < topology.epoch
   return {
     response: {
       memberId: next.memberId,
       memberEpoch: next.epoch,
+      heartbeatIntervalMs: heartbeatInterval(context, group, lacksSource),
       ...intervals(context, group.groupId),
       ...tasksForResponse(before, next, request, owned),
       ...endpoints(context, plan, before, next, request),
@@ -237,7 +242,6 @@ type Response = StreamsHeartbeatResult['response']
 function intervals(context: GroupContext, groupId: string): Partial<Response> {
   const config = context.environment.image.settings.of(groupId)
   return {
-    heartbeatIntervalMs: config['streams.heartbeat.interval.ms'],
     taskOffsetIntervalMs: config['streams.task.offset.interval.ms'],
     acceptableRecoveryLag: config['streams.acceptable.recovery.lag'],
   }

@@ -21,6 +21,8 @@ export const streamsProtocol: ModernProtocol = {
   loaded: (context) =>
     restartSessions(context, storedGroups(context.state.hard, 'streams'), SESSIONS),
   timerFired,
+  evictMember: (context, groupId, memberId) =>
+    SESSIONS.evictMember(context, streamsGroupOf(context.state, groupId)!, memberId),
   list: ({ state }) =>
     Array.from(storedGroups(state.hard, 'streams'), (group) => ({
       groupId: group.groupId,
