@@ -337,9 +337,10 @@ export function increasePartitions(
   client: Client,
   names: readonly string[],
   count: number,
+  { assignments = null as { brokerIds: number[] }[] | null, validateOnly = false } = {},
 ): Promise<readonly TopicResult[]> {
-  const topics = names.map((name) => ({ name, count, assignments: null }))
-  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly: false }
+  const topics = names.map((name) => ({ name, count, assignments }))
+  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
   return sendToController(client, async (to) => {
     return (await client.send(CreatePartitions, draft, { to })).results
   })

@@ -71,6 +71,11 @@ describe('resources', () => {
     expect(await sendRequest('POST ~/topics', { topic_name: 'a b' })).toBe(422)
     const placed = { topic_name: 'u', replicas_assignments: { 0: [1] } }
     expect((await sendRequest('POST ~/topics', placed)).partitions_count).toBe(1)
+    const nine = { partitions_count: 9 }
+    expect(await sendRequest('PATCH ~/topics/u', { ...nine, replication_factor: 3 })).toBe(400)
+    expect(await sendRequest('PATCH ~/topics/u', { ...nine, validate_only: true })).toMatchObject({
+      partitions_count: 1,
+    })
     expect((await sendRequest('PATCH ~/topics/t', { partitions_count: 4 })).partitions_count).toBe(
       4,
     )
@@ -115,6 +120,8 @@ describe('resources', () => {
     const found = (await sendRequest('GET ~/acls?pattern_type=match&resource_name=orders-1')).data
     expect(found).toMatchObject([acl, { principal: 'User:bob' }])
     expect((await whole('DELETE ~/acls?principal=User:bob')).status).toBe(400)
+    const misspelled = found[0].metadata.self.replace('resource_name', 'resourceName')
+    expect((await whole(`DELETE ${misspelled}`)).status).toBe(400)
     expect((await sendRequest(`DELETE ${found[0].metadata.self}`)).data).toMatchObject([acl])
     expect((await sendRequest('GET ~/acls')).data).toHaveLength(1)
   })

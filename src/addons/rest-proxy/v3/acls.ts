@@ -29,6 +29,8 @@ interface Acl {
 /** The index of ANY in each list of names. UNKNOWN comes before it. */
 const ANY = 1
 
+const FILTER_PARAMETER = /^(resource_(type|name)|pattern_type|principal|host|operation|permission)$/
+
 export const ACL_ROUTES: ClusterRoutes = {
   'GET /acls': async (call) => {
     const response = await call.client.send(DescribeAcls, filterIn(call, ANY))
@@ -48,6 +50,9 @@ export const ACL_ROUTES: ClusterRoutes = {
     return NO_CONTENT
   },
   'DELETE /acls': async (call) => {
+    // A misspelled parameter would widen the deletion.
+    const unknown = [...call.request.query.keys()].find((name) => !FILTER_PARAMETER.test(name))
+    if (unknown !== undefined) reject(400, `Unknown query parameter ${unknown.slice(0, 100)}.`)
     const { filterResults } = await call.client.send(DeleteAcls, { filters: [filterIn(call)] })
     const result = filterResults[0]!
     for (const outcome of [result, ...result.matchingAcls]) check(outcome, 'ACLs')

@@ -38,10 +38,19 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     return json(topicOf(call.cluster, topic!))
   },
   'PATCH /topics/{topic}': async ({ request, client, cluster }, name) => {
-    const count = Fields.of(request.body).requireInteger('partitions_count')
+    const body = Fields.of(request.body)
+    // The body may repeat the topic's name, which asks for no change.
+    body.only(
+      'partitions_count',
+      'validate_only',
+      ...(body.json('topic_name') === name ? ['topic_name'] : []),
+    )
+    const validateOnly = body.flag('validate_only') ?? false
+    const count = body.requireInteger('partitions_count')
     await requireTopic(client, name, NO_TOPIC)
-    check((await increasePartitions(client, [name], count))[0]!, `topic ${name}`)
-    await awaitMetadata(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
+    check((await increasePartitions(client, [name], count, { validateOnly }))[0]!, `topic ${name}`)
+    if (!validateOnly)
+      await awaitMetadata(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
     return json(topicOf(cluster, await requireTopic(client, name, NO_TOPIC)))
   },
   'DELETE /topics/{topic}': async ({ client }, name) => {
