@@ -3,7 +3,9 @@ import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
+import { checkValue } from '../../config/load.ts'
 import { StartFailure } from '../../config/start-failure.ts'
+import { EQUIVALENT_KEYS } from '../../docker-api/redpanda/broker-keys.ts'
 import { StartFlags } from '../../docker-api/redpanda/flags.ts'
 import {
   addressText,
@@ -13,7 +15,7 @@ import {
   listenerKeys,
   listenersOf,
 } from '../../docker-api/redpanda/listeners.ts'
-import { mergeSettings, type Section } from '../../docker-api/redpanda/settings.ts'
+import { mergeSettings, type Section, textAt } from '../../docker-api/redpanda/settings.ts'
 import { NODE_FILE } from '../../docker-api/redpanda/start-command.ts'
 import { commandLineOf, type Service } from './project.ts'
 import type { Replacement } from './replacement.ts'
@@ -43,6 +45,7 @@ export function applyRedpandaFlags(node: Replacement, fs: FileSystem): void {
   }
   const [id] = flags.values('node-id')
   if (id !== undefined) node.set('node.id', id)
+  applyClusterProperties(node, settings)
   serveHttp(node, settings, flags)
   warnOfIgnoredSettings(node)
 }
@@ -94,6 +97,20 @@ function settingsOf(
   }
 }
 
+function applyClusterProperties(node: Replacement, settings: Section): void {
+  for (const [property, key] of Object.entries(EQUIVALENT_KEYS)) {
+    try {
+      const value = textAt(settings, `redpanda.${property}`)
+      if (value === undefined) continue
+      checkValue(key, value, property)
+      node.set(key, value)
+    } catch (error) {
+      if (!(error instanceof StartFailure)) throw error
+      node.warnings.push(`Samsa ignores ${property}. ${error.message}`)
+    }
+  }
+}
+
 /** The override has no shell that could compute a host name. */
 function withKnownHost({ name, warnings }: Replacement, address: Endpoint): Endpoint {
   if (!address.host.includes('$')) return address
@@ -122,11 +139,14 @@ function warnOfIgnoredSettings({ service, warnings }: Replacement): void {
     service.volumes?.some(({ target }) => target.startsWith('/etc/redpanda'))
   ) {
     warnings.push(
-      "Samsa takes only the listeners' addresses from --set and Redpanda's configuration files. " +
-        'Its listeners use no TLS or SASL.',
+      "Samsa takes only the listeners' addresses and the topic and group defaults from --set " +
+        "and Redpanda's configuration files. Its listeners use no TLS or SASL.",
     )
   }
   if (/\brpk\s+(?!(redpanda\s+)?start\b)\w/.test(line)) {
     warnings.push('Its command is replaced, so the rpk commands in it do not run.')
   }
+  warnings.push(
+    "Samsa has no rpk and no Admin API on port 9644. Use 'samsa topics' or kafka-topics instead.",
+  )
 }

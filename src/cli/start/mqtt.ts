@@ -10,6 +10,7 @@ import type { Logger } from '../../../base/logger.ts'
 import { type Accept, type ConnectionRouter, sharedPorts } from '../../net/shared-port.ts'
 import { messageMaxBytesOf } from '../../testing/brokers/mqtt-settings.ts'
 import { guardingListener, rejectionLogger } from '../../testing/brokers/port-access.ts'
+import { addOnHost } from './add-on-host.ts'
 import type { StartedMqtt } from '../../testing/brokers/started.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { bracketIpv6 } from '../shared/hints.ts'
@@ -48,7 +49,7 @@ export async function takeMqttPort(
   const deadLetterTopic = deadLetterTopicOf(options)
   const origins = (options['mqtt-origin'] ?? []).map(originOf)
   const listener = guardingListener(config)
-  const address = { host: listener?.host ?? '', port }
+  const address = { host: listener ? addOnHost(config, listener) : '', port }
   const rejected = rejectionLogger(context.clock, log, 'an MQTT client')
   const guard =
     listener && mqttGuard(listener, { context, config, rejected, parts: () => own.parts() })

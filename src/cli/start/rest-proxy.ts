@@ -21,6 +21,7 @@ import {
   listenerAuthentication,
   rejectionLogger,
 } from '../../testing/brokers/port-access.ts'
+import { addOnHost } from './add-on-host.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { otherBroker, type OwnBroker } from './own-broker.ts'
 import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
@@ -81,7 +82,7 @@ export async function takeProxyPort(
     const key = keyOf(name, caller.host, hasLogin(listener) && caller.password)
     return { name, key, access: () => accessOf(running, caller, principal) }
   }
-  const address = { host: listener.host, port: number }
+  const address = { host: addOnHost(config, listener), port: number }
   const guard = { tls: door.tls, identify }
   const opening = openProxyPort({ network, clock, log, address, guard, ownName: network.hostName })
   const port = await awaitPortOpen(opening, `the REST proxy on port ${number}`, OPTION)

@@ -11,6 +11,7 @@ import {
   registryGuard,
   rejectionLogger,
 } from '../../testing/brokers/port-access.ts'
+import { addOnHost } from './add-on-host.ts'
 import type { PortEnvironment } from './other-ports.ts'
 import { type OwnBroker, toOwnCluster } from './own-broker.ts'
 import { startRegistry, takePort, REGISTRY_DEFAULTS } from '../shared/servers/registry-parts.ts'
@@ -48,13 +49,13 @@ export async function takeRegistryPort(
     OPTION,
   )
   const scheme = guard.tls === undefined ? 'http' : 'https'
-  const address = { host: listener.host, port: number }
+  const address = { host: addOnHost(config, listener), port: number }
   const ownName = network.hostName
   const port = await takePort(
     { network, clock: context.clock, log, address, guard, ownName },
     OPTION,
   )
-  const bound = { host: listener.host, port: port.listening.address.port }
+  const bound = { host: address.host, port: port.listening.address.port }
   const url = localUrl(scheme, bound)
   let registry: Registry | undefined
   const stop = async (): Promise<void> => {

@@ -10,7 +10,7 @@ import { isEnabled, isSection, itemsAt, type Section, settingAt, textAt } from '
 import { textOf, USE_REAL_REDPANDA } from './start-command.ts'
 
 /** The cluster properties that mean the same as one of Kafka's keys. */
-const EQUIVALENT_KEYS: Readonly<Record<string, string>> = {
+export const EQUIVALENT_KEYS: Readonly<Record<string, string>> = {
   auto_create_topics_enabled: 'auto.create.topics.enable',
   default_topic_partitions: 'num.partitions',
   group_initial_rebalance_delay: 'group.initial.rebalance.delay.ms',

@@ -90,3 +90,17 @@ test('any combination of listener names starts, and every address is advertised 
     { seed: 31, numRuns: 60 },
   )
 })
+
+test('applies topic defaults, and warns of an invalid one and of the missing rpk', async () => {
+  const set = [
+    'auto_create_topics_enabled=false',
+    'default_topic_partitions=3',
+    'retention_bytes=x',
+  ]
+  const command = ['redpanda', 'start', ...set.flatMap((one) => ['--set', `redpanda.${one}`])]
+  const { kafka, warnings } = await projectWith({ kafka: { image, command } }).apply()
+  expect(loadConfig(kafka).get('num.partitions')).toBe(3)
+  expect(loadConfig(kafka).get('auto.create.topics.enable')).toBe(false)
+  expect(warnings).toContain('ignores retention_bytes')
+  expect(warnings).toContain('no rpk')
+})
