@@ -91,7 +91,7 @@ test('zookeeper-server-start.sh says that it is not needed', () => {
   expect(words[0]).toMatch(/not needed/)
 })
 
-test('kafka-server-stop.sh stops only brokers that were started from its own directory', () => {
+test('kafka-server-stop.sh stops only brokers of its own directory that match its options', () => {
   // Output of `ps` in the format that the script requests: the pid and the arguments.
   const own = path.join(bin, 'samsa')
   const processes = [
@@ -116,6 +116,18 @@ test('kafka-server-stop.sh stops only brokers that were started from its own dir
   const env = { PATH: `${home}:${process.env['PATH']}` }
   const { stdout, status } = spawnSync('sh', [file], { env, encoding: 'utf8' })
   expect([status, stdout]).toEqual([0, '-s TERM 101 102\n'])
+
+  const properties = path.join(home, 'a node.properties')
+  writeFileSync(properties, '#node.id=2\r\nnode.id = 1\r\nprocess.roles=broker')
+  const nodes = ['', '--override node.id=2', '--set=node.id=21 --set process.roles=controller'].map(
+    (more, i) => `echo ' 10${i} node ${own} start ${properties} ${more}'`,
+  )
+  writeFileSync(path.join(home, 'ps'), `#!/bin/sh\n${nodes.join('\n')}\n`)
+  const stop = (...words) => spawnSync('sh', [file, ...words], { env, encoding: 'utf8' }).stdout
+  expect(stop('--node-id=2')).toBe('-s TERM 101\n')
+  expect(stop('--node-id', '1', '--process-role=controller')).toBe('-s TERM 100\n')
+  expect(stop('--process-role=broker')).toBe('-s TERM 100 101\n')
+  expect(stop('--node-id=3')).toBe('No kafka server to stop\n')
 })
 
 test('kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker', async (context) => {

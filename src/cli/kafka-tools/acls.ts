@@ -8,6 +8,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../protocol/acls.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { aclsOf, type Entry, patternTypeOf, type Resource, resourcesOf } from './acl-options.ts'
 import { BrokerError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
@@ -28,11 +29,7 @@ export const aclsTool = {
       'flag',
       'Remove the matching ACLs, or all ACLs of the selected resources if no principal is given',
     ],
-    'bootstrap-server': [
-      'value',
-      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
-    ],
-    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    ...BOOTSTRAP_OPTIONS,
     'command-config': [
       'optional',
       'Read client properties, including security settings, from this file',

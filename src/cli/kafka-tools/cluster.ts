@@ -2,13 +2,15 @@
 // brokers.
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { UnregisterBroker } from '../../../protocol/api/64-unregister-broker.ts'
+import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS, bootstrapNodesOf, toController } from './bootstrap-options.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
-import { serversOf, withToolClient } from './tool-client.ts'
+import { rejectCombination, withToolClient } from './tool-client.ts'
 
 export const clusterTool = {
   name: 'kafka-cluster',
@@ -17,14 +19,20 @@ export const clusterTool = {
     'decommissioned broker (unregister --id N)',
   actions: { 'cluster-id': '', 'list-endpoints': 'include-fenced-brokers', unregister: 'id' },
   options: {
-    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    ...BOOTSTRAP_OPTIONS,
     id: ['value', 'With unregister, remove the broker with this id'],
     'include-fenced-brokers': [
       'flag',
       'With list-endpoints, include fenced brokers, such as those that are not running',
     ],
   },
-  aliases: { config: 'command-config' },
+  aliases: {
+    b: 'bootstrap-server',
+    C: 'bootstrap-controller',
+    c: 'command-config',
+    config: 'command-config',
+    i: 'id',
+  },
 } as const satisfies ToolDeclaration
 
 const ACTIONS: Readonly<Record<string, (client: Client, options: ToolOptions) => Promise<string>>> =
@@ -41,39 +49,54 @@ export async function describedCluster(
   if (name === 'unregister' && options.number('id') === undefined) {
     throw new ToolFailure('kafka-cluster unregister requires --id with the id of the broker')
   }
-  const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
+  const servers = bootstrapNodesOf(options, 'Missing required argument "[bootstrap-server]"')
+  rejectCombination(options, 'include-fenced-brokers', ['bootstrap-controller'])
   return withToolClient(context, servers, async (client) => {
     context.out(await ACTIONS[name]!(client, options))
     return 0
   })
 }
 
-async function clusterId(client: Client): Promise<string> {
-  const response = await client.send(DescribeCluster, { includeClusterAuthorizedOperations: false })
-  return `Cluster ID: ${response.clusterId}\n`
+async function describe(client: Client, options: ToolOptions) {
+  const response = await client.send(DescribeCluster, {
+    includeClusterAuthorizedOperations: false,
+    includeFencedBrokers:
+      options.typed.operands[0] === 'list-endpoints' && options.has('include-fenced-brokers'),
+    endpointType: ENDPOINT_TYPE[options.has('bootstrap-controller') ? 'controllers' : 'brokers'],
+  })
+  if (response.errorCode === errors.NONE) return response
+  throw new ToolError(javaError(response.errorCode, response.errorMessage))
+}
+
+async function clusterId(client: Client, options: ToolOptions): Promise<string> {
+  return `Cluster ID: ${(await describe(client, options)).clusterId}\n`
 }
 
 async function listEndpoints(client: Client, options: ToolOptions): Promise<string> {
-  const includeFencedBrokers = options.has('include-fenced-brokers')
-  const draft = { includeClusterAuthorizedOperations: false, includeFencedBrokers }
-  const { brokers } = await client.send(DescribeCluster, draft)
+  const { brokers } = await describe(client, options)
+  const areControllers = options.has('bootstrap-controller')
   const columns = [
     column('ID', 10),
     autoWidthColumn('HOST', 0),
     column('PORT', 10),
     column('RACK', 10),
-    column('STATE', 10),
+    ...(areControllers ? [] : [column('STATE', 10)]),
     column('ENDPOINT_TYPE', 15),
   ]
   const rows = brokers.map(({ brokerId, host, port, rack, isFenced }) => {
-    return [brokerId, host, port, rack ?? 'null', isFenced ? 'fenced' : 'unfenced', 'broker']
+    const rest = areControllers ? ['controller'] : [isFenced ? 'fenced' : 'unfenced', 'broker']
+    return [brokerId, host, port, rack ?? 'null', ...rest]
   })
   return tableText(columns, rows)
 }
 
 async function unregister(client: Client, options: ToolOptions): Promise<string> {
   const brokerId = options.number('id')!
-  const { errorCode, errorMessage } = await client.send(UnregisterBroker, { brokerId })
+  const { errorCode, errorMessage } = await client.send(
+    UnregisterBroker,
+    { brokerId },
+    await toController(client),
+  )
   if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, errorMessage))
   return `Broker ${brokerId} is no longer registered.\n`
 }

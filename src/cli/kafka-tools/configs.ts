@@ -15,6 +15,7 @@ import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../clie
 import { parseProperties } from '../../config/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { alterQuotas, describeQuotas } from './client-quotas.ts'
 import { type Changes, entitiesOf, type Entity, type EntityType } from './config-entities.ts'
 import { BrokerError } from './java-error.ts'
@@ -29,11 +30,7 @@ export const configsTool = {
   options: {
     describe: ['flag', 'Show the configuration that is set for the selected entities'],
     alter: ['flag', 'Change the configuration with --add-config and --delete-config'],
-    'bootstrap-server': [
-      'value',
-      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
-    ],
-    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    ...BOOTSTRAP_OPTIONS,
     'entity-type': [
       'value',
       'Select the entity type: topics, brokers, groups, users, clients, ips or client-metrics',

@@ -32,6 +32,14 @@ export async function deleteRecords(
     if (typeof offset === 'number') return { topic, partition, offset }
     throw new ToolError(`${file}: the entry for ${topic}-${partition} needs a numeric "offset".`)
   })
+  const offsets = new Map<string, number>()
+  for (const { topic, partition, offset } of wanted) {
+    const name = `${topic}-${partition}`
+    const problem = `Offset json file contains duplicate topic partitions: ${name}`
+    if (offsets.get(name) === offset) options.warn(problem)
+    else if (offsets.has(name)) throw new ToolError(problem)
+    offsets.set(name, offset)
+  }
   return withToolClient(context, servers, async (client) => {
     context.out('Executing records delete operation\n')
     const lines: string[] = []

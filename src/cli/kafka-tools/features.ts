@@ -16,6 +16,7 @@ import {
 } from '../../broker/controller/releases.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import {
   featureDependencies,
   levelOf,
@@ -47,11 +48,7 @@ export const featuresTool = {
     'feature-dependencies': 'feature',
   },
   options: {
-    'bootstrap-server': [
-      'value',
-      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
-    ],
-    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    ...BOOTSTRAP_OPTIONS,
     'node-id': ['value', 'With describe, query the node with this id'],
     'release-version': [
       'value',

@@ -6,6 +6,7 @@ import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'
 import { addController, removeController } from './change-controllers.ts'
 import { javaError } from './java-error.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
@@ -22,11 +23,7 @@ export const metadataQuorumTool = {
     'remove-controller': 'controller-id controller-directory-id dry-run',
   },
   options: {
-    'bootstrap-server': [
-      'value',
-      'Connect to the broker at HOST:PORT (this or --bootstrap-controller is required)',
-    ],
-    'bootstrap-controller': ['value', 'Connect to the controller at HOST:PORT instead of a broker'],
+    ...BOOTSTRAP_OPTIONS,
     status: ['flag', 'With describe, show the leader, its epoch and the voters'],
     replication: ['flag', 'With describe, show the offset and lag of each node'],
     'human-readable': ['flag', 'With --replication, show relative times such as "15 ms ago"'],

@@ -8,24 +8,27 @@ import { alterConfigs } from '../../client/configs.ts'
 import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { BOOTSTRAP_OPTIONS, bootstrapNodesOf, toController } from './bootstrap-options.ts'
 import { javaError } from './java-error.ts'
 import { byTopic, entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
 import { startMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
-import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
-import { onlyAction, serversOf, withToolClient } from './tool-client.ts'
+import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
+import { onlyAction, rejectCombination, requireOptions, withToolClient } from './tool-client.ts'
 
 export const reassignPartitionsTool = {
   name: 'kafka-reassign-partitions',
   summary: 'Move partition replicas to other brokers or log directories',
   actions: {
-    generate: 'topics-to-move-json-file broker-list',
-    execute: 'reassignment-json-file throttle replica-alter-log-dirs-throttle timeout',
+    generate: 'topics-to-move-json-file broker-list disable-rack-aware',
+    execute:
+      'reassignment-json-file throttle replica-alter-log-dirs-throttle timeout additional ' +
+      'disallow-replication-factor-change',
     verify: 'reassignment-json-file preserve-throttles',
     cancel: 'reassignment-json-file preserve-throttles timeout',
     list: '',
   },
   options: {
-    'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
+    ...BOOTSTRAP_OPTIONS,
     execute: ['flag', 'Start the reassignments in --reassignment-json-file'],
     verify: ['flag', 'Check which of the reassignments in --reassignment-json-file have completed'],
     cancel: [
@@ -67,11 +70,12 @@ export const reassignPartitionsTool = {
       'If the JSON file sets "log_dirs", wait up to this many milliseconds for new replicas to ' +
         'be created before moving them to those directories (default: 10000)',
     ],
-  },
-  withoutEffect: {
-    additional: 'flag',
-    'disable-rack-aware': 'flag',
-    'disallow-replication-factor-change': 'flag',
+    additional: ['flag', 'With --execute, start even if other reassignments are in progress'],
+    'disallow-replication-factor-change': [
+      'flag',
+      "With --execute, reject a reassignment that changes a partition's number of replicas",
+    ],
+    'disable-rack-aware': ['flag', "With --generate, ignore the brokers' racks"],
   },
 } as const satisfies ToolDeclaration
 
@@ -103,9 +107,9 @@ export async function reassignPartitions(
   const names = ['execute', 'verify', 'cancel', 'list', 'generate'] as const
   const list = names.map((name) => `--${name}`).join(', ')
   const action = onlyAction(options, names, `Command must include exactly one action: ${list}`)
-  const servers = serversOf(options, 'Please specify --bootstrap-server')
-  const missing = REQUIRED_OPTIONS[action].find((name) => !options.has(name))
-  if (missing !== undefined) throw new ToolFailure(`Missing required argument "[${missing}]"`)
+  const servers = bootstrapNodesOf(options, 'Please specify --bootstrap-server')
+  requireOptions(options, REQUIRED_OPTIONS[action])
+  rejectCombination(options, 'bootstrap-controller', ['generate', 'execute', 'verify'])
   return withToolClient(context, servers, async (client) => {
     await ACTIONS[action]({ client, context, options })
     return 0
@@ -211,7 +215,8 @@ async function generate({ client, context, options }: Call): Promise<void> {
     throw new ToolError(`Error: broker ${unknown} in --broker-list is not in the cluster`)
   }
   const candidates = ids.map((id) => {
-    return { id, rack: known.get(id) ?? null, fenced: false, inControlledShutdown: false }
+    const rack = options.has('disable-rack-aware') ? null : (known.get(id) ?? null)
+    return { id, rack, fenced: false, inControlledShutdown: false }
   })
   const now = [...(await currentAssignments(client, wanted)).values()]
   const proposed = [...byTopic(now).values()].flatMap((moves) => {
@@ -230,6 +235,7 @@ async function execute(call: Call): Promise<void> {
   const { client, context, options } = call
   const moves = movesOf(call)
   const within = directoryMovesOf(call, moves)
+  if (!options.has('additional')) await checkOngoing(call, moves)
   const now = await currentAssignments(
     client,
     moves.map(({ topic }) => topic),
@@ -255,11 +261,26 @@ async function execute(call: Call): Promise<void> {
     }
     context.out(`The replica-alter-dir throttle limit was set to ${ofDirectories} B/s\n`)
   }
-  await alter(client, moves)
+  await alter(client, moves, !options.has('disallow-replication-factor-change'))
   const names = moves.map(nameOf).sort().join(',')
   const plural = moves.length === 1 ? '' : 's'
   context.out(`Successfully started partition reassignment${plural} for ${names}\n`)
   await startMoves(call, within, timeoutOf(call))
+}
+
+/** Throws if a move would replace one in progress, and warns if any other is in progress. */
+async function checkOngoing({ client, options }: Call, moves: readonly Move[]): Promise<void> {
+  const targets = new Map(moves.map((move) => [nameOf(move), move.replicas.join()]))
+  for (const { name, replicas, removingReplicas } of await ongoingReassignments(client)) {
+    const target = replicas.filter((id) => !removingReplicas.includes(id)).join()
+    if ((targets.get(name) ?? target) !== target) {
+      throw new ToolError(
+        'Cannot execute because there is an existing partition assignment. Use --additional to ' +
+          `replace the reassignment of ${name}.`,
+      )
+    }
+    options.warn("A reassignment is in progress, so Apache Kafka's tool requires --additional.")
+  }
 }
 
 /**
@@ -269,6 +290,7 @@ async function execute(call: Call): Promise<void> {
 async function alter(
   client: Client,
   moves: readonly (NamedPartition & { readonly replicas: readonly number[] | null })[],
+  allowReplicationFactorChange = true,
 ): Promise<void> {
   const topics = Array.from(byTopic(moves), ([name, all]) => ({
     name,
@@ -276,7 +298,11 @@ async function alter(
       return { partitionIndex: partition, replicas: replicas === null ? null : [...replicas] }
     }),
   }))
-  const response = await client.send(AlterPartitionReassignments, { topics })
+  const response = await client.send(
+    AlterPartitionReassignments,
+    { topics, allowReplicationFactorChange },
+    await toController(client),
+  )
   if (response.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(response.errorCode, response.errorMessage)}`)
   }
@@ -293,7 +319,11 @@ async function alter(
 }
 
 async function ongoingReassignments(client: Client) {
-  const response = await client.send(ListPartitionReassignments, { topics: null })
+  const response = await client.send(
+    ListPartitionReassignments,
+    { topics: null },
+    await toController(client),
+  )
   if (response.errorCode !== errors.NONE) {
     throw new ToolError(`Error: ${javaError(response.errorCode, response.errorMessage)}`)
   }
@@ -430,6 +460,11 @@ async function setConfigs(
 async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void> {
   const { client, context, options } = call
   if (options.has('preserve-throttles')) return
+  if (options.has('bootstrap-controller')) {
+    throw new ToolError(
+      'Cannot remove throttles through a controller. Run --verify with --bootstrap-server.',
+    )
+  }
   const { brokers } = await client.metadata([])
   const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
   const topics = [...new Set(moves.map(({ topic }) => topic))].sort()

@@ -1,6 +1,7 @@
 // Implements kafka-topics on top of Samsa's client. Its options and output match Apache Kafka's
 // tool.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
+import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
@@ -10,18 +11,35 @@ import { type Client, ClientError, type TopicMetadata } from '../../client/index
 import type { CommandContext } from '../shared/context.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { onlyAction, rejectCombination, serversOf, withToolClient } from './tool-client.ts'
+import {
+  onlyAction,
+  rejectCombination,
+  requireOptions,
+  serversOf,
+  withToolClient,
+} from './tool-client.ts'
+
+type Partition = TopicMetadata['partitions'][number]
+
+/** --describe shows the partitions that match any of the given filters. */
+const PARTITION_FILTERS: Readonly<Record<string, (one: Partition, minIsr: number) => boolean>> = {
+  'unavailable-partitions': ({ leaderId }) => leaderId < 0,
+  'under-replicated-partitions': ({ isrNodes, replicaNodes }) =>
+    isrNodes.length < replicaNodes.length,
+  'under-min-isr-partitions': ({ leaderId, isrNodes }, minIsr) =>
+    leaderId < 0 || isrNodes.length < minIsr,
+  'at-min-isr-partitions': ({ isrNodes }, minIsr) => isrNodes.length === minIsr,
+}
+const FILTERS = Object.keys(PARTITION_FILTERS)
 
 export const topicsTool = {
   name: 'kafka-topics',
   summary: 'List, create, describe, alter and delete topics',
   actions: {
     list: 'exclude-internal',
-    describe:
-      'if-exists exclude-internal topics-with-overrides unavailable-partitions ' +
-      'under-replicated-partitions',
+    describe: `topic-id if-exists exclude-internal topics-with-overrides ${FILTERS.join(' ')}`,
     create: 'partitions replication-factor replica-assignment config if-not-exists',
-    alter: 'partitions if-exists exclude-internal',
+    alter: 'partitions replica-assignment if-exists exclude-internal',
     delete: 'if-exists exclude-internal',
   },
   options: {
@@ -35,6 +53,7 @@ export const topicsTool = {
     delete: ['flag', 'Delete topics'],
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     topic: ['value', 'Select the topic. Except with --create, this is a regular expression'],
+    'topic-id': ['value', 'With --describe, select the topic by its ID'],
     partitions: ['value', 'Set the number of partitions'],
     'replication-factor': ['value', 'Set the number of replicas of each partition'],
     'replica-assignment': [
@@ -58,8 +77,16 @@ export const topicsTool = {
       'flag',
       'With --describe, show only partitions that have out-of-sync replicas',
     ],
+    'under-min-isr-partitions': [
+      'flag',
+      'With --describe, show only partitions whose ISR is smaller than min.insync.replicas',
+    ],
+    'at-min-isr-partitions': [
+      'flag',
+      'With --describe, show only partitions whose ISR size equals min.insync.replicas',
+    ],
   },
-  withoutEffect: { 'partition-size-limit-per-response': 'value' },
+  withoutEffect: { 'delete-config': 'value', 'partition-size-limit-per-response': 'value' },
 } as const satisfies ToolDeclaration
 
 const ACTIONS = { list, alter, describe, create, delete: remove }
@@ -68,8 +95,7 @@ const INVALID_WITH_DELETE = [
   'partitions',
   'replication-factor',
   'replica-assignment',
-  'under-replicated-partitions',
-  'unavailable-partitions',
+  ...FILTERS,
   'topics-with-overrides',
   'if-not-exists',
 ]
@@ -86,6 +112,8 @@ export async function topics(context: CommandContext, options: ToolOptions): Pro
     throw new ToolFailure('Missing required argument "[topic]"')
   }
   for (const name of INVALID_WITH_DELETE) rejectCombination(options, name, ['delete'])
+  if (action === 'alter') checkAlter(options)
+  if (action === 'create') checkAssignment(options)
   return withToolClient(context, servers, async (client) => {
     try {
       await ACTIONS[action](client, options, context.out)
@@ -97,6 +125,34 @@ export async function topics(context: CommandContext, options: ToolOptions): Pro
   })
 }
 
+/** Throws ToolFailure if --alter is asked for a change that it cannot make. */
+function checkAlter(options: ToolOptions): void {
+  if (options.has('config')) {
+    throw new ToolFailure(
+      'Option "[config]" can\'t be used with option "[alter]". To change the configuration of a ' +
+        'topic, use kafka-configs.sh --alter --add-config.',
+    )
+  }
+  if (options.has('replica-assignment') || options.has('delete-config')) {
+    requireOptions(options, ['partitions'])
+  }
+  if (!options.has('partitions')) options.ignore('alter', 'without --partitions')
+}
+
+/** Throws ToolFailure if --replica-assignment contradicts another option. */
+function checkAssignment(options: ToolOptions): void {
+  const assignment = assignmentOf(options.one('replica-assignment'))
+  if (assignment.length === 0) return
+  const counts = {
+    partitions: assignment.length,
+    'replication-factor': assignment[0]!.brokerIds.length,
+  }
+  for (const [name, count] of Object.entries(counts)) {
+    if (options.number(name) === count) options.ignore(name, 'with --replica-assignment')
+    else rejectCombination(options, 'replica-assignment', [name])
+  }
+}
+
 class TopicFailure extends Error {}
 
 type Print = (text: string) => void
@@ -106,15 +162,18 @@ async function list(client: Client, options: ToolOptions, print: Print): Promise
   if (found.length > 0) print(`${found.map(({ name }) => name).join('\n')}\n`)
 }
 
-/** Returns the topics that match --topic, sorted by name. */
-async function matchingTopics(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
+/** Returns the topic with this ID, or else the topics that match --topic, sorted by name. */
+async function matchingTopics(
+  client: Client,
+  options: ToolOptions,
+  id?: string,
+): Promise<TopicMetadata[]> {
   const { topics: all } = await client.metadata(null)
   const pattern = options.one('topic')
   const matches = pattern === undefined ? () => true : includeList(pattern)
   return all
-    .filter(({ name, isInternal }) => {
-      return matches(name ?? '') && !(options.has('exclude-internal') && isInternal)
-    })
+    .filter(({ isInternal }) => !(options.has('exclude-internal') && isInternal))
+    .filter(({ name, topicId }) => (id === undefined ? matches(name ?? '') : topicId === id))
     .sort((one, other) => ((one.name ?? '') < (other.name ?? '') ? -1 : 1))
 }
 
@@ -148,10 +207,15 @@ export function includeList(text: string): (name: string) => boolean {
   }
 }
 
-async function requireTopics(client: Client, options: ToolOptions): Promise<TopicMetadata[]> {
-  const found = await matchingTopics(client, options)
-  if (options.has('if-exists') || found.length > 0 || !options.has('topic')) return found
-  throw new TopicFailure(`Topic '${options.one('topic')}' does not exist as expected`)
+async function requireTopics(
+  client: Client,
+  options: ToolOptions,
+  id?: string,
+): Promise<TopicMetadata[]> {
+  const found = await matchingTopics(client, options, id)
+  const wanted = id ?? options.one('topic')
+  if (options.has('if-exists') || found.length > 0 || wanted === undefined) return found
+  throw new TopicFailure(`${id ? 'TopicId' : 'Topic'} '${wanted}' does not exist as expected`)
 }
 
 async function create(client: Client, options: ToolOptions, print: Print): Promise<void> {
@@ -166,6 +230,12 @@ async function create(client: Client, options: ToolOptions, print: Print): Promi
   const replicationFactor = options.number('replication-factor') ?? -1
   if (options.has('replication-factor') && (replicationFactor < 1 || replicationFactor > 32_767)) {
     throw new TopicFailure('The replication factor must be between 1 and 32767 inclusive')
+  }
+  if (options.all('config').some((text) => text !== '' && text.indexOf('=') < 1)) {
+    throw new TopicFailure(
+      'requirement failed: Invalid topic config: all configs to be added must be in the format ' +
+        '"key=val".',
+    )
   }
   const configs = [...options.pairs('config')].map(([key, value]) => ({ name: key, value }))
   const assignments = assignmentOf(options.one('replica-assignment'))
@@ -196,12 +266,18 @@ function assignmentOf(text: string | undefined): { partitionIndex: number; broke
 async function alter(client: Client, options: ToolOptions): Promise<void> {
   const found = await requireTopics(client, options)
   const count = countOf(options, 'partitions')
-  if (found.length === 0 || count < 0) return
-  const outcomes = await increasePartitions(
-    client,
-    found.map(({ name }) => name!),
-    count,
-  )
+  const assignment = assignmentOf(options.one('replica-assignment'))
+  const factor = options.number('replication-factor')
+  if (found.some(({ partitions }) => partitions[0]?.replicaNodes.length !== factor)) {
+    rejectCombination(options, 'replication-factor', ['alter'])
+  }
+  if (count < 0) return
+  const outcomes = []
+  for (const { name, partitions } of found) {
+    // The option also lists the existing partitions, which stay where they are.
+    const assignments = assignment.length === 0 ? null : assignment.slice(partitions.length)
+    outcomes.push((await increasePartitions(client, [name!], count, { assignments }))[0]!)
+  }
   for (const { errorCode, errorMessage } of outcomes) throwIfError(errorCode, errorMessage)
 }
 
@@ -217,14 +293,33 @@ function throwIfError(errorCode: number, message: string | null): void {
 }
 
 async function describe(client: Client, options: ToolOptions, print: Print): Promise<void> {
-  const found = await requireTopics(client, options)
-  const settings = await changedSettings(client, found)
+  const id = options.one('topic-id') === ZERO_UUID ? undefined : options.one('topic-id')
+  if (id !== undefined) options.ignore('topic', 'with --topic-id')
+  const found = await requireTopics(client, options, id)
+  const described = await describeTopicConfigs(
+    client,
+    found.map(({ name }) => name!),
+  )
+  const settings = new Map(described.map(({ resourceName, configs }) => [resourceName, configs]))
   const eligible = options.has('topics-with-overrides')
     ? new Map<string, string>()
     : await eligibleLeaders(client, found)
-  const isOverview = !PARTITION_FILTERS.some((name) => options.has(name))
+  const filters = FILTERS.filter((name) => options.has(name))
+  const isOverview = filters.length === 0
+  if (!isOverview && options.has('topics-with-overrides')) {
+    options.warn(`--topics-with-overrides hides all partitions, so --${filters[0]} shows nothing.`)
+  }
   for (const topic of inHashMapOrder(found, ({ name }) => stringHash(name!))) {
-    const configs = settings.get(topic.name!) ?? []
+    const all = settings.get(topic.name!) ?? []
+    const minIsr = Number(all.find(({ name }) => name === 'min.insync.replicas')?.value)
+    if (Number.isNaN(minIsr) && filters.some((name) => name.includes('min-isr'))) {
+      throw new TopicFailure(
+        `Cannot read min.insync.replicas of ${topic.name}. Check the DescribeConfigs ACL.`,
+      )
+    }
+    const configs = inHashMapOrder(all, ({ name }) => stringHash(name))
+      .filter(({ configSource }) => configSource !== CONFIG_SOURCE.default)
+      .map(({ name, value }) => `${name}=${value ?? ''}`)
     if (options.has('topics-with-overrides') && configs.length === 0) continue
     if (isOverview) {
       const copies = topic.partitions[0]?.replicaNodes.length ?? 0
@@ -236,9 +331,8 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
     if (options.has('topics-with-overrides')) continue
     for (const partition of partitionsOf(topic)) {
       const { partitionIndex, leaderId, replicaNodes, isrNodes } = partition
-      if (options.has('unavailable-partitions') && leaderId >= 0) continue
-      const isFullyReplicated = isrNodes.length === replicaNodes.length
-      if (options.has('under-replicated-partitions') && isFullyReplicated) continue
+      if (!isOverview && !filters.some((name) => PARTITION_FILTERS[name]!(partition, minIsr)))
+        continue
       print(
         `\tTopic: ${topic.name}\tPartition: ${partitionIndex}` +
           `\tLeader: ${leaderId < 0 ? 'none' : leaderId}\tReplicas: ${replicaNodes.join(',')}` +
@@ -248,9 +342,7 @@ async function describe(client: Client, options: ToolOptions, print: Print): Pro
   }
 }
 
-const PARTITION_FILTERS = ['unavailable-partitions', 'under-replicated-partitions']
-
-function partitionsOf({ partitions }: TopicMetadata): TopicMetadata['partitions'][number][] {
+function partitionsOf({ partitions }: TopicMetadata): Partition[] {
   return [...partitions].sort((one, other) => one.partitionIndex - other.partitionIndex)
 }
 
@@ -286,19 +378,4 @@ async function eligibleLeaders(
     if (cursor === null) return lines
   }
   return lines
-}
-
-async function changedSettings(
-  client: Client,
-  found: readonly TopicMetadata[],
-): Promise<Map<string, string[]>> {
-  const names = found.map(({ name }) => name!)
-  return new Map(
-    (await describeTopicConfigs(client, names)).map(({ resourceName, configs }) => {
-      const changed = inHashMapOrder(configs, ({ name }) => stringHash(name)).filter(
-        ({ configSource }) => configSource !== CONFIG_SOURCE.default,
-      )
-      return [resourceName, changed.map(({ name, value }) => `${name}=${value ?? ''}`)]
-    }),
-  )
 }

@@ -22,7 +22,8 @@ const ALLOWED_OPTIONS: Readonly<Record<string, string>> = {
   topics:
     'list describe create alter delete topic partitions replication-factor replica-assignment ' +
     'config if-not-exists if-exists exclude-internal topics-with-overrides ' +
-    'unavailable-partitions under-replicated-partitions',
+    'unavailable-partitions under-replicated-partitions under-min-isr-partitions ' +
+    'at-min-isr-partitions topic-id',
   configs:
     'describe alter entity-type entity-name entity-default topic broker broker-defaults group ' +
     'user user-defaults client client-defaults all add-config delete-config force',

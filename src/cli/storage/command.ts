@@ -4,7 +4,7 @@
 import { randomUuid } from '../../../base/uuid.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
+import { META_PROPERTIES, readMetaProperties } from '../../../storage/directory/identity.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { parseProperties } from '../../config/properties.ts'
@@ -39,6 +39,7 @@ import {
 } from '../shared/arguments.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { featureDependencies, unknownRelease, versionMapping } from '../shared/feature-levels.ts'
+import { notice } from '../shared/notice.ts'
 import { featureAndLevel, initialFeatures } from './levels.ts'
 
 export const storageDeclaration = {
@@ -279,10 +280,15 @@ function format(context: CommandContext, options: Options): number {
   const metadataVersion = features.get(METADATA_VERSION)!
   const users = usersOf(context, options, metadataVersion)
   const directories = emptyDirectories(context, config, options['ignore-formatted'])
+  checkClusterId(context, config, clusterId, directories.length > 0)
   if (directories.length === 0) {
     context.out('All of the log directories are already formatted.\n')
     return 0
   }
+  if (isDynamic && directories.includes(config.metadataDirectory))
+    checkStaticVoters(context, config, options)
+  if (options.standalone && !isDynamic)
+    context.error(notice('--standalone has no effect, because this node is not a controller.'))
   context.out(bootstrapText(features))
   const { fs, clock, random } = context
   const { nodeId } = config
@@ -301,6 +307,37 @@ function format(context: CommandContext, options: Options): number {
     }
   }
   return 0
+}
+
+/** Warns if a directory has another cluster ID. Throws StartFailure if the node would get two. */
+function checkClusterId(
+  context: CommandContext,
+  config: BrokerConfig,
+  clusterId: string,
+  formatsOthers: boolean,
+): void {
+  for (const directory of directoriesOf(config)) {
+    const found = readMetaProperties(context.fs, directory)
+    if (typeof found !== 'object' || (found.clusterId ?? clusterId) === clusterId) continue
+    const problem =
+      `Invalid cluster.id in: ${join(directory, META_PROPERTIES)}. Expected ${clusterId}, but ` +
+      `read ${found.clusterId}.`
+    if (formatsOthers) throw new StartFailure(problem)
+    context.error(notice(`${problem} The directory keeps its ID.`))
+  }
+}
+
+/** Warns about static voters. Throws StartFailure if --standalone would split their quorum. */
+function checkStaticVoters(context: CommandContext, config: BrokerConfig, options: Options): void {
+  const key = 'controller.quorum.voters'
+  const voters = config.text(key)
+  if (!voters || config.sourceOf(key) === 'profile') return
+  const problem =
+    `${key} conflicts with --standalone and --initial-controllers, which format a dynamic ` +
+    'quorum. Remove the option, or replace the key with controller.quorum.bootstrap.servers.'
+  const hasOthers = splitList(voters).some((voter) => !voter.startsWith(`${config.nodeId}@`))
+  if (options.standalone && hasOthers) throw usageFailure(problem)
+  context.error(notice(problem))
 }
 
 /** Returns samsa.release.version from the configuration, unless --feature sets metadata.version. */

@@ -315,3 +315,25 @@ test('check reports a directory that the broker would reject, and changes nothin
   context.addFile('/a/meta.properties', 'version=0\nbroker.id=4\n')
   await expect(check()).rejects.toThrow('ZooKeeper mode')
 })
+
+test('--ignore-formatted warns of another cluster ID, and never gives a node two', async () => {
+  const context = prepared()
+  await storage(context, FORMAT)
+  const again = ['format', '-t', 'other', '-c', FILE, '--ignore-formatted']
+  expect(await storage(context, again)).toBe(0)
+  expect(context.printed.error).toContain('Invalid cluster.id')
+  context.addFile(FILE, 'node.id=4\nlog.dirs=/a,/b\n')
+  await expect(storage(context, again)).rejects.toThrow('Invalid cluster.id')
+  expect(readMetaProperties(context.fs, '/b')).toBeUndefined()
+})
+
+test('--standalone does not split a static quorum', async () => {
+  const node =
+    'process.roles=broker,controller\nlisteners=PLAINTEXT://:9092,CONTROLLER://:9093\n' +
+    'controller.listener.names=CONTROLLER\ncontroller.quorum.voters=4@localhost:9093'
+  const words = [...FORMAT, '--standalone']
+  await expect(storage(prepared(`${node},5@localhost:9094`), words)).rejects.toThrow('conflicts')
+  const alone = prepared(node)
+  expect(await storage(alone, words)).toBe(0)
+  expect(alone.printed.error).toContain('conflicts')
+})
