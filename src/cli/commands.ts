@@ -4,12 +4,12 @@ import { splitCommand } from './shared/child-command.ts'
 import { withEscapedOutput } from './shared/untrusted-output.ts'
 import { printableLines } from '../../base/printable.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
-import { columns, type CommandDeclaration, helpOf } from './shared/arguments.ts'
+import { columns, type CommandDeclaration, helpOf, repeatedOptions } from './shared/arguments.ts'
 import type { CommandContext } from './shared/context.ts'
 import { withProgramName } from './shared/hints.ts'
 import { closestMatch } from '../config/nearest.ts'
 import { StartFailure, usageFailure } from '../config/start-failure.ts'
-import { RUN_SERVERS, withRunDefaults } from './shared/enclosing-run.ts'
+import { withRunDefaults } from './shared/enclosing-run.ts'
 import { nameAndVersion } from './shared/version.ts'
 
 /** The headings under which `samsa --help` lists the commands, in this order. */
@@ -302,9 +302,12 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
   const command = commandNamed(name)
   // The `kafka` tools handle --help themselves, because each has its own help.
   if (name !== 'kafka' && (await wantsHelp(command, rest))) return help(context, name)
-  const { environment } = context
-  const declaration = environment[RUN_SERVERS] ? await command.declaration?.() : undefined
-  return command.run(context, declaration ? withRunDefaults(declaration, rest, environment) : rest)
+  const declaration = await command.declaration?.()
+  if (declaration === undefined) return command.run(context, rest)
+  for (const option of repeatedOptions(declaration, splitCommand(declaration, rest).own)) {
+    context.error(`samsa: --${option} is repeated. Only its last value is used.\n`)
+  }
+  return command.run(context, withRunDefaults(declaration, rest, context.environment))
 }
 
 /** Ignores a help option that belongs to a child command, as in `samsa run psql -h HOST`. */

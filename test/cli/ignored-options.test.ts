@@ -37,3 +37,22 @@ test.each(cases)('%s rejects --%s', async (line, option) => {
   expect(context.printed.error).toMatch(new RegExp(`(--|\\[)${option.split('=')[0]}`))
   expect(code).toBe(line.startsWith('kafka') ? 1 : 2)
 })
+
+test.each([
+  ['config --port 9001 --port 9002', 'samsa: --port is repeated. Only its last value is used.\n'],
+  ['config --port 9001 --port 9001 --set num.partitions=2 --set node.id=2', ''],
+])('%s warns only if a value is lost', async (line, warning) => {
+  const context = fakeContext()
+  expect(await runCommand(context, line.split(' '))).toBe(0)
+  expect(context.printed.error).toBe(warning)
+})
+
+test.each(['cluster start --nodes 0', 'run -- true'])(
+  '%s names the broker variables that it ignores',
+  async (line) => {
+    const environment = { KAFKA_NUM_PARTITIONS: '4', KAFKA_TOPIC: 't', KAFKA_SSL_KEY_PASSWORD: 'x' }
+    const context = fakeContext({ environment, run: async () => 0 })
+    await runCommand(context, line.split(' '))
+    expect(context.printed.error).toContain('ignore KAFKA_NUM_PARTITIONS. ')
+  },
+)

@@ -89,6 +89,7 @@ converts the rest to lower case. One underscore becomes a dot, two become an und
 example, \`KAFKA_NUM_PARTITIONS=3\` sets \`num.partitions=3\`.
 
 - Bitnami's \`KAFKA_CFG_\` prefix works in the same way as \`KAFKA_\`, and takes precedence over it.
+- The brokers of \`samsa cluster\` and \`samsa run\` do not read these variables, and the commands warn about them. Use \`--set\`.
 - A line of a value that ends in a backslash is joined with the next, as in a properties file. Other backslashes are not
   escapes.
 - At startup, Samsa logs one warning that lists the \`KAFKA_\` variables that match no key.

@@ -9,6 +9,7 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { portNumber } from '../shared/configuration.ts'
 import { CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { warnOfIgnoredVariables } from '../shared/ignored-variables.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { LIKE_OPTION, likeSettings } from '../shared/like-option.ts'
 import type { Command } from './control.ts'
@@ -208,6 +209,7 @@ async function start(
   directory: string,
   options: Options,
 ): Promise<number> {
+  warnOfIgnoredVariables(context)
   const host = options.host === undefined ? undefined : hostIn('--host', options.host)
   const launching = { ...launchOptionsOf(options), host, directory }
   const seeded =

@@ -13,6 +13,7 @@ import {
   splitList,
 } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { notice } from '../shared/notice.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, listAdvice, withClient } from '../shared/connection.ts'
 import { shellWord } from '../shared/hints.ts'
@@ -85,7 +86,7 @@ export async function runExport(
   let signal: string | undefined
   const exporting = withClient(connected, options['bootstrap-server'], async (client) =>
     exportSeed(client, {
-      topics: await selectTopics(client, options),
+      topics: await selectTopics(context, client, options),
       maxRecords: Number(max),
       registry: await registryOf(context, options['schema-registry']),
       append: (path, text) => {
@@ -147,7 +148,11 @@ function inDirectory<Result>(directory: string, work: () => Result): Result {
   }
 }
 
-async function selectTopics(client: Client, options: Options): Promise<string[]> {
+async function selectTopics(
+  context: CommandContext,
+  client: Client,
+  options: Options,
+): Promise<string[]> {
   // Topic names cannot contain commas, so a comma separates patterns.
   const topic = options.topic.flatMap(splitList)
   const exclude = options.exclude.flatMap(splitList)
@@ -159,6 +164,15 @@ async function selectTopics(client: Client, options: Options): Promise<string[]>
     return all.filter((name) => selection.has(name) && (name[0] !== '_' || pattern[0] === '_'))
   }
   const unmatched = topic.find((pattern) => matches(pattern).length === 0)
+  for (const pattern of exclude) {
+    const selection = new Selection([pattern], [])
+    if (topics.some(({ name }) => selection.has(name!))) continue
+    context.error(
+      notice(
+        `--exclude '${pattern}' matches no topic. Use names or * wildcards, not regular expressions.`,
+      ),
+    )
+  }
   const kept = new Selection([], exclude)
   const selected = new Set((topic.length > 0 ? topic : ['*']).flatMap(matches))
   const names = [...selected].filter((name) => kept.has(name))

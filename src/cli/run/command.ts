@@ -10,6 +10,7 @@ import { NO_TESTS } from '../../testing/runners/test-run.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { splitCommand } from '../shared/child-command.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { warnOfIgnoredVariables } from '../shared/ignored-variables.ts'
 import { notice } from '../shared/notice.ts'
 import { TEST_BROKER_OPTIONS, testBrokerOptions } from '../shared/test-broker-options.ts'
 import { version } from '../shared/version.ts'
@@ -141,6 +142,7 @@ type RunOutcome = Pick<RunReport, 'outcome' | 'error'> & { readonly exitCode: nu
 
 export async function run(context: CommandContext, words: readonly string[]): Promise<number> {
   const request = await parseRun(context, words)
+  warnOfIgnoredVariables(context)
   const progress: Progress = { rounds: [] }
   const report = (ending?: RunOutcome): void => {
     if (request.reportFile === undefined) return

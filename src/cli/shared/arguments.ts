@@ -73,6 +73,18 @@ export function tokensOf({ options }: CommandDeclaration, words: readonly string
   return parseArgs({ args, options, strict: false, allowPositionals: true, tokens: true }).tokens
 }
 
+/** Returns the options that take one value, but are given with different values. */
+export function repeatedOptions(
+  declaration: CommandDeclaration,
+  words: readonly string[],
+): string[] {
+  const given = tokensOf(declaration, words).filter((token) => token.kind === 'option')
+  return Object.keys(declaration.options).filter((option) => {
+    const values = given.filter(({ name }) => name === option).map(({ value }) => value)
+    return !declaration.options[option]!.multiple && new Set(values).size > 1
+  })
+}
+
 /** Splits a list whose items have no spaces. PowerShell passes an unquoted `a,b` as `a b`. */
 export function splitList(text: string): string[] {
   return text.trim().split(/\s*,\s*|\s+/)

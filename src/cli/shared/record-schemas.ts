@@ -236,6 +236,11 @@ export async function schemaWriters(
         given: given ?? 'latest',
         references,
       })
+      if (found.hasWriteRules) {
+        context.error(
+          `samsa: Ignoring the rules of ${subject}. They do not check, change or encrypt these records.\n`,
+        )
+      }
       const message = options[`${part}-message`]
       const writer = new formats.SchemaRecords(registry).writer(found, message)
       return {

@@ -235,3 +235,18 @@ test('produce --json encodes the records that consume --json has decoded', async
   const original = (await run('consume items --json')).out
   expect((await run('consume copy --json')).out).toBe(original.replaceAll('"items"', '"copy"'))
 })
+
+test.each(['WRITE', 'READ'])('warns of a %s rule only if it applies to writing', async (mode) => {
+  const domainRules = [
+    { name: 'big', kind: 'CONDITION', mode, type: 'CEL', expr: 'message.id > 9' },
+  ]
+  const response = await fetch(`${kafka.schemaRegistryUrl}/subjects/${mode}-value/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schema: order(), ruleSet: { domainRules } }),
+  })
+  for (const schema of ['latest', JSON.parse(await response.text()).id]) {
+    const { code, error } = await run(`produce ${mode} @ --value-schema ${schema}`, '{"id":1}\n')
+    expect([code, error.includes('Ignoring the rules')]).toEqual([0, mode === 'WRITE'])
+  }
+})

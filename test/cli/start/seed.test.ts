@@ -80,7 +80,8 @@ test('the control port resets to the seed, and export writes only to an empty fo
   expect(reset.ok).toBe(true)
   const words = ['/out', '-b', `127.0.0.1:${listener.port}`]
   await expect(runExport(context, [...words, '-t', 'x*'])).rejects.toThrow("No topic matches 'x*'")
-  await runExport(context, [...words, '--exclude', 'rep*', '--max', '1'])
+  await runExport(context, [...words, '--exclude', 'rep*,a|b', '--max', '1'])
+  expect(context.printed.error.match(/--exclude \S+/g)).toEqual(["--exclude 'a|b'"])
   expect(context.printed.out).toContain(
     'orders: 1 record (raise --max to include older ones)\nplain: 0 records\n',
   )

@@ -58,6 +58,8 @@ export interface RegisteredSchema {
    */
   readonly id: number
   readonly schema: Schema
+  /** Set if the schema's data contract has rules for writing, which Samsa does not execute. */
+  readonly hasWriteRules?: true
 }
 
 /** A version of a subject as the registry stores it, without parsing its schema. */
@@ -117,12 +119,18 @@ interface ParsedSchema extends RegisteredSchema {
   readonly length: number
 }
 
+interface Rule {
+  readonly mode?: unknown
+  readonly disabled?: unknown
+}
+
 interface SchemaResponse {
   readonly subject?: unknown
   readonly id?: unknown
   readonly version?: unknown
   readonly schema: string
   readonly schemaType?: unknown
+  readonly ruleSet?: Partial<Record<'domainRules' | 'encodingRules', readonly Rule[]>> | null
   readonly references?: readonly SchemaReference[] | null
 }
 
@@ -153,10 +161,10 @@ export class RegistryClient {
     const entry: Entry = {
       length: 0,
       pending: this.#fetchByKey(key, subject).then(
-        ({ id, schema, length }) => {
+        ({ id, length, ...parsed }) => {
           if (this.#cache.get(cacheKey) === entry) this.#cachedLength += entry.length = length
           this.#evict()
-          return (entry.found = { id: typeof key === 'number' ? key : id, schema })
+          return (entry.found = { id: typeof key === 'number' ? key : id, ...parsed })
         },
         (error: unknown) => {
           entry.failure = { error, until: this.#options.clock.monotonic() + FAILURE_KEPT_MS }
@@ -180,11 +188,11 @@ export class RegistryClient {
   }
 
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
-    const { id, schema } = await this.#parseSchema(
+    const { length: _length, ...found } = await this.#parseSchema(
       await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`),
       subject,
     )
-    return { id, schema }
+    return found
   }
 
   /** Returns the latest version number. A subject without a prefix is in the context of `referrer`. */
@@ -398,7 +406,10 @@ export class RegistryClient {
     }
     await follow(response, ownSubject)
     const id = typeof response.id === 'number' ? response.id : 0
-    return { id, length, schema: parseSchema({ type, text: response.schema, references }) }
+    const schema = parseSchema({ type, text: response.schema, references })
+    const rules = [response.ruleSet?.domainRules, response.ruleSet?.encodingRules].flat()
+    const hasWriteRules = rules.some((rule) => rule && rule.mode !== 'READ' && !rule.disabled)
+    return { id, length, schema, ...(hasWriteRules && { hasWriteRules }) }
   }
 
   async #fetchSchema(method: string, path: string): Promise<SchemaResponse> {
