@@ -554,6 +554,15 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'go'],
   },
   {
+    name: 'faulty-setups',
+    covers: 'starts Apache Kafka with the security set-ups about which Samsa warns',
+    command: tsx('test/e2e/faulty-setups/main.ts'),
+    short: tsx('test/e2e/faulty-setups/main.ts "PKCS12|key password"'),
+    sources: ['src/security/kafka-problems.ts', 'src/broker/assembly/kafka-warnings.ts'],
+    needs: JAVA,
+    skipsBuild: true,
+  },
+  {
     name: 'security',
     covers: "tests TLS and SASL with eight clients, and compares rejections with Apache Kafka's",
     command: interop('security', 'cluster --secure --seed=$SEED'),

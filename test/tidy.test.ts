@@ -90,6 +90,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/broker/local-broker.ts': [
     'base',
+    'src/platform',
     'storage',
     'src/net',
     'src/broker/assembly',
@@ -209,7 +210,6 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/addons/lab/page': ['src/simulation', 'src/addons/ui', 'src/addons/lab'],
   'src/testing': ['base', 'protocol', 'storage', 'src'],
-  'src/broker/local-broker.ts': ['LOW', 'src/broker', 'src/platform'],
   'src/platform': ['base', 'storage', 'src/config'],
   'src/docker-api': [
     'LOW',

@@ -22,6 +22,7 @@ import { type Membership, membership } from './assembly/registration.ts'
 import { replicaChanges } from './assembly/replica-changes.ts'
 import { replication } from './assembly/replication.ts'
 import { requestTrace } from './assembly/request-trace.ts'
+import { warnIfKafkaWouldFail } from './assembly/kafka-warnings.ts'
 import { warnIfMinIsrOverridden } from './assembly/min-isr-warning.ts'
 import type { BrokerOptions, HostInterfaces } from './assembly/broker-options.ts'
 import type { RunningBroker } from './assembly/running.ts'
@@ -89,6 +90,7 @@ export async function startBrokerOn(
     claimed.serveWith(serverOf(broker, dispatch))
     watch?.(broker.node)
     await components.start(brokerComponents(broker))
+    await warnIfKafkaWouldFail(env, broker.node)
     broker.fatal.throwIfFailed()
     components.run()
     return runningBroker(broker, components, dispatch, {

@@ -45,6 +45,16 @@ export function parseJaasFile(text: string): ReadonlyMap<string, readonly LoginM
   return sections
 }
 
+/**
+ * Returns the position of the first unquoted word that Java's StreamTokenizer would not read as one
+ * word. The parser of JAAS files also allows `*`.
+ */
+export function unquotedPosition(text: string, isFile: boolean): string | undefined {
+  const isWord = (word: string): boolean =>
+    /^([{};=]|(?![\d.-])[\w$.\-\xa0-\uffff]+)$/.test(isFile ? word.replaceAll('*', 'a') : word)
+  return tokenize(text).find((token) => !token.isQuoted && !isWord(token.text))?.position
+}
+
 interface Token {
   readonly text: string
   readonly isQuoted: boolean

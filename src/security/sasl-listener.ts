@@ -154,7 +154,7 @@ function loginModules(
   )
 }
 
-function sectionOf(jaasFile: string | undefined, listener: string): readonly LoginModule[] {
+export function sectionOf(jaasFile: string | undefined, listener: string): readonly LoginModule[] {
   if (jaasFile === undefined) return []
   const sections = read('The JAAS file', parseJaasFile, jaasFile)
   return sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer') ?? []
@@ -189,7 +189,7 @@ export function checkSecrets(options: Options, used: RegExp): Options {
   return options
 }
 
-function keyOf(listener: string, mechanism: string): string {
+export function keyOf(listener: string, mechanism: string): string {
   return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
 }
 

@@ -44,7 +44,11 @@ import { isBroker } from './cluster.ts'
 import type { NodeCertificates } from './node-certificates.ts'
 import type { BrokerEnvironment } from './environment.ts'
 import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
+import { isWrittenForKafka } from '../../config/kafka-problems.ts'
+import type { CheckedListener } from '../../security/kafka-problems.ts'
+import type { Node } from '../handlers/node.ts'
 
+export { listenerProblems, ownLogin } from '../../security/kafka-problems.ts'
 export { NodeCertificates } from './node-certificates.ts'
 
 /** The TLS and SASL setup of one listener. */
@@ -100,6 +104,27 @@ export function checkListeners(
   }
 }
 
+/** Collects what the comparison with Apache Kafka's rules needs to know about a listener. */
+export function checkedListener(
+  env: BrokerEnvironment,
+  node: Node,
+  { name, protocol }: ListenerConfig,
+): CheckedListener {
+  const read = storeReader(env.configFiles ?? env.fs)
+  const hasSasl = protocol.startsWith('SASL')
+  return {
+    name,
+    hasSasl,
+    value: listenerValues(node.configLayers(), name),
+    tls: protocol.endsWith('SSL') ? startupTls(node.configLayers(), name, read).tls : undefined,
+    jaasFile: hasSasl ? jaasFileOf(env) : undefined,
+    isForKafka: isWrittenForKafka(env.config),
+    read,
+    find: (mechanism) => credentials(env, mechanism, () => node.metadata.image(), undefined),
+    now: env.clock.now(),
+  }
+}
+
 /** Turns the TLS and SASL errors of `build` into a StartFailure that names the listener. */
 function withListenerErrors<Value>({ name, protocol }: ListenerConfig, build: () => Value): Value {
   try {
@@ -137,7 +162,7 @@ function securityForListener(
     clock: env.clock,
     random: env.random,
     jaasFile: jaasFileOf(env),
-    find: (mechanism) => credentials(mechanism, image, ofTokens),
+    find: (mechanism) => credentials(env, mechanism, image, ofTokens),
     load: (url) => loadText(env, url),
     warn: (warning) => env.log.warn(warning),
   })
@@ -199,12 +224,18 @@ function requireAuthentication(
 }
 
 function credentials(
+  { notices }: BrokerEnvironment,
   mechanism: ScramMechanism,
   image: () => MetadataImage | undefined,
   ofTokens: TokenCredentials | undefined,
 ): FindCredential {
   return (name, ofToken) => {
-    if (!ofToken) return image()?.scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
+    if (!ofToken) {
+      const found = image()?.scramCredentials.get(scramKey(name, SCRAM_TYPES[mechanism]))
+      if (found !== undefined && /\P{ASCII}/u.test(name))
+        notices.logOnce(`Apache Kafka would reject the SCRAM user ${name}, whose name is not ASCII`)
+      return found
+    }
     const token = image()?.delegationTokens.get(name)
     return token && ofTokens?.(token, mechanism)
   }

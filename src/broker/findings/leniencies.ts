@@ -1,6 +1,6 @@
 // Warns once about each kind of request that succeeds only because of Samsa's lenient defaults. It
 // needs no history of requests, so it also runs on brokers without a request observer.
-import type { Clock } from '../../../base/clock.ts'
+import { type Clock, isoTime } from '../../../base/clock.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
 import { isAcceptedBy, LENIENCY_KEYS } from '../../config/leniencies.ts'
 import { topicConfig } from '../../config/topic.ts'
@@ -131,7 +131,7 @@ class Leniencies implements LeniencyObserver {
     this.#report('old-timestamp', exchange, {
       topic,
       message:
-        `A record in topic ${topic} has the timestamp ${new Date(maxTimestamp).toISOString()}, ` +
+        `A record in topic ${topic} has the timestamp ${isoTime(maxTimestamp)}, ` +
         "which is older than the topic's retention.ms. Samsa keeps it, but Apache Kafka can " +
         'delete it at the next retention check.',
       fix:

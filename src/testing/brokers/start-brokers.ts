@@ -16,6 +16,7 @@ import { keptPorts } from '../../net/shared-port.ts'
 import { SingleBroker } from './single-broker.ts'
 import type { SeededKafkaOptions, StartKafkaOptions } from '../setup/start-kafka.ts'
 import { type StartedCluster, stopBrokers } from './started.ts'
+import { fixtureVariables } from '../setup/enclosing-round.ts'
 
 /**
  * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
@@ -80,7 +81,7 @@ async function startCluster(
     const set = [...id, ...more, ...given]
     const config = loadConfig({
       set,
-      environment: { SAMSA_SHORTCUTS: process.env['SAMSA_SHORTCUTS'] || undefined },
+      environment: fixtureVariables(),
       scopes: count === 1 ? ['fixture'] : ['fixture', 'fixture-cluster'],
       ...(port !== undefined && { port }),
     })

@@ -162,3 +162,8 @@ function changeListenerLimit(by: number): void {
   // 0 means that there is no limit.
   if (limit > 0) process.setMaxListeners(Math.max(1, limit + by))
 }
+
+/** Returns the variables with which `samsa run`, or a user, configures every fixture. */
+export function fixtureVariables(): Record<string, string | undefined> {
+  return { SAMSA_SHORTCUTS: process.env['SAMSA_SHORTCUTS'] || undefined }
+}

@@ -175,43 +175,6 @@ function loginFindings(settings: Settings): PreflightFinding[] {
     )
 }
 
-const SIGNED_TOKENS =
-  /^(listener\.name\.[^.]+\.)oauthbearer\.sasl\.server\.callback\.handler\.class$/
-
-/**
- * Reports listeners that accept signed OAuth tokens from any issuer or for any audience. Apache
- * Kafka 4.4 and later do not start with them, unless that is allowed explicitly. The validation in
- * `settingsFindings` (apache-folder.ts) does not detect this.
- */
-export function unverifiedClaimFindings(
-  settings: Settings,
-  finding: (text: string) => PreflightFinding,
-): PreflightFinding[] {
-  const missing = [...settings].flatMap(([name, handler]) => {
-    const listener = SIGNED_TOKENS.exec(name)?.[1]
-    if (listener === undefined || !handler.trim().endsWith('.OAuthBearerValidatorCallbackHandler'))
-      return []
-    const valueOf = (key: string): string =>
-      (
-        settings.get(`${listener}oauthbearer.${key}`) ??
-        settings.get(listener + key) ??
-        settings.get(key) ??
-        ''
-      ).trim()
-    return ['audience', 'issuer'].filter(
-      (claim) =>
-        valueOf(`sasl.oauthbearer.expected.${claim}`) === '' &&
-        valueOf(`sasl.oauthbearer.allow.unverified.${claim}`).toLowerCase() !== 'true',
-    )
-  })
-  return [...new Set(missing)].map((claim) =>
-    finding(
-      `Apache Kafka 4.4 and later do not start without sasl.oauthbearer.expected.${claim} or ` +
-        `sasl.oauthbearer.allow.unverified.${claim}=true.`,
-    ),
-  )
-}
-
 /** Returns the content of the properties file for Apache Kafka. */
 export function settingsText(
   { settings, ofProfile }: Pick<ApacheSettings, 'settings' | 'ofProfile'>,

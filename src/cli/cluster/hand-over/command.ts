@@ -31,7 +31,7 @@ import {
 import { rejectIfRetired } from '../retirement.ts'
 import { withSecureListener } from '../secure-listener.ts'
 import { installationIn } from './apache-folder.ts'
-import { unverifiedClaimFindings } from './apache-settings.ts'
+import { unverifiedClaims } from '../../../config/kafka-problems.ts'
 import { type PreflightFinding, obstacle, risk } from './findings.ts'
 import { type Goal, settingsForApache, toApache, toHost, toSamsa } from './goals.ts'
 import { reportNodesLeft, untilInterrupted } from './interruption.ts'
@@ -390,7 +390,7 @@ async function writeMovePlan(run: Run, machines: string): Promise<number> {
   reportFindings(run, [
     ...moveFindings(plan, survey, newNodes),
     ...findings,
-    ...unverifiedClaimFindings(settings, risk),
+    ...unverifiedClaims(settings).map(risk),
     ...settingsFindings(run, plan, false),
   ])
   if (options['dry-run']) {

@@ -36,7 +36,6 @@ import {
   apacheSettings,
   differingKeys,
   settingsIn,
-  unverifiedClaimFindings,
 } from './apache-settings.ts'
 import {
   diskFindings,
@@ -50,6 +49,7 @@ import {
   risk,
 } from './findings.ts'
 import { nodesNamed } from './survey.ts'
+import { unverifiedClaims } from '../../../config/kafka-problems.ts'
 
 export interface Goal {
   /** The destination in messages, as in "Moving node 2 to ...". */
@@ -105,7 +105,7 @@ export function toApache(
         ...diskFindings(place.directory, place.fs.space(place.directory).usableBytes),
         ...memoryFindings(heapBytes(apache), moving.length, tools.freeMemory()),
         ...settings.findings,
-        ...(requiresExpectedClaims ? unverifiedClaimFindings(settings.settings, obstacle) : []),
+        ...(requiresExpectedClaims ? unverifiedClaims(settings.settings).map(obstacle) : []),
       ]
       if (findings.some(({ kind }) => kind === 'obstacle')) return findings
       const isOlder = (levelOfRelease(release) ?? Infinity) < NEWEST_RELEASED_LEVEL
