@@ -7,7 +7,7 @@ import { NODE_IDS } from '../../support/three-nodes.ts'
 import { type Partition, REQUEST_TIMEOUT_MS } from '../apache-kafka/cluster-client.ts'
 import type { Play, Player, Script } from './play.ts'
 import { KEEP_RECORDS, stateText } from './probes.ts'
-import type { Link } from './proxies.ts'
+import type { Link } from '../../support/proxies.ts'
 
 const TWO_REPLICAS = [
   [1, 2],

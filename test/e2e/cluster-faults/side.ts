@@ -9,7 +9,7 @@ import type { PeerName } from '../../../bench/workload.ts'
 import { type ClusterClient, REQUEST_TIMEOUT_MS, ROTATED } from '../apache-kafka/cluster-client.ts'
 import { jvmOptions } from '../apache-kafka/node.ts'
 import { INTERNAL_TOPICS } from './probes.ts'
-import { Proxies } from './proxies.ts'
+import { Proxies } from '../../support/proxies.ts'
 
 export interface Side {
   readonly name: PeerName
