@@ -276,6 +276,29 @@ export const STAGES: readonly Stage[] = [
     skipsBuild: true,
   },
   {
+    name: 'defaults',
+    covers: "compares the default settings with Apache Kafka's while real clients are disturbed",
+    command: tsx('test/e2e/defaults/main.ts --seed $SEED'),
+    short: tsx(
+      'test/e2e/defaults/main.ts --seed $SEED --target start,fixture --client kafkajs ' +
+        '--scenario reset-before-commit,reset-after-commit,future-timestamps,describe-cluster',
+    ),
+    sources: [
+      'src/config/',
+      'src/broker/coordinator/',
+      'src/broker/findings/',
+      'src/broker/handlers/',
+      'src/cli/cluster/',
+      'src/cli/run/',
+      'src/cli/start/',
+      'src/platform/',
+      'src/testing/brokers/',
+      'src/testing/requests/',
+    ],
+    needs: JAVA,
+    fullNeeds: ['go', 'python:ensurepip'],
+  },
+  {
     name: 'spring',
     covers: 'tests @SamsaKafka and @EmbeddedKafka on Spring Boot 2 to 4, and runs the example',
     command: 'bash sdks/java/spring-tests/run.sh && bash examples/testing/play.sh spring',
