@@ -3,6 +3,7 @@ import { sleep } from '../../support/until.ts'
 import { Cell, type CellOptions, type Outcome } from './cell.ts'
 import { type Client, CLIENTS } from './clients.ts'
 import { Host } from './host.ts'
+import { admit, watchStalls } from './load.ts'
 import { SCENARIOS } from './scenarios.ts'
 import type { Target } from './targets.ts'
 
@@ -16,11 +17,6 @@ export interface Job {
   readonly onOutcome: (outcome: Outcome, crash: string | undefined) => void
 }
 
-/** A stalled driver also stalls its relays, which is a disturbance of its own. */
-const MAX_STALL_MS = 1500
-/** Starting a client costs far more CPU time than running it. */
-const STAGGER_MS = 3000
-
 /** `restart` restarts the brokers. It is called once all running cells have asked for it. */
 export async function runBatch(jobs: readonly Job[], restart?: () => Promise<void>): Promise<void> {
   const hosts = new Map([...new Set(jobs.map((job) => job.client))].map((c) => [c, new Host(c)]))
@@ -30,6 +26,7 @@ export async function runBatch(jobs: readonly Job[], restart?: () => Promise<voi
       await warmUp({ ...jobs[0]!, client, host, restartBrokers: () => Promise.resolve() })
   const stalls = watchStalls()
   const scenarios = [...new Set(jobs.map((job) => job.scenario))]
+  const admissions = new Map(scenarios.map((scenario) => [scenario, admit()]))
   const waiting: (() => void)[] = []
   let running = jobs.length
   let restarted: Promise<void> | undefined
@@ -44,7 +41,7 @@ export async function runBatch(jobs: readonly Job[], restart?: () => Promise<voi
   }
   const play = async (job: Job) => {
     const cell = new Cell({ ...job, host: hosts.get(job.client)!, restartBrokers })
-    await sleep(scenarios.indexOf(job.scenario) * STAGGER_MS)
+    await admissions.get(job.scenario)
     const stallsBefore = stalls.count
     try {
       const outcome = await cell.play(SCENARIOS[job.scenario]!.play)
@@ -72,14 +69,4 @@ async function warmUp(options: CellOptions): Promise<void> {
     return { started: await cell.reaches(() => cell.records.length > 0) }
   })
   void options.host.process.ended.then(() => cell.wire.close())
-}
-
-function watchStalls() {
-  const stalls = { count: 0, stop: () => clearInterval(timer) }
-  let last = performance.now()
-  const timer = setInterval(() => {
-    if (performance.now() - last > MAX_STALL_MS) stalls.count++
-    last = performance.now()
-  }, 100)
-  return stalls
 }

@@ -18,6 +18,13 @@ export interface KnownDifference {
 const DEVELOPMENT: readonly Mode[] = ['start', 'fixture', 'cluster']
 
 export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
+  // If the broker cannot see a member's process, a new member looks like its replacement.
+  {
+    shortcut: 'early-eviction',
+    scenario: 'sibling-joins',
+    modes: ['start', 'fixture'],
+    samsa: { repeated: true, memberships: 3 },
+  },
   {
     shortcut: 'early-eviction',
     scenario: 'consumer-restart',

@@ -110,6 +110,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
       await afterHeartbeat(cell)
       cell.wire.reset()
       cell.run()
+      await cell.reaches(() => cell.wire.memberships > 1)
       return cell.observe()
     },
   },
@@ -128,7 +129,7 @@ export const SCENARIOS: Readonly<Record<string, Scenario>> = {
   'consumer-restart': {
     clients: ['kafkajs', 'confluent-consumer', 'franz-share'],
     async play(cell) {
-      // Behind the relay, the broker would see the relay's process instead of the consumer's.
+      // Behind the relay, the broker could not see the consumer's process.
       const { ports } = cell.options.target
       const host = await cell.ownHost()
       await consume(cell, { host, ports, partitions: 2 })
