@@ -460,13 +460,11 @@ async function setConfigs(
 async function clearThrottles(call: Call, moves: readonly Move[]): Promise<void> {
   const { client, context, options } = call
   if (options.has('preserve-throttles')) return
-  if (options.has('bootstrap-controller')) {
-    throw new ToolError(
-      'Cannot remove throttles through a controller. Run --verify with --bootstrap-server.',
-    )
-  }
-  const { brokers } = await client.metadata([])
-  const ids = brokers.map(({ nodeId }) => nodeId).sort((a, b) => a - b)
+  // A controller does not list the brokers.
+  const nodes = options.has('bootstrap-controller')
+    ? moves.flatMap(({ replicas }) => replicas)
+    : (await client.metadata([])).brokers.map(({ nodeId }) => nodeId)
+  const ids = [...new Set(nodes)].sort((a, b) => a - b)
   const topics = [...new Set(moves.map(({ topic }) => topic))].sort()
   const clear = (type: number, name: string, keys: readonly string[]): Promise<void> =>
     setConfigs(client, [type, name], Object.fromEntries(keys.map((key) => [key, null])))

@@ -96,6 +96,8 @@ const INVALID_WITH_DELETE = [
   'replication-factor',
   'replica-assignment',
   ...FILTERS,
+  'topic-id',
+  'delete-config',
   'topics-with-overrides',
   'if-not-exists',
 ]
