@@ -233,6 +233,14 @@ export const STAGES: readonly Stage[] = [
     needs: JAVA,
   },
   {
+    name: 'options',
+    covers: "compares exit codes and effects of generated command lines with Apache Kafka's tools",
+    command: tsx('test/e2e/script-options/main.ts'),
+    short: tsx('test/e2e/script-options/main.ts --every=16'),
+    sources: ['src/cli/kafka-tools/'],
+    needs: JAVA,
+  },
+  {
     name: 'tools',
     covers: "compares a three-node cluster with Apache Kafka's: tool output and eligible leaders",
     command: tsx('test/e2e/cluster-tools/main.ts', 'test/e2e/cluster-tools/eligible.ts'),

@@ -13,6 +13,7 @@ import { startProgram } from '../../support/program.ts'
 import { startApache } from '../apache-kafka/apache.ts'
 import { ADMIN_CASES } from './admin-cases.ts'
 import { CASES, type Case } from './cases.ts'
+import { CLASSES } from './classes.ts'
 import { CONSOLE_CASES } from './console-cases.ts'
 import { FEATURE_CASES } from './feature-cases.ts'
 import { GROUP_CASES } from './group-cases.ts'
@@ -23,28 +24,6 @@ import { checkStartup } from './startup.ts'
 import { STREAMS_CASES } from './streams-cases.ts'
 import { startStreamsMembers } from './streams-members.ts'
 
-const CLASSES = {
-  'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
-  'kafka-console-producer': 'org.apache.kafka.tools.ConsoleProducer',
-  'kafka-console-consumer': 'org.apache.kafka.tools.consumer.ConsoleConsumer',
-  'kafka-consumer-groups': 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand',
-  'kafka-share-groups': 'org.apache.kafka.tools.consumer.group.ShareGroupCommand',
-  'kafka-streams-groups': 'org.apache.kafka.tools.streams.StreamsGroupCommand',
-  'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
-  'kafka-configs': 'kafka.admin.ConfigCommand',
-  'kafka-client-metrics': 'org.apache.kafka.tools.ClientMetricsCommand',
-  'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
-  'kafka-log-dirs': 'org.apache.kafka.tools.LogDirsCommand',
-  'kafka-leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
-  'kafka-metadata-quorum': 'org.apache.kafka.tools.MetadataQuorumCommand',
-  'kafka-delete-records': 'org.apache.kafka.tools.DeleteRecordsCommand',
-  'kafka-cluster': 'org.apache.kafka.tools.ClusterTool',
-  'kafka-reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
-  'kafka-acls': 'org.apache.kafka.tools.AclCommand',
-  'kafka-delegation-tokens': 'org.apache.kafka.tools.DelegationTokenCommand',
-  'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
-  'kafka-storage': 'kafka.tools.StorageTool',
-} as const
 /** The output of these tools depends on their jars, so they run with the newest release's jars. */
 const NEWEST: readonly Case['tool'][] = ['kafka-features', 'kafka-storage']
 

@@ -17,9 +17,14 @@ export class Toolbox {
   readonly #jvm: Child
   #ran = 0
 
-  constructor(judge: Judge, libs: string) {
+  constructor(judge: Pick<Judge, 'after'>, libs: string) {
     const program = path.resolve('test/e2e/real-clients/java/Tools.java')
     this.#jvm = new Child(judge, libs, 'java', [...JVM, '-cp', path.join(libs, '*'), program])
+  }
+
+  /** Returns the JVM's exit code, or null if it is running or was killed. */
+  async exitCode(): Promise<number | null> {
+    return this.#jvm.hasEnded() ? this.#jvm.ended : null
   }
 
   /** Runs a tool to completion, with `input` as its standard input. */

@@ -86,6 +86,8 @@ const VALUES: [RegExp, string][] = [
   [/--(topic-id|controller-directory-id|d)$/, 'TOPIC_ID'],
   [/^topics --partitions$/, '3'],
   [/--replica-assignment$/, '1,1,1'],
+  // The only broker must stay registered.
+  [/^cluster --id?$/, '9'],
   [/--partition$/, '0'],
   [/--group$/, 'other'],
   [/--(state|type|compression-codec)$/, ''],

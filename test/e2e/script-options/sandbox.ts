@@ -5,7 +5,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { runKafkaTool } from '../../../src/cli/kafka-tools/tools.ts'
 import { withClient } from '../../../src/cli/shared/connection.ts'
-import { commitOffsets } from '../../../src/client/index.ts'
+import { commitOffsets, committedOffsets } from '../../../src/client/index.ts'
 import { type RunningBroker, startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import {
@@ -47,13 +47,13 @@ const STATE = [
   'get-offsets --exclude-internal-topics --time earliest',
   'get-offsets --exclude-internal-topics',
   'groups --list',
-  ...['consumer', 'share', 'streams'].map((type) => `${type}-groups --describe --all-groups`),
+  ...['consumer', 'share'].map((type) => `${type}-groups --describe --all-groups`),
   ...['brokers', 'users', 'clients', 'users --entity-type clients', 'client-metrics'].map(
     (type) => `configs --describe --entity-type ${type}`,
   ),
   'acls --list',
   'features describe',
-  'delegation-tokens --describe --command-config LOGIN',
+  'delegation-tokens --describe --owner-principal User:admin --command-config LOGIN',
 ]
 
 export class Sandbox {
@@ -154,6 +154,11 @@ export class Sandbox {
   /** Describes the broker's state, without IDs, times and groups with generated names. */
   async state(): Promise<string[]> {
     const texts = await Promise.all(STATE.map((line) => this.#output(line)))
+    // kafka-streams-groups shows offsets only for assigned tasks.
+    const offsets = await withClient(this.context(), this.#values['BROKER'], (client) =>
+      committedOffsets(client, 'app'),
+    )
+    for (const [topic, partitions] of offsets) texts.push(`app ${topic} ${partitions.get(0)}`)
     return (
       texts
         .join('\n')

@@ -64,6 +64,11 @@ public final class Tools {
         Exit.setHaltProcedure((code, message) -> {
             throw ended(code, message);
         });
+        // The console producer sends its last records from a shutdown hook.
+        List<Runnable> hooks = new ArrayList<>();
+        Exit.setShutdownHookAdder((name, hook) -> {
+            if (name.equals("producer-shutdown-hook")) hooks.add(hook);
+        });
         for (String line = commands.readLine(); line != null; line = commands.readLine()) {
             List<String> fields = new ArrayList<>();
             for (String field : line.split(" ", -1)) {
@@ -75,6 +80,8 @@ public final class Tools {
             err.target = complained;
             System.setIn(new ByteArrayInputStream(fields.get(0).getBytes(StandardCharsets.UTF_8)));
             int code = run(fields.get(1), fields.subList(2, fields.size()).toArray(new String[0]));
+            hooks.forEach(Runnable::run);
+            hooks.clear();
             System.out.flush();
             System.err.flush();
             report.println("{\"event\":\"ended\",\"code\":" + code + ",\"out\":\"" + base64(printed)
@@ -89,7 +96,7 @@ public final class Tools {
         first = null;
         try {
             Class.forName(className).getMethod("main", String[].class).invoke(null, (Object) args);
-            return 0;
+            return first == null ? 0 : first.code;
         } catch (InvocationTargetException thrown) {
             Throwable cause = thrown.getCause();
             if (cause instanceof Ended) {
