@@ -287,8 +287,8 @@ function format(context: CommandContext, options: Options): number {
   }
   if (isDynamic && directories.includes(config.metadataDirectory))
     checkStaticVoters(context, config, options)
-  if (options.standalone && !isDynamic)
-    context.error(notice('--standalone has no effect, because this node is not a controller.'))
+  if (options.standalone && config.text('process.roles') === 'broker')
+    context.error(notice('--standalone has no effect with process.roles=broker.'))
   context.out(bootstrapText(features))
   const { fs, clock, random } = context
   const { nodeId } = config
@@ -327,16 +327,15 @@ function checkClusterId(
   }
 }
 
-/** Warns about static voters. Throws StartFailure if --standalone would split their quorum. */
+/** Warns about other static voters. Throws StartFailure if --standalone would split their quorum. */
 function checkStaticVoters(context: CommandContext, config: BrokerConfig, options: Options): void {
   const key = 'controller.quorum.voters'
   const voters = config.text(key)
-  if (!voters || config.sourceOf(key) === 'profile') return
+  if (!voters || splitList(voters).every((voter) => voter.startsWith(`${config.nodeId}@`))) return
   const problem =
     `${key} conflicts with --standalone and --initial-controllers, which format a dynamic ` +
     'quorum. Remove the option, or replace the key with controller.quorum.bootstrap.servers.'
-  const hasOthers = splitList(voters).some((voter) => !voter.startsWith(`${config.nodeId}@`))
-  if (options.standalone && hasOthers) throw usageFailure(problem)
+  if (options.standalone) throw usageFailure(problem)
   context.error(notice(problem))
 }
 

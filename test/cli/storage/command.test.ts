@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
@@ -335,5 +336,14 @@ test('--standalone does not split a static quorum', async () => {
   await expect(storage(prepared(`${node},5@localhost:9094`), words)).rejects.toThrow('conflicts')
   const alone = prepared(node)
   expect(await storage(alone, words)).toBe(0)
-  expect(alone.printed.error).toContain('conflicts')
+  expect(alone.printed.error).toBe('')
 })
+
+test.each(['config', 'config/kraft'])(
+  'the quickstart formats %s without a warning',
+  async (folder) => {
+    const context = prepared(readFileSync(`${folder}/server.properties`, 'utf8'))
+    expect(await storage(context, [...FORMAT, '--standalone'])).toBe(0)
+    expect(context.printed.error).toBe('')
+  },
+)
