@@ -540,6 +540,14 @@ export const STAGES: readonly Stage[] = [
     needs: JAVA,
   },
   {
+    name: 'disturbances',
+    covers: `runs Samsa's commands and add-ons while Apache Kafka ${KAFKA_RELEASE} and 3.9 fail or change`,
+    command: interop('disturbances'),
+    short: interop('disturbances --modes=zookeeper --disturbances=killed-leader,restart'),
+    sources: ['src/client/', 'test/client/matrix/'],
+    needs: JAVA,
+  },
+  {
     name: 'mirror',
     covers: `mirrors Apache Kafka ${KAFKA_RELEASE} over SASL_SSL as a read-only user`,
     command: interop('mirror'),

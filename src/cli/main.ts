@@ -10,13 +10,14 @@ import { thisMachine } from './process/machine.ts'
 import { programName } from '../platform/shell.ts'
 import { launcherSignal } from '../platform/signals.ts'
 import {
-  waitForFlush,
+  CLUSTER_NODE_VARIABLE,
   ignoreInterrupts,
   logLine,
-  CLUSTER_NODE_VARIABLE,
+  notifyLauncher,
+  onBrokenPipe,
   outliveTerminal,
   stopSignal,
-  notifyLauncher,
+  waitForFlush,
   watchOutput,
 } from './process/process-life.ts'
 
@@ -48,6 +49,7 @@ function contextOfProcess(): CommandContext {
     },
     log: logLine,
     flushed: () => waitForFlush(process.stdout),
+    onBrokenPipe,
     outputClosed: async () => (await import('./process/closed-output.ts')).outputClosed(),
     error: (text) => {
       process.stderr.write(text)

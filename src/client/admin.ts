@@ -16,9 +16,8 @@ import { ListTransactions } from '../../protocol/api/66-list-transactions.ts'
 import { COORDINATOR_TYPE } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
-import { PeerError } from '../net/peer.ts'
 import type { Client } from './client.ts'
-import { ClientError, hasCode, hasRetriableCode, KafkaError } from './errors.ts'
+import { ClientError, isRetriableError, KafkaError } from './errors.ts'
 
 /** The first version of FindCoordinator that accepts a list of keys. */
 const FIRST_BATCHED_VERSION = 4
@@ -38,7 +37,7 @@ export interface CoordinatorOptions {
   /** How long each call keeps retrying, in milliseconds. Default: the client's request timeout. */
   readonly patienceMs?: number
   /**
-   * Also retry while no broker responds, or while the coordinator's address has never been
+   * Also retry while no broker responds, or while no advertised address has ever been
    * reachable. Use this in long-running applications that must survive a cluster restart. Default:
    * false, so that commands fail immediately.
    */
@@ -115,7 +114,7 @@ export class Coordinator {
         if (!isRetriable || !(await backoff.wait())) return response
       } catch (error) {
         this.invalidate()
-        if (!this.#isRetriableFailure(error, 'coordinator') || !(await backoff.wait())) throw error
+        if (!this.#isRetriableFailure(error) || !(await backoff.wait())) throw error
       }
     }
   }
@@ -125,8 +124,7 @@ export class Coordinator {
       try {
         return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
       } catch (error) {
-        const isRetriable = hasRetriableCode(error) || this.#isRetriableFailure(error, 'any')
-        if (!isRetriable || !(await backoff.wait())) throw error
+        if (!this.#isRetriableFailure(error) || !(await backoff.wait())) throw error
       }
     }
   }
@@ -149,13 +147,8 @@ export class Coordinator {
     throw new KafkaError(errorCode, what)
   }
 
-  /** Returns whether `error` is a connection failure to `node` that is worth retrying. */
-  #isRetriableFailure(error: unknown, node: 'coordinator' | 'any'): boolean {
-    if (error instanceof PeerError) return CONNECTION_ERRORS.has(error.code)
-    if (!(error instanceof ClientError)) return false
-    if (error.code === 'NO_BROKER' && node === 'coordinator') return true
-    const isAbsent = error.code === 'NO_BROKER' || error.code === 'UNREACHABLE'
-    return isAbsent && this.#options.waitsForBrokers === true
+  #isRetriableFailure(error: unknown): boolean {
+    return this.#options.waitsForBrokers ? isRetriableError(error) : this.#client.isTransient(error)
   }
 
   #backoff(): Backoff {
@@ -163,14 +156,6 @@ export class Coordinator {
     return new Backoff(this.#client.clock, { timeoutMs: patienceMs })
   }
 }
-
-const CONNECTION_ERRORS: ReadonlySet<PeerError['code']> = new Set([
-  'CONNECT_FAILED',
-  'CONNECTION_LOST',
-  // The connection closed during this tick, and the client has not been notified yet.
-  'CLOSED',
-  'REQUEST_TIMED_OUT',
-] as const)
 
 /**
  * Returns the node id of the group's coordinator, retrying while none is available. Rejects with
@@ -191,8 +176,7 @@ export function sendToGroupCoordinator<Response>(
 
 /**
  * How a cluster-wide listing handles a broker that is down or is still loading its coordinators.
- * 'whole' waits for brokers that are loading and rejects on any other failure. 'partial' omits the
- * entries of those brokers.
+ * 'whole' retries for the request timeout, and 'partial' omits the entries of those brokers.
  */
 export type Completeness = 'whole' | 'partial'
 
@@ -231,28 +215,25 @@ export async function findGroup(client: Client, groupId: string): Promise<Listed
   return found === undefined ? undefined : { ...found, node }
 }
 
-async function sendToAllNodes<Response extends { readonly errorCode: number }>(
+function sendToAllNodes<Response extends { readonly errorCode: number }>(
   client: Client,
   completeness: Completeness,
   what: string,
   send: (to: number) => Promise<Response>,
 ): Promise<{ readonly node: number; readonly response: Response }[]> {
-  const isRetriable = (error: unknown): boolean => hasCode(error, ...COORDINATOR_ERRORS)
-  const call = (node: number): Promise<Response | undefined> => {
-    if (completeness === 'partial') return send(node).catch(() => undefined)
-    const attempt = async (): Promise<Response> => {
-      const response = await send(node)
-      if (response.errorCode !== errors.NONE) throw new KafkaError(response.errorCode, what)
-      return response
-    }
-    return client.retry(attempt, { isRetriable })
-  }
-  const { brokers } = await client.metadata([])
-  const responses = await Promise.all(brokers.map(({ nodeId }) => call(nodeId)))
-  return brokers.flatMap(({ nodeId: node }, index) => {
-    const response = responses[index]
+  const call = async (node: number) => {
+    const response = await (completeness === 'whole'
+      ? send(node)
+      : send(node).catch(() => undefined))
+    if (completeness === 'whole' && response!.errorCode !== errors.NONE)
+      throw new KafkaError(response!.errorCode, what)
     return response === undefined ? [] : [{ node, response }]
-  })
+  }
+  const attempt = async () => {
+    const { brokers } = await client.metadata([])
+    return (await Promise.all(brokers.map(({ nodeId }) => call(nodeId)))).flat()
+  }
+  return client.retry(attempt, { isRetriable: (error) => client.isTransient(error) })
 }
 
 /** The result of an admin request for one topic or group. */
@@ -298,9 +279,9 @@ export function createTopics(
   { validateOnly = false } = {},
 ): Promise<readonly (TopicResult & { readonly numPartitions: number })[]> {
   const defaults = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
-  const topics = wanted.map((topic) => ({ ...defaults, ...topic }))
-  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
-  return sendToController(client, async (to) => {
+  const all = wanted.map((topic) => ({ ...defaults, ...topic }))
+  return sendToController(client, all, async (to, topics) => {
+    const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
     const link = await client.link(to)
     const lacking = topics.find(
       (one) =>
@@ -324,9 +305,10 @@ export function deleteTopics(
   client: Client,
   names: readonly string[],
 ): Promise<readonly TopicResult[]> {
-  const topics = names.map((name) => ({ name, topicId: ZERO_UUID }))
-  const draft = { topics, topicNames: names, timeoutMs: client.requestTimeoutMs }
-  return sendToController(client, async (to) => {
+  const all = names.map((name) => ({ name, topicId: ZERO_UUID }))
+  return sendToController(client, all, async (to, topics) => {
+    const topicNames = topics.map(({ name }) => name)
+    const draft = { topics, topicNames, timeoutMs: client.requestTimeoutMs }
     const { responses } = await client.send(DeleteTopics, draft, { to })
     return responses.map((response) => ({ ...response, name: response.name ?? '' }))
   })
@@ -339,9 +321,9 @@ export function increasePartitions(
   count: number,
   { assignments = null as { brokerIds: number[] }[] | null, validateOnly = false } = {},
 ): Promise<readonly TopicResult[]> {
-  const topics = names.map((name) => ({ name, count, assignments }))
-  const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
-  return sendToController(client, async (to) => {
+  const all = names.map((name) => ({ name, count, assignments }))
+  return sendToController(client, all, async (to, topics) => {
+    const draft = { topics, timeoutMs: client.requestTimeoutMs, validateOnly }
     return (await client.send(CreatePartitions, draft, { to })).results
   })
 }
@@ -349,18 +331,30 @@ export function increasePartitions(
 /**
  * Sends a request that the controller must handle. In KRaft mode any broker forwards it. In
  * ZooKeeper mode the broker returns NOT_CONTROLLER, and the request is resent to the controller.
+ * Topics that exceed controller_mutation_rate are resent too, for up to the request timeout.
  */
-async function sendToController<Result extends TopicResult>(
+async function sendToController<
+  Topic extends { readonly name: string },
+  Result extends TopicResult,
+>(
   client: Client,
-  send: (to: 'any' | 'controller') => Promise<readonly Result[]>,
+  topics: readonly Topic[],
+  send: (to: 'any' | 'controller', topics: readonly Topic[]) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  let outcomes = await send('any')
-  if (outcomes.some(({ errorCode }) => errorCode === errors.NOT_CONTROLLER)) {
-    await client.metadata([])
-    outcomes = await send('controller')
-  }
-  for (const { name } of outcomes) client.invalidateTopic(name)
-  return outcomes
+  const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+  const results = new Map<string, Result>()
+  const failedWith = (...codes: number[]): Topic[] =>
+    topics.filter(({ name }) => codes.includes(results.get(name)?.errorCode ?? errors.NONE))
+  let to: 'any' | 'controller' = 'any'
+  let left = topics
+  do {
+    if (to === 'controller') await client.metadata([])
+    for (const result of await send(to, left)) results.set(result.name, result)
+    if (failedWith(errors.NOT_CONTROLLER).length > 0) to = 'controller'
+    left = failedWith(errors.NOT_CONTROLLER, errors.THROTTLING_QUOTA_EXCEEDED)
+  } while (left.length > 0 && (await backoff.wait()))
+  for (const { name } of topics) client.invalidateTopic(name)
+  return [...results.values()]
 }
 
 export type DescribedTransaction = ResponseOf<

@@ -68,6 +68,25 @@ export const RANGE: Assignor = {
   },
 }
 
+/** The round-robin assignor, which deals out the partitions of all topics in turn. */
+export const ROUND_ROBIN: Assignor = {
+  ...RANGE,
+  name: 'roundrobin',
+  assign(members, counts) {
+    const sorted = members.toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
+    const shares = new Map(sorted.map(({ memberId }) => [memberId, new Map<string, number[]>()]))
+    let turn = 0
+    for (const topic of [...counts.keys()].sort()) {
+      for (let partition = 0; partition < counts.get(topic)!; partition++) {
+        while (!sorted[turn % sorted.length]!.topics.includes(topic)) turn++
+        const share = shares.get(sorted[turn++ % sorted.length]!.memberId)!
+        share.set(topic, [...(share.get(topic) ?? []), partition])
+      }
+    }
+    return Promise.resolve(shares)
+  },
+}
+
 export function subscriptionBytes(assignor: Assignor, topics: readonly string[]): Buffer {
   const versions = { prefix: assignor.version, version: 0 }
   const draft = { topics, userData: assignor.userData() }

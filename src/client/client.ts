@@ -13,7 +13,7 @@ import type { Api, ResponseOf } from '../../protocol/schema/message.ts'
 import type { Address, Network } from '../net/network.ts'
 import { LoginRejected, LoginInterrupted, TlsFailure } from '../net/session.ts'
 import { type Peer, PeerError } from '../net/peer.ts'
-import { ClientError, hasRetriableCode, KafkaError } from './errors.ts'
+import { ClientError, hasRetriableCode, isRetriableError, KafkaError } from './errors.ts'
 import { Link } from './link.ts'
 import { errors } from '../../protocol/errors.ts'
 
@@ -29,7 +29,11 @@ export interface ClientOptions {
   /** The client.id sent with every request. Default: 'samsa'. */
   readonly clientId?: string
   /** How long to wait for a response, in milliseconds (request.timeout.ms). Default: 30,000. */
-  readonly requestTimeoutMs?: number
+  readonly requestTimeoutMs?: number | undefined
+  /** For a service that retries and reports outages itself: `sendToLeaders` then fails early. */
+  readonly hasOwnRetries?: boolean
+  /** Called once if `retry` has repeated a request for several seconds. */
+  readonly onOutage?: ((error: Error) => void) | undefined
   /**
    * How long a new connection may take to connect and negotiate API versions, in milliseconds. By
    * default, each step is limited only by the request timeout.
@@ -69,11 +73,14 @@ interface ClusterCache {
    * addresses.
    */
   readonly failed: Set<string>
-  readonly topics: Map<string, TopicMetadata>
+  readonly topics: Map<string, { readonly found: TopicMetadata; readonly expiresAt: number }>
 }
 
 /** The maximum response size. It leaves room for fetch.max.bytes plus protocol overhead. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024
+/** `topic` requests older metadata again, because added partitions cause no error. */
+const METADATA_MAX_AGE_MS = 5000
+const REPORT_OUTAGE_MS = 3000
 
 /**
  * Creates a client and connects to the first reachable bootstrap address. Rejects with the
@@ -90,6 +97,7 @@ export async function connectClient(options: ClientOptions): Promise<Client> {
 export class Client {
   readonly clock: Clock
   readonly requestTimeoutMs: number
+  readonly hasOwnRetries: boolean
   readonly #options: ClientOptions
   readonly #deadlines: Deadlines
   readonly #links = new Map<string, Promise<Link>>()
@@ -111,6 +119,7 @@ export class Client {
     this.#options = options
     this.clock = options.clock
     this.requestTimeoutMs = options.requestTimeoutMs ?? 30_000
+    this.hasOwnRetries = options.hasOwnRetries ?? false
     this.#deadlines = new Deadlines(options.clock)
   }
 
@@ -220,7 +229,7 @@ export class Client {
       const why = isLeaderless
         ? 'The partition has no leader'
         : `The cluster has no available broker with node id ${nodeId}`
-      throw new ClientError('NO_BROKER', why)
+      throw new ClientError('NO_NODE', why)
     }
     try {
       return await this.#link(address)
@@ -239,10 +248,11 @@ export class Client {
     if (this.#cache.brokers.has(nodeId)) this.#cache.brokers.set(nodeId, address)
   }
 
-  /** Whether at least one broker has been reached at its advertised address. */
-  get hasReachedAdvertised(): boolean {
+  /** Whether the error suggests wrong advertised.listeners, because none has ever worked. */
+  isMisadvertised(error: Error): boolean {
+    if (!(error instanceof ClientError) || error.code !== 'UNREACHABLE') return false
     const { brokers, reached } = this.#cache
-    return [...brokers.values()].some((address) => reached.has(formatAddress(address)))
+    return ![...brokers.values()].some((address) => reached.has(formatAddress(address)))
   }
 
   /**
@@ -272,8 +282,8 @@ export class Client {
    * because a broker that is down cannot trigger a refresh by returning NOT_LEADER_OR_FOLLOWER.
    */
   #forgetLeader(nodeId: number): void {
-    for (const [name, { partitions }] of this.#cache.topics) {
-      if (partitions.some(({ leaderId }) => leaderId === nodeId)) this.invalidateTopic(name)
+    for (const [name, { found }] of this.#cache.topics) {
+      if (found.partitions.some(({ leaderId }) => leaderId === nodeId)) this.invalidateTopic(name)
     }
   }
 
@@ -306,53 +316,42 @@ export class Client {
   ): Promise<ClusterMetadata> {
     const named = topics?.map((name) => ({ name })) ?? null
     const response = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
+    // Until a restarted broker in ZooKeeper mode has heard from the controller, it knows nothing.
+    if (response.brokers.length === 0 && response.topics.every((one) => one.errorCode !== 0)) {
+      throw new KafkaError(errors.BROKER_NOT_AVAILABLE, 'The broker is not ready yet', true)
+    }
+    const expiresAt = this.clock.monotonic() + METADATA_MAX_AGE_MS
     this.#cache.brokers = new Map(
       response.brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }]),
     )
     this.#cache.controllerId = response.controllerId
-    for (const topic of response.topics) {
-      if (topic.name === null) continue
-      if (topic.errorCode === errors.NONE) this.#cache.topics.set(topic.name, topic)
-      else this.#cache.topics.delete(topic.name)
+    for (const found of response.topics) {
+      if (found.name === null) continue
+      if (found.errorCode === errors.NONE) this.#cache.topics.set(found.name, { found, expiresAt })
+      else this.#cache.topics.delete(found.name)
     }
     return response
   }
 
   /**
-   * Returns a topic's metadata. If it is not cached, retries until every partition has a leader or
+   * Returns a topic's metadata. If it is not cached, retries until some partition has a leader or
    * the request timeout expires. A missing topic is retried only with `allowAutoTopicCreation`.
    * Rejects with KafkaError, PeerError or ClientError.
    */
-  topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
-    return this.#topic(name, allowAutoTopicCreation, 'every')
-  }
-
-  /**
-   * Like `topic`, but requires only one partition to have a leader. Use it if the caller can
-   * proceed with the available partitions.
-   */
-  availableTopic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
-    return this.#topic(name, allowAutoTopicCreation, 'some')
-  }
-
-  async #topic(
-    name: string,
-    allowAutoTopicCreation: boolean,
-    led: LeaderRequirement,
-  ): Promise<TopicMetadata> {
+  async topic(name: string, allowAutoTopicCreation = false): Promise<TopicMetadata> {
     const known = this.#cache.topics.get(name)
-    if (known !== undefined) return known
-    const backoff = new Backoff(this.clock, { timeoutMs: this.requestTimeoutMs })
-    for (;;) {
+    if (known !== undefined && this.clock.monotonic() < known.expiresAt) return known.found
+    const attempt = async (): Promise<TopicMetadata> => {
       const response = await this.metadata([name], allowAutoTopicCreation)
       const found = response.topics.find((topic) => topic.name === name)
-      const code = found === undefined ? errors.UNKNOWN_TOPIC_OR_PARTITION : errorCodeOf(found, led)
-      if (found !== undefined && code === errors.NONE) return found
+      const code = found?.errorCode ?? errors.UNKNOWN_TOPIC_OR_PARTITION
+      if (code === errors.NONE && found!.partitions.some((one) => one.leaderId >= 0)) return found!
       this.invalidateTopic(name)
-      const error = new KafkaError(code, `topic ${name}`)
-      const isFatal = !error.isRetriable || (isUnknown(code) && !allowAutoTopicCreation)
-      if (isFatal || !(await backoff.wait())) throw error
+      throw new KafkaError(code || errors.LEADER_NOT_AVAILABLE, `topic ${name}`)
     }
+    const isRetriable = (error: unknown): boolean =>
+      hasRetriableCode(error) && (allowAutoTopicCreation || !isUnknown(error.errorCode))
+    return this.retry(attempt, { isRetriable })
   }
 
   get bootstrapAddresses(): readonly Address[] {
@@ -361,7 +360,7 @@ export class Client {
 
   /** Returns the cached metadata of a topic without sending a request. */
   cachedTopic(name: string): TopicMetadata | undefined {
-    return this.#cache.topics.get(name)
+    return this.#cache.topics.get(name)?.found
   }
 
   /** Drops a topic's cached metadata, so that the next use fetches it again. */
@@ -381,7 +380,16 @@ export class Client {
   /** Retries `attempt`, by default on retriable error codes and for the request timeout. */
   retry<Result>(attempt: () => Promise<Result>, options: RetryOptions = {}): Promise<Result> {
     const defaults = { timeoutMs: this.requestTimeoutMs, isRetriable: hasRetriableCode }
-    return retry(this.clock, attempt, { ...defaults, ...options })
+    const reporting = { onOutage: this.#options.onOutage, outageMs: REPORT_OUTAGE_MS }
+    return retry(this.clock, attempt, { ...defaults, ...reporting, ...options })
+  }
+
+  /**
+   * Returns whether an operation with a deadline should retry. It waits for a failover, but not for
+   * a cluster that is down, or whose advertised addresses have never worked.
+   */
+  isTransient(error: unknown): boolean {
+    return isRetriableError(error) && error.code !== 'NO_BROKER' && !this.isMisadvertised(error)
   }
 
   /**
@@ -460,15 +468,6 @@ function isClosedByServer(error: unknown): boolean {
   if (!(error instanceof PeerError)) return false
   const { code } = (error.cause ?? {}) as { readonly code?: string }
   return ['CONNECTION_LOST', 'MALFORMED_REPLY'].includes(error.code) || code === 'ECONNRESET'
-}
-
-/** Whether all partitions of a topic must have a leader, or only at least one. */
-type LeaderRequirement = 'every' | 'some'
-
-function errorCodeOf(topic: TopicMetadata, led: LeaderRequirement): number {
-  if (topic.errorCode !== errors.NONE) return topic.errorCode
-  const isLed = topic.partitions[led](({ leaderId }) => leaderId >= 0)
-  return isLed && topic.partitions.length > 0 ? errors.NONE : errors.LEADER_NOT_AVAILABLE
 }
 
 function isUnknown(code: number): boolean {

@@ -12,7 +12,7 @@ import { ClientError } from './errors.ts'
 import type { OffsetAndMetadata } from './group-offsets.ts'
 import { type ConsumedRecord, headerOf, recordOf, RecordView, sizeOf } from './record-view.ts'
 
-const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
+export const MAX_DECOMPRESSED_BYTES = 256 * 1024 * 1024
 
 /** The number of records and bytes that a poll may still return. */
 export interface PollBudget {

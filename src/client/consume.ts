@@ -6,11 +6,19 @@ import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { hasCode, isRetriableError, KafkaError } from './errors.ts'
+import {
+  isRetriableError,
+  KafkaError,
+  noPartitionError,
+  readError,
+  recreatedError,
+} from './errors.ts'
 import { Fetcher } from './fetcher.ts'
+import { byLeader, sendToLeaders } from './leaders.ts'
 import { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
 import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint } from './topic-offsets.ts'
+import type { TopicStatus } from './topic-tracker.ts'
 
 export { type ConsumedRecord, EARLIEST, LAST_STABLE, LATEST, type StartingPoint }
 
@@ -50,12 +58,13 @@ export interface ConsumeOptions {
   readonly metadataMaxAgeMs?: number
   /**
    * Called with the error when reading stalls, and with null when it resumes. If this is set, the
-   * reader waits out any outage once it has its starting offsets. If not, it fails immediately
-   * after a lost connection, and retries a retriable error code only for the client's request
-   * timeout.
+   * reader waits out any outage once it has its starting offsets. If not, it retries transient
+   * errors for the client's request timeout.
    */
   readonly onRetriableError?: (error: Error | null) => void
 }
+
+type Starts = Map<number, number | StartingPoint>
 
 const METADATA_MAX_AGE_MS = 60_000
 
@@ -64,33 +73,15 @@ const METADATA_MAX_AGE_MS = 60_000
  * LAST_STABLE. The result is -1 if no record is at or after the timestamp. Retries during leader
  * changes. Rejects with KafkaError, PeerError or ClientError.
  */
-export function listOffsets(
-  client: Client,
-  topic: string,
-  partitions: readonly number[],
-  place: number | typeof LAST_STABLE,
-): Promise<Map<number, number>> {
-  return client.retry(() => queryLeaders(client, topic, partitions, place), {
-    isRetriable: (error) => hasCode(error, ...LEADER_CHANGES),
-  })
-}
-
-/**
- * Errors caused by a leader change. A new leader returns OFFSET_NOT_AVAILABLE until its high
- * watermark has caught up with the previous leader's.
- */
-const LEADER_CHANGES = [errors.NOT_LEADER_OR_FOLLOWER, errors.OFFSET_NOT_AVAILABLE]
-
-async function queryLeaders(
+export async function listOffsets(
   client: Client,
   topic: string,
   partitions: readonly number[],
   place: number | typeof LAST_STABLE,
 ): Promise<Map<number, number>> {
   const timestamp = place === LAST_STABLE ? LATEST : place
-  const found = await client.topic(topic)
   const offsets = new Map<number, number>()
-  for (const [leader, group] of byLeader(found, partitions)) {
+  await sendToLeaders(client, topic, partitions, async (leader, group) => {
     const requested = group.map((partitionIndex) => ({ partitionIndex, timestamp }))
     const draft = {
       replicaId: -1,
@@ -101,12 +92,9 @@ async function queryLeaders(
     const response = await client.send(ListOffsets, draft, { to: leader })
     for (const { partitionIndex, errorCode, offset } of response.topics[0]?.partitions ?? []) {
       if (errorCode === errors.NONE) offsets.set(partitionIndex, offset)
-      else {
-        client.invalidateTopic(topic)
-        throw new KafkaError(errorCode, `Failed to list offsets of ${topic}-${partitionIndex}`)
-      }
+      else throw readError(errorCode, `Failed to list offsets of ${topic}-${partitionIndex}`)
     }
-  }
+  })
   return offsets
 }
 
@@ -114,7 +102,8 @@ async function queryLeaders(
  * Yields a topic's records as they arrive, in order within each partition. When following all
  * partitions, it also reads partitions that are added later. If the topic is recreated, a reader
  * that has `follow` set and may reset its offsets reads the new topic from the beginning, and any
- * other reader fails. Rejects with KafkaError, PeerError or ClientError.
+ * other reader fails. A partition without a leader does not delay the others.
+ * Rejects with KafkaError, PeerError or ClientError.
  */
 export async function* consume(
   client: Client,
@@ -122,11 +111,21 @@ export async function* consume(
   options: ConsumeOptions,
 ): AsyncGenerator<ConsumedRecord[], void, void> {
   const found = await client.topic(topic)
-  const partitions = options.partitions ?? found.partitions.map((each) => each.partitionIndex)
-  const positions = await startingOffsets(client, topic, partitions, options)
+  const all = options.partitions ?? found.partitions.map((each) => each.partitionIndex)
+  const offline = isMap(options.from) ? [] : (byLeader(found, all).get(-1) ?? [])
+  const led = all.filter((partition) => !offline.includes(partition))
+  if (options.follow === true) {
+    const starts: Starts = await startingOffsets(client, topic, led, options)
+    for (const one of offline) starts.set(one, (options.from ?? 'earliest') as StartingPoint)
+    return yield* new TopicReader(client, topic, options).read(found, starts, null)
+  }
   const end = options.committed === true ? LAST_STABLE : LATEST
-  const ends = options.follow === true ? null : await listOffsets(client, topic, partitions, end)
-  yield* new TopicReader(client, topic, options).read(found, positions, ends)
+  for (const partitions of [led, offline]) {
+    if (partitions.length === 0 || options.signal?.aborted === true) continue
+    const starts = await startingOffsets(client, topic, partitions, options)
+    const ends = await listOffsets(client, topic, partitions, end)
+    yield* new TopicReader(client, topic, options).read(found, starts, ends)
+  }
 }
 
 /**
@@ -151,28 +150,6 @@ export async function startingOffsets(
   return byTime
 }
 
-/**
- * Groups partitions by the node id of their leader. Throws KafkaError if a partition does not
- * exist.
- */
-export function byLeader(
-  topic: TopicMetadata,
-  partitions: readonly number[],
-): Map<number, number[]> {
-  const groups = new Map<number, number[]>()
-  for (const partition of partitions) {
-    const leader = topic.partitions.find((each) => each.partitionIndex === partition)?.leaderId
-    if (leader === undefined) {
-      const what = noSuchPartition(topic.name!, partition)
-      throw new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what)
-    }
-    const group = groups.get(leader)
-    if (group === undefined) groups.set(leader, [partition])
-    else group.push(partition)
-  }
-  return groups
-}
-
 /** Decides which partitions `consume` reads, when it stops, and which errors it gives up on. */
 class TopicReader {
   readonly #client: Client
@@ -189,14 +166,11 @@ class TopicReader {
       client,
       fetching: client,
       notifier: new Notifier(client.clock),
-      isFatal: (error: Error, failingMs: number) => {
-        const isWithinTimeout = 'errorCode' in error && failingMs < client.requestTimeoutMs
-        return (
-          !isRetriableError(error) || (options.onRetriableError === undefined && !isWithinTimeout)
-        )
-      },
-      onTopicMetadata: (found: TopicMetadata, isRecreated: boolean) =>
-        this.#update(found, isRecreated),
+      isFatal: (error: Error, failingMs: number) =>
+        options.onRetriableError === undefined
+          ? !client.isTransient(error) || failingMs >= client.requestTimeoutMs
+          : !isRetriableError(error),
+      onTopicMetadata: (found: TopicMetadata, status: TopicStatus) => this.#update(found, status),
     }
     this.#fetcher = new Fetcher(owner, {
       codecs: options.codecs,
@@ -212,13 +186,16 @@ class TopicReader {
   /** Reads from `positions` to `ends`, or without an end if `ends` is null. */
   async *read(
     found: TopicMetadata,
-    positions: ReadonlyMap<number, number>,
+    positions: Starts,
     ends: ReadonlyMap<number, number> | null,
   ): AsyncGenerator<ConsumedRecord[], void, void> {
     const [fetcher, topic, { signal }] = [this.#fetcher, this.#topic, this.#options]
     for (const [partition, offset] of positions) {
       const end = ends === null ? Infinity : (ends.get(partition) ?? 0)
-      if (offset < end) fetcher.addAt({ topic, partition }, offset, end)
+      if (typeof offset !== 'number') {
+        fetcher.add({ topic, partition })
+        fetcher.seek({ topic, partition }, offset)
+      } else if (offset < end) fetcher.addAt({ topic, partition }, offset, end)
     }
     fetcher.setMetadata([found])
     try {
@@ -248,16 +225,14 @@ class TopicReader {
   }
 
   /** Applies new metadata: the topic may be deleted or recreated, or have more partitions. */
-  #update(found: TopicMetadata, isRecreated: boolean): void {
+  #update(found: TopicMetadata, status: TopicStatus): void {
     const [fetcher, topic] = [this.#fetcher, this.#topic]
     const { follow = false, partitions, from } = this.#options
-    if (found.errorCode !== errors.NONE) {
-      if (found.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) return
-      return this.#fail(found.errorCode, `topic ${topic}`)
-    }
+    if (status === 'deleted') fetcher.clear(new KafkaError(found.errorCode, `topic ${topic}`))
+    if (found.errorCode !== errors.NONE) return
+    const isRecreated = status === 'recreated'
     if (isRecreated && (!follow || resetOf(this.#options) === undefined)) {
-      const what = `Topic ${topic} was deleted and recreated while it was being read`
-      return this.#fail(errors.UNKNOWN_TOPIC_ID, what)
+      return fetcher.clear(recreatedError(topic))
     }
     const followsAll = follow && partitions === undefined && !isMap(from)
     const existing = new Set(found.partitions.map(({ partitionIndex }) => partitionIndex))
@@ -267,17 +242,9 @@ class TopicReader {
     }
     for (const one of fetcher.partitions().filter(({ partition }) => !existing.has(partition))) {
       if (followsAll) fetcher.remove(one)
-      else this.#fail(errors.UNKNOWN_TOPIC_OR_PARTITION, noSuchPartition(topic, one.partition))
+      else fetcher.clear(noPartitionError(topic, one.partition))
     }
   }
-
-  #fail(errorCode: number, what: string): void {
-    this.#fetcher.clear(new KafkaError(errorCode, what))
-  }
-}
-
-function noSuchPartition(topic: string, partition: number): string {
-  return `Topic ${topic} has no partition ${partition}`
 }
 
 function resetOf({ from, reset }: ConsumeOptions): StartingPoint | undefined {

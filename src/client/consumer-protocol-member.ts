@@ -21,7 +21,7 @@ export interface ConsumerProtocolOptions {
   /** The topics to subscribe to, as a list of names or an RE2 regular expression. */
   readonly topics: readonly string[] | { readonly pattern: string }
   /** The group.instance.id, which makes this a static member. */
-  readonly instanceId?: string
+  readonly instanceId?: string | undefined
   /**
    * The server-side assignor to request, `uniform` or `range`. The group uses the assignor that
    * most members request, or the broker's first configured assignor if none is requested.

@@ -124,6 +124,8 @@ export class Consumer {
    * name.
    */
   #revokedPositions = new Map<string, Position | undefined>()
+  /** The member id under which they were revoked, or undefined if the member had been removed. */
+  #revokedBy: string | undefined
   #state: 'idle' | 'polling' | 'closed' = 'idle'
   /** Commits run one at a time, so that a retried commit never overwrites a later one. */
   #commitQueue: Promise<unknown> = Promise.resolve()
@@ -330,6 +332,8 @@ export class Consumer {
         this.#revokedPositions.set(formatTopicPartition(one), this.#fetcher.position(one))
         this.#fetcher.remove(one)
       }
+      const { memberId, generationId } = membership.committer()
+      if (revoked.length > 0) this.#revokedBy = generationId > 0 ? memberId : undefined
       membership.join(numbersByTopic(this.assignment()))
     }
   }
@@ -342,8 +346,11 @@ export class Consumer {
     const added = partitions.filter((one) => !this.#fetcher.has(one))
     // Pass the position that the partition had before the rebalance. That position is ahead of the
     // committed offset if the member does not commit or its commit failed.
-    for (const one of added)
-      this.#fetcher.add(one, this.#revokedPositions.get(formatTopicPartition(one)))
+    const isLost = this.#revokedBy !== this.committer().memberId
+    for (const one of added) {
+      const earlier = this.#revokedPositions.get(formatTopicPartition(one))
+      this.#fetcher.add(one, earlier && { ...earlier, isLost })
+    }
     this.#hasNewPartitions ||= added.length > 0
     return added
   }

@@ -31,6 +31,21 @@ export function readError(errorCode: number, what: string): KafkaError {
   return new KafkaError(errorCode, what, errorCode === errors.CORRUPT_MESSAGE ? false : undefined)
 }
 
+export function noLeaderError(topic: string, partition: number): KafkaError {
+  const what = `Partition ${topic}-${partition} has no leader`
+  return new KafkaError(errors.LEADER_NOT_AVAILABLE, what)
+}
+
+export function noPartitionError(topic: string, partition: number): KafkaError {
+  const what = `Topic ${topic} has no partition ${partition}`
+  return new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what)
+}
+
+export function recreatedError(topic: string, isRetriable = true): KafkaError {
+  const what = `Topic ${topic} was deleted and recreated while it was being read`
+  return new KafkaError(errors.UNKNOWN_TOPIC_ID, what, isRetriable)
+}
+
 /**
  * A failure that has no Kafka error code, such as an unreachable cluster, failed authentication or
  * a closed client.
@@ -39,6 +54,7 @@ export class ClientError extends Error {
   override readonly name = 'ClientError'
   readonly code:
     | 'NO_BROKER'
+    | 'NO_NODE'
     | 'UNREACHABLE'
     | 'LOGIN_REFUSED'
     | 'UNSUPPORTED_VERSION'
@@ -71,7 +87,7 @@ export function isRetriableError(error: unknown): error is KafkaError | ClientEr
   if (error instanceof KafkaError) return error.isRetriable
   if (error instanceof ClientError) {
     if (error.code === 'LOGIN_REFUSED') return isRetriableError(error.cause)
-    return ['NO_BROKER', 'UNREACHABLE'].includes(error.code)
+    return ['NO_BROKER', 'NO_NODE', 'UNREACHABLE'].includes(error.code)
   }
   if (!(error instanceof PeerError)) return false
   if (error.cause instanceof LoginRejected) return error.cause instanceof LoginInterrupted

@@ -1,71 +1,41 @@
-// Sends a single Fetch request to one leader and returns the raw batches, for callers that do their
-// own decoding.
-import { Fetch } from '../../protocol/api/01-fetch.ts'
+// Fetches raw batches at given offsets, for callers that jump around in a log or decode it
+// themselves.
 import { errors } from '../../protocol/errors.ts'
-import type { AbortedTransaction } from './aborted.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { KafkaError } from './errors.ts'
-
-export interface FetchLimits {
-  readonly maxWaitMs: number
-  readonly maxBytes: number
-  readonly partitionMaxBytes: number
-  /**
-   * Read only up to the last stable offset (read_committed). The response then lists the aborted
-   * transactions.
-   */
-  readonly committed: boolean
-}
-
-export interface FetchedBatches {
-  readonly partition: number
-  readonly errorCode: number
-  /** The raw record batches. The last batch may be truncated. */
-  readonly bytes: Uint8Array
-  readonly aborted: readonly AbortedTransaction[]
-  readonly highWatermark: number
-  /** The last stable offset. It may be -1 unless `committed` is set. */
-  readonly lastStableOffset: number
-  readonly logStartOffset: number
-}
-
-const NOTHING = new Uint8Array(0)
+import { EARLIEST, listOffsets } from './consume.ts'
+import { readError, recreatedError } from './errors.ts'
+import { type FetchedBatches, type FetchLimits, sendFetch } from './fetch-request.ts'
+import { sendToLeaders } from './leaders.ts'
 
 /**
- * Fetches batches from one leader. `wanted` maps each partition to its fetch offset. Rejects with
- * KafkaError, PeerError or ClientError.
+ * Fetches each partition in `wanted` from its offset, and waits out throttling and leader changes.
+ * If retention has deleted an offset, the result has OFFSET_OUT_OF_RANGE and the `logStartOffset`
+ * at which to continue. Any other error rejects with KafkaError, PeerError or ClientError.
  */
 export async function fetchBatches(
   client: Client,
-  from: {
-    readonly leader: number
-    readonly topic: TopicMetadata
-    readonly wanted: ReadonlyMap<number, number>
-  },
-  { maxWaitMs, maxBytes, partitionMaxBytes, committed }: FetchLimits,
+  from: { readonly topic: TopicMetadata; readonly wanted: ReadonlyMap<number, number> },
+  limits: FetchLimits,
 ): Promise<FetchedBatches[]> {
-  const { leader, topic, wanted } = from
-  const partitions = Array.from(wanted, ([partition, fetchOffset]) => {
-    return { partition, fetchOffset, partitionMaxBytes }
-  })
-  const draft = {
-    maxWaitMs,
-    minBytes: 1,
-    maxBytes,
-    isolationLevel: committed ? 1 : 0,
-    topics: [{ topic: topic.name!, topicId: topic.topicId, partitions }],
-    forgottenTopicsData: [],
+  const [topic, { topicId }, { wanted }] = [from.topic.name!, from.topic, from]
+  const check = async (fetched: FetchedBatches): Promise<FetchedBatches> => {
+    const { partition, errorCode } = fetched
+    if (errorCode === errors.NONE) return fetched
+    if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
+      const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
+      if (start > wanted.get(partition)!) return { ...fetched, logStartOffset: start }
+    }
+    throw readError(errorCode, `Failed to fetch ${topic}-${partition}`)
   }
-  const response = await client.send(Fetch, draft, { to: leader })
-  if (response.errorCode !== errors.NONE)
-    throw new KafkaError(response.errorCode, 'Failed to fetch')
-  return (response.responses[0]?.partitions ?? []).map((result) => ({
-    partition: result.partitionIndex,
-    errorCode: result.errorCode,
-    bytes: result.records ?? NOTHING,
-    aborted: result.abortedTransactions ?? [],
-    highWatermark: result.highWatermark,
-    lastStableOffset: result.lastStableOffset,
-    logStartOffset: result.logStartOffset,
-  }))
+  const all = await sendToLeaders(client, topic, [...wanted.keys()], async (to, group, found) => {
+    if (found.topicId !== topicId) throw recreatedError(topic, false)
+    const at = group.map((one) => ({ topic, topicId, partition: one, offset: wanted.get(one)! }))
+    for (;;) {
+      const { partitions, throttleTimeMs } = await sendFetch(client, to, at, limits)
+      if (partitions.length > 0) return Promise.all(partitions.map(check))
+      if (throttleTimeMs === 0) throw readError(errors.UNKNOWN_SERVER_ERROR, `topic ${topic}`)
+      await client.sleep(throttleTimeMs)
+    }
+  })
+  return all.flat()
 }

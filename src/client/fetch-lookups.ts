@@ -8,6 +8,7 @@ import { NO_EPOCH, type OffsetAndMetadata } from './group-offsets.ts'
 import { KnownTopics } from './known-topics.ts'
 import { EARLIEST, LAST_STABLE, LATEST, type StartingPoint, topicOffsets } from './topic-offsets.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from './topic-partition.ts'
+import { type TopicStatus, TopicTracker } from './topic-tracker.ts'
 
 export interface LookupOptions {
   /**
@@ -35,7 +36,7 @@ export interface LookupOwner {
    * Called with a topic's newest metadata or its error code, before the fetcher applies it. The
    * owner may add and remove partitions.
    */
-  onTopicMetadata?(topic: TopicMetadata, isRecreated: boolean): void
+  onTopicMetadata?(topic: TopicMetadata, status: TopicStatus): void
 }
 
 /** The parts of the fetcher that lookups use. */
@@ -52,6 +53,7 @@ export class FetchLookups {
   readonly #options: LookupOptions
   readonly #fetcher: FetcherAccess
   readonly #topics: KnownTopics
+  readonly #tracker: TopicTracker
 
   constructor(owner: LookupOwner, options: LookupOptions, fetcher: FetcherAccess) {
     this.#client = owner.client
@@ -59,11 +61,13 @@ export class FetchLookups {
     this.#options = options
     this.#fetcher = fetcher
     this.#topics = new KnownTopics(owner.client.clock, options.onRetriableError)
+    this.#tracker = new TopicTracker(owner.client.clock)
   }
 
   /** Discards the metadata of a topic that is no longer read. */
   forget(topic: string): void {
     this.#topics.delete(topic)
+    this.#tracker.forget(topic)
   }
 
   async findLeaders(states: readonly PartitionState[]): Promise<void> {
@@ -100,7 +104,6 @@ export class FetchLookups {
     const leaders = new Map<string, Map<number, Leader>>()
     for (const found of topics.filter(({ name }) => failingMs.has(name!))) {
       const name = found.name!
-      const knownId = this.#topics.get(name)?.topicId
       const isFound = found.errorCode === errors.NONE
       const topic = isFound ? this.#topics.update(found, failingMs.get(name)!) : found
       const { topicId, partitions } = topic
@@ -111,7 +114,9 @@ export class FetchLookups {
         return [partitionIndex, { nodeId, epoch, topicId }] as const
       })
       leaders.set(name, new Map(entries))
-      this.#owner.onTopicMetadata?.(topic, isFound && topicId !== (knownId ?? topicId))
+      const status = this.#tracker.observe(topic)
+      if (status === 'recreated') this.#tracker.track(name, topicId)
+      this.#owner.onTopicMetadata?.(topic, status)
       // If the owner removed the topic and added it again, the new partitions need a new lookup.
       if (isFound && this.#topics.get(name) === undefined) leaders.delete(name)
     }
@@ -146,7 +151,9 @@ export class FetchLookups {
       const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
       const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
       const place = committed?.get(state.topic)?.get(state.partition)
-      if (offset > (place?.offset ?? -1)) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
+      const isOverruled =
+        place !== undefined && (earlier?.isLost === true || offset <= place.offset)
+      if (offset >= 0 && !isOverruled) moveTo(state, { offset, leaderEpoch: NO_EPOCH })
       else if (place !== undefined) moveTo(state, place)
       else if (!this.reset(state)) withoutOffset.push(formatTopicPartition(state))
     }

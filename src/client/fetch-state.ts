@@ -12,6 +12,8 @@ import type { TopicPartition } from './topic-partition.ts'
 export interface Position {
   readonly offset: number
   readonly topicId: string | undefined
+  /** Whether the member has been outside its group since. Any committed offset then wins. */
+  readonly isLost?: boolean
 }
 
 export interface Leader {

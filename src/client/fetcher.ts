@@ -5,14 +5,13 @@
 // so that the broker works while the owner processes records. Any other request is sent only when
 // the owner calls the fetcher.
 import { assert } from '../../base/assert.ts'
-import { Fetch } from '../../protocol/api/01-fetch.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
-import type { ResponseOf } from '../../protocol/schema/message.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { CompletedFetch, type PollBudget } from './completed-fetch.ts'
-import { asError, isRetriableError, KafkaError } from './errors.ts'
+import { asError, isRetriableError } from './errors.ts'
 import { FetchLookups, type LookupOptions, type LookupOwner } from './fetch-lookups.ts'
+import { type FetchedBatches, sendFetch } from './fetch-request.ts'
 import { hasBuffered, hasUnfetched, isAtEnd, isFetchable, moveTo } from './fetch-state.ts'
 import { lastFetchedEpochOf, PartitionErrors, statusOf, takeFrom } from './fetch-state.ts'
 import type { FetchStatus, PartitionState, Position } from './fetch-state.ts'
@@ -20,21 +19,21 @@ import { type OffsetAndMetadata, NO_EPOCH } from './group-offsets.ts'
 import type { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
 import type { StartingPoint } from './topic-offsets.ts'
-import { formatTopicPartition, runsByTopic, type TopicPartition } from './topic-partition.ts'
+import { formatTopicPartition, type TopicPartition } from './topic-partition.ts'
 
 export interface FetcherOptions extends LookupOptions {
   readonly codecs: Codecs
   /** How long the broker may wait for records (fetch.max.wait.ms). Default: 500. */
   readonly fetchMaxWaitMs?: number | undefined
   /** How many bytes the broker waits for before it responds (fetch.min.bytes). Default: 1. */
-  readonly fetchMinBytes?: number
+  readonly fetchMinBytes?: number | undefined
   /**
    * The maximum size of a Fetch response (fetch.max.bytes). No further Fetch is sent to a leader
    * while this much of its data is buffered. Default: 50 MiB.
    */
   readonly fetchMaxBytes?: number | undefined
   /** The same limit for each partition (max.partition.fetch.bytes). Default: 1 MiB. */
-  readonly partitionMaxBytes?: number
+  readonly partitionMaxBytes?: number | undefined
   /** How often metadata is refreshed even though nothing fails (metadata.max.age.ms). */
   readonly metadataMaxAgeMs?: number
   /**
@@ -77,8 +76,6 @@ export interface FetcherOwner extends LookupOwner {
   isFatal?(error: Error, failingMs: number): boolean
 }
 
-type PartitionResponse = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
-
 const FETCH_WAIT_MS = 500
 /** The wait of a Fetch that would otherwise delay a merge. */
 const MERGE_WAIT_MS = 5
@@ -95,8 +92,6 @@ const MAX_BUFFERED_BYTES = 16 * 1024 * 1024
 const MAX_BUFFERED_RESPONSES = 2
 /** The maximum size of the keys, values and headers that one `step` returns. */
 const STEP_BYTES = 8 * 1024 * 1024
-/** The first Fetch version with `lastFetchedEpoch` (Apache Kafka 2.7). */
-const LAST_FETCHED_EPOCH_VERSION = 12
 
 export class Fetcher {
   readonly #client: Client
@@ -468,7 +463,6 @@ export class Fetcher {
     const requested = new Map(
       states.map((one) => [formatTopicPartition(one), { state: one, from: one.next }]),
     )
-    const names = new Map(states.map(({ topic, leader }) => [leader!.topicId, topic]))
     // While the Fetch is in flight, a partition may move to another leader or position.
     const isUnchanged = (state: PartitionState): boolean =>
       this.#isCurrent(state) &&
@@ -481,15 +475,9 @@ export class Fetcher {
       return undefined
     })
     const failures = new PartitionErrors()
-    for (const { topic: named, topicId, partitions } of response?.responses ?? []) {
-      // The response identifies topics by name up to version 12, and by id from version 13.
-      const topic = named || (names.get(topicId) ?? '')
-      for (const result of partitions) {
-        const state = requested.get(
-          formatTopicPartition({ topic, partition: result.partitionIndex }),
-        )?.state
-        if (state !== undefined && isUnchanged(state)) this.#handle(state, result, failures)
-      }
+    for (const result of response?.partitions ?? []) {
+      const state = requested.get(formatTopicPartition(result))?.state
+      if (state !== undefined && isUnchanged(state)) this.#handle(state, result, failures)
     }
     this.#fail(failures.states, failures.worst)
   }
@@ -509,38 +497,24 @@ export class Fetcher {
     )
   }
 
-  async #send(to: number, states: readonly PartitionState[]): Promise<ResponseOf<typeof Fetch>> {
-    const { onlyCommitted = false } = this.#options
+  #send(to: number, states: readonly PartitionState[]): ReturnType<typeof sendFetch> {
+    const { onlyCommitted: committed = false } = this.#options
     const maxWaitMs = this.#maxWaitMs(to, states)
     const { fetchMinBytes: minBytes = 1, fetchMaxBytes: maxBytes = FETCH_BYTES } = this.#options
     const { partitionMaxBytes = PARTITION_BYTES } = this.#options
-    // The broker fills its response in the order of the request, so the order must be kept.
-    const topics = runsByTopic(states).map(([topic, group]) => ({
-      topic,
-      topicId: group[0]!.leader!.topicId,
-      partitions: group.map((state) => ({
-        partition: state.partition,
-        // Sending the epoch prevents a former leader from reporting the offset as out of range.
-        currentLeaderEpoch: state.leader!.epoch,
-        fetchOffset: state.next!.offset,
-        lastFetchedEpoch: lastFetchedEpochOf(state),
-        partitionMaxBytes,
-      })),
+    const wanted = states.map((state) => ({
+      topic: state.topic,
+      topicId: state.leader!.topicId,
+      partition: state.partition,
+      offset: state.next!.offset,
+      leaderEpoch: state.leader!.epoch,
+      lastFetchedEpoch: lastFetchedEpochOf(state),
     }))
-    const limits = { maxWaitMs, minBytes, maxBytes, isolationLevel: onlyCommitted ? 1 : 0 }
-    const timeoutMs = this.#client.requestTimeoutMs + maxWaitMs
-    const link = await this.#owner.fetching.link(to)
-    if ((link.version(Fetch) ?? 0) < LAST_FETCHED_EPOCH_VERSION) {
-      for (const one of topics.flatMap((each) => each.partitions)) one.lastFetchedEpoch = NO_EPOCH
-    }
-    const draft = { ...limits, topics, forgottenTopicsData: [] }
-    const response = await link.call({ api: Fetch, draft, timeoutMs })
-    if (response.errorCode !== errors.NONE)
-      throw new KafkaError(response.errorCode, 'Failed to fetch')
-    return response
+    const limits = { maxWaitMs, minBytes, maxBytes, partitionMaxBytes, committed }
+    return sendFetch(this.#owner.fetching, to, wanted, limits)
   }
 
-  #handle(state: PartitionState, response: PartitionResponse, failures: PartitionErrors): void {
+  #handle(state: PartitionState, response: FetchedBatches, failures: PartitionErrors): void {
     const { errorCode } = response
     const what = `Failed to fetch ${formatTopicPartition(state)}`
     state.hasDeferredError = errorCode !== errors.NONE && hasBuffered(state)
@@ -569,10 +543,9 @@ export class Fetcher {
   }
 
   /** Buffers the fetched records. Returns false if the log ends before the partition's `end`. */
-  #buffer(state: PartitionState, response: PartitionResponse): boolean {
+  #buffer(state: PartitionState, response: FetchedBatches): boolean {
     const { partition, end } = state
-    const { highWatermark } = response
-    const bytes = response.records ?? new Uint8Array(0)
+    const { bytes, aborted, highWatermark } = response
     state.readableEnd = this.#options.onlyCommitted ? response.lastStableOffset : highWatermark
     state.highWatermark = highWatermark
     state.responses++
@@ -584,13 +557,7 @@ export class Fetcher {
       state.backoff = undefined
       if (!state.hasJumped || hasBuffered(state)) return true
     }
-    const found = {
-      partition,
-      bytes,
-      aborted: response.abortedTransactions ?? [],
-      highWatermark,
-      end,
-    }
+    const found = { partition, bytes, aborted, highWatermark, end }
     const fetched = new CompletedFetch(found, state.next!, this.#options.codecs)
     const last = state.buffered.at(-1)
     assert(last === undefined || last.next === state.next, 'A Fetch must continue the buffered one')
@@ -607,7 +574,7 @@ export class Fetcher {
    */
   #handleTruncation(
     state: PartitionState,
-    end: PartitionResponse['divergingEpoch'],
+    end: FetchedBatches['divergingEpoch'],
     failures: PartitionErrors,
   ): void {
     const offset = Math.min(end.endOffset, state.place!.offset)

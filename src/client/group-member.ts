@@ -42,6 +42,8 @@ export const REBALANCE_ERRORS: readonly number[] = [
 ]
 
 export interface GroupMemberOptions {
+  /** The group.instance.id of a static member, which keeps its partitions when it is closed. */
+  readonly instanceId?: string | undefined
   /** The session.timeout.ms. Default: 45,000, as in the Java consumer. */
   readonly sessionTimeoutMs?: number | undefined
   /** How long the group waits for this member to rejoin, in milliseconds. Default: 300,000. */
@@ -53,6 +55,7 @@ export interface GroupMemberOptions {
 export class GroupMember {
   readonly #client: Client
   readonly #groupId: string
+  readonly #instanceId: string | null
   readonly #sessionTimeoutMs: number
   readonly #rebalanceTimeoutMs: number
   readonly #assignor: Assignor
@@ -82,6 +85,7 @@ export class GroupMember {
     this.#assignor = options.assignor ?? RANGE
     this.#coordinator = new Coordinator(client, 'group', groupId)
     this.#groupId = groupId
+    this.#instanceId = options.instanceId ?? null
     this.#topics = topics
   }
 
@@ -128,6 +132,7 @@ export class GroupMember {
       sessionTimeoutMs: this.#sessionTimeoutMs,
       rebalanceTimeoutMs: this.#rebalanceTimeoutMs,
       memberId: this.#memberId,
+      groupInstanceId: this.#instanceId,
       protocolType: 'consumer',
       protocols: [{ name: this.#assignor.name, metadata }],
     }
@@ -152,6 +157,7 @@ export class GroupMember {
     const draft = {
       groupId: this.#groupId,
       memberId: this.#memberId,
+      groupInstanceId: this.#instanceId,
       generationId: this.#generationId,
       protocolType: 'consumer',
       protocolName: joined.protocolName,
@@ -215,6 +221,7 @@ export class GroupMember {
     const draft = {
       groupId: this.#groupId,
       memberId: this.#memberId,
+      groupInstanceId: this.#instanceId,
       generationId: this.#generationId,
     }
     const timeoutMs = Math.min(this.#client.requestTimeoutMs, this.#sessionTimeoutMs)
@@ -235,7 +242,7 @@ export class GroupMember {
     if (this.#memberId === '') return
     const member = { groupId: this.#groupId, memberId: this.#memberId }
     this.#memberId = ''
-    await leaveGroup(client, this.#nodeId, member)
+    if (this.#instanceId === null) await leaveGroup(client, this.#nodeId, member)
   }
 
   /**

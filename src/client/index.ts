@@ -25,7 +25,7 @@ export type {
 } from './describe-groups.ts'
 export { ClientError, hasCode, isRetriableError, KafkaError, NoOffset } from './errors.ts'
 export { fetchBatches } from './fetch-batches.ts'
-export type { FetchedBatches } from './fetch-batches.ts'
+export type { FetchedBatches } from './fetch-request.ts'
 export type { PolledPartition } from './fetcher.ts'
 export { TopicFollower } from './topic-follower.ts'
 export { GroupMember, REBALANCE_ERRORS } from './group-member.ts'

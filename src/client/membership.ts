@@ -3,12 +3,12 @@
 // background on its own connections, and does not deal with records or offsets.
 import type { Backoff } from '../../base/retry.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { Assignment, Assignor } from './assignor.ts'
+import type { Assignment } from './assignor.ts'
 import { Notifier } from './notifier.ts'
 import type { Client } from './client.ts'
 import { ConsumerProtocolMember } from './consumer-protocol-member.ts'
 import { asError, isRetriableError, KafkaError } from './errors.ts'
-import { GroupMember } from './group-member.ts'
+import { GroupMember, type GroupMemberOptions } from './group-member.ts'
 import type { ConsumerGroupMetadata } from './group-offsets.ts'
 import { StreamsGroupMember, type StreamsProtocolOptions } from './streams-group-member.ts'
 
@@ -19,17 +19,12 @@ import { StreamsGroupMember, type StreamsProtocolOptions } from './streams-group
 export type Topics = readonly string[] | ((name: string, isInternal: boolean) => boolean)
 
 export type GroupProtocol =
-  | {
-      readonly name: 'classic'
-      /** The client-side partition assignor. Default: range. */
-      readonly assignor?: Assignor
-      /** The session.timeout.ms. Default: 45,000. */
-      readonly sessionTimeoutMs?: number
-    }
+  | ({ readonly name: 'classic' } & GroupMemberOptions)
   | {
       readonly name: 'consumer'
       /** A UUID that stays the same for the lifetime of the consumer. */
       readonly memberId: string
+      readonly instanceId?: string | undefined
       /**
        * The server-side assignor, `uniform` or `range`. Default: the first assignor configured on
        * the broker.
@@ -45,7 +40,7 @@ export interface MembershipOptions {
    * The heartbeat.interval.ms. Default: 3,000 in the classic protocol, and otherwise the interval
    * set by the coordinator.
    */
-  readonly heartbeatIntervalMs?: number
+  readonly heartbeatIntervalMs?: number | undefined
   /**
    * How long the group waits for this consumer's next poll during a rebalance, in milliseconds.
    * Default: 300,000.
@@ -224,7 +219,10 @@ export class Membership {
 
   async #leave(): Promise<void> {
     // If the request fails, the coordinator removes the member when its session expires.
-    await this.#member.leave({ client: this.#client }).catch(() => undefined)
+    const { protocol } = this.#options
+    const comesBack = protocol?.name === 'consumer' && protocol.instanceId !== undefined
+    const how = { client: this.#client, comesBack }
+    await this.#member.leave(how).catch(() => undefined)
   }
 
   /** The background loop that sends joins and heartbeats, one request at a time. Never rejects. */

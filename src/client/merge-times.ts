@@ -4,7 +4,7 @@
 import { ListOffsets } from '../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client } from './client.ts'
-import { byLeader } from './consume.ts'
+import { sendToLeaders } from './leaders.ts'
 
 export interface OffsetAndTimestamp {
   readonly offset: number
@@ -59,9 +59,9 @@ export async function latestRecords(
   partitions: readonly number[],
 ): Promise<Map<number, OffsetAndTimestamp>> {
   const latest = new Map<number, OffsetAndTimestamp>()
-  for (const [to, group] of byLeader(await client.topic(topic), partitions)) {
+  await sendToLeaders(client, topic, partitions, async (to, group) => {
     const link = await client.link(to)
-    if ((link.version(ListOffsets) ?? 0) < MAX_TIMESTAMP_VERSION) continue
+    if ((link.version(ListOffsets) ?? 0) < MAX_TIMESTAMP_VERSION) return
     const requested = group.map((partitionIndex) => ({ partitionIndex, timestamp: MAX_TIMESTAMP }))
     const topics = [{ name: topic, partitions: requested }]
     const draft = { replicaId: -1, isolationLevel: 0, topics, timeoutMs: client.requestTimeoutMs }
@@ -71,6 +71,6 @@ export async function latestRecords(
       if (errorCode === errors.NONE && offset >= 0)
         latest.set(partitionIndex, { offset, timestamp })
     }
-  }
+  })
   return latest
 }

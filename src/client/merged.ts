@@ -2,15 +2,13 @@
 // direction. Partitions are merged by timestamp (see merge-times.ts) and each stays in offset
 // order, so one start offset per partition identifies a page. Brokers can only read forwards, so
 // reading backwards fetches small windows of offsets.
-import { Backoff } from '../../base/retry.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import { createAbortedFilter } from './aborted.ts'
 import type { Client } from './client.ts'
 import { decodedParts } from './completed-fetch.ts'
-import { byLeader, EARLIEST, listOffsets } from './consume.ts'
-import { KafkaError } from './errors.ts'
-import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
+import { fetchBatches } from './fetch-batches.ts'
+import type { FetchedBatches } from './fetch-request.ts'
 import {
   latestRecords,
   NEIGHBORS,
@@ -199,8 +197,6 @@ interface Window<Row> {
    * read_uncommitted.
    */
   isUndecided: boolean
-  /** Set from a retriable error until the next successful fetch. */
-  backoff?: Backoff | undefined
 }
 
 async function fill<Row>(
@@ -248,17 +244,15 @@ async function readWindows<Row>(
   const committed = !windows[0]!.isUndecided
   const { partitionMaxBytes, options } = how
   const limits = { maxWaitMs: 0, maxBytes: MAX_BYTES, partitionMaxBytes, committed }
-  await Promise.all(
-    Array.from(byLeader(found, [...byPartition.keys()]), async ([leader, partitions]) => {
-      const wanted = new Map(partitions.map((each) => [each, byPartition.get(each)!.at]))
-      const responses = await fetchBatches(client, { leader, topic: found, wanted }, limits)
-      for (const response of responses) {
-        const window = byPartition.get(response.partition)!
-        if (response.errorCode === errors.NONE) await take(client, window, response, options)
-        else await recover(client, topic, window, response)
-      }
-    }),
-  )
+  const wanted = new Map(windows.map(({ cursor, at }) => [cursor.partition, at]))
+  for (const response of await fetchBatches(client, { topic: found, wanted }, limits)) {
+    const window = byPartition.get(response.partition)!
+    if (response.errorCode === errors.NONE) await take(client, window, response, options)
+    else {
+      window.at = response.logStartOffset
+      window.cursor.until = Math.max(window.cursor.until, window.at)
+    }
+  }
 }
 
 async function take<Row>(
@@ -269,7 +263,6 @@ async function take<Row>(
 ): Promise<void> {
   const { bytes, aborted, highWatermark, lastStableOffset } = response
   const { cursor, isUndecided } = window
-  window.backoff = undefined
   const isAborted = createAbortedFilter(bytes, aborted)
   let first: number | undefined
   let isEmpty = true
@@ -324,30 +317,4 @@ function firstOffsetToKeep<Row>(
   if (towards === 'newer' || cursor.kept.length > 0 || baseOffset >= cursor.at) return at
   cursor.at = Math.max(cursor.until, baseOffset)
   return cursor.at
-}
-
-/**
- * Handles a partition's fetch error. Skips offsets that retention has deleted, or waits before a
- * retry if the error is retriable. Rejects for any other error, or if the partition has been
- * failing for the request timeout.
- */
-async function recover<Row>(
-  client: Client,
-  topic: string,
-  window: Window<Row>,
-  { partition, errorCode }: FetchedBatches,
-): Promise<void> {
-  if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
-    const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
-    if (start > window.at) {
-      window.at = start
-      window.cursor.until = Math.max(window.cursor.until, start)
-      return
-    }
-  }
-  const error = new KafkaError(errorCode, `Failed to fetch ${topic}-${partition}`)
-  if (!error.isRetriable) throw error
-  client.invalidateTopic(topic)
-  window.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
-  if (!(await window.backoff.wait())) throw error
 }

@@ -1,6 +1,7 @@
 // Chooses a record's partition from the hash of its key. By default it uses the same hash as
 // Apache Kafka's Java client, so a key maps to the same partition with either client.
 import { type Binary, bytesOf, putBinary } from '../../protocol/records/binary.ts'
+import type { BinaryRecord } from '../../protocol/records/builder.ts'
 import { crc32 } from '../../protocol/records/crc32.ts'
 import type { TopicMetadata } from './client.ts'
 import type { Routing } from './producer-batch.ts'
@@ -15,6 +16,8 @@ export const PARTITIONERS = ['murmur2', 'crc32', 'fnv1a'] as const
  */
 export type Partitioner = (typeof PARTITIONERS)[number]
 
+/** The usual size of a record's lengths, deltas and attributes. */
+const RECORD_OVERHEAD = 8
 const SEED = 0x9747b28c
 const MIX = 0x5bd1e995
 /** Holds the bytes of a key that is a binary string while it is hashed. */
@@ -63,6 +66,12 @@ export function partitionOfKey(
 /** How a producer partitions the records of a topic. */
 export interface Partitioning {
   readonly partitioner?: Partitioner | undefined
+  /** Whether records with a key are distributed like those without. */
+  readonly ignoresKeys?: boolean | undefined
+  /** Records without a key stay in one partition for this many bytes. Default: 0. */
+  readonly stickyBytes?: number | undefined
+  /** The bytes that the current partition has received. */
+  filledBytes?: number
   /** The counter for records without a key. */
   roundRobin: number
 }
@@ -73,17 +82,22 @@ export interface Partitioning {
  * has a leader.
  */
 export function partitionFor(
-  { key, partition, keySuffixBytes = 0 }: Routing & { readonly key: Binary | null },
+  { key, value, partition, keySuffixBytes = 0 }: Routing & Pick<BinaryRecord, 'key' | 'value'>,
   { partitions }: TopicMetadata,
   partitioning: Partitioning,
 ): number {
   if (typeof partition === 'number') return partition
-  if (key !== null) {
+  if (key !== null && partitioning.ignoresKeys !== true) {
     const hashed = keySuffixBytes === 0 ? key : key.slice(0, -keySuffixBytes)
     return partitionOfKey(hashed, partitions.length, partitioning.partitioner)
   }
   for (let left = partitions.length; ; left--) {
     const { partitionIndex, leaderId } = partitions[partitioning.roundRobin++ % partitions.length]!
-    if (leaderId >= 0 || left === 1) return partitionIndex
+    if (leaderId < 0 && left > 1) continue
+    if (partitioning.stickyBytes === undefined) return partitionIndex
+    const bytes = (partitioning.filledBytes ?? 0) + (value?.length ?? 0) + RECORD_OVERHEAD
+    partitioning.filledBytes = bytes < partitioning.stickyBytes ? bytes : 0
+    if (partitioning.filledBytes > 0) partitioning.roundRobin--
+    return partitionIndex
   }
 }

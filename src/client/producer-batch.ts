@@ -7,6 +7,7 @@ import type { NewRecord } from '../../protocol/records/index.ts'
 
 /** The maximum size of a batch before compression, unless it has only one record. */
 export const BATCH_BYTES = 512 * 1024
+const DEFAULT_BATCHING = { partitioningEpoch: 0, batchBytes: BATCH_BYTES }
 const INITIAL_BYTES = 1024
 const INITIAL_TAGS = 512
 
@@ -179,19 +180,19 @@ export function appendTo(
   queue: ProducerBatch[],
   record: BinaryRecord & Routing,
   delivered: DeliveryCallback,
-  partitioningEpoch = 0,
+  { partitioningEpoch, batchBytes } = DEFAULT_BATCHING,
 ): void {
   const last = queue.at(-1)
   if (
     last?.partitioningEpoch === partitioningEpoch &&
-    last.builder.size + maxSizeOf(record) <= BATCH_BYTES
+    last.builder.size + maxSizeOf(record) <= batchBytes
   ) {
     return last.append(record, delivered)
   }
   // A batch that follows a full one is likely to be filled too.
   const batch = new ProducerBatch(
     partitioningEpoch,
-    last === undefined ? INITIAL_BYTES : BATCH_BYTES,
+    last === undefined ? INITIAL_BYTES : Math.min(INITIAL_BYTES + batchBytes, BATCH_BYTES),
   )
   batch.append(record, delivered)
   queue.push(batch)

@@ -9,12 +9,7 @@ import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
 import type { TopicMetadata } from './client.ts'
 import type { Link } from './link.ts'
 import type { Partitioning } from './partitioner.ts'
-import {
-  BATCH_BYTES,
-  ProducerBatch,
-  type ProducerRecord,
-  type QueuedRecord,
-} from './producer-batch.ts'
+import { ProducerBatch, type ProducerRecord, type QueuedRecord } from './producer-batch.ts'
 import type { RecordBuffer } from './record-buffer.ts'
 import type { Staleness } from './stale-metadata.ts'
 
@@ -56,6 +51,8 @@ export interface Batch {
    * response.
    */
   drops: number
+  /** The number of requests that have carried the batch. */
+  attempts: number
 }
 
 /**
@@ -85,6 +82,7 @@ export interface PartitionQueue {
 
 export interface TopicState extends Partitioning {
   readonly name: string
+  readonly batchBytes: number
   /** The topic's metadata, or null if it needs to be fetched. */
   found: TopicMetadata | null
   /** The topic id and partition count that were used to partition the queued records. */
@@ -168,6 +166,7 @@ export function nextBatch(
     isInDoubt: false,
     wasSentByName: false,
     drops: 0,
+    attempts: 0,
   }
 }
 
@@ -195,7 +194,7 @@ export function assertInSequence({ batch, identity, sequence }: PartitionQueue):
  * Removes the records for the next batch from a queue. A queue can hold several small batches, for
  * example from different RecordBuffers. They are combined, because each batch takes a round trip.
  */
-function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
+function takeFirst({ queue, most, topic }: PartitionQueue): ProducerBatch {
   const first = queue.shift()!
   if (first.count > most) {
     const [head, rest] = [
@@ -211,7 +210,7 @@ function takeFirst({ queue, most }: PartitionQueue): ProducerBatch {
   }
   for (let next = queue[0]; next?.partitioningEpoch === first.partitioningEpoch; next = queue[0]) {
     const size = first.builder.size + next.builder.size + MAX_DELTA_GROWTH * next.count
-    if (size > BATCH_BYTES || first.count + next.count > most) break
+    if (size > topic.batchBytes || first.count + next.count > most) break
     first.appendAll(queue.shift()!)
   }
   return first

@@ -5,11 +5,12 @@ import { ZERO_UUID } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { asError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
-import type { Partitioner } from './partitioner.ts'
+import { type Partitioner, type Partitioning } from './partitioner.ts'
+import { BATCH_BYTES } from './producer-batch.ts'
 import { mayCreateCallbacksOf, mayBeCreated, type TopicState } from './producer-queues.ts'
 import { MAX_STALE_METADATA_MS, Staleness } from './stale-metadata.ts'
 
-export interface TopicLookupOptions {
+export interface TopicLookupOptions extends Pick<Partitioning, 'ignoresKeys' | 'stickyBytes'> {
   readonly client: Client
   /** The hash that maps keys to partitions. Default: 'murmur2'. */
   readonly partitioner?: Partitioner | undefined
@@ -17,7 +18,11 @@ export interface TopicLookupOptions {
    * New partitions are discovered within this many milliseconds (metadata.max.age.ms). Default:
    * 60,000.
    */
-  readonly metadataMaxAgeMs?: number
+  readonly metadataMaxAgeMs?: number | undefined
+  /** Selects the first partition for records without a key. A short-lived producer must vary it. */
+  readonly roundRobinStart?: number
+  /** The maximum size of a batch before compression (batch.size). Default: 512 KiB. */
+  readonly batchBytes?: number | undefined
 }
 
 export interface LookupEvents {
@@ -141,7 +146,10 @@ export class ProducerTopics {
       partitioner: this.#options.partitioner,
       missingPartitions: new Staleness(this.#client.clock),
       hasLostPartitions: false,
-      roundRobin: 0,
+      ignoresKeys: this.#options.ignoresKeys,
+      stickyBytes: this.#options.stickyBytes,
+      batchBytes: this.#options.batchBytes ?? BATCH_BYTES,
+      roundRobin: this.#options.roundRobinStart ?? 0,
       partitioningEpoch: 0,
       unplaced: [],
       unplacedBytes: 0,
@@ -157,13 +165,13 @@ export class ProducerTopics {
    */
   async #findOrCreate(topic: TopicState): Promise<TopicMetadata> {
     const { name } = topic
-    if (mayCreateCallbacksOf(topic).has(undefined)) return this.#client.availableTopic(name, true)
+    if (mayCreateCallbacksOf(topic).has(undefined)) return this.#client.topic(name, true)
     try {
-      return await this.#client.availableTopic(name)
+      return await this.#client.topic(name)
     } catch (error) {
       if (!hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) throw error
     }
-    if (await mayBeCreated(topic)) return this.#client.availableTopic(name, true)
+    if (await mayBeCreated(topic)) return this.#client.topic(name, true)
     throw new KafkaError(
       errors.TOPIC_AUTHORIZATION_FAILED,
       `The producer is not allowed to create topic ${name}`,

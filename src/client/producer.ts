@@ -1,18 +1,30 @@
 // A long-lived producer that accepts records one at a time and reports each delivery through a
 // callback. With acks=-1 it is idempotent, so retries create no duplicates, unless the client is
-// not authorized to get a producer id. Retriable errors are retried indefinitely. Each partition
+// not authorized to get a producer id. Retriable errors are retried until `isFatal`. Each partition
 // has at most one batch in flight, and records that arrive in the meantime form the next batch, so
 // batches grow with the load and stay in order.
 import { pushAll } from '../../base/arrays.ts'
+import type { Alarm } from '../../base/clock.ts'
 import { retry } from '../../base/retry.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { InitProducerId } from '../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../protocol/errors.ts'
+import { RECORD_BATCH_OVERHEAD } from '../../protocol/records/batch.ts'
+import { maxSizeOf } from '../../protocol/records/builder.ts'
 import { addSequence } from '../../protocol/records/index.ts'
 import type { Codecs, CompressionType } from '../../protocol/records/index.ts'
+import type { ResponseOf } from '../../protocol/schema/message.ts'
 import type { Client, TopicMetadata } from './client.ts'
-import { asError, ClientError, hasCode, isClientUnusable, KafkaError } from './errors.ts'
+import {
+  asError,
+  ClientError,
+  hasCode,
+  isClientUnusable,
+  KafkaError,
+  noLeaderError,
+  noPartitionError,
+} from './errors.ts'
 import type { Link } from './link.ts'
 import { partitionFor } from './partitioner.ts'
 import { appendTo, BATCH_BYTES } from './producer-batch.ts'
@@ -38,13 +50,23 @@ export interface ProducerOptions extends TopicLookupOptions {
    * 0 for no acknowledgement. The producer is idempotent only with -1. Default: -1.
    */
   readonly acks?: -1 | 0 | 1
+  /** The value of enable.idempotence. Default: true. */
+  readonly isIdempotent?: boolean
+  /** How long a batch that is not full waits for more records (linger.ms). Default: 0. */
+  readonly lingerMs?: number | undefined
+  /** A larger record fails without being sent (max.request.size). Default: no limit. */
+  readonly maxRecordBytes?: number | undefined
+  /** The producer fails if a batch needs more retries than this. Default: no limit. */
+  readonly retries?: number | undefined
+  /** Returns true to close the producer, and to fail its records with this retriable error. */
+  readonly isFatal?: (error: Error, failingMs: number) => boolean
   /** The compression type (compression.type). Default: 'none'. */
   readonly compression?: CompressionType
   /** The compression codecs. Required unless `compression` is 'none'. */
   readonly codecs?: Codecs
   /**
    * Called with the error of each attempt that will be retried, and with null when producing
-   * recovers. Retries have no deadline, so the caller has to report this or give up with `close`. A
+   * recovers. Without `isFatal`, retries have no deadline, so the caller has to report this. A
    * long throttle is reported as THROTTLING_QUOTA_EXCEEDED.
    */
   readonly onRetriableError?: (error: Error | null) => void
@@ -89,13 +111,9 @@ const ISOLATE_AFTER_DISCONNECTS = 2
 const MAX_DISCONNECTS = 10
 const THROTTLE_STEP_MS = 1000
 
-/** The result for one partition in a Produce response. */
-interface PartitionResponse {
-  readonly errorCode: number
-  readonly errorMessage?: string | null
-  readonly baseOffset?: number
-  readonly recordErrors?: readonly { readonly batchIndex: number }[]
-}
+type PartitionResponse = { readonly errorCode: number } & Partial<
+  ResponseOf<typeof Produce>['responses'][number]['partitionResponses'][number]
+>
 
 /** Errors that may be caused by a single record in a batch. */
 const RECORD_ERRORS: readonly number[] = [
@@ -148,16 +166,18 @@ export class Producer {
   #isIdentityRequested = false
   #isScheduled = false
   #isClosed = false
-  /** The failed assertion that closed the producer. */
+  /** The error that closed the producer. */
   #fatalError: Error | undefined
   #hasReportedError = false
+  #failingSince: number | undefined
+  #linger: Alarm | undefined
 
   constructor(options: ProducerOptions, transactions?: Transactions) {
     this.#transactions = transactions
     this.#client = options.client
     this.#options = options
     this.#acks = options.acks ?? -1
-    this.#identity = this.#acks === -1 ? null : NO_PRODUCER_ID
+    this.#identity = this.#acks === -1 && options.isIdempotent !== false ? null : NO_PRODUCER_ID
     this.#topics = new ProducerTopics(options, {
       found: (topic, found) => this.#partitionRecords(topic, found),
       retrying: (error) => this.#reportError(error),
@@ -173,6 +193,11 @@ export class Producer {
   send(topic: string, record: ProducerRecord, delivered: DeliveryCallback): void {
     if (this.#isClosed) return delivered(this.#closedError())
     if (this.#isFull()) return delivered(this.#fullError(topic))
+    const { maxRecordBytes: max } = this.#options
+    if (max !== undefined && RECORD_BATCH_OVERHEAD + maxSizeOf(record) > max) {
+      const what = `A record for ${topic} is larger than max.request.size (${max} bytes)`
+      return delivered(new ClientError('BAD_BATCH', what))
+    }
     const bytes = memoryOf(record)
     this.#pendingBytes += bytes
     const known = this.#topics.get(topic)
@@ -211,10 +236,11 @@ export class Producer {
   }
 
   /**
-   * Closes the producer. Unacknowledged records fail with CLOSED, although the broker may still
-   * append them.
+   * Closes the producer. Unacknowledged records fail with `cause` or CLOSED, although the broker
+   * may still append them.
    */
-  close(): void {
+  close(cause?: Error): void {
+    this.#fatalError ??= cause
     this.#isClosed = true
     this.#topics.close()
     const error = this.#closedError('The producer was closed before the record was acknowledged')
@@ -252,11 +278,10 @@ export class Producer {
     // The callback of a preceding record may have closed the producer.
     if (this.#isClosed) return delivered(this.#closedError())
     if ((record.partition ?? 0) >= found.partitions.length) {
-      const what = `Topic ${topic.name} has no partition ${record.partition}`
-      return delivered(new KafkaError(errors.UNKNOWN_TOPIC_OR_PARTITION, what))
+      return delivered(noPartitionError(topic.name, record.partition!))
     }
     const partitionQueue = queueOf(topic, partitionFor(record, found, topic), this.#client.clock)
-    appendTo(partitionQueue.queue, record, delivered, topic.partitioningEpoch)
+    appendTo(partitionQueue.queue, record, delivered, topic)
     if (partitionQueue.batch === null) this.#markReady(partitionQueue)
   }
 
@@ -282,14 +307,21 @@ export class Producer {
     )
       return
     this.#readyQueues.add(partitionQueue)
-    this.#scheduleFlush()
+    const { lingerMs } = this.#options
+    if (!lingerMs || partitionQueue.batch !== null || partitionQueue.queue.length > 1)
+      return this.sendNow()
+    const { clock } = this.#client
+    this.#linger ??= clock.at(clock.monotonic() + lingerMs, () => this.sendNow())
   }
 
-  #scheduleFlush(): void {
+  /** Sends the queued records at the end of this tick, regardless of `lingerMs`. */
+  sendNow(): void {
     if (this.#isScheduled || this.#isClosed) return
     this.#isScheduled = true
     this.#client.clock.endOfTurn(() => {
       this.#isScheduled = false
+      this.#linger?.cancel()
+      this.#linger = undefined
       this.#flush()
     })
   }
@@ -361,6 +393,7 @@ export class Producer {
     let partitionQueues = all
     let link: Link | undefined
     try {
+      if (leaderId < 0) throw noLeaderError(all[0]!.topic.name, all[0]!.partition)
       link = await client.link(leaderId)
       if (this.#isThrottled(link)) await this.#waitForThrottle(link)
       // Some batches may have been failed while this request was waiting.
@@ -369,10 +402,7 @@ export class Producer {
         if (partitionQueue.batch === null) this.#release(partitionQueue)
       if (partitionQueues.length > 0) await this.#request(link, partitionQueues)
     } catch (error) {
-      if (asError(error).name === 'BrokenInvariant') {
-        this.#fatalError = asError(error)
-        this.close()
-      }
+      if (asError(error).name === 'BrokenInvariant') this.close(asError(error))
       for (const partitionQueue of partitionQueues)
         this.#handleNoResponse(partitionQueue, asError(error), link !== undefined)
     } finally {
@@ -404,6 +434,7 @@ export class Producer {
     const requested = new Map<TopicState, PartitionQueue[]>()
     for (const partitionQueue of partitionQueues) {
       assertInSequence(partitionQueue)
+      partitionQueue.batch!.attempts++
       const group = requested.get(partitionQueue.topic)
       if (group === undefined) requested.set(partitionQueue.topic, [partitionQueue])
       else group.push(partitionQueue)
@@ -517,7 +548,8 @@ export class Producer {
       return
     }
     const what = `Failed to produce to ${partitionQueue.topic.name}-${partitionQueue.partition}`
-    const error = new KafkaError(errorCode, errorMessage ? `${what} (${errorMessage})` : what)
+    const reason = recordErrors[0]?.batchIndexErrorMessage ?? errorMessage
+    const error = new KafkaError(errorCode, reason ? `${what} (${reason})` : what)
     // A transaction cannot change its producer id, so it must be aborted after such an error.
     if (PRODUCER_STATE_ERRORS.includes(errorCode) && this.#transactions === undefined) {
       this.#resetProducerId(partitionQueue)
@@ -591,6 +623,8 @@ export class Producer {
   #scheduleRetry(partitionQueue: PartitionQueue, error: Error): void {
     if (this.#isClosed || (partitionQueue.batch === null && partitionQueue.queue.length === 0))
       return
+    const { retries = Infinity } = this.#options
+    if ((partitionQueue.batch?.attempts ?? 0) > retries) return this.close(error)
     this.#failingQueues.add(partitionQueue)
     this.#reportError(error)
     this.#topics.forget(partitionQueue.topic)
@@ -612,7 +646,7 @@ export class Producer {
       else this.#enqueueAll(topic, found, item)
     }
     this.#hasShrunk = true
-    this.#scheduleFlush()
+    this.sendNow()
   }
 
   /** Removes and returns the records that have to be partitioned again. */
@@ -663,7 +697,7 @@ export class Producer {
       onRetry: (error) => this.#reportError(error),
     }).catch(() => NO_PRODUCER_ID)
     this.#isIdentityRequested = false
-    this.#scheduleFlush()
+    this.sendNow()
   }
 
   /** Fails all pending records of a topic. */
@@ -686,6 +720,11 @@ export class Producer {
 
   #reportError(error: Error): void {
     if (this.#isClosed) return
+    const now = this.#client.clock.monotonic()
+    // The broker announces the end of a throttle, so it is no reason to give up.
+    if (hasCode(error, errors.THROTTLING_QUOTA_EXCEEDED)) this.#failingSince = undefined
+    else if (this.#options.isFatal?.(error, now - (this.#failingSince ??= now)))
+      return this.close(error)
     this.#hasReportedError = true
     this.#options.onRetriableError?.(error)
   }
@@ -693,6 +732,7 @@ export class Producer {
   #reportRecovery(): void {
     if (!this.#hasReportedError) return
     this.#hasReportedError = false
+    this.#failingSince = undefined
     this.#options.onRetriableError?.(null)
   }
 }

@@ -6,8 +6,8 @@ import { BatchView, type Codecs, nextBatch } from '../../protocol/records/index.
 import { createAbortedFilter } from './aborted.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { decodedParts } from './completed-fetch.ts'
-import { byLeader } from './consume.ts'
-import { type FetchedBatches, fetchBatches } from './fetch-batches.ts'
+import { type FetchedBatches, sendFetch } from './fetch-request.ts'
+import { byLeader } from './leaders.ts'
 
 export interface UnreadRange {
   readonly partition: number
@@ -69,11 +69,15 @@ export async function countReadable(
         .map(({ partition }) => partition)
       if (open.length === 0) break
       for (const [leader, partitions] of byLeader(topic, open)) {
-        const wanted = new Map(partitions.map((each) => [each, scans.get(each)!.next]))
-        const from = { leader, topic, wanted }
-        const responses = await fetchBatches(client, from, { ...limits, committed })
+        const about = { topic: topic.name!, topicId: topic.topicId }
+        const at = partitions.map((one) => ({
+          ...about,
+          partition: one,
+          offset: scans.get(one)!.next,
+        }))
+        const fetched = await sendFetch(client, leader, at, { ...limits, committed })
         for (const partition of partitions) {
-          const response = responses.find((each) => each.partition === partition)
+          const response = fetched.partitions.find((each) => each.partition === partition)
           advance(scans.get(partition)!, response, committed, options)
         }
       }

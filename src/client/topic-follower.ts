@@ -1,13 +1,13 @@
 // Continuously reads the committed records of many topics, with one Fetch in flight per leader
 // regardless of the number of topics. It uses no consumer group and commits no offsets. A slow
 // `take` callback applies backpressure.
-import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { asError } from './errors.ts'
 import { Fetcher } from './fetcher.ts'
 import { Notifier } from './notifier.ts'
 import type { TopicPartition } from './topic-partition.ts'
+import type { TopicStatus } from './topic-tracker.ts'
 
 export interface TopicFollowerOptions {
   /**
@@ -54,9 +54,9 @@ export class TopicFollower {
       fetching: client,
       notifier: this.#notifier,
       isFatal: () => false,
-      onTopicMetadata: (topic: TopicMetadata, isRecreated: boolean) => {
+      onTopicMetadata: (topic: TopicMetadata, status: TopicStatus) => {
         const name = topic.name!
-        if (!isRecreated && topic.errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) {
+        if (status === 'unchanged' || status === 'missing') {
           return this.addNewPartitions(name, topic.partitions.length)
         }
         this.remove(name)

@@ -35,7 +35,7 @@ export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'ack
    * The coordinator aborts a transaction that stays open longer than this (transaction.timeout.ms).
    * Requests to the coordinator are also retried for this long. Default: 60,000.
    */
-  readonly transactionTimeoutMs?: number
+  readonly transactionTimeoutMs?: number | undefined
 }
 
 /**
@@ -222,6 +222,7 @@ export class TransactionalProducer {
   }
 
   async #flush(): Promise<void> {
+    if (this.#options.lingerMs) this.#producer?.sendNow()
     if (this.#pending > 0) await new Promise<void>((resolve) => this.#flushWaiters.push(resolve))
     if (this.#failure !== undefined) throw this.#failure
   }

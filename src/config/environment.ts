@@ -87,7 +87,7 @@ export function environmentEntries(environment: Environment): EnvironmentEntry[]
 const TOPIC_VARIABLES = ['KAFKA_CREATE_TOPICS', 'KAFKA_CREATE_TOPICS_SEPARATOR']
 
 /** Matches the Java option that names the JAAS file. */
-const JAAS_FILE = /(?:^|\s)-Djava\.security\.auth\.login\.config==?"?([^\s"]+)/
+export const JAAS_FILE = /(?:^|\s)-Djava\.security\.auth\.login\.config==?"?([^\s"]+)/
 
 function byPrefixAndName(one: string, other: string): number {
   const order = Number(one.startsWith(BITNAMI_PREFIX)) - Number(other.startsWith(BITNAMI_PREFIX))

@@ -1,9 +1,10 @@
 // Builds a client's TLS and SASL settings from Java client properties: `security.protocol`,
 // `sasl.jaas.config`, and the keystore and truststore. The caller supplies the function that reads
 // files.
+import { JAAS_FILE } from '../config/environment.ts'
 import { withTrimmedValues } from '../config/properties.ts'
 import type { ClientTls } from '../net/tls-network.ts'
-import { parseJaasConfig } from './jaas.ts'
+import { type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
 import { clientTls, type ReadFile, fingerprintOf, type StoreValue } from './configured-stores.ts'
 import { StoreError } from './stores.ts'
 import type { TokenSource } from './token-source.ts'
@@ -33,6 +34,8 @@ export interface ClientSecurity {
 
 export type ClientProperties = ReadonlyMap<string, string>
 
+/** The property for a JAAS file, whose KafkaClient section applies without sasl.jaas.config. */
+const JAAS_FILE_KEY = 'java.security.auth.login.config'
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER']
 const TOKEN_URL = 'sasl.oauthbearer.token.endpoint.url'
@@ -104,12 +107,7 @@ async function clientLogin(properties: ClientProperties, read: ReadFile): Promis
     )
   }
   const text = properties.get('sasl.jaas.config')
-  if (text === undefined) {
-    throw new StoreError(
-      'sasl.jaas.config is not set. Set it to a login module with your SASL credentials.',
-    )
-  }
-  const { options } = parseJaasConfig(text)
+  const { options } = text === undefined ? moduleOfFile(properties, read) : parseJaasConfig(text)
   const login = loginOf(mechanism, options)
   if (mechanism !== 'OAUTHBEARER') return login
   const hasHandler = properties.get('sasl.login.callback.handler.class')?.includes(TOKEN_HANDLER)
@@ -122,6 +120,28 @@ async function clientLogin(properties: ClientProperties, read: ReadFile): Promis
   }
   const { tokenSource } = await import('./token-source.ts')
   return { ...login, tokenSource: tokenSource(properties, options, read) }
+}
+
+function moduleOfFile(properties: ClientProperties, read: ReadFile): LoginModule {
+  const path = properties.get(JAAS_FILE_KEY)
+  const text = path === undefined ? undefined : read(path)?.toString()
+  const found = text === undefined ? undefined : parseJaasFile(text).get('KafkaClient')?.[0]
+  if (found !== undefined) return found
+  const problem = text === undefined ? 'does not exist' : 'has no KafkaClient section'
+  const note = path === undefined ? '' : ` (and ${path} ${problem})`
+  throw new StoreError(
+    `sasl.jaas.config is not set${note}. Set it to a login module with your SASL credentials.`,
+  )
+}
+
+/** Adds the JAAS file that the Java options of Kafka's tools, registry or REST proxy name. */
+export function withJaasFile(
+  properties: ClientProperties,
+  environment: Readonly<Record<string, string | undefined>>,
+): ClientProperties {
+  const options = ['SCHEMA_REGISTRY', 'KAFKAREST', 'KAFKA'].map((one) => environment[`${one}_OPTS`])
+  const path = JAAS_FILE.exec(options.join(' '))?.[1]
+  return path === undefined ? properties : new Map([...properties, [JAAS_FILE_KEY, path]])
 }
 
 /** Extracts a client's credentials from the options of a login module. */

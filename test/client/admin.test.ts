@@ -83,9 +83,10 @@ test('lists the groups of all brokers, and finds a group again after its coordin
   const { groupId } = listed.find(({ node }) => node === 2)!
   await bench.kill(2)
   // The cluster has not noticed yet.
-  await expect(run(listGroups(client))).rejects.toThrow('127.0.0.1')
   expect(await run(listGroups(client, 'partial'))).toHaveLength(2)
+  const whole = listGroups(client)
   expect(await run(committedOffsets(client, groupId))).toEqual(OFFSETS)
+  expect(await run(whole)).toHaveLength(3)
   expect(await run(coordinatorOf(client, groupId))).not.toBe(2)
   expect(await run(deleteGroup(client, groupId))).toMatchObject({ errorCode: errors.NONE })
   expect(await run(listGroups(client))).toHaveLength(2)

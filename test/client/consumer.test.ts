@@ -296,3 +296,18 @@ test('a leaderless partition does not block the others, and is read once it has 
   await cluster.until(() => values.length > 1)
   expect(values).toEqual(['b', 'a'])
 })
+
+test.each(PROTOCOLS)(
+  'a %s member that was outside its group follows an offset reset',
+  async (protocol) => {
+    const { client, consumer, pass, poll, send } = await start()
+    await send(0, 'a', 'b')
+    const member = consumer({ protocol })
+    member.subscribe(['t'])
+    expect(await poll(member)).toEqual(['a', 'b'])
+    await pass(member.commit())
+    await pass(member.leaveUntilNextPoll())
+    await pass(new Consumer({ client, codecs, groupId: 'g' }).commit([{ ...T0, offset: 1 }]))
+    expect(await poll(member)).toEqual(['b'])
+  },
+)

@@ -1,17 +1,13 @@
 // Reads offset ranges of a topic as raw batches, starting with the newest part of each partition.
 // Fetch only reads forward, so the reader moves backward in steps and reads forward within each
 // step. It prefetches the next chunk while the caller processes the current one.
-import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { BatchView, nextBatch } from '../../../protocol/records/index.ts'
 import {
   createAbortedFilter,
   type Client,
-  EARLIEST,
   type FetchedBatches,
   fetchBatches,
-  KafkaError,
-  listOffsets,
 } from '../../client/index.ts'
 
 /** Offsets [start, end) of a partition. */
@@ -55,8 +51,6 @@ interface PartitionScan {
    * step covers.
    */
   bytesPerOffset: number
-  /** Set while fetches from the partition are failing. */
-  backoff?: Backoff | undefined
 }
 
 const STEP_BYTES = 32 * 1024 * 1024
@@ -90,7 +84,7 @@ export async function* readNewestFirst(
     const scan = scans[0]!
     let piece: BatchChunk | undefined
     if (response.errorCode === errors.NONE) piece = advance(scan, response)
-    else await recover(client, topic, scan, response)
+    else skipTo(scan, response.logStartOffset)
     if (scan.step === null) {
       // Rotate through the partitions, so that the newest records of all partitions come first.
       scans.shift()
@@ -128,12 +122,11 @@ async function fetchNext(
   { at, to, isUndecided }: Step,
 ): Promise<FetchedBatches> {
   const found = await client.topic(topic)
-  const leader = found.partitions.find((each) => each.partitionIndex === partition)?.leaderId ?? -1
   const expected = Math.ceil((to - at) * bytesPerOffset)
   const maxBytes = Math.max(MIN_CHUNK_BYTES, Math.min(CHUNK_BYTES, expected))
   const limits = { maxWaitMs: 0, maxBytes, partitionMaxBytes: maxBytes, committed: !isUndecided }
   const wanted = new Map([[partition, at]])
-  const responses = await fetchBatches(client, { leader, topic: found, wanted }, limits)
+  const responses = await fetchBatches(client, { topic: found, wanted }, limits)
   return responses[0]!
 }
 
@@ -142,7 +135,6 @@ async function fetchNext(
  * any.
  */
 function advance(scan: PartitionScan, response: FetchedBatches): BatchChunk | undefined {
-  scan.backoff = undefined
   const step = scan.step!
   const { bytes, aborted, highWatermark, lastStableOffset } = response
   const { partition } = scan
@@ -186,29 +178,10 @@ function finish(scan: PartitionScan, { from, to, bytes }: Step): void {
   scan.bytesPerOffset = Math.max(measured, scan.bytesPerOffset / MAX_GROWTH)
 }
 
-/**
- * Recovers from a fetch error, such as a leader change or retention deleting unread records.
- * Rejects with KafkaError if the error is not retriable or lasts for the request timeout.
- */
-async function recover(
-  client: Client,
-  topic: string,
-  scan: PartitionScan,
-  { partition, errorCode }: FetchedBatches,
-): Promise<void> {
+/** Skips the unread records that retention has deleted. */
+function skipTo(scan: PartitionScan, start: number): void {
   const step = scan.step!
-  if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
-    const start = (await listOffsets(client, topic, [partition], EARLIEST)).get(partition)!
-    if (start > step.at) {
-      scan.start = start
-      step.from = Math.max(step.from, start)
-      step.at = start
-      if (start >= step.to) finish(scan, step)
-      return
-    }
-  }
-  const error = new KafkaError(errorCode, `fetch ${topic}-${partition}`)
-  scan.backoff ??= new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
-  if (!error.isRetriable || !(await scan.backoff.wait())) throw error
-  client.invalidateTopic(topic)
+  scan.start = step.at = start
+  step.from = Math.max(step.from, start)
+  if (start >= step.to) finish(scan, step)
 }

@@ -2,6 +2,7 @@
 // first rejected record, so that the rest can be sent later in the right order. Other partitions
 // continue.
 import { errors } from '../../../protocol/errors.ts'
+import { maxSizeOf } from '../../../protocol/records/builder.ts'
 import {
   type Client,
   isRecordError,
@@ -11,7 +12,6 @@ import {
   produce,
   type ProduceResult,
 } from '../../client/index.ts'
-import { estimatedSize } from '../../client/produce.ts'
 import type { ProducedTo, WriteFailure, WriteResult } from './contract.ts'
 import { partitionsByLeader, noLeaderError } from './leaders.ts'
 import { errorMessageOf } from './errors.ts'
@@ -66,47 +66,38 @@ export async function writeInOrder(
   }
 }
 
-/**
- * Writes one partition's records. A rejected batch is halved repeatedly to find the record that
- * caused the error, if there is one.
- */
+/** Writes one partition's records. */
 async function writeQueue(
   client: Client,
   topic: string,
   queue: IndexedRecord[],
 ): Promise<WriteResult> {
-  const written: ProducedTo[] = []
-  let max = queue.length
-  for (let at = 0; at < queue.length;) {
-    const batch = batchAt(queue, at, max)
+  const results: ProduceResult[] = []
+  const written = (): ProducedTo[] =>
+    results.map(({ partition, baseOffset: offset, count }) => ({ partition, offset, count }))
+  for (let end = 0; end < queue.length;) {
+    const batch = batchAt(queue, end)
+    end += batch.length
     try {
-      const [{ partition, baseOffset: offset, count }] = (await produce(client, topic, batch)) as [
-        ProduceResult,
-      ]
-      written.push({ partition, offset, count })
-      at += batch.length
+      await produce(client, topic, batch, { results })
     } catch (error) {
-      const isOfRecord = isRecordRejection(error)
-      if (!isOfRecord || batch.length === 1) {
-        const unsure = mayBeWritten(error) ? batch.length : 0
-        return failedResult(written, queue.slice(at), {
-          error: errorMessageOf(error),
-          isOfRecord,
-          unsure,
-        })
-      }
-      max = Math.ceil(batch.length / 2)
+      const at = results.reduce((sum, { count }) => sum + count, 0)
+      return failedResult(written(), queue.slice(at), {
+        error: errorMessageOf(error),
+        isOfRecord: isRecordRejection(error),
+        unsure: mayBeWritten(error) ? end - at : 0,
+      })
     }
   }
-  return { written, left: [], failure: null }
+  return { written: written(), left: [], failure: null }
 }
 
-function batchAt(queue: readonly IndexedRecord[], at: number, max: number): OutgoingRecord[] {
+function batchAt(queue: readonly IndexedRecord[], at: number): OutgoingRecord[] {
   const batch: OutgoingRecord[] = []
   let bytes = 0
-  for (let i = at; i < queue.length && batch.length < max; i++) {
+  for (let i = at; i < queue.length; i++) {
     const { record } = queue[i]!
-    bytes += estimatedSize(record)
+    bytes += maxSizeOf({ ...record, timestamp: 0 })
     if (batch.length > 0 && bytes > BATCH_BYTES) break
     batch.push(record)
   }

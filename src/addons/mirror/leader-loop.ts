@@ -7,6 +7,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
 import { EARLIEST, LATEST } from '../../client/consume.ts'
 import { isRetriableError } from '../../client/errors.ts'
+import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import type { Source } from './source.ts'
 
@@ -140,8 +141,9 @@ export class LeaderLoop {
       })
     if (wanted.length === 0) return
     const sentAt = clock.now()
-    const { responses, throttleTimeMs } = await source.fetch(leaderId, wanted)
-    const isEmpty = [...responses.values()].every(({ records }) => (records?.length ?? 0) === 0)
+    const { partitions, throttleTimeMs } = await source.fetch(leaderId, wanted)
+    const responses = new Map(partitions.map((one) => [formatTopicPartition(one), one]))
+    const isEmpty = partitions.every(({ bytes }) => bytes.length === 0)
     await withLogs(copies, async (copy, log) => {
       const response = responses.get(copy.name)
       if (response === undefined) {

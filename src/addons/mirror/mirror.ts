@@ -142,6 +142,11 @@ export class Mirror {
       log.info('Aborted the transactions that were still open in the mirrored topics', {
         transactions: aborted,
       })
+    if (this.#topics.copies().some((copy) => copy.hasLaterTransactions))
+      log.warn(
+        'Transactions were running in the source cluster. Those that committed just as the copy ' +
+          'started may be missing from some of their partitions until the next run',
+      )
     if (this.#failure !== undefined) throw this.#failure.error
     memory.save()
     return { ...progress, ...this.#copied }

@@ -12,10 +12,11 @@ import type { Uuid } from '../../../base/uuid.ts'
 import { errorFacts, errorName, errors } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
+import type { FetchedBatches } from '../../client/fetch-request.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { batchesOf, isSameBatch } from './batches.ts'
-import type { FetchedPartition, SourcePartition } from './source.ts'
+import type { SourcePartition } from './source.ts'
 import { hasGaps, mayHaveLostTombstones } from './tombstones.ts'
 
 /** The state shared by all mirrored partitions of one topic. */
@@ -53,6 +54,8 @@ export interface CopiedTopic {
 export interface CopyContext {
   /** The size limit per partition, or Infinity for no limit. */
   readonly maxBytes: number
+  /** Whether to stop at the end offsets that the source had at the start. */
+  readonly isOnce: boolean
   readonly clock: Clock
   readonly log: Logger
   /** The records and bytes copied since the process started. */
@@ -91,6 +94,8 @@ export class PartitionCopy {
   notBefore = 0
   /** The last error. The next successful response clears it. */
   problem: Problem | undefined
+  /** Whether a one-time copy has seen that transactions continued after its end offset. */
+  hasLaterTransactions = false
   readonly #context: CopyContext
   #phase: 'placing' | 'sizing' | 'checking' | 'copying' = 'placing'
   #leader = { id: -1, epoch: -1 }
@@ -100,6 +105,7 @@ export class PartitionCopy {
    * The source's end offset when this process first saw it, or a lower one that it reported later.
    */
   #targetOffset = Infinity
+  #targetTime: number | undefined
   /**
    * The lowest offset to keep. Earlier records are deleted at the source or are outside the size or
    * age limit.
@@ -181,6 +187,7 @@ export class PartitionCopy {
     this.#sourceStart = start
     this.#sourceEnd = end
     this.#targetOffset = Math.min(this.#targetOffset, end)
+    this.#targetTime ??= this.#context.clock.now()
     this.#minOffset = Math.max(start, firstWithinMaxAge)
     if (log.end > end) await this.#truncate(log, end)
     const isSized = this.topic.isLimited && this.#context.maxBytes < Infinity
@@ -201,7 +208,7 @@ export class PartitionCopy {
    */
   async handleFetchResponse(
     log: MirroredLog,
-    response: FetchedPartition,
+    response: FetchedBatches,
     isAllThereIs: boolean,
     sentAt: number,
   ): Promise<boolean> {
@@ -210,7 +217,7 @@ export class PartitionCopy {
       this.handleErrorCode(response.errorCode)
       return false
     }
-    const batches = batchesOf(response.records ?? NO_BYTES)
+    const batches = batchesOf(response.bytes)
     if (!Array.isArray(batches)) {
       const text = `a batch at or after offset ${this.fetchOffset(log)} is corrupt. ${batches.reason}`
       this.failed({ text: text.slice(0, -1), isPermanent: false })
@@ -222,7 +229,8 @@ export class PartitionCopy {
       if (batches.length > 0 || isAllThereIs) await this.#size(log, batches)
       return batches.length > 0
     }
-    this.#sourceEnd = response.highWatermark
+    const { isOnce } = this.#context
+    this.#sourceEnd = Math.min(response.highWatermark, isOnce ? this.#targetOffset : Infinity)
     this.#minOffset = Math.max(this.#minOffset, response.logStartOffset)
     if (log.isEmpty) {
       this.#firstPass = 'running'
@@ -240,7 +248,8 @@ export class PartitionCopy {
       this.#caughtUpTo = this.#sourceEnd
       // Record when the copy was last up to date, but only for a compacted topic. For other topics,
       // this would only cause the state file to be rewritten at each refresh.
-      if (this.topic.mayHaveGaps) this.topic.setCurrentAt(this.partition, sentAt)
+      if (this.topic.mayHaveGaps)
+        this.topic.setCurrentAt(this.partition, isOnce ? this.#targetTime! : sentAt)
     }
     return batches.length > 0
   }
@@ -309,11 +318,12 @@ export class PartitionCopy {
     await log.truncate(from, 'end')
   }
 
-  async #copy(
-    log: MirroredLog,
-    batches: readonly BatchView[],
-    isExhausted: boolean,
-  ): Promise<void> {
+  async #copy(log: MirroredLog, fetched: readonly BatchView[], isLast: boolean): Promise<void> {
+    // A partition that finishes later must not get transactions that the others lack.
+    const end = this.#context.isOnce ? this.#targetOffset : Infinity
+    const batches = fetched.filter(({ baseOffset }) => baseOffset < end)
+    this.hasLaterTransactions ||= fetched.slice(batches.length).some((one) => one.isTransactional)
+    const isExhausted = isLast || batches.length < fetched.length
     const [first] = batches
     if (first !== undefined && first.baseOffset < log.end) {
       if (!log.isEmpty) return this.#handleDivergence(log)
@@ -374,5 +384,3 @@ export class PartitionCopy {
     )
   }
 }
-
-const NO_BYTES = new Uint8Array(0)

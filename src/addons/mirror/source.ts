@@ -2,16 +2,15 @@
 // read-only. Metadata never creates a topic, and Fetch opens no session. Committed offsets are
 // requested from the broker that lists the group, because FindCoordinator would create
 // __consumer_offsets.
-import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
-import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import type { Uuid } from '../../../base/uuid.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { type ListedGroup, listGroups } from '../../client/admin.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { describeTopicConfigs, type DescribedConfigs } from '../../client/configs.ts'
+import { type FetchPosition, sendFetch } from '../../client/fetch-request.ts'
 import { byTopic, formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 
 export interface SourcePartition extends TopicPartition {
@@ -20,7 +19,6 @@ export interface SourcePartition extends TopicPartition {
   readonly leaderEpoch: number
 }
 
-export type FetchedPartition = ResponseOf<typeof Fetch>['responses'][number]['partitions'][number]
 export type Described = DescribedConfigs
 
 export interface CommittedOffset extends TopicPartition {
@@ -33,11 +31,9 @@ export interface GroupOffsetsResult {
   readonly offsets: readonly CommittedOffset[]
 }
 
-const FETCH_BYTES = 8 * 1024 * 1024
-const PARTITION_FETCH_BYTES = 1024 * 1024
-const FETCH_WAIT_MS = 500
-/** The newest versions of Fetch and OffsetFetch that identify topics by name. */
-const FETCH_BY_NAME = 12
+const MIB = 1024 * 1024
+const FETCH_LIMITS = { maxWaitMs: 500, maxBytes: 8 * MIB, partitionMaxBytes: MIB, committed: false }
+/** The newest version of OffsetFetch that identifies topics by name. */
 const OFFSETS_BY_NAME = 9
 /** The first version of OffsetFetch that takes several groups. */
 const MULTI_GROUP_VERSION = 8
@@ -121,46 +117,11 @@ export class Source {
   }
 
   /**
-   * Fetches up to the high watermark and returns the responses by partition name. The leader serves
-   * partitions in request order, and returns a batch that exceeds the size limits only if it is the
-   * first in the response.
+   * Fetches up to the high watermark. The leader returns a batch that exceeds the size limits only
+   * if it is the first in the response.
    */
-  async fetch(
-    leader: number,
-    wanted: readonly (SourcePartition & { readonly offset: number })[],
-  ): Promise<{
-    readonly responses: Map<string, FetchedPartition>
-    readonly throttleTimeMs: number
-  }> {
-    const topics: { topic: string; topicId: Uuid; partitions: FetchPartition[] }[] = []
-    for (const { topic, topicId, partition, leaderEpoch, offset } of wanted) {
-      if (topics.at(-1)?.topic !== topic) topics.push({ topic, topicId, partitions: [] })
-      topics.at(-1)!.partitions.push({
-        partition,
-        currentLeaderEpoch: leaderEpoch,
-        fetchOffset: offset,
-        partitionMaxBytes: PARTITION_FETCH_BYTES,
-      })
-    }
-    const link = await this.#client.link(leader)
-    const lacksIds = topics.some(({ topicId }) => topicId === ZERO_UUID)
-    const isTooNew = lacksIds && (link.version(Fetch) ?? 0) > FETCH_BY_NAME
-    const limits = { maxWaitMs: FETCH_WAIT_MS, minBytes: 1, maxBytes: FETCH_BYTES }
-    const draft = { ...limits, topics, forgottenTopicsData: [] }
-    const result = await link.call({
-      api: Fetch,
-      draft,
-      ...(isTooNew && { version: FETCH_BY_NAME }),
-    })
-    const names = new Map(topics.map(({ topic, topicId }) => [topicId, topic]))
-    const responses = new Map<string, FetchedPartition>()
-    for (const response of result.responses) {
-      const topic = response.topic || (names.get(response.topicId) ?? '')
-      for (const one of response.partitions) {
-        responses.set(formatTopicPartition({ topic, partition: one.partitionIndex }), one)
-      }
-    }
-    return { responses, throttleTimeMs: result.throttleTimeMs }
+  fetch(leader: number, wanted: readonly FetchPosition[]): ReturnType<typeof sendFetch> {
+    return sendFetch(this.#client, leader, wanted, FETCH_LIMITS)
   }
 
   /** Lists the groups of all brokers. Rejects if any broker does not respond. */
@@ -194,13 +155,6 @@ export class Source {
     }
     return found
   }
-}
-
-interface FetchPartition {
-  readonly partition: number
-  readonly currentLeaderEpoch: number
-  readonly fetchOffset: number
-  readonly partitionMaxBytes: number
 }
 
 function* chunksOf<Item>(items: readonly Item[], size: number): Generator<readonly Item[], void> {

@@ -12,6 +12,7 @@ import {
 } from '../../client/admin.ts'
 import type { Client, ClusterMetadata, TopicMetadata } from '../../client/client.ts'
 import { alterTopicConfigs } from '../../client/configs.ts'
+import { TopicTracker } from '../../client/topic-tracker.ts'
 import type { MirrorState, TopicState } from './state.ts'
 import { type CopiedTopic, type CopyContext, PartitionCopy } from './partition-copy.ts'
 import type { Selection } from './selection.ts'
@@ -48,8 +49,10 @@ export class MirroredTopics {
   readonly awaited = new Set<string>()
   readonly #options: TopicsOptions
   readonly #mirroredTopics = new Map<string, MirroredTopic>()
+  readonly #tracker: TopicTracker
 
   constructor(options: TopicsOptions) {
+    this.#tracker = new TopicTracker(options.clock)
     this.#options = options
   }
 
@@ -85,16 +88,18 @@ export class MirroredTopics {
     const listedTopics = metadata.topics.filter(
       (one): one is NamedTopic => one.name !== null && !one.isInternal,
     )
-    for (const pattern of selection.unmatched(listedTopics.map(({ name }) => name))) {
-      warnOnce(`No topic in the source cluster matches '${pattern}'`)
-    }
+    const denied = await this.#findDenied(selection.unmatched(listedTopics.map(({ name }) => name)))
     const selected = listedTopics.filter(({ name }) => selection.has(name))
     const described = await source.settings(selected.map(({ name }) => name))
-    await this.#forgetDeleted(new Set(selected.map(({ name }) => name)))
+    const missing = await this.#forgetDeleted(new Set(selected.map(({ name }) => name)))
     this.awaited.clear()
     this.leftOut.clear()
+    for (const name of missing) this.awaited.add(name)
+    for (const name of denied)
+      this.leftOut.set(name, 'the source cluster returned TOPIC_AUTHORIZATION_FAILED')
     for (const topic of selected) {
       const { name } = topic
+      this.#tracker.forget(name)
       const settings = described.get(name)
       const isDenied = settings?.errorCode === errors.TOPIC_AUTHORIZATION_FAILED
       if (isDenied)
@@ -113,6 +118,19 @@ export class MirroredTopics {
       if (!this.#mirroredTopics.has(name) && !this.awaited.has(name)) target.guarded.delete(name)
     }
     this.findLeaders(metadata)
+  }
+
+  /** Returns the unmatched patterns that are names of topics which ACLs hide. */
+  async #findDenied(patterns: readonly string[]): Promise<string[]> {
+    const { source, selection, warnOnce } = this.#options
+    const names = patterns.filter((one) => !/[*?]/.test(one) && selection.has(one))
+    const denied = (names.length === 0 ? [] : (await source.metadata(names)).topics)
+      .filter(({ errorCode }) => errorCode === errors.TOPIC_AUTHORIZATION_FAILED)
+      .map(({ name }) => name!)
+    for (const pattern of patterns.filter((one) => !denied.includes(one))) {
+      warnOnce(`No topic in the source cluster matches '${pattern}'`)
+    }
+    return denied.filter((name) => !this.#mirroredTopics.has(name))
   }
 
   async #followOne(topic: NamedTopic, settings: CopiedSettings | undefined): Promise<void> {
@@ -269,24 +287,25 @@ export class MirroredTopics {
   /**
    * Deletes the local copies of topics that the source has deleted, unless records were written to
    * them locally. A topic listing also omits topics that the user may not describe, so each missing
-   * topic is requested by name.
+   * topic is requested by name. Returns the topics that have been missing only briefly.
    */
-  async #forgetDeleted(listedTopics: ReadonlySet<string>): Promise<void> {
+  async #forgetDeleted(listedTopics: ReadonlySet<string>): Promise<string[]> {
     const { source, selection, memory, target, local, log, warnOnce } = this.#options
     const missed = [...memory.topics.keys()].filter(
       (one) => selection.has(one) && !listedTopics.has(one),
     )
-    if (missed.length === 0) return
-    const { topics } = await source.metadata(missed)
-    for (const name of missed) {
-      const errorCode = topics.find((topic) => topic.name === name)?.errorCode
-      if (errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
+    if (missed.length === 0) return []
+    const missing: string[] = []
+    for (const topic of (await source.metadata(missed)).topics) {
+      const [name, status] = [topic.name!, this.#tracker.observe(topic)]
+      if (topic.errorCode === errors.TOPIC_AUTHORIZATION_FAILED) {
         warnOnce(
           `The mirror no longer has permission to access topic ${name} in the source cluster. ` +
             'The local copy is kept.',
         )
       }
-      if (errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) continue
+      if (status === 'missing') missing.push(name)
+      if (status !== 'deleted') continue
       this.#mirroredTopics.delete(name)
       const here = target.topic(name)
       try {
@@ -296,6 +315,7 @@ export class MirroredTopics {
           log.warn(`Deleted topic ${name} because it was deleted in the source cluster`)
         }
         memory.topics.delete(name)
+        this.#tracker.forget(name)
       } catch (error) {
         if (!(error instanceof LocalTopicError)) throw error
         warnOnce(
@@ -304,6 +324,7 @@ export class MirroredTopics {
         )
       }
     }
+    return missing
   }
 
   /**

@@ -4,11 +4,10 @@
 // for more than one sweep.
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
-import { byLeader } from '../../client/consume.ts'
 import { CompletedFetch } from '../../client/completed-fetch.ts'
 import { NO_EPOCH } from '../../client/group-offsets.ts'
 import type { Client, ConsumedRecord } from '../../client/index.ts'
-import { EARLIEST, fetchBatches, KafkaError, listOffsets } from '../../client/index.ts'
+import { fetchBatches } from '../../client/index.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
 import { type FanoutContext, createRecordFanout } from './offers.ts'
 
@@ -98,18 +97,12 @@ export class CatchUp {
     // The feed has not yet checked whether this is still the same topic as before the restart.
     if (!source.isGone && source.liveFrom === Infinity) return null
     if (source.isGone || from >= source.next) return { from, to: Infinity, records: [] }
-    const topic = await client.availableTopic(source.topic)
-    const [leader] = byLeader(topic, [partition]).keys()
-    const request = { leader: leader!, topic, wanted: new Map([[partition, from]]) }
-    const [response] = await fetchBatches(client, request, { ...LIMITS, committed: true })
-    if (response?.errorCode === errors.OFFSET_OUT_OF_RANGE) {
-      const start = (await listOffsets(client, source.topic, [partition], EARLIEST)).get(partition)!
-      if (start <= from) return null
-      missed(source, from, start)
-      return { from, to: start, records: [] }
-    }
-    if (response?.errorCode !== errors.NONE) {
-      throw new KafkaError(response?.errorCode ?? errors.UNKNOWN_SERVER_ERROR, 'fetch')
+    const topic = await client.topic(source.topic)
+    const request = { topic, wanted: new Map([[partition, from]]) }
+    const response = (await fetchBatches(client, request, { ...LIMITS, committed: true }))[0]!
+    if (response.errorCode === errors.OFFSET_OUT_OF_RANGE) {
+      missed(source, from, response.logStartOffset)
+      return { from, to: response.logStartOffset, records: [] }
     }
     const fetched = new CompletedFetch(
       response,

@@ -70,7 +70,8 @@ export class KafkaSide {
       options
     const clientId = 'samsa-mqtt'
     const { prefersBootstrap, warnOfMistake = (message) => log('warn', message) } = options
-    this.client = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    const toKafka = { network, clock, bootstrap, prefersBootstrap, clientId }
+    this.client = new Client({ ...toKafka, hasOwnRetries: true })
     this.stalls = new Stalls(this.client, log)
     this.#producer = this.#createProducer()
     const deadLetterLog = new PeerLog(clock, (_level, line) => warnOfMistake(line))

@@ -112,7 +112,8 @@ class MqttPort implements RunningMqttPort {
     })
     const { client, producer, forwarder } = this.#kafka
     const clientId = 'samsa-mqtt-subscribers'
-    const reading = new Client({ network, clock, bootstrap, prefersBootstrap, clientId })
+    const toKafka = { network, clock, bootstrap, prefersBootstrap, clientId }
+    const reading = new Client({ ...toKafka, hasOwnRetries: true })
     this.#readClient = reading
     const topicMapper = this.#createTopicMapper()
     const audience = {

@@ -5,6 +5,7 @@ import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ClientOptions } from '../../client/client.ts'
 import { isRetriableError, type KafkaError } from '../../client/errors.ts'
+import { DELETED_AFTER_MS } from '../../client/topic-tracker.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import { callRest } from '../../net/rest/call.ts'
@@ -88,7 +89,7 @@ export class KafkaStore implements Store {
 
   loaded(): Promise<void> | undefined {
     return this.#state === 'serving'
-      ? undefined
+      ? this.#topic.confirmed(this.#deadlineAfter(2 * DELETED_AFTER_MS))?.then(() => undefined)
       : this.#awaitLoad(this.#deadlineAfter(REQUEST_TIMEOUT_MS), true)
   }
 

@@ -7,12 +7,13 @@ import { Codecs, type DecodedRecord } from '../../../protocol/records/index.ts'
 import { createTopics } from '../../client/admin.ts'
 import { Client, type ClientOptions, type TopicMetadata } from '../../client/client.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
-import { KafkaError } from '../../client/errors.ts'
+import { hasCode, KafkaError } from '../../client/errors.ts'
 import { decodedParts } from '../../client/completed-fetch.ts'
-import { EARLIEST, LATEST, listOffsets } from '../../client/consume.ts'
+import { LATEST, listOffsets } from '../../client/consume.ts'
 import { fetchBatches } from '../../client/fetch-batches.ts'
 import { produce } from '../../client/produce.ts'
 import type { Logger } from '../../../base/logger.ts'
+import { TopicTracker } from '../../client/topic-tracker.ts'
 import type { Catalog } from './catalog.ts'
 import { type Change, changeOf, recordOf } from './changes.ts'
 import { Conditions } from './conditions.ts'
@@ -47,6 +48,8 @@ export class SchemasTopic {
     offset: 0,
   }
   #checkedId: string | undefined
+  readonly #tracker: TopicTracker
+  #isMissing = false
   #wakeups = 0
   #problem = 'the topic is still being read'
   #isClosed = false
@@ -54,9 +57,10 @@ export class SchemasTopic {
   constructor(catalog: Target, client: ClientOptions, options: TopicOptions) {
     this.#options = options
     this.#catalog = catalog
-    this.#reader = new Client(client)
-    this.#client = new Client(client)
+    this.#reader = new Client({ ...client, hasOwnRetries: true })
+    this.#client = new Client({ ...client, hasOwnRetries: true })
     this.#conditions = new Conditions(client.clock)
+    this.#tracker = new TopicTracker(client.clock)
     // The loop runs until close() and never rejects.
     void this.#follow()
   }
@@ -67,6 +71,12 @@ export class SchemasTopic {
     if (found === undefined) return
     const ends = await listOffsets(this.#client, this.#options.topic, [0], LATEST)
     await this.#waitForOffset(found.topicId, ends.get(0)!, deadline)
+  }
+
+  /** Returns a promise while it is unclear whether the catalog has outlived its topic. */
+  confirmed(deadline: number): Promise<unknown> | undefined {
+    const isClear = (): boolean => !this.#isMissing || this.#position.offset === 0 || this.#isClosed
+    return isClear() ? undefined : this.#conditions.until(isClear, deadline)
   }
 
   /** Creates the topic if it does not exist, and returns whether it was missing. */
@@ -140,13 +150,13 @@ export class SchemasTopic {
    */
   async #findTopic(client: Client): Promise<TopicMetadata | undefined> {
     const { topic } = this.#options
-    client.invalidateTopic(topic)
-    const found = await client.topic(topic).catch((error: unknown) => {
-      const { errorCode } = error as Partial<KafkaError>
-      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return undefined
-      throw error
-    })
-    if (found === undefined) return undefined
+    const found = (await client.metadata([topic])).topics[0]!
+    const status = this.#tracker.observe(found)
+    if (status === 'deleted' && this.#position.offset > 0) this.#restartFromBeginning()
+    this.#isMissing = status === 'missing'
+    this.#conditions.changed()
+    if (status === 'missing' || status === 'deleted') return undefined
+    if (found.errorCode !== errors.NONE) throw new KafkaError(found.errorCode, `topic ${topic}`)
     if (found.topicId === this.#checkedId) return found
     if (found.partitions.length !== 1) {
       throw restError(
@@ -180,8 +190,6 @@ export class SchemasTopic {
     while (!this.#isClosed) {
       const wakeups = this.#wakeups
       try {
-        // If the topic is not found, the catalog is kept, because the broker may not know the topic
-        // yet.
         const found = await this.#findTopic(this.#reader)
         if (found !== undefined) {
           while (await this.#read(found)) {
@@ -190,6 +198,7 @@ export class SchemasTopic {
           }
         }
       } catch (error) {
+        this.#isMissing = false
         this.#problem = messageOf(error).replace(/\.$/, '')
         // Failures at startup are not logged here, because the store logs them.
         const isRunning = this.#checkedId !== undefined && !this.#isClosed
@@ -205,23 +214,17 @@ export class SchemasTopic {
    * Sends one Fetch and applies its records. Returns false if the topic must be looked up again.
    */
   async #read(topic: TopicMetadata): Promise<boolean> {
-    if (this.#position.topicId !== topic.topicId) this.#restartFromBeginning(topic)
+    if (this.#position.topicId !== topic.topicId) this.#restartFromBeginning(topic.topicId)
     const position = this.#position
-    const from = {
-      leader: topic.partitions[0]!.leaderId,
-      topic,
-      wanted: new Map([[0, position.offset]]),
-    }
-    const { errorCode, bytes } = (await fetchBatches(this.#reader, from, LIMITS))[0] ?? {
-      errorCode: errors.NONE,
-      bytes: new Uint8Array(0),
-    }
+    const from = { topic, wanted: new Map([[0, position.offset]]) }
+    const [fetched] = await fetchBatches(this.#reader, from, LIMITS).catch((error: unknown) => {
+      if (!hasCode(error, errors.OFFSET_OUT_OF_RANGE)) throw error
+      if (position === this.#position) this.#restartFromBeginning(topic.topicId)
+      return []
+    })
     if (position !== this.#position) return false
-    if (errorCode === errors.OFFSET_OUT_OF_RANGE) {
-      const start = (await listOffsets(this.#reader, topic.name!, [0], EARLIEST)).get(0)!
-      if (start > position.offset) position.offset = start
-      else this.#restartFromBeginning(topic)
-    } else if (errorCode !== errors.NONE) throw new KafkaError(errorCode, `fetch ${topic.name}`)
+    const { errorCode, bytes, logStartOffset } = fetched!
+    if (errorCode === errors.OFFSET_OUT_OF_RANGE) position.offset = logStartOffset
     let count = 0
     for (const { records, batch, hasMore } of decodedParts(bytes, this.#codecs)) {
       for (const record of records) {
@@ -235,14 +238,12 @@ export class SchemasTopic {
     return true
   }
 
-  #restartFromBeginning({ name, topicId }: TopicMetadata): void {
+  #restartFromBeginning(topicId?: string): void {
     if (this.#position.offset > 0) {
       this.#options.log.warn(
         'The schemas topic has lost records, so the registry is reloading it from the ' +
           'beginning',
-        {
-          topic: name,
-        },
+        { topic: this.#options.topic },
       )
     }
     this.rewind(topicId)

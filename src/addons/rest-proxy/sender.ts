@@ -71,7 +71,7 @@ export class Sender {
   async prepare(topic: string, code: number): Promise<void> {
     if (!isTopicName(topic)) reject(code, `Invalid topic name '${topic}'.`)
     try {
-      await this.#client.availableTopic(topic, true)
+      await this.#client.topic(topic, true)
     } catch (error) {
       if (hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) {
         reject(code, `The topic ${topic} does not exist.`)

@@ -4,7 +4,7 @@ import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
-import { KafkaError } from '../../client/errors.ts'
+import { hasCode, KafkaError } from '../../client/errors.ts'
 import { committedOffsets, type GroupOffsets } from '../../client/group-offsets.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -160,7 +160,14 @@ async function groupOffsetsOf(
     if (groupId === MARKER_GROUP || groupId === '') continue
     if (protocolType === 'share')
       warn(`Skipping share group ${groupId}: seeds do not support share groups.`)
-    else found.set(groupId, await committedOffsets(client, groupId))
+    else {
+      try {
+        found.set(groupId, await committedOffsets(client, groupId))
+      } catch (error) {
+        if (!hasCode(error, errors.GROUP_AUTHORIZATION_FAILED)) throw error
+        warn(`Skipping group ${groupId}: the Describe permission is missing.`)
+      }
+    }
   }
   return found
 }

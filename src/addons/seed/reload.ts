@@ -11,8 +11,6 @@ import { PeerError } from '../../net/peer.ts'
 import type { SeedTopic } from './seed.ts'
 import { type CreateOptions, createTopic } from './topics.ts'
 
-/** A running client can create a deleted topic again, with the broker's defaults. */
-const MAX_ATTEMPTS = 5
 const CHECK_SUFFIX = '-reload-check'
 const MAX_NAME_LENGTH = 249
 /** An ACL or a naming policy may allow only a topic's real name. */
@@ -78,19 +76,20 @@ export async function recreateTopics(
 ): Promise<void> {
   for (const topic of topics) {
     const { name } = topic
-    for (let attempt = 1; ; attempt++) {
+    // In ZooKeeper mode, deletion takes a moment. A running client can also create the topic again.
+    const backoff = new Backoff(client.clock, { timeoutMs: client.requestTimeoutMs })
+    for (;;) {
       const { errorCode, errorMessage } = (await deleteTopics(client, [name]))[0]!
       if (errorCode !== errors.NONE && errorCode !== errors.UNKNOWN_TOPIC_OR_PARTITION) {
         throw new StartFailure(
           `Cannot delete topic ${name}: ${errorMessage ?? errorName(errorCode)}`,
         )
       }
-      client.invalidateTopic(name)
       if (await createTopic(client, topic, 0, log)) break
-      if (attempt < MAX_ATTEMPTS) continue
+      if (await backoff.wait()) continue
       throw new StartFailure(
-        `Cannot reload topic ${name}, because a client keeps creating it. Stop that client, and ` +
-          'run the command again.',
+        `Cannot reload topic ${name}, because its deletion has not finished or a client keeps ` +
+          'creating it. Stop any such client, and run the command again.',
       )
     }
   }

@@ -14,7 +14,7 @@ import { buildBatch, Codecs, type NewRecord } from '../../../protocol/records/in
 import type { Client } from '../../client/client.ts'
 import { consume, LATEST, listOffsets } from '../../client/consume.ts'
 import { hasCode } from '../../client/errors.ts'
-import { produceBatches } from '../../client/produce.ts'
+import { produceBatch } from '../../client/produce.ts'
 import type { Markers } from './markers.ts'
 import { batchBoundaries, fitsPartitions, splitByPartition } from './partitioning.ts'
 import { disableDefaultRetention } from './retention.ts'
@@ -195,7 +195,7 @@ async function writePartition(
       .map((each) => withAbsoluteTime(each, startMs))
     const bytes = buildBatch(batch, { producerId, producerEpoch: 0, baseSequence })
     try {
-      await produceBatches(client, name, [{ partition, bytes, count: batch.length }], {})
+      await produceBatch(client, { topic: name, partition }, bytes)
       written(batch.length)
       isComplete = true
     } catch (error) {

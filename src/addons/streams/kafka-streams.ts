@@ -362,6 +362,7 @@ export class KafkaStreams {
     const network = await secureNetwork(plain, security, clock)
     this.#stopped.signal.throwIfAborted()
     const client = new Client({
+      hasOwnRetries: true,
       network,
       clock,
       bootstrap,

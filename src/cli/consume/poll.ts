@@ -13,6 +13,7 @@ import {
   type StartingPoint,
   type TopicPartition,
 } from '../../client/index.ts'
+import { byLeader } from '../../client/leaders.ts'
 import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import { currentTopics, METADATA_MAX_AGE_MS, type ConsumeRun } from './selection.ts'
@@ -37,11 +38,17 @@ export async function followTopics(
   try {
     consumer.assign(partitionsIn(topics))
     for (const one of topics) {
-      const offsets =
-        one.offsets ?? (await findStartOffsets(context, client, { ...one, committed, signal }))
-      for (const [partition, offset] of offsets) {
-        consumer.seek({ topic: one.topic, partition }, offset)
+      const { topic, start } = one
+      let { partitions } = one
+      if (isStartingPoint(start)) {
+        // The consumer looks up the start of an offline partition when that has a leader again.
+        const offline = byLeader(await client.topic(topic), partitions).get(-1) ?? []
+        for (const partition of offline) consumer.seek({ topic, partition }, start)
+        partitions = partitions.filter((partition) => !offline.includes(partition))
       }
+      const query = { topic, partitions, start, committed, signal }
+      const offsets = one.offsets ?? (await findStartOffsets(context, client, query))
+      for (const [partition, offset] of offsets) consumer.seek({ topic, partition }, offset)
     }
     let refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
     while (printer.left > 0 && !signal.aborted) {

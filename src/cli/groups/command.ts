@@ -1,4 +1,5 @@
 // `samsa groups` lists, describes, resets and deletes classic, consumer, share and streams groups.
+import { printable } from '../../../base/printable.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
@@ -121,8 +122,16 @@ export async function groups(context: CommandContext, words: readonly string[]):
       return
     }
     const withStatus = statusAdder(context, client)
+    const denied = new Set<string>()
+    const onDenied = (group: string): void => {
+      if (!denied.has(group))
+        context.error(`Skipping group ${printable(group)}: the Describe permission is missing.\n`)
+      denied.add(group)
+    }
     const render = async (): Promise<string[]> => {
-      const found = await (action === 'list' ? reportAllGroups(client) : describe(client, names))
+      const found = await (action === 'list'
+        ? reportAllGroups(client, onDenied)
+        : describe(client, names))
       const reports = await withStatus(found)
       if (json) return reports.map((report) => JSON.stringify(report))
       if (action === 'describe') return paragraphs(reports.map(formatGroup))

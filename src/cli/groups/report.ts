@@ -9,6 +9,7 @@ import {
   describeGroups,
   type GroupType,
   groupTypeOf,
+  hasCode,
   KafkaError,
   LATEST,
   listShareGroupOffsets,
@@ -58,13 +59,24 @@ export interface PartitionReport {
 
 const MAX_CONCURRENT_GROUPS = 50
 
-/** Returns the reports of all groups, sorted by name. */
-export async function reportAllGroups(client: Client): Promise<GroupReport[]> {
+/** Returns the reports of all groups, sorted by name, except those that ACLs deny. */
+export async function reportAllGroups(
+  client: Client,
+  onDenied: (group: string) => void,
+): Promise<GroupReport[]> {
   const listing = (await listGroups(client)).toSorted((a, b) => (a.groupId < b.groupId ? -1 : 1))
   const reports: GroupReport[] = []
   for (let from = 0; from < listing.length; from += MAX_CONCURRENT_GROUPS) {
     const batch = listing.slice(from, from + MAX_CONCURRENT_GROUPS)
-    const found = await Promise.all(batch.map((group) => reportListed(client, group)))
+    const found = await Promise.all(
+      batch.map((group) =>
+        reportListed(client, group).catch((error: unknown) => {
+          if (!hasCode(error, errors.GROUP_AUTHORIZATION_FAILED)) throw error
+          onDenied(group.groupId)
+          return undefined
+        }),
+      ),
+    )
     pushAll(
       reports,
       found.filter((report) => report !== undefined),
@@ -144,8 +156,9 @@ async function reportPartitions(
   }
   if (rows.size === 0) return []
   // The end offsets are fetched last, so that a running consumer never appears to be past the end.
-  const { topics } = await client.metadata([...new Set([...rows.values()].map((row) => row.topic))])
-  const ends = await topicOffsets(client, topics, LATEST)
+  const names = [...new Set([...rows.values()].map((row) => row.topic))]
+  const lookUp = async () => topicOffsets(client, (await client.metadata(names)).topics, LATEST)
+  const ends = await client.retry(lookUp, { isRetriable: (error) => client.isTransient(error) })
   for (const row of rows.values()) {
     row.endOffset = ends.get(row.topic)?.get(row.partition) ?? null
     // A share group acknowledges records in any order, so only the broker knows its lag.

@@ -4,6 +4,7 @@
 import type { ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
+import { CONSUMER_TUNING, Tuning } from './client-tuning.ts'
 import { formatterOf } from './formatters.ts'
 import {
   CONSUMER_PROPERTIES,
@@ -76,7 +77,13 @@ export const consoleConsumerTool = {
     ],
   },
   aliases: { 'consumer.config': 'command-config' },
-  properties: [...CONSUMER_PROPERTIES, 'auto.offset.reset', 'exclude.internal.topics', 'group.id'],
+  properties: [
+    ...CONSUMER_PROPERTIES,
+    ...CONSUMER_TUNING,
+    'auto.offset.reset',
+    'exclude.internal.topics',
+    'group.id',
+  ],
   withoutEffect: { 'enable-systest-events': 'flag' },
 } as const satisfies ToolDeclaration
 
@@ -169,7 +176,8 @@ function settingsOf(
   }
   const level = options.one('isolation-level')
   if (level !== undefined) all.set('isolation.level', level)
-  return consumerSettings(context, all)
+  const [settings, tuning] = [consumerSettings(context, all), new Tuning(all, options)]
+  return { ...settings, consumer: tuning.consumer(), member: tuning.member(settings.protocol) }
 }
 
 function offsetOf(options: ToolOptions): 'earliest' | 'latest' | number {
@@ -219,6 +227,7 @@ class RecordOutput {
   readonly #skipsErrors: boolean
   readonly #end = new AbortController()
   #count = 0
+  #isPipeBroken = false
   #lastAt: number
   /** The error for the record that could not be printed, if any. */
   #failure: ToolError | undefined
@@ -235,6 +244,10 @@ class RecordOutput {
     this.#skipsErrors = options.has('skip-message-on-error')
     this.#lastAt = context.clock.monotonic()
     void context.stopSignal().then(() => this.#end.abort())
+    context.onBrokenPipe?.(() => {
+      this.#isPipeBroken = true
+      this.#end.abort()
+    })
     if (this.#max === 0) this.#end.abort()
     if (this.#timeoutMs < Infinity) this.#watch()
   }
@@ -270,7 +283,7 @@ class RecordOutput {
     this.#lastAt = this.#context.clock.monotonic()
     printUntrusted(this.#context, Buffer.concat(texts))
     await this.#context.flushed()
-    return texts.length
+    return this.#isPipeBroken ? 0 : texts.length
   }
 
   /**

@@ -1,9 +1,11 @@
 // Implements kafka-console-producer, which sends each line of standard input as a record. Its
 // options match Apache Kafka's tool.
-import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
-import { type OutgoingRecord, produce } from '../../client/index.ts'
+import { COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
+import { Producer, type ProducerRecord } from '../../client/index.ts'
+import { deliver } from '../../client/produce.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
+import { PRODUCER_PROPERTIES, Tuning } from './client-tuning.ts'
 import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import {
@@ -40,6 +42,11 @@ export const consoleProducerTool = {
     ],
     'request-required-acks': ['value', "Set the producer's acks: all, -1, 1 or 0 (default: all)"],
     'max-block-ms': ['value', 'Wait at most this many milliseconds for a broker (default: 60000)'],
+    sync: ['flag', 'Wait for the acknowledgment of each record before sending the next'],
+    'batch-size': ['value', 'Set the property batch.size (default: 524288)'],
+    'message-send-max-retries': ['value', 'Set the property retries (default: no limit)'],
+    'metadata-expiry-ms': ['value', 'Set the property metadata.max.age.ms (default: 60000)'],
+    'request-timeout-ms': ['value', 'Set the property request.timeout.ms (default: 30000)'],
     'command-property': [
       'value',
       'Set a producer property as NAME=VALUE, such as acks or compression.type',
@@ -50,21 +57,26 @@ export const consoleProducerTool = {
       'Read client properties, including security settings, from this file',
     ],
   },
-  aliases: { 'broker-list': 'bootstrap-server', 'producer.config': 'command-config' },
-  properties: ['acks', 'client.id', 'compression.type', 'max.block.ms'],
+  aliases: {
+    'max-partition-memory-bytes': 'batch-size',
+    'broker-list': 'bootstrap-server',
+    'producer.config': 'command-config',
+  },
+  properties: PRODUCER_PROPERTIES,
   withoutEffect: {
-    'batch-size': 'value',
     'max-memory-bytes': 'value',
-    'max-partition-memory-bytes': 'value',
-    'message-send-max-retries': 'value',
-    'metadata-expiry-ms': 'value',
-    'request-timeout-ms': 'value',
     'retry-backoff-ms': 'value',
     'socket-buffer-size': 'value',
-    sync: 'flag',
     timeout: 'value',
   },
 } as const satisfies ToolDeclaration
+
+const PROPERTY_OF_OPTION = {
+  'batch-size': 'batch.size',
+  'message-send-max-retries': 'retries',
+  'metadata-expiry-ms': 'metadata.max.age.ms',
+  'request-timeout-ms': 'request.timeout.ms',
+}
 
 /** Maps each deprecated option to its replacement. */
 const DEPRECATED = {
@@ -94,29 +106,39 @@ export async function consoleProducer(
     new Map([...propertiesIn(context, options, 'reader-config'), ...given]),
   )
   const settings = clientProperties(context, options, 'producer')
+  for (const [option, key] of Object.entries(PROPERTY_OF_OPTION)) {
+    const value = options.last(option)
+    if (value !== undefined) settings.set(key, value)
+  }
+  const tuning = new Tuning(settings, options)
+  const isSync = options.has('sync')
   const sending = {
     acks: acksOf(options.one('request-required-acks') ?? settings.get('acks')?.trim() ?? '-1'),
     compression: compressionOf(options, settings),
-    codecs: new Codecs(),
   }
   const clientId = settings.get('client.id') ?? 'console-producer'
   const timeoutMs = options.number('max-block-ms') ?? maxBlockMs(settings)
-  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
+  const requestTimeoutMs = tuning.integer('request.timeout.ms')
+  const connection = { servers, clientId, timeoutMs, requestTimeoutMs }
+  return withToolClient(context, connection, async (client) => {
+    const producer = new Producer({ ...tuning.producer(context, client), ...sending })
     const lines = new Lines()
     let count = 0
     const send = async (texts: readonly Uint8Array[]): Promise<void> => {
-      const records: OutgoingRecord[] = []
+      const records: ProducerRecord[] = []
+      const timestamp = context.clock.now()
       // As in Apache Kafka's tool, the lines before an unparsable line are still sent.
       let failure: unknown
       for (const text of texts.flatMap(splitAtReturns)) {
         try {
-          records.push(read(text, ++count))
+          records.push({ timestamp, ...read(text, ++count) })
         } catch (error) {
           failure = error
           break
         }
       }
-      if (records.length > 0) await produce(client, topic, records, sending)
+      if (isSync) for (const record of records) await deliver(producer, topic, [record])
+      else await deliver(producer, topic, records)
       if (failure !== undefined) throw failure
     }
     const prompt = (): void => {

@@ -2,9 +2,9 @@
 // Java consumer's properties.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
+import type { GroupMemberOptions } from '../../client/group-member.ts'
 import {
   type Client,
-  ClientError,
   type ConsumedRecord,
   Consumer,
   type ConsumerOptions,
@@ -42,6 +42,8 @@ export interface ConsumerSettings {
   readonly protocol: 'classic' | 'consumer'
   /** The server-side assignor for the consumer protocol: `uniform` or `range`. */
   readonly assignor: string | undefined
+  readonly consumer?: Partial<ConsumerOptions>
+  readonly member?: GroupMemberOptions
 }
 
 /**
@@ -106,24 +108,24 @@ export async function readInGroup(
   reading: ReadOptions & { readonly groupId: string; readonly topics: string | Topics },
 ): Promise<void> {
   const { groupId, topics } = reading
-  const { protocol, assignor, commits } = settings
+  const { protocol, assignor, commits, member } = settings
   const options = optionsOf(context, client, settings)
   const unreachable = new AbortController()
   const consumer = new Consumer({
+    createsTopics: true,
     ...options,
     onRetriableError: (error) => {
       // An unreachable broker before the first assignment indicates a wrong advertised.listeners
       // rather than an outage, so stop instead of retrying.
-      const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
-      if (isUnreachable && consumer.committer().generationId <= 0) unreachable.abort(error)
+      if (client.isMisadvertised(error) && consumer.committer().generationId <= 0)
+        unreachable.abort(error)
       else options.onRetriableError?.(error)
     },
     groupId,
     protocol:
       protocol === 'classic'
-        ? { name: protocol }
-        : { name: protocol, memberId: randomUuid(context.random), assignor },
-    createsTopics: true,
+        ? { ...member, name: protocol }
+        : { ...member, name: protocol, memberId: randomUuid(context.random), assignor },
     autoCommitIntervalMs: commits ? AUTO_COMMIT_INTERVAL_MS : undefined,
     uncommitted: ({ message }) =>
       context.error(`WARN The offsets of group ${groupId} were not committed: ${message}.\n`),
@@ -155,9 +157,10 @@ export async function readPartition(
 function optionsOf(
   { error }: CommandContext,
   client: Client,
-  { reset, onlyCommitted }: ConsumerSettings,
+  { consumer, reset, onlyCommitted }: ConsumerSettings,
 ): ConsumerOptions {
   return {
+    ...consumer,
     client,
     codecs: new Codecs(),
     reset,

@@ -91,7 +91,7 @@ function kafkaException(message: string): ToolError {
  * Returns a function that splits like Java's Pattern.split. Trailing empty parts are dropped, but
  * an empty string gives one part.
  */
-function splitter(separator: string): (text: string) => string[] {
+export function splitter(separator: string): (text: string) => string[] {
   const pattern = patternOf(separator)
   return (text) => {
     if (text === '') return ['']

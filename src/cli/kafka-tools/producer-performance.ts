@@ -1,9 +1,12 @@
 // Implements kafka-producer-perf-test, which sends records at a given rate and reports throughput
 // and latency. It is meant for putting a cluster under load. Use bench/ to compare brokers.
 import { ownValue } from '../../../base/own-value.ts'
-import { Codecs, COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
-import { type Client, Producer } from '../../client/index.ts'
+import { randomUuid } from '../../../base/uuid.ts'
+import { COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
+import { type Client, Producer, TransactionalProducer } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
+import { PRODUCER_PROPERTIES, Tuning } from './client-tuning.ts'
+import { splitter } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { maxBlockMs, propertiesIn, withToolClient } from './tool-client.ts'
 
@@ -27,6 +30,10 @@ export const producerPerformanceTool = {
       'value',
       'Send the lines of this text file as record values, repeating them as needed',
     ],
+    'payload-delimiter': [
+      'value',
+      'Split --payload-file at this regular expression (default: \\n)',
+    ],
     'payload-monotonic': ['flag', 'Send 0, 1, 2 and so on as record values'],
     throughput: [
       'value',
@@ -38,23 +45,25 @@ export const producerPerformanceTool = {
         'bootstrap.servers',
     ],
     'producer-props': ['value', 'Deprecated name for --command-property'],
+    'transactional-id': ['value', 'Send the records in transactions with this transactional.id'],
+    'transaction-duration-ms': ['value', 'Send in transactions of this duration (default: 3000)'],
+    'warmup-records': ['value', 'Also report the results without this many initial records'],
     'reporting-interval': [
       'value',
       'Print progress at this interval in milliseconds (default: 5000)',
     ],
   },
   aliases: { 'producer.config': 'command-config' },
-  properties: ['acks', 'bootstrap.servers', 'client.id', 'compression.type', 'max.block.ms'],
-  withoutEffect: {
-    'payload-delimiter': 'value',
-    'print-metrics': 'flag',
-  },
+  properties: [...PRODUCER_PROPERTIES, 'bootstrap.servers', 'linger.ms', 'transactional.id'],
+  withoutEffect: { 'print-metrics': 'flag' },
 } as const satisfies ToolDeclaration
 
 /** The maximum number of unacknowledged bytes, equal to the Java client's default buffer.memory. */
 const MAX_IN_FLIGHT_BYTES = 32 * 1024 * 1024
 const MAX_IN_FLIGHT_RECORDS = 20_000
 const PAUSE_MS = 1
+/** More than a batch holds, so that compression finds no repeated value. */
+const RANDOM_BYTES = 4 * 1024 * 1024
 
 export async function producerPerformance(
   context: CommandContext,
@@ -64,9 +73,7 @@ export async function producerPerformance(
   if (missing.length > 0) {
     throw new ToolFailure(`argument --${missing[0]} is required`)
   }
-  const count = options.number('num-records')!
-  if (count < 1) throw new ToolFailure('--num-records should be greater than zero.')
-  const payload = payloadOf(context, options)
+  const test = testOf(context, options)
   const properties = new Map([
     ...propertiesIn(context, options, 'producer.config', 'command-config'),
     ...loadProperties(options),
@@ -87,31 +94,55 @@ export async function producerPerformance(
     )
   const clientId = properties.get('client.id') ?? 'perf-producer-client'
   const timeoutMs = maxBlockMs(properties)
-  return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
-    const sending = { compression: compression as CompressionType, codecs: new Codecs(), acks }
-    let reported: string | undefined
-    const onRetriableError = (error: Error | null): void => {
-      if (error !== null && reported === undefined)
-        context.error(`WARN ${error.message}. Trying again.\n`)
-      reported = error?.message
+  const tuning = new Tuning(properties, options)
+  const transactionalId =
+    options.last('transactional-id') ??
+    properties.get('transactional.id') ??
+    (options.has('transaction-duration-ms')
+      ? `performance-producer-${randomUuid(context.random)}`
+      : undefined)
+  if (transactionalId !== undefined && acks !== -1)
+    options.warn('acks has no effect in a transaction.')
+  const requestTimeoutMs = tuning.integer('request.timeout.ms')
+  const connection = { servers, clientId, timeoutMs, requestTimeoutMs }
+  return withToolClient(context, connection, async (client) => {
+    const own = {
+      compression: compression as CompressionType,
+      lingerMs: tuning.integer('linger.ms'),
     }
-    const producer = new Producer({ client, ...sending, onRetriableError })
-    const interval = options.number('reporting-interval') ?? 5000
-    const latencies = new Latencies(context, client, interval)
-    const test = {
-      topic: options.one('topic')!,
-      count,
-      payload,
-      rate: options.number('throughput')!,
-    }
+    const sending = { ...tuning.producer(context, client), ...own, acks }
+    const producer =
+      transactionalId === undefined
+        ? new Producer(sending)
+        : await TransactionalProducer.open({ ...sending, transactionalId })
     try {
-      await sendAll(client, producer, test, latencies)
+      await sendAll(context, client, producer, test)
     } finally {
-      producer.close()
+      await producer.close()
     }
-    context.out(latencies.total())
     return 0
   })
+}
+
+function testOf(context: CommandContext, options: ToolOptions): PerformanceTest {
+  const count = options.number('num-records')!
+  if (count < 1) throw new ToolFailure('--num-records should be greater than zero.')
+  const warmup = options.number('warmup-records') ?? 0
+  if (warmup >= count) throw new ToolFailure('--warmup-records should be less than --num-records.')
+  const transactionMs = options.number('transaction-duration-ms') ?? 3000
+  if (transactionMs < 1)
+    throw new ToolFailure('--transaction-duration-ms should be greater than zero.')
+  const [topic, rate] = [options.one('topic')!, options.number('throughput')!]
+  const intervalMs = options.number('reporting-interval') ?? 5000
+  return {
+    topic,
+    count,
+    warmup,
+    transactionMs,
+    rate,
+    intervalMs,
+    payload: payloadOf(context, options),
+  }
 }
 
 /**
@@ -140,26 +171,30 @@ function payloadOf(context: CommandContext, options: ToolOptions): Payload {
       `exactly one of ${ways.map((name) => `--${name}`).join(', ')} is required`,
     )
   }
+  if (!options.has('payload-file')) options.ignore('payload-delimiter', 'without --payload-file')
   if (options.has('payload-monotonic')) return (index) => Buffer.from(`${index}`)
   const file = options.one('payload-file')
   if (file !== undefined) {
-    const lines = readText(context, file)
-      .split('\n')
-      .filter((line) => line !== '')
+    const split = splitter((options.last('payload-delimiter') ?? '\n').replace(/^\\n$/, '\n'))
+    const lines = split(readText(context, file)).filter((line) => line !== '')
     if (lines.length === 0) throw new ToolError(`Payload file ${file} is empty.`)
     const values = lines.map((line) => Buffer.from(line))
     return (index) => values[index % values.length]!
   }
   const size = options.number('record-size')!
   if (size < 1) throw new ToolFailure('--record-size should be greater than zero.')
-  const letters = Buffer.from(context.random.bytes(size)).map((byte) => 65 + (byte % 26))
-  return () => Buffer.from(letters.buffer, letters.byteOffset, size)
+  const count = Math.min(options.number('num-records')!, Math.ceil(RANDOM_BYTES / size))
+  const letters = context.random.bytes(count * size).map((byte) => 65 + (byte % 26))
+  return (index) => Buffer.from(letters.buffer, letters.byteOffset + (index % count) * size, size)
 }
 
 interface PerformanceTest {
   readonly topic: string
   readonly count: number
   readonly payload: Payload
+  readonly warmup: number
+  readonly transactionMs: number
+  readonly intervalMs: number
   /** The target rate in records per second. A value below 1 means no limit. */
   readonly rate: number
 }
@@ -172,19 +207,24 @@ interface InFlightRecords {
 }
 
 async function sendAll(
+  context: CommandContext,
   client: Client,
-  producer: Producer,
-  { topic, count, payload, rate }: PerformanceTest,
-  latencies: Latencies,
+  producer: Producer | TransactionalProducer,
+  { topic, count, payload, rate, warmup, transactionMs, intervalMs }: PerformanceTest,
 ): Promise<void> {
+  const latencies = new Latencies(context, client, intervalMs)
+  let steady: Latencies | undefined
   const { clock } = client
   const start = clock.monotonic()
   const state: InFlightRecords = { waiting: 0, bytes: 0, failure: undefined }
   let sent = 0
+  let commitAt = start + transactionMs
   while ((sent < count || state.waiting > 0) && state.failure === undefined) {
     const due = rate < 1 ? count : Math.ceil(((clock.monotonic() - start) * rate) / 1000) + 1
     const last = Math.min(count, due, sent + MAX_IN_FLIGHT_RECORDS - state.waiting)
     while (sent < last && state.bytes < MAX_IN_FLIGHT_BYTES) {
+      if (warmup > 0 && sent === warmup) steady = new Latencies(context, client, Infinity)
+      const afterWarmup = steady
       const value = payload(sent++)
       const at = clock.monotonic()
       state.waiting++
@@ -192,14 +232,20 @@ async function sendAll(
       producer.send(topic, { timestamp: clock.now(), key: null, value }, (error) => {
         state.waiting--
         state.bytes -= value.length
-        if (error === null) latencies.add(clock.monotonic() - at, value.length)
-        else state.failure ??= error
+        state.failure ??= error ?? undefined
+        latencies.add(clock.monotonic() - at, value.length)
+        afterWarmup?.add(clock.monotonic() - at, value.length)
       })
     }
+    if ('commit' in producer && (sent === count || clock.monotonic() >= commitAt)) {
+      await producer.commit()
+      commitAt = clock.monotonic() + transactionMs
+    } else if ('sendNow' in producer && sent === count) producer.sendNow()
     latencies.report()
     await client.sleep(PAUSE_MS)
   }
   if (state.failure !== undefined) throw state.failure
+  context.out(latencies.total() + (steady?.total().replace(' ', ' steady state ') ?? ''))
 }
 
 /** Latencies above this limit are counted as the limit in the percentiles. */

@@ -36,6 +36,7 @@ interface ToolConnection {
   readonly clientId?: string
   /** How long to wait for the first broker. Default: default.api.timeout.ms. */
   readonly timeoutMs?: number
+  readonly requestTimeoutMs?: number | undefined
   /** Cancels the wait for the first broker. */
   readonly signal?: AbortSignal
 }
@@ -51,14 +52,15 @@ export async function withToolClient<Result>(
   use: (client: Client) => Promise<Result>,
 ): Promise<Result> {
   const connection: ToolConnection = typeof to === 'string' ? { servers: to } : to
-  const { signal, timeoutMs = apiTimeoutMs(context) } = connection
+  const { signal, requestTimeoutMs, timeoutMs = apiTimeoutMs(context) } = connection
   const clientId = connection.clientId ?? context.clientProperties?.get('client.id')
   const servers = connection.servers.replace(/\b[A-Z_]+:\/\//g, '')
   const limit = timeoutMs === Infinity ? '' : ` up to ${Math.ceil(timeoutMs / 1000)} s`
   const onWaiting = ({ message }: Error): void => {
     context.error(`Waiting${limit} for a broker at ${servers} - ${message}\n`)
   }
-  return withClient(context, servers, use, { clientId, wait: { timeoutMs, signal, onWaiting } })
+  const wait = { timeoutMs, signal, onWaiting }
+  return withClient(context, servers, use, { clientId, requestTimeoutMs, wait })
 }
 
 /** Returns default.api.timeout.ms of --command-config. Throws ToolFailure if it is invalid. */

@@ -12,12 +12,17 @@ import { responseTo } from './ipc-queries.ts'
  * log.
  */
 let needsOutput = true
+let handleBrokenPipe = (): void => process.exit(0)
+
+export function onBrokenPipe(handle: () => void): void {
+  handleBrokenPipe = handle
+}
 
 export function watchOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (!needsOutput) return
     // A closed pipe, as in `samsa consume | head`, is a normal way to exit.
-    if (error.code === 'EPIPE') process.exit(0)
+    if (error.code === 'EPIPE') return handleBrokenPipe()
     process.stderr.write(`samsa: Cannot write to standard output: ${error.message}\n`)
     process.exit(1)
   })

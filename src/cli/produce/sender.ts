@@ -7,7 +7,6 @@ import { timestampWarning } from '../../addons/record-files/fields.ts'
 import { innerArrayAdvice } from '../../addons/record-files/inner-array.ts'
 import {
   type Client,
-  ClientError,
   hasCode,
   isRecordError,
   KafkaError,
@@ -93,6 +92,7 @@ export class Sender {
     this.#producer = new Producer({
       client,
       maxPendingBytes: MAX_PENDING_BYTES,
+      roundRobinStart: Math.floor(context.random.float() * 2 ** 20),
       ...sending,
       onRetriableError,
     })
@@ -206,6 +206,9 @@ export class Sender {
         'message.timestamp.before.max.ms.'
       )
     }
+    if (hasCode(error, errors.INVALID_RECORD) && /compacted/i.test(error.message)) {
+      return '. A compacted topic needs keys. Set them with --key-field or --key-separator.'
+    }
     if (isRecordError(error)) return ''
     if (!this.#hasOwnPartitions || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))
       return undefined
@@ -233,10 +236,7 @@ export class Sender {
       this.#context.error(`samsa: ${error.message}; waiting\n`)
       return
     }
-    // Give up on an unreachable broker only if no advertised address has worked yet, which suggests
-    // a misconfiguration. Otherwise the broker is probably just down.
-    const isUnreachable = error instanceof ClientError && error.code === 'UNREACHABLE'
-    if (isUnreachable && !this.#client.hasReachedAdvertised) this.#abort(error)
+    if (this.#client.isMisadvertised(error)) this.#abort(error)
     // The first error of an outage is often not the one that lasts, such as NOT_ENOUGH_REPLICAS.
     const kind = error instanceof KafkaError ? error.errorCode : 'connection'
     if (this.#reportedErrors.has(kind) || this.#failure !== undefined) return

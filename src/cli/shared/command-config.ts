@@ -26,11 +26,12 @@ export function withCommandConfig(
     ...context,
     clientProperties: properties,
     network: async () => {
-      const [{ clientSecurity }, { storeReader }, { securedNetwork }] = await Promise.all([
-        import('../../security/client-security.ts'),
-        import('../../security/configured-stores.ts'),
-        import('../../security/secured-network.ts'),
-      ])
+      const [{ clientSecurity, withJaasFile }, { storeReader }, { securedNetwork }] =
+        await Promise.all([
+          import('../../security/client-security.ts'),
+          import('../../security/configured-stores.ts'),
+          import('../../security/secured-network.ts'),
+        ])
       if (path !== undefined && !hasWarned) {
         hasWarned = true
         const { warnOfIgnoredKeys } = await import('./ignored-properties.ts')
@@ -38,10 +39,11 @@ export function withCommandConfig(
       }
       const ofFile = path === undefined ? () => first : latestProperties(context, path, first)
       const latest = (): ClientProperties => new Map([...ofFile(), ...given])
+      const all = withJaasFile(properties, context.environment)
       try {
         return securedNetwork(
           await context.network(),
-          await clientSecurity(properties, storeReader(context.fs), latest),
+          await clientSecurity(all, storeReader(context.fs), latest),
           context,
         )
       } catch (error) {

@@ -29,6 +29,7 @@ const CONNECTION_ERRORS: readonly string[] = ['UNREACHABLE', 'LOGIN_REFUSED']
 
 interface ClientSettings {
   readonly clientId?: string | undefined
+  readonly requestTimeoutMs?: number | undefined
   /** Retries the first connection. By default it is tried once. */
   readonly wait?: BrokerWait
   /** Omits the warning that the project's own broker is not at the default address. */
@@ -43,12 +44,14 @@ export async function withClient<Result>(
   context: CommandContext,
   servers: string | undefined,
   use: (client: Client) => Promise<Result>,
-  { clientId = 'samsa-cli', wait, isQuiet = false }: ClientSettings = {},
+  { clientId = 'samsa-cli', requestTimeoutMs, wait, isQuiet = false }: ClientSettings = {},
 ): Promise<Result> {
   const bootstrap = bootstrapOf(servers)
   if (servers === undefined && !isQuiet) await warnOfOtherAddress(context)
   const network = await context.network()
-  const client = new Client({ network, clock: context.clock, bootstrap, clientId })
+  const { clock } = context
+  const onOutage = ({ message }: Error): void => context.error(`samsa: ${message}; retrying\n`)
+  const client = new Client({ network, clock, bootstrap, clientId, requestTimeoutMs, onOutage })
   // Keep the process alive while the client is retrying and no socket is open.
   const awake = setInterval(() => undefined, 60_000)
   try {

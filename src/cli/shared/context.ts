@@ -42,6 +42,8 @@ export interface CommandContext {
   readonly flushed: () => Promise<void>
   /** Resolves when standard output has lost its reader, if the system can tell without a write. */
   readonly outputClosed?: () => Promise<void>
+  /** Sets a function to call if standard output loses its reader. By default, the process exits. */
+  readonly onBrokenPipe?: (handle: () => void) => void
   readonly error: (text: string) => void
   /** Whether standard input and standard output are both terminals. */
   readonly isInteractive?: boolean

@@ -7,7 +7,7 @@ import { createTopics, deleteTopics, increasePartitions } from '../../client/adm
 import { alterTopicConfigs, describeTopicConfigs } from '../../client/configs.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { type Client, EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import { type Client, EARLIEST, KafkaError, LATEST, listOffsets } from '../../client/index.ts'
 import { closestMatch } from '../../config/nearest.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
@@ -301,29 +301,29 @@ async function describe(client: Client, names: readonly string[]): Promise<Outco
 }
 
 async function describeOne(client: Client, name: string): Promise<string[]> {
-  let topic
-  try {
-    topic = await client.topic(name)
-  } catch (error) {
-    throw unknownTopic(client, error, name)
+  const topic = (await client.metadata([name])).topics[0]!
+  if (topic.errorCode !== errors.NONE) {
+    throw unknownTopic(client, new KafkaError(topic.errorCode, `topic ${name}`), name)
   }
+  const led = topic.partitions.filter((one) => one.leaderId >= 0).map((one) => one.partitionIndex)
   const indexes = topic.partitions
     .map((partition) => partition.partitionIndex)
     .sort((a, b) => a - b)
   const [starts, ends, changed] = await Promise.all([
-    listOffsets(client, name, indexes, EARLIEST),
-    listOffsets(client, name, indexes, LATEST),
+    listOffsets(client, name, led, EARLIEST),
+    listOffsets(client, name, led, LATEST),
     changedConfigs(client, name),
   ])
   const texts = [`${name}  ${plural(indexes.length, 'partition')}  id ${topic.topicId}`]
   for (const [key, value] of changed) texts.push(`  ${key}=${value}`)
   for (const index of indexes) {
     const partition = topic.partitions.find((one) => one.partitionIndex === index)!
+    const isLed = partition.leaderId >= 0
     const [start, end] = [starts.get(index)!, ends.get(index)!]
     texts.push(
-      `  partition ${index}  leader ${partition.leaderId}  ` +
+      `  partition ${index}  leader ${isLed ? partition.leaderId : 'none'}  ` +
         `replicas ${partition.replicaNodes.join(',')}  in sync ${partition.isrNodes.join(',')}  ` +
-        `start ${start}  end ${end}  count ${end - start}`,
+        (isLed ? `start ${start}  end ${end}  count ${end - start}` : 'offline'),
     )
   }
   return texts

@@ -92,7 +92,9 @@ test('follows topics that are created, expanded, reconfigured, recreated and del
   deleteTopic(there, 'shop.anew')
   createTopic(there, 'shop.anew')
   append(there, 'shop.anew', ['new', 'newer'])
-  await bench.pass(3000)
+  await bench.pass(6000)
+  expect(topicsOf(here)).toContain('shop.deleted/1')
+  await bench.pass(8000)
   expect(topicsOf(here)).toEqual(['shop.anew/1', 'shop.grown/3', 'shop.made/2'])
   expect(readAll(here, 'shop.grown', 2)).toEqual(['third'])
   expect(readAll(here, 'shop.anew')).toEqual(['new', 'newer'])
@@ -103,8 +105,9 @@ test('follows topics that are created, expanded, reconfigured, recreated and del
   await run.stop()
   expect(run.printed().match(/(?<=WARN  ).*/g)).toEqual([
     'Not copying the topic configuration leader.replication.throttled.replicas: it is specific to the source cluster, or Samsa does not support its value',
-    'Deleted topic shop.deleted because it was deleted in the source cluster',
     'Copying topic shop.anew again because it was recreated in the source cluster',
+    'Mirroring is stalled: shop.deleted-0: the source cluster returned UNKNOWN_TOPIC_OR_PARTITION',
+    'Deleted topic shop.deleted because it was deleted in the source cluster',
   ])
 })
 
@@ -317,3 +320,28 @@ test.each([
     )
   },
 )
+
+test('--once stops at the end offsets that the source had at the start', async () => {
+  const { bench, there, hooks } = await MirrorHarness.withSource()
+  createTopic(there, 't')
+  append(there, 't', ['early'])
+  let isListed = false
+  hooks.intervene = ({ api }) =>
+    api.name === 'ListOffsets' ? ((isListed = true), { delayMs: 1000 }) : null
+  const run = bench.start('--once')
+  await bench.until(() => isListed)
+  append(there, 't', ['late'])
+  await bench.until(() => run.outcome !== undefined)
+  expect([run.outcome, await bench.served((here) => readAll(here, 't'))]).toEqual([0, ['early']])
+})
+
+test('--once fails if ACLs hide a topic that is selected by name', async () => {
+  const { bench, hooks } = await MirrorHarness.withSource()
+  const deny = (one) => ({ ...one, partitions: [], errorCode: errors.TOPIC_AUTHORIZATION_FAILED })
+  hooks.intervene = ({ api, request }) => {
+    const { topics } = request as { topics: object[] | null }
+    if (api.name !== 'Metadata' || !topics?.length) return null
+    return { response: (real: object) => ({ ...real, topics: topics.map(deny) }) }
+  }
+  expect((await bench.once('-t', 'secret')).outcome).toMatch(/secret.*TOPIC_AUTHORIZATION_FAILED/)
+})

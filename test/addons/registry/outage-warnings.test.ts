@@ -1,7 +1,8 @@
 // The registry logs why it cannot use Kafka.
 import { expect, test } from 'vitest'
+import { deleteTopics } from '../../../src/client/admin.ts'
 import { ClientError } from '../../../src/client/index.ts'
-import { passed } from '../../net/rest/played.ts'
+import { passed, played } from '../../net/rest/played.ts'
 import { failRequests } from '../../support/failing-requests.ts'
 import { onKafka } from './harness.ts'
 
@@ -23,4 +24,16 @@ test('warns once when it cannot read from its schemas topic', async () => {
   expect(lines.filter((line) => line.includes('cannot read from its schemas topic'))).toEqual([
     expect.stringContaining('Fetch failed'),
   ])
+})
+
+test('warns that its topic was deleted, and stores a known schema again', async () => {
+  const { client, clock, lines, start } = await onKafka()
+  const { register, sendRequest } = await start()
+  await register('a', { schema: '"string"' })
+  await played(clock, deleteTopics(client, ['_schemas']))
+  await passed(clock, 6000)
+  await register('a', { schema: '"string"' })
+  await register('b', { schema: '"int"' })
+  expect(await sendRequest('GET /subjects')).toEqual(['a', 'b'])
+  expect(lines.join()).toContain('has lost records')
 })

@@ -95,11 +95,13 @@ describe('with several brokers', () => {
     { errorCode: 3, topicId: '' },
   ]
   const check = async (...responses) => {
+    let now = 0
     const client = {
-      topic: async () => THERE,
+      clock: { monotonic: () => now },
+      topic: async () => ({ name: 't', ...THERE }),
       metadata: async () => ({ brokers: [1, 2], topics: [{ name: 't', ...responses[0] }] }),
       rotateBroker: () => responses.length > 1 && responses.shift(),
-      sleep: async () => {},
+      sleep: async (ms) => (now += ms),
     }
     return (await TopicWatch.open(client as never, ['t'])).check()
   }

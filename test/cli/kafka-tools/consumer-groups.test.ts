@@ -8,7 +8,11 @@ import { run } from './run-tool.ts'
 async function start() {
   const bench = await BrokerHarness.start({ set: ['num.partitions=2'] })
   const client = await clientOf(bench)
-  await run(bench, 'producer --topic t', { input: 'a\nb\nc\n' })
+  await run(
+    bench,
+    'producer --topic t --command-property partitioner.class=RoundRobinPartitioner',
+    { input: 'a\nb\nc\n' },
+  )
   const committed = new Map([['t', new Map([[0, 0]])]])
   await passing(bench, commitOffsets(client, 'idle', committed))
   const member = new GroupMember(client, 'busy', ['t'])

@@ -28,6 +28,7 @@ import { confluent } from './confluent.ts'
 import { cluster } from './cluster.ts'
 import { crash } from './crash.ts'
 import { cutOff } from './cut-off.ts'
+import { disturbances } from './disturbances.ts'
 import { exactlyOnce, exactlyOnceCluster, exactlyOnceStreams } from './exactly-once.ts'
 import { retried } from './fetched.ts'
 import { fullDisk } from './full-disk.ts'
@@ -105,6 +106,7 @@ const checks: readonly Check[] = [
   mirror,
   recreatedTopic,
   oldBrokers,
+  disturbances,
   packed,
 ]
 

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } fro
 import { systemClock } from '../../../base/clock.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { Client } from '../../../src/client/index.ts'
-import { produceBatches } from '../../../src/client/produce.ts'
+import { produceBatch } from '../../../src/client/produce.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
@@ -143,7 +143,7 @@ test('a producer expires by the arrival of its records, also after a restart', a
     const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
     const own = new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
     const bytes = buildBatch([record], { producerId: 7, producerEpoch: 0, baseSequence: 0 })
-    await produceBatches(own, 'week', [{ partition: 0, bytes, count: 1 }], {})
+    await produceBatch(own, { topic: 'week', partition: 0 }, bytes)
     await own.close()
     return values('week')
   }

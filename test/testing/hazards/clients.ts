@@ -90,7 +90,15 @@ export async function startConsumer(
       consumer.seek(one, found?.offset ?? options.reset?.(one) ?? 'earliest')
     }
   }
-  if (assign === undefined) consumer.subscribe(topics, keepsPosition ? {} : { assigned })
+  const positions = new Map<string, number>()
+  const resume = (partitions: readonly TopicPartition[]) => {
+    for (const one of partitions) {
+      const position = positions.get(`${one.topic}-${one.partition}`)
+      if (position !== undefined) consumer.seek(one, position)
+    }
+  }
+  if (assign === undefined)
+    consumer.subscribe(topics, keepsPosition ? { assigned: resume } : { assigned })
   else consumer.assign(assign)
   const values: (string | null)[] = []
   const offsets: number[] = []
@@ -98,6 +106,7 @@ export async function startConsumer(
   const run = async () => {
     while (!stopped.signal.aborted) {
       const polled = await consumer.poll({ timeoutMs: 100, signal: stopped.signal })
+      for (const one of polled) positions.set(`${one.topic}-${one.partition}`, one.nextOffset)
       const records = polled.flatMap((one) => one.records)
       for (const { value, offset } of records) {
         values.push(value === null ? null : Buffer.from(value).toString())

@@ -4,6 +4,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { LATEST, listOffsets, produce, TransactionalProducer } from '../../../src/client/index.ts'
+import { produceBatch } from '../../../src/client/produce.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {
@@ -94,7 +95,8 @@ describe.each([
   test('are not added for a batch that the broker rejects', async () => {
     kafka.hazards.add(kind, { topic: 'small' })
     const records = [recordOf('a', 'k'), recordOf('b'.repeat(300), 'k')]
-    await expect(produce(await connect(kafka), 'small', records)).rejects.toThrow()
+    const to = { topic: 'small', partition: 0 }
+    await expect(produceBatch(await connect(kafka), to, buildBatch(records, {}))).rejects.toThrow()
     expect(await endOffset('small')).toBe(0)
   })
 

@@ -75,10 +75,7 @@ async function produce(call: Call, topic: string, id?: string): Promise<ServedRe
   await session.sender.prepare(topic, NO_TOPIC)
   if (id !== undefined && !/^\d{1,9}$/.test(id))
     reject(NO_PARTITION, `Invalid partition '${id}': expected a partition number.`)
-  if (
-    id !== undefined &&
-    Number(id) >= (await client.availableTopic(topic, true)).partitions.length
-  ) {
+  if (id !== undefined && Number(id) >= (await client.topic(topic, true)).partitions.length) {
     requirePartition(await requireTopic(client, topic, NO_TOPIC), id, NO_PARTITION)
   }
   const keys = await encoderOf(call, body, { topic, format, of: 'key' })

@@ -205,7 +205,7 @@ export class ActiveTask {
   async #topicIds(): Promise<Map<string, string>> {
     const ids = new Map<string, string>()
     for (const topic of this.topics) {
-      ids.set(topic, (await this.#options.client.availableTopic(topic)).topicId)
+      ids.set(topic, (await this.#options.client.topic(topic)).topicId)
     }
     return ids
   }

@@ -3,34 +3,36 @@
 // would produce results that no remaining record accounts for.
 import { errors } from '../../../../protocol/errors.ts'
 import { type Client, KafkaError } from '../../../client/index.ts'
+import { TopicTracker } from '../../../client/topic-tracker.ts'
 import { StreamsError } from '../errors.ts'
 
 /**
- * The number of metadata checks before a topic counts as deleted in a multi-broker cluster. One
- * broker may not know about a new topic yet, so others are asked too.
+ * The number of metadata checks before a topic counts as recreated in a multi-broker cluster. One
+ * broker may still report an earlier topic of that name, so others are asked too.
  */
 const METADATA_CHECKS = 3
 const RECHECK_MS = 500
 
 export class TopicWatch {
   readonly #client: Client
-  /** The topic IDs at startup, by topic name. */
-  readonly #ids: ReadonlyMap<string, string>
+  readonly #topics: readonly string[]
+  readonly #tracker: TopicTracker
 
-  private constructor(client: Client, ids: ReadonlyMap<string, string>) {
+  private constructor(client: Client, topics: readonly string[]) {
     this.#client = client
-    this.#ids = ids
+    this.#topics = [...new Set(topics)]
+    this.#tracker = new TopicTracker(client.clock)
   }
 
   /** Records the current IDs of the topics. Rejects with KafkaError, PeerError or ClientError. */
   static async open(client: Client, topics: readonly string[]): Promise<TopicWatch> {
-    const ids = new Map<string, string>()
-    for (const topic of topics) ids.set(topic, (await client.topic(topic)).topicId)
-    return new TopicWatch(client, ids)
+    const watch = new TopicWatch(client, topics)
+    for (const topic of topics) watch.#tracker.observe(await client.topic(topic))
+    return watch
   }
 
   has(topic: string): boolean {
-    return this.#ids.has(topic)
+    return this.#topics.includes(topic)
   }
 
   /**
@@ -48,16 +50,14 @@ export class TopicWatch {
    * ClientError if the cluster cannot be queried.
    */
   async check(): Promise<void> {
-    if (this.#ids.size === 0) return
+    if (this.#topics.length === 0) return
     for (let look = 1; ; look++) {
-      const { brokers, topics } = await this.#client.metadata([...this.#ids.keys()])
-      const gone = topics.filter(({ name, errorCode, topicId }) =>
-        errorCode === errors.NONE
-          ? topicId !== this.#ids.get(name!)
-          : errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION,
-      )
+      const { brokers, topics } = await this.#client.metadata(this.#topics)
+      const statuses = topics.map((topic) => this.#tracker.observe(topic))
+      const gone = topics.filter((_, i) => statuses[i] !== 'unchanged')
       if (gone.length === 0) return
-      if (brokers.length === 1 || look === METADATA_CHECKS)
+      const isConfirmed = brokers.length === 1 || look >= METADATA_CHECKS
+      if (statuses.includes('deleted') || (statuses.includes('recreated') && isConfirmed))
         throw topicsDeletedError(gone.map(({ name }) => name!))
       this.#client.rotateBroker()
       await this.#client.sleep(RECHECK_MS)

@@ -270,5 +270,5 @@ function isClusterError(error: unknown): error is Error {
 }
 
 function isMissingBroker(error: unknown): boolean {
-  return error instanceof ClientError && error.code === 'NO_BROKER'
+  return error instanceof ClientError && ['NO_BROKER', 'NO_NODE'].includes(error.code)
 }

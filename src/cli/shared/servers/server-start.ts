@@ -8,7 +8,7 @@ import type { Network } from '../../../net/network.ts'
 import { PeerLog } from '../../../net/peer-log.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
 import type { TlsListening } from '../../../net/tls-server.ts'
-import { clientSecurity } from '../../../security/client-security.ts'
+import { clientSecurity, withJaasFile } from '../../../security/client-security.ts'
 import { clientTls, storeReader } from '../../../security/configured-stores.ts'
 import { serverTls } from '../../../security/listener-tls.ts'
 import { StoreError } from '../../../security/stores.ts'
@@ -55,9 +55,10 @@ export async function waitForCluster(
   }
 }
 
+/** The request fails while the cluster lists no broker. */
 async function requireBroker(client: Client): Promise<true> {
-  if ((await client.metadata([])).brokers.length > 0) return true
-  throw new StartFailure('No broker in the cluster is ready yet.')
+  await client.metadata([])
+  return true
 }
 
 /**
@@ -79,7 +80,8 @@ export async function loginCluster(
     ...ofFile.map(({ name, value }) => [name, value] as const),
     ...settings.client,
   ])
-  const { tls, login } = await clientSecurity(properties, storeReader(context.fs))
+  const all = withJaasFile(properties, context.environment)
+  const { tls, login } = await clientSecurity(all, storeReader(context.fs))
   const isKnown = login !== undefined || tls?.().key !== undefined
   const checksCertificates =
     clientCertificateOf(settings) === 'required' &&

@@ -1,0 +1,106 @@
+// Translates the properties of Java's producer and consumer into options of Samsa's client.
+import { randomBelow } from '../../../base/random.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { RANGE, ROUND_ROBIN } from '../../client/assignor.ts'
+import type { GroupMemberOptions } from '../../client/group-member.ts'
+import type { Client, ConsumerOptions, ProducerOptions } from '../../client/index.ts'
+import type { CommandContext } from '../shared/context.ts'
+import type { ToolOptions } from './options.ts'
+
+/** The properties that both producer tools read. */
+export const PRODUCER_PROPERTIES = (
+  'acks batch.size client.id compression.type delivery.timeout.ms enable.idempotence ' +
+  'max.block.ms max.request.size metadata.max.age.ms partitioner.class partitioner.ignore.keys ' +
+  'request.timeout.ms retries'
+).split(' ')
+
+export const CONSUMER_TUNING = (
+  'allow.auto.create.topics fetch.max.bytes fetch.max.wait.ms fetch.min.bytes group.instance.id ' +
+  'heartbeat.interval.ms max.partition.fetch.bytes partition.assignment.strategy session.timeout.ms'
+).split(' ')
+
+/** The defaults of Java's producer. */
+const BATCH_SIZE = 16_384
+const DELIVERY_TIMEOUT_MS = 120_000
+const BOOLEANS = { true: true, false: false }
+
+/** Reads properties. A bad value causes only a warning, because earlier releases ignored it. */
+export class Tuning {
+  readonly #properties: ReadonlyMap<string, string>
+  readonly #options: ToolOptions
+
+  constructor(properties: ReadonlyMap<string, string>, options: ToolOptions) {
+    this.#properties = properties
+    this.#options = options
+  }
+
+  integer(key: string): number | undefined {
+    const text = this.#properties.get(key)?.trim()
+    if (text === undefined) return undefined
+    if (/^\d+$/.test(text)) return Number(text)
+    this.#options.warn(`Ignoring ${key}=${text}: expected a non-negative integer.`)
+    return undefined
+  }
+
+  /** Takes the first supported entry of a list. Class names are compared without their package. */
+  #choice<Value>(key: string, choices: Readonly<Record<string, Value>>): Value | undefined {
+    const text = this.#properties.get(key)
+    if (text === undefined) return undefined
+    const names = Object.keys(choices)
+    for (const entry of text.toLowerCase().split(',')) {
+      const name = names.find((one) => one.toLowerCase() === entry.trim().split('.').at(-1))
+      if (name !== undefined) return choices[name]
+    }
+    this.#options.warn(`Ignoring ${key}=${text}: expected ${names.join(' or ')}.`)
+    return undefined
+  }
+
+  producer(context: CommandContext, client: Client): ProducerOptions {
+    const [size, max] = [this.integer('batch.size'), this.integer('max.request.size')]
+    const rotates = this.#choice('partitioner.class', { RoundRobinPartitioner: true })
+    const timeoutMs = this.integer('delivery.timeout.ms') ?? DELIVERY_TIMEOUT_MS
+    const reported = new Set<string>()
+    return {
+      client,
+      codecs: new Codecs(),
+      batchBytes: max === undefined ? size : Math.min(max, size ?? BATCH_SIZE),
+      maxRecordBytes: max,
+      stickyBytes: rotates ? 0 : (size ?? BATCH_SIZE),
+      ignoresKeys: rotates ?? this.#choice('partitioner.ignore.keys', BOOLEANS),
+      roundRobinStart: rotates ? 0 : randomBelow(context.random, 2 ** 20),
+      isIdempotent: this.#choice('enable.idempotence', BOOLEANS) ?? true,
+      retries: this.integer('retries'),
+      metadataMaxAgeMs: this.integer('metadata.max.age.ms'),
+      isFatal: (error, failingMs) => failingMs >= timeoutMs || client.isMisadvertised(error),
+      onRetriableError: (error) => {
+        if (error === null) return reported.clear()
+        if (!reported.has(error.message)) context.error(`WARN ${error.message}. Trying again.\n`)
+        reported.add(error.message)
+      },
+    }
+  }
+
+  consumer(): Partial<ConsumerOptions> {
+    return {
+      createsTopics: this.#choice('allow.auto.create.topics', BOOLEANS) ?? true,
+      fetchMaxBytes: this.integer('fetch.max.bytes'),
+      fetchMaxWaitMs: this.integer('fetch.max.wait.ms'),
+      fetchMinBytes: this.integer('fetch.min.bytes'),
+      partitionMaxBytes: this.integer('max.partition.fetch.bytes'),
+      heartbeatIntervalMs: this.integer('heartbeat.interval.ms'),
+    }
+  }
+
+  member(protocol: string): GroupMemberOptions {
+    const [strategy, session] = ['partition.assignment.strategy', 'session.timeout.ms']
+    for (const key of protocol === 'classic' ? [] : [strategy, session]) {
+      if (this.#properties.has(key))
+        this.#options.warn(`${key} has no effect with group.protocol=${protocol}.`)
+    }
+    return {
+      instanceId: this.#properties.get('group.instance.id') || undefined,
+      sessionTimeoutMs: this.integer(session),
+      assignor: this.#choice(strategy, { RangeAssignor: RANGE, RoundRobinAssignor: ROUND_ROBIN }),
+    }
+  }
+}

@@ -1,0 +1,45 @@
+// Decides whether a topic was deleted or recreated. One "unknown topic" response proves nothing,
+// because a broker that is restarting or lagging behind the controller sends it too.
+import type { Clock } from '../../base/clock.ts'
+import { ZERO_UUID } from '../../base/uuid.ts'
+import { errors } from '../../protocol/errors.ts'
+import type { TopicMetadata } from './client.ts'
+
+/** A topic counts as deleted when every response has lacked it for this long. */
+export const DELETED_AFTER_MS = 10_000
+
+/** After 'missing', the caller should keep its state and request the metadata again soon. */
+export type TopicStatus = 'unchanged' | 'missing' | 'deleted' | 'recreated'
+
+export class TopicTracker {
+  readonly #clock: Clock
+  readonly #topics = new Map<string, { id: string; missingSince?: number | undefined }>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** Sets the ID to compare with. By default, it is the first ID that `observe` sees. */
+  track(name: string, id: string): void {
+    this.#topics.set(name, { id })
+  }
+
+  forget(name: string): void {
+    this.#topics.delete(name)
+  }
+
+  /** Takes a topic from a Metadata response. 'recreated' is repeated until `track` or `forget`. */
+  observe({ name, errorCode, topicId }: TopicMetadata): TopicStatus {
+    if (!this.#topics.has(name!)) this.track(name!, ZERO_UUID)
+    const known = this.#topics.get(name!)!
+    if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) {
+      const now = this.#clock.monotonic()
+      return now - (known.missingSince ??= now) < DELETED_AFTER_MS ? 'missing' : 'deleted'
+    }
+    known.missingSince = undefined
+    // Topics have no IDs before Apache Kafka 2.8, and get them when the cluster is upgraded.
+    if (errorCode !== errors.NONE || topicId === ZERO_UUID) return 'unchanged'
+    if (known.id === ZERO_UUID) known.id = topicId
+    return known.id === topicId ? 'unchanged' : 'recreated'
+  }
+}
