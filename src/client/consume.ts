@@ -13,7 +13,7 @@ import {
   readError,
   recreatedError,
 } from './errors.ts'
-import { Fetcher } from './fetcher.ts'
+import { Fetcher, type FetcherOptions } from './fetcher.ts'
 import { byLeader, sendToLeaders } from './leaders.ts'
 import { Notifier } from './notifier.ts'
 import type { ConsumedRecord } from './record-view.ts'
@@ -51,6 +51,8 @@ export interface ConsumeOptions {
   readonly signal?: AbortSignal
   readonly maxWaitMs?: number
   readonly maxBytes?: number
+  /** Overrides the options of the fetcher, such as its size limits. */
+  readonly fetching?: Partial<FetcherOptions>
   /**
    * With `follow`, new partitions are discovered within this many milliseconds
    * (metadata.max.age.ms). Default: 60,000.
@@ -178,6 +180,7 @@ class TopicReader {
       onlyCommitted: options.committed,
       fetchMaxWaitMs: options.maxWaitMs,
       fetchMaxBytes: options.maxBytes,
+      ...options.fetching,
       metadataMaxAgeMs: options.metadataMaxAgeMs ?? METADATA_MAX_AGE_MS,
       onRetriableError: (error) => this.#report(error),
     })

@@ -1,12 +1,14 @@
 // Implements kafka-consumer-perf-test, which reads a given number of records and reports the
-// throughput. It joins a group only if one is given.
-import { isoTime } from '../../../base/clock.ts'
+// throughput. It joins a group only for --group or --include.
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume, type ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { CONSUMER_TUNING, Tuning } from './client-tuning.ts'
+import { ConsumerReport } from './consumer-report.ts'
 import { CONSUMER_PROPERTIES, consumerSettings, readInGroup } from './group-reading.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
-import { clientProperties, serversOf, withToolClient } from './tool-client.ts'
+import { clientProperties, rejectCombination, serversOf, withToolClient } from './tool-client.ts'
+import { includeList } from './topics.ts'
 
 export const consumerPerformanceTool = {
   name: 'kafka-consumer-perf-test',
@@ -14,7 +16,8 @@ export const consumerPerformanceTool = {
   options: {
     'bootstrap-server': ['value', 'Connect to the broker at HOST:PORT (required)'],
     'broker-list': ['value', 'Deprecated name for --bootstrap-server'],
-    topic: ['value', 'Read this topic (required)'],
+    topic: ['value', 'Read this topic (this or --include is required)'],
+    include: ['value', 'Read all topics that match this regular expression, in a consumer group'],
     'num-records': ['value', 'Read this many records (required)'],
     messages: ['value', 'Deprecated name for --num-records'],
     group: [
@@ -29,82 +32,94 @@ export const consumerPerformanceTool = {
         'group.protocol',
     ],
     'hide-header': ['flag', 'Print the results without the header line'],
+    'fetch-size': ['value', 'Fetch at most this many bytes per partition and request'],
+    'show-detailed-stats': ['flag', 'Print a row for each reporting interval'],
+    'reporting-interval': ['value', 'Set that interval in milliseconds (default: 5000)'],
+    'date-format': [
+      'value',
+      'Format times, in UTC, with the fields of the default: yyyy-MM-dd HH:mm:ss:SSS',
+    ],
   },
   aliases: {
     'broker-list': 'bootstrap-server',
     'consumer.config': 'command-config',
     messages: 'num-records',
   },
-  properties: CONSUMER_PROPERTIES,
-  withoutEffect: {
-    'date-format': 'value',
-    'fetch-size': 'value',
-    'print-metrics': 'flag',
-    'reporting-interval': 'value',
-    'show-detailed-stats': 'flag',
-    'socket-buffer-size': 'value',
-    threads: 'value',
-  },
+  properties: [...CONSUMER_PROPERTIES, ...CONSUMER_TUNING],
+  withoutEffect: { 'print-metrics': 'flag', 'socket-buffer-size': 'value', threads: 'value' },
 } as const satisfies ToolDeclaration
 
-const HEADER =
-  'start.time, end.time, data.consumed.in.MB, MB.sec, data.consumed.in.nMsg, nMsg.sec, ' +
-  'rebalance.time.ms, fetch.time.ms, fetch.MB.sec, fetch.nMsg.sec\n'
+/** The properties that have an effect only in a consumer group. */
+const GROUP_PROPERTY = /^(allow|enable|group|heartbeat|partition|session)\./
 
 export async function consumerPerformance(
   context: CommandContext,
   options: ToolOptions,
 ): Promise<number> {
   const servers = serversOf(options, 'Missing required argument "[bootstrap-server]"')
-  const topic = options.one('topic')
-  if (topic === undefined) throw new ToolFailure('Missing required argument "[topic]"')
+  rejectCombination(options, 'topic', ['include'])
+  const topics = topicsOf(options)
+  if (topics === undefined) throw new ToolFailure('Missing required argument "[topic]"')
   const wanted = options.number('num-records')
   if (wanted === undefined) throw new ToolFailure('Missing required argument "[num-records]"')
   const timeoutMs = options.number('timeout') ?? 10_000
   const properties = clientProperties(context, options, 'consumer')
   const from = options.has('from-latest') ? 'latest' : 'earliest'
   const settings = consumerSettings(context, new Map([...properties, ['auto.offset.reset', from]]))
-  const groupId = options.one('group')
+  const fetchSize = options.last('fetch-size')
+  if (fetchSize !== undefined) properties.set('max.partition.fetch.bytes', fetchSize)
+  const tuning = new Tuning(properties, options)
+  const tuned = {
+    ...settings,
+    consumer: tuning.consumer(),
+    member: tuning.member(settings.protocol),
+  }
+  const group = options.one('group')
   const clientId = properties.get('client.id') ?? 'perf-consumer-client'
   return withToolClient(context, { servers, clientId, timeoutMs }, async (client) => {
     const { clock } = client
     const end = new AbortController()
-    const [start, startTime] = [clock.monotonic(), clock.now()]
-    let [count, bytes, lastAt] = [0, 0, start]
+    const report = new ConsumerReport(context, options)
+    const { total } = report
     const watch = (): void => {
       if (end.signal.aborted) return
-      if (clock.monotonic() - lastAt < timeoutMs) clock.at(lastAt + timeoutMs, watch)
+      if (clock.monotonic() - total.at < timeoutMs) clock.at(total.at + timeoutMs, watch)
       else end.abort()
     }
     watch()
     const take = (records: readonly ConsumedRecord[]): Promise<number> => {
-      const taken = records.slice(0, wanted - count)
-      for (const { key, value } of taken) bytes += (key?.length ?? 0) + (value?.length ?? 0)
-      count += taken.length
-      lastAt = clock.monotonic()
-      if (count === wanted) end.abort()
+      const taken = records.slice(0, wanted - total.count)
+      report.add(taken)
+      if (total.count === wanted) end.abort()
       return Promise.resolve(taken.length)
     }
     const { signal } = end
-    if (groupId === undefined) {
-      const committed = settings.onlyCommitted
-      const reading = { from, committed, follow: true, signal, codecs: new Codecs() } as const
-      for await (const records of consume(client, topic, reading)) await take(records)
-    } else await readInGroup(context, client, settings, { groupId, topics: topic, signal, take })
-    if (count < wanted) {
+    if (group === undefined && typeof topics === 'string') {
+      for (const key of consumerPerformanceTool.properties) {
+        if (properties.has(key) && GROUP_PROPERTY.test(key))
+          options.warn(`${key} has no effect without --group.`)
+      }
+      const reading = { from, follow: true, signal, codecs: new Codecs() } as const
+      const how = { ...reading, committed: settings.onlyCommitted, fetching: tuned.consumer }
+      for await (const records of consume(client, topics, how)) await take(records)
+    } else {
+      const groupId = group ?? `perf-consumer-${Math.floor(context.random.float() * 100_000)}`
+      await readInGroup(context, client, tuned, { groupId, topics, signal, take })
+    }
+    if (total.count < wanted) {
       context.out(
         `WARNING: Exiting before consuming the expected number of records: timeout (${timeoutMs} ms) ` +
           'exceeded. You can use the --timeout option to increase the timeout.\n',
       )
     }
-    const ms = Math.max(1, Math.round(lastAt - start))
-    const megabytes = bytes / 1024 / 1024
-    const rates = [(megabytes * 1000) / ms, (count * 1000) / ms].map((rate) => rate.toFixed(4))
-    const times = [startTime, startTime + ms].map((time) =>
-      isoTime(time).replace('T', ' ').replace('.', ':').slice(0, 23),
-    )
-    const row = [...times, megabytes.toFixed(4), rates[0], count, rates[1], 0, ms, ...rates]
-    context.out(`${options.has('hide-header') ? '' : HEADER}${row.join(', ')}\n`)
+    report.print()
     return 0
   })
+}
+
+function topicsOf(options: ToolOptions) {
+  const pattern = options.one('include')
+  if (pattern === undefined) return options.one('topic')
+  const matches = includeList(pattern)
+  return (name: string, isInternal: boolean) => !isInternal && matches(name)
 }
