@@ -119,7 +119,7 @@ function report(): boolean {
       const kind = !fails && one.unwarned.length > 0 ? 'unwarned' : verdict.kind
       counts.set(kind, (counts.get(kind) ?? 0) + 1)
       if (kind === 'same') continue
-      const shortcuts = verdict.known.map(({ shortcut }) => ` [${shortcut}]`).join('')
+      const shortcuts = [...new Set(verdict.known.map(({ shortcut }) => ` [${shortcut}]`))].join('')
       console.log(`  ${kind.padEnd(10)} ${one.title}: ${verdict.details}${shortcuts}`)
       for (const warning of one.unwarned) console.log(`    Expected the warning ${warning}`)
       if (!fails && kind !== 'unwarned') continue
