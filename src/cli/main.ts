@@ -14,6 +14,7 @@ import {
   ignoreInterrupts,
   logLine,
   notifyLauncher,
+  warnLauncher,
   onBrokenPipe,
   outliveTerminal,
   stopSignal,
@@ -60,6 +61,7 @@ function contextOfProcess(): CommandContext {
     isErrorTerminal: tty.isatty(2),
     input: () => process.stdin,
     ready: notifyLauncher,
+    warnLauncher,
     screen: () => ({
       rows: process.stdout.rows ?? Infinity,
       columns: process.stdout.columns ?? Infinity,

@@ -54,7 +54,9 @@ export const SHORTCUTS: readonly Shortcut[] = [
     name: 'immediate-assignment',
     scopes: ['development'],
     gain: 'A new member gets its partitions at once. kafka-python 3 waits 150 ms for metadata.',
-    kafka: 'Waits up to 3 s, so that members that start together share one rebalance.',
+    kafka:
+      'Waits up to 3 s, so that members that start together share one rebalance. In a second ' +
+      'rebalance, kafka-go can repeat an uncommitted record.',
     values: {
       'group.initial.rebalance.delay.ms': '0',
       'group.streams.initial.rebalance.delay.ms': '0',

@@ -8,8 +8,8 @@ import { isRunningOnLinux, localPrograms } from './programs.ts'
 type Socket = Readonly<Record<'local' | 'remote', { readonly port: number }>>
 type ProcessState = 'running' | 'exited' | 'unknown'
 
-/** A search takes several milliseconds, so it waits until the consumer has joined its group. */
-const SEARCH_DELAY_MS = 100
+/** A search takes several milliseconds, so it waits until the consumer has its first records. */
+const SEARCH_DELAY_MS = 500
 /** If more consumers than this join at once, the processes of the others stay unknown. */
 const MAX_WAITING_SEARCHES = 16
 /** These programs forward connections, so their lives say nothing about the client's. */

@@ -10,7 +10,7 @@ async function watch(open) {
   const server = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void server.close())
   await once(server, 'listening')
-  const { port } = server.address()
+  const { port } = server.address() as { port: number }
   const client = open(port)
   const [socket] = await once(server, 'connection')
   onTestFinished(() => void socket.destroy())

@@ -50,6 +50,7 @@ import { rejectIfRetired } from './retirement.ts'
 import type { ClusterRegistry } from './schema-registry.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { swap, tryWritePlan } from './swap.ts'
+import { formatFinding } from '../../telemetry/finding.ts'
 
 export interface LaunchOptions extends PlanOptions {
   readonly directory: string
@@ -243,6 +244,11 @@ export class Launcher {
       start: (id, events) =>
         (this.#plan.apache?.[id] === undefined ? processes.samsa : processes.apache)(id, events),
       find: processes.find,
+      warned: (node, warning) =>
+        this.#report(
+          { event: 'warning', node, ...warning },
+          `Warning: ${formatFinding(warning, '')}`,
+        ),
       lost: (id, how, why) =>
         this.#report(
           { event: 'lost', node: id, how },

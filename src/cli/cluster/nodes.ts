@@ -5,6 +5,7 @@ import type { Query } from '../../telemetry/report.ts'
 import type { Report } from '../process/ipc-queries.ts'
 import type { NodeSignal } from '../../platform/signals.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 
 type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'
 
@@ -37,6 +38,7 @@ export interface ApacheProcess {
 export interface ProcessEvents {
   /** Called when the node accepts client connections. */
   ready(): void
+  warned?(warning: Warning): void
   /**
    * Called when the process exits or cannot be started. `how` is a short label, usually the exit
    * code or signal, and `why` is the reason, usually from its log.
@@ -67,6 +69,8 @@ export interface ClusterNodesOptions {
   start(id: number, events: ProcessEvents): NodeProcess
   /** Finds an Apache Kafka process that uses the node's directory and is not being watched yet. */
   find?(id: number, events: Pick<ProcessEvents, 'ended'>): NodeProcess | undefined
+  /** Called for the cluster's first warning of each kind about a lenient default. */
+  warned?(id: number, warning: Warning): void
   /** Called when a node exits unexpectedly. */
   lost(id: number, how: string, why: string): void
 }
@@ -90,6 +94,7 @@ const APACHE_END_MS = 20_000
 const STOPPING = 'The cluster is stopping.'
 
 export class ClusterNodes {
+  readonly #warnedKinds = new Set<string>()
   readonly #options: ClusterNodesOptions
   readonly #nodes = new Map<number, Node>()
   #isStopping = false
@@ -153,6 +158,10 @@ export class ClusterNodes {
         if (node.process !== process || node.state !== 'starting') return
         node.state = 'running'
         wake(node)
+      },
+      warned: (warning) => {
+        if (!this.#warnedKinds.has(warning.kind)) this.#options.warned?.(node.id, warning)
+        this.#warnedKinds.add(warning.kind)
       },
       ended: (how, why) => {
         if (node.process === process) this.#onExit(node, how, why)

@@ -470,7 +470,9 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
   const data = path.resolve(dataDirectory(directory, id))
   const copies = Math.min(3, plan.voters)
   const inSync = Math.max(1, copies - 1)
-  const hasShortcuts = !plan.set.some((one) => /^samsa\.shortcuts\s*=\s*false\s*$/i.test(one))
+  const hasShortcuts = !/false/i.test(
+    plan.set.findLast((one) => one.startsWith('samsa.shortcuts')) ?? '',
+  )
   const settings = [
     `process.roles=${isVoter ? 'broker,controller' : 'broker'}`,
     `node.id=${id}`,

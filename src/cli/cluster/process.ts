@@ -14,6 +14,7 @@ import { IN_BACKGROUND } from '../../platform/spawn.ts'
 import type { NodeProcess, ProcessEvents } from './nodes.ts'
 import { logFile, pidFile, settingsFile } from './plan.ts'
 import { isApacheKafka, processOf } from '../../platform/process-table.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 
 export function startProcess(
   context: CommandContext,
@@ -51,6 +52,8 @@ export function startProcess(
   })
   child.on('message', (message) => {
     if (message === READY) events.ready()
+    else if (typeof message === 'object' && 'warning' in message)
+      events.warned?.(message.warning as Warning)
     else requester.onMessage(message)
   })
   child.on('error', (error) => events.ended('no process', error.message))

@@ -6,6 +6,7 @@ import type { Writable } from 'node:stream'
 import tty from 'node:tty'
 import type { Query } from '../../telemetry/report.ts'
 import { responseTo } from './ipc-queries.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 
 /**
  * Whether a failed write to standard output ends the process. A broker keeps running without its
@@ -81,6 +82,11 @@ export function notifyLauncher(responses?: (query: Query) => Promise<unknown>): 
     })
   }
   process.send?.(READY)
+}
+
+export function warnLauncher(warning: Warning): void {
+  if (process.env[CLUSTER_NODE_VARIABLE] !== undefined && process.connected)
+    process.send?.({ warning })
 }
 
 /**

@@ -14,6 +14,7 @@ import type { ServiceLookup } from '../../telemetry/services.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { Machine } from '../process/machine.ts'
 import type { Programs } from '../../platform/programs.ts'
+import type { Warning } from '../../telemetry/finding.ts'
 
 export interface CommandContext {
   /**
@@ -57,6 +58,8 @@ export interface CommandContext {
    * Notifies the parent process that this one is ready. `responses` handles the parent's queries.
    */
   readonly ready?: (responses?: (query: Query) => Promise<unknown>) => void
+  /** Shows a cluster node's warning in the terminal of `samsa cluster start`. */
+  readonly warnLauncher?: (warning: Warning) => void
   /** Receives the details for `samsa status`. Only a background broker has this function. */
   readonly reportDetails?: (details: BrokerDetails) => void
   /** Returns the current size of the terminal. */

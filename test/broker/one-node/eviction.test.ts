@@ -122,7 +122,7 @@ describe.each(Object.entries(JOINS))('a disconnected %s member', (_, join) => {
       const heartbeat = join(link, 'first')
       link.close()
       harness.advance(100)
-      events[event](connect)
+      events[String(event)](connect)
       harness.advance(expected ? 1000 : 20_000)
       expect(isRemoved(heartbeat(connect()))).toBe(expected)
     },

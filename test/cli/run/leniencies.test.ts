@@ -102,7 +102,7 @@ async function withKafkajs(flags, use) {
         consumers.push(consumer)
         await consumer.subscribe({ topic: 't', fromBeginning: true })
         return () =>
-          new Promise((resolve) => void consumer.run({ eachMessage: async () => resolve() }))
+          new Promise((resolve) => void consumer.run({ eachMessage: async (one) => resolve(one) }))
       },
     }).finally(() => Promise.all([producer, ...consumers].map((one) => one.disconnect())))
   })

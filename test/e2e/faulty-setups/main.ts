@@ -34,7 +34,11 @@ async function commitsTransactions(port) {
 
 async function outcomeOf(home, settings) {
   const ports = [await stablePort(), await stablePort(), await stablePort()]
-  const node = { version: KAFKA_VERSION, home, properties: path.join(home, 'server.properties') }
+  const node = {
+    version: KAFKA_VERSION,
+    home,
+    properties: path.join(home, 'server.properties'),
+  } as const
   const lines = propertiesOf({ ...settings, 'log.dirs': path.join(home, 'data') }, ports)
   writeFileSync(node.properties, lines.join('\n'))
   let server

@@ -23,7 +23,7 @@ const acls = (users) => ({
 })
 
 /** Writes the key stores into `folder`, and returns [name, outcome, settings] for each set-up. */
-export function setups(folder) {
+export function setups(folder): [string, string, object][] {
   const file = (name, text) => (
     writeFileSync(path.join(folder, name), text),
     path.join(folder, name)
@@ -104,7 +104,7 @@ export function setups(folder) {
 }
 
 /** Returns the lines of server.properties. */
-export function propertiesOf(settings, [client, own, controller]) {
+export function propertiesOf(settings, [client, own, controller]: number[]) {
   const all = {
     'process.roles': 'broker,controller',
     'node.id': 1,

@@ -36,6 +36,9 @@ const [spring, ...readers] = services
 try {
   // Spring creates the topic without which Kafka Streams would exit.
   await spring.start()
+  // On Apache Kafka, NestJS fails if it subscribes to a missing topic.
+  for (const topic of ['address.get.reply', 'mail.preview', 'user.created', 'user.updated'])
+    await broker.samsa(['topics', 'create', topic])
   await Promise.all(readers.map((one) => one.start()))
   await sendBackDeadLetter('order-1')
   await checkHealthy('first start', 'order-1')

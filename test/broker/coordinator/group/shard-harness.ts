@@ -160,7 +160,7 @@ export class ShardHarness {
     })
     const caller = { ...CALLER, ...options.caller }
     const input = { kind, token, caller, request } as GroupRequest
-    const groupId = request.groupId ?? request.groups?.[0]
+    const groupId = request['groupId'] ?? request['groups']?.[0]
     for (const check of evictionChecks(this.state(), groupId, input)) this.tell(check)
     this.#host.submit(input, token)
   }
