@@ -13,7 +13,10 @@ const SEARCH_DELAY_MS = 500
 /** If more consumers than this join at once, the processes of the others stay unknown. */
 const MAX_WAITING_SEARCHES = 16
 /** These programs forward connections, so their lives say nothing about the client's. */
-const RELAYS = /^(socat|ncat|sshd?|kubectl|nginx|envoy|stunnel\d?|slirp4netns|pasta|[\w-]*proxy)\b/
+const RELAYS = new RegExp(
+  '^(socat|nc|ncat|sshd?|kubectl|nginx|envoy|traefik|ngrok|stunnel4?|slirp4netns|pasta|' +
+    'rootless(kit|port)|[\\w-]*proxy)\\b',
+)
 
 export function clientProcesses(clock: Clock): (socket: Socket) => () => ProcessState {
   let waiting = 0

@@ -1,5 +1,6 @@
 // Finds TLS and SASL settings that Samsa accepts, but Apache Kafka does not. The rules are those of
 // Kafka's DefaultSslEngineFactory and JaasContext. No message contains a secret.
+import { X509Certificate } from 'node:crypto'
 import type { ListenerValue } from '../config/listener-values.ts'
 import { handshakeError, ownCertificate } from './certificate-change.ts'
 import { distinguishedName, principalMapping } from './certificate-principal.ts'
@@ -77,7 +78,11 @@ export function ownLogin(
   mechanismKey: 'sasl.mechanism.controller.protocol' | 'sasl.mechanism.inter.broker.protocol',
 ): OwnLogin {
   const { name, value, tls } = listener
-  const untrusted = tls && handshakeError(tls, tls, listener.now)
+  // Java does not check the dates of a certificate that is itself in the truststore.
+  const isAnchor = tls?.trusted?.some((pem) =>
+    ownCertificate(tls)?.raw.equals(new X509Certificate(pem).raw),
+  )
+  const untrusted = tls && !isAnchor && handshakeError(tls, tls, listener.now)
   if (untrusted) return { problem: untrusted, isStatic: true }
   if (!listener.hasSasl) {
     const certificate = tls?.clientCertificate === 'none' ? undefined : tls && ownCertificate(tls)

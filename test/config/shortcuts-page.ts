@@ -58,7 +58,7 @@ Static members always keep their session.
 | --- | --- |
 | Has exited | After about a second |
 | Is running | When its session times out, or at a fixture's reset |
-| Is unknown | Also when a new member joins, or when the group is deleted or its offsets are reset |
+| Is unknown | Also when a new member joins, or at a deletion or reset of the group or its offsets |
 
 Samsa sees only processes on its own Linux machine. A process is unknown on macOS and Windows, across the boundary of a
 container, behind a common proxy such as socat or ssh, and if it is the test that started the broker. In these cases:
@@ -67,7 +67,8 @@ container, behind a common proxy such as socat or ssh, and if it is the test tha
 - A new member can displace a live one that is reconnecting at that moment, which may then repeat or skip records.
   \`samsa.group.ghost.eviction=off\` prevents that.
 
-\`samsa.group.ghost.eviction=on\` removes a disconnected consumer after one second, even if it is running.
+\`samsa.group.ghost.eviction=on\` removes a disconnected consumer after one second, even if it is running. Use it for
+fast restarts inside one process, or behind a local proxy of your own, which Samsa takes for the consumer.
 
 After a restart of the broker, \`classic\` members have 12 seconds to reconnect, or a quarter of their session timeout if
 that is longer. A new member waits only that long. Members of other protocols keep their whole session.

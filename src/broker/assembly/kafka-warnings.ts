@@ -58,9 +58,16 @@ function* kafkaWarnings(
 
 const ANONYMOUS: ReturnType<Security['ownLogin']> = { user: 'ANONYMOUS' }
 
-function permissionProblem({ authorizer }: Node, name: string | undefined): string | undefined {
-  if (name === undefined) return undefined
-  const permissions = authorizer?.permissionsOf({ type: 'User', name }, '127.0.0.1')
-  if (permissions?.isAuthorized('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME) ?? true) return undefined
-  return `User:${name} is not in super.users`
+function permissionProblem(
+  { authorizer, metadata }: Node,
+  name: string | undefined,
+): string | undefined {
+  if (name === undefined || !authorizer) return undefined
+  // The address from which Apache Kafka would connect is unknown, so an ACL for any host counts.
+  const hosts = new Set(Array.from(metadata.image().acls.values(), ({ host }) => host))
+  const isAllowed = (host: string): boolean =>
+    authorizer
+      .permissionsOf({ type: 'User', name }, host)
+      .isAuthorized('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
+  return ['127.0.0.1', ...hosts].some(isAllowed) ? undefined : `User:${name} is not in super.users`
 }

@@ -128,6 +128,22 @@ describe.each(Object.entries(JOINS))('a disconnected %s member', (_, join) => {
     },
   )
 
+  test.each([
+    [false, true],
+    [true, false],
+  ])('after an earlier join (seen since: %s) is removed: %s', async (isSeen, expected) => {
+    const { harness, connect } = await start()
+    const link = connect()
+    const heartbeat = join(link, 'first')
+    harness.advance(100)
+    join(connect(), 'second')
+    harness.advance(100)
+    if (isSeen) heartbeat(link)
+    link.close()
+    harness.advance(1100)
+    expect(isRemoved(heartbeat(connect()))).toBe(expected)
+  })
+
   test('is removed once its process exits later', async () => {
     let state = 'running'
     const { harness, connect } = await start({ processOf: () => () => state })

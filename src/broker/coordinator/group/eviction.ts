@@ -92,9 +92,17 @@ export function ghostTimerFired(context: GroupContext, key: string): void {
     : disconnected.get(key)
   if (ghost === undefined) return
   if (!isGhost(context, ghost)) return forget(context, key)
-  const isDue = ghost.isReplaced || isForced(context, groupId) || ghost.process?.() === 'exited'
+  const isDue =
+    isReplaced(context, ghost) || isForced(context, groupId) || ghost.process?.() === 'exited'
   if (isDue && mayEvict(context, ghost)) evict(context, key)
   else setTimer(context, key, GHOST_GRACE_MS)
+}
+
+/** In a restart that overlaps, the replacement joins just before the old connection closes. */
+function isReplaced({ state }: GroupContext, ghost: MemberPresence): boolean {
+  const isNewer = ({ groupId, connections, joinedAt = 0 }: MemberPresence): boolean =>
+    groupId === ghost.groupId && connections.size > 0 && joinedAt > ghost.lastAt!
+  return ghost.isReplaced === true || [...state.soft.presence.members.values()].some(isNewer)
 }
 
 function isForced({ state, environment }: GroupContext, groupId: string): boolean {

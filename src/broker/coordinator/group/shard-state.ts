@@ -63,6 +63,9 @@ export interface MemberPresence {
   readonly memberId: string
   readonly connections: Set<number>
   process?: ReturnType<ProcessLookup>
+  /** The monotonic times of its join, if this shard handled it, and of its latest request. */
+  joinedAt?: number
+  lastAt?: number
   /** The monotonic time at which its last connection closed. */
   closedAt?: number
   /** Whether a new member has joined the group since then. */

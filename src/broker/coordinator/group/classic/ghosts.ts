@@ -55,15 +55,18 @@ function trackConnection(
   memberId: string,
 ): void {
   const { members, disconnected, byConnection, restored } = context.state.soft.presence
+  const now = context.environment.monotonic
   restored.get(groupId)?.delete(memberId)
   const key = timerKey('ghost', groupId, memberId)
   let present = members.get(key)
   if (present === undefined) {
     present = { groupId, memberId, connections: new Set() }
+    if (!isStored(context, groupId, memberId)) present.joinedAt = now
     members.set(key, present)
   }
   if (present.connections.size === 0) cancelTimer(context, key)
   disconnected.delete(key)
+  present.lastAt = now
   if (socket && !present.connections.has(connection) && present.process?.() !== 'running')
     present.process = context.environment.image.processOf?.(socket)
   present.connections.add(connection)
@@ -77,6 +80,12 @@ function trackConnection(
       pruneDepartedMembers(context, connection, keys)
     keys.add(key)
   }
+}
+
+function isStored({ state }: GroupContext, groupId: string, memberId: string): boolean {
+  const group = state.hard.groups.get(groupId)
+  if (group?.type !== 'classic') return group?.members.has(memberId) === true
+  return state.soft.groups.get(groupId)?.members.get(memberId)?.isNew === false
 }
 
 const MIN_SIZE_TO_PRUNE = 64
