@@ -150,7 +150,9 @@ export class FetchLookups {
       const { earlier, leader } = state
       const isSameTopic = earlier?.topicId === undefined || earlier.topicId === leader?.topicId
       const offset = earlier !== undefined && isSameTopic ? earlier.offset : -1
-      const place = committed?.get(state.topic)?.get(state.partition)
+      const found = committed?.get(state.topic)?.get(state.partition)
+      // Before Apache Kafka 4.2, this member's last commit for the old topic reaches the new one.
+      const place = !isSameTopic && found?.offset === earlier.offset ? undefined : found
       const isOverruled =
         place !== undefined && (earlier?.isLost === true || offset <= place.offset)
       if (offset >= 0 && !isOverruled) moveTo(state, { offset, leaderEpoch: NO_EPOCH })

@@ -103,3 +103,21 @@ test('consume rejects when a retriable error outlasts the request timeout', asyn
   const reader = consume(newClient({ requestTimeoutMs: 1000 }), 't', { codecs })
   await expect(pass(reader.next())).rejects.toMatchObject({ code: 'KAFKA_STORAGE_ERROR' })
 })
+
+test('ignores its own commit for a former topic after a rebalance', async () => {
+  const { create, newClient, pass, remove, write } = await startHarness()
+  // Before version 10, OffsetCommit identifies topics by name.
+  advertise({ 8: 9 })
+  await create('t', 1)
+  await write('t', 'a')
+  const options = { client: newClient(), codecs, groupId: 'g', autoCommitIntervalMs: 60_000 }
+  const consumer = new Consumer({ ...options, reset: () => 'earliest' })
+  const poll = async () => (await pass(consumer.poll({ timeoutMs: 5000 })))[0].records
+  consumer.subscribe(['t'])
+  expect(await poll()).toHaveLength(1)
+  await remove('t')
+  await create('t', 1)
+  await write('t', 'bc')
+  consumer.rejoin()
+  expect(await poll()).toHaveLength(2)
+})

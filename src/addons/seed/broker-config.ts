@@ -11,9 +11,13 @@ export async function brokerConfigOf(
   client: Client,
   keys: readonly string[] | null,
 ): Promise<Map<string, string | null>> {
-  const to = (await client.metadata([])).brokers[0]?.nodeId
-  if (to === undefined) return new Map()
-  const results = await describeConfigs(client, RESOURCE_BROKER, [`${to}`], { keys })
+  const describe = async () => {
+    const ids = (await client.metadata([])).brokers.map(({ nodeId }) => `${nodeId}`)
+    return describeConfigs(client, RESOURCE_BROKER, ids.slice(0, 1), { keys })
+  }
+  const results = await client.retry(describe, {
+    isRetriable: (error) => client.isTransient(error),
+  })
   return new Map(results[0]?.configs.map(({ name, value }) => [name, value]))
 }
 

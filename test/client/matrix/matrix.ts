@@ -3,6 +3,7 @@
 // run at the same time, once before it and once right after it.
 import type { Clock } from '../../../base/clock.ts'
 import { retry, sleep } from '../../../base/retry.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { createTopics, deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import type { Network } from '../../../src/net/network.ts'
@@ -50,6 +51,8 @@ const QUOTAS = 'kafka configs --alter --entity-type clients'
 
 export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
   'killed-leader': {
+    // In ZooKeeper mode, a topic cannot be deleted while one of its replicas is down.
+    mayFail: { cells: /seed/, cause: /deletion has not finished/ },
     begin: ({ cluster }) => cluster.kill(2),
     end: ({ cluster }) => cluster.start(2),
   },
@@ -58,8 +61,8 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     written: [1],
     mayFail: {
       cells:
-        /^(consume|consume --group|export|kafka-get-offsets|groups reset|REST produce|schema registry)$/,
-      cause: /LEADER_NOT_AVAILABLE|no leader/,
+        /^(consume|consume --group|export|kafka-get-offsets|groups reset|REST produce|schema registry|seed.*)$/,
+      cause: /LEADER_NOT_AVAILABLE|no leader|deletion has not finished/,
     },
     unblocked:
       /--follow|--partition|describe|list|console-consumer|^console|^mirror$|perf|^produce$/,
@@ -73,9 +76,18 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     end: ({ cluster }) => cluster.start(2),
   },
   restart: {
-    async begin({ cluster }) {
+    async begin(scene) {
+      const { cluster, admin } = scene
       await Promise.all([cluster.kill(1), cluster.kill(2)])
       await Promise.all([cluster.start(1), cluster.start(2)])
+      // A new controller in ZooKeeper mode announces the brokers before the topics. Running clients
+      // must outlast that, but a new one cannot tell it from a missing topic.
+      for (const to of [1, 2]) {
+        await scene.until('the topics', async () => {
+          const { topics } = await admin.send(Metadata, { topics: null }, { to })
+          return topics.some(({ name }) => name === scene.input)
+        })
+      }
     },
   },
   quota: {
