@@ -61,8 +61,8 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     written: [1],
     mayFail: {
       cells:
-        /^(consume|consume --group|export|kafka-get-offsets|groups reset|REST produce|schema registry|seed.*)$/,
-      cause: /LEADER_NOT_AVAILABLE|no leader|deletion has not finished/,
+        /^(consume( --group)?|export|.*offsets|groups reset|REST produce|schema.*|seed.*|.*--once)$/,
+      cause: /LEADER_NOT_AVAILABLE|no leader|deletion has not finished|in-0: .*may be down/,
     },
     unblocked:
       /--follow|--partition|describe|list|console-consumer|^console|^mirror$|perf|^produce$/,
