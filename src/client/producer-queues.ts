@@ -112,9 +112,19 @@ export interface TopicState extends Partitioning {
 export function queueOf(topic: TopicState, partition: number, clock: Clock): PartitionQueue {
   let partitionQueue = topic.partitionQueues.get(partition)
   if (partitionQueue === undefined) {
-    const start = { queue: [], batch: null, isSent: false, identity: null, link: null }
     const backoff = new Backoff(clock, { initialMs: 20 })
-    partitionQueue = { topic, partition, ...start, sequence: 0, backoff, most: Infinity }
+    partitionQueue = {
+      topic,
+      partition,
+      queue: [],
+      batch: null,
+      isSent: false,
+      identity: null,
+      link: null,
+      sequence: 0,
+      backoff,
+      most: Infinity,
+    }
     topic.partitionQueues.set(partition, partitionQueue)
   }
   return partitionQueue

@@ -139,10 +139,13 @@ export class ProducerTopics {
   }
 
   #add(name: string): TopicState {
-    const unknown = { found: null, placedBy: null, formerId: null, foundAt: 0, isRequested: false }
     const topic: TopicState = {
       name,
-      ...unknown,
+      found: null,
+      placedBy: null,
+      formerId: null,
+      foundAt: 0,
+      isRequested: false,
       partitioner: this.#options.partitioner,
       missingPartitions: new Staleness(this.#client.clock),
       hasLostPartitions: false,

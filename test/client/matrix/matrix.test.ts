@@ -32,7 +32,7 @@ test.each(Object.keys(DISTURBANCES))(
         while (harness.node(id)!.broker === undefined) await sleep(clock, 100)
       },
     }
-    // Commands import modules lazily, which takes real time. Virtual time must not run away meanwhile.
+    // Commands import modules lazily, which takes real time. Virtual time must not run away.
     let checkAt = 0
     const yieldToLoop = () => {
       if (clock.monotonic() < checkAt) return setImmediate()

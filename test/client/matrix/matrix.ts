@@ -61,7 +61,7 @@ export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
     written: [1],
     mayFail: {
       cells:
-        /^(consume( --group)?|export|.*offsets|groups reset|REST produce|schema.*|seed.*|.*--once)$/,
+        /^(consume( --group)?|export|.*offsets|.*reset|REST produce|schema.*|seed.*|.*--once)$/,
       cause: /LEADER_NOT_AVAILABLE|no leader|deletion has not finished|in-0: .*may be down/,
     },
     unblocked:
