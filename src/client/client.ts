@@ -98,6 +98,8 @@ export class Client {
   readonly clock: Clock
   readonly requestTimeoutMs: number
   readonly hasOwnRetries: boolean
+  /** The monotonic time of the latest Metadata request that failed. */
+  metadataFailedAt = -Infinity
   readonly #options: ClientOptions
   readonly #deadlines: Deadlines
   readonly #links = new Map<string, Promise<Link>>()
@@ -315,10 +317,16 @@ export class Client {
     allowAutoTopicCreation = false,
   ): Promise<ClusterMetadata> {
     const named = topics?.map((name) => ({ name })) ?? null
-    const response = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
-    // Until a restarted broker in ZooKeeper mode has heard from the controller, it knows nothing.
-    if (response.brokers.length === 0 && response.topics.every((one) => one.errorCode !== 0)) {
-      throw new KafkaError(errors.BROKER_NOT_AVAILABLE, 'The broker is not ready yet', true)
+    let response: ClusterMetadata
+    try {
+      response = await this.send(Metadata, { topics: named, allowAutoTopicCreation })
+      // Until a restarted broker in ZooKeeper mode has heard from the controller, it knows nothing.
+      if (response.brokers.length === 0 && response.topics.every((one) => one.errorCode !== 0)) {
+        throw new KafkaError(errors.BROKER_NOT_AVAILABLE, 'The broker is not ready yet', true)
+      }
+    } catch (error) {
+      this.metadataFailedAt = this.clock.monotonic()
+      throw error
     }
     const expiresAt = this.clock.monotonic() + METADATA_MAX_AGE_MS
     this.#cache.brokers = new Map(

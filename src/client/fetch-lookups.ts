@@ -114,7 +114,7 @@ export class FetchLookups {
         return [partitionIndex, { nodeId, epoch, topicId }] as const
       })
       leaders.set(name, new Map(entries))
-      const status = this.#tracker.observe(topic)
+      const status = this.#tracker.observe(topic, this.#client)
       if (status === 'recreated') this.#tracker.track(name, topicId)
       this.#owner.onTopicMetadata?.(topic, status)
       // If the owner removed the topic and added it again, the new partitions need a new lookup.

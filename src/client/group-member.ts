@@ -50,6 +50,8 @@ export interface GroupMemberOptions {
   readonly rebalanceTimeoutMs?: number | undefined
   /** The partition assignor. Default: range. */
   readonly assignor?: Assignor | undefined
+  /** Further assignors to offer, for a group whose other members lack `assignor`. */
+  readonly fallbackAssignors?: readonly Assignor[]
 }
 
 export class GroupMember {
@@ -58,7 +60,8 @@ export class GroupMember {
   readonly #instanceId: string | null
   readonly #sessionTimeoutMs: number
   readonly #rebalanceTimeoutMs: number
-  readonly #assignor: Assignor
+  readonly #offered: readonly Assignor[]
+  #assignor: Assignor
   readonly #coordinator: Coordinator
   #topics: readonly string[]
   #nodeId = -1
@@ -83,6 +86,7 @@ export class GroupMember {
     this.#sessionTimeoutMs = options.sessionTimeoutMs ?? SESSION_TIMEOUT_MS
     this.#rebalanceTimeoutMs = options.rebalanceTimeoutMs ?? REBALANCE_TIMEOUT_MS
     this.#assignor = options.assignor ?? RANGE
+    this.#offered = [...new Set([this.#assignor, ...(options.fallbackAssignors ?? [])])]
     this.#coordinator = new Coordinator(client, 'group', groupId)
     this.#groupId = groupId
     this.#instanceId = options.instanceId ?? null
@@ -126,7 +130,6 @@ export class GroupMember {
   }
 
   async #sendJoin(): Promise<ResponseOf<typeof JoinGroup> | undefined> {
-    const metadata = subscriptionBytes(this.#assignor, this.#topics)
     const draft = {
       groupId: this.#groupId,
       sessionTimeoutMs: this.#sessionTimeoutMs,
@@ -134,7 +137,10 @@ export class GroupMember {
       memberId: this.#memberId,
       groupInstanceId: this.#instanceId,
       protocolType: 'consumer',
-      protocols: [{ name: this.#assignor.name, metadata }],
+      protocols: this.#offered.map((one) => ({
+        name: one.name,
+        metadata: subscriptionBytes(one, this.#topics),
+      })),
     }
     const timeoutMs = this.#rebalanceTimeoutMs + JOIN_LAPSE_MS
     const response = await this.#send((to) =>
@@ -148,6 +154,8 @@ export class GroupMember {
     if (this.#hasToRejoin(response.errorCode)) return undefined
     this.#memberId = response.memberId
     this.#generationId = response.generationId
+    this.#assignor =
+      this.#offered.find(({ name }) => name === response.protocolName) ?? this.#assignor
     return response
   }
 

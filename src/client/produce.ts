@@ -57,7 +57,7 @@ export async function produce(
     (error instanceof PeerError && error.code !== 'CONNECT_FAILED')
   const own = { isIdempotent: false, maxPendingBytes: Infinity, roundRobinStart: now % length }
   return deliver(
-    new Producer({ client, isFatal, ...own, ...options }),
+    new Producer({ client, isFatal, failsWholeBatch: true, ...own, ...options }),
     topic,
     placed,
     options.results,

@@ -52,6 +52,8 @@ export interface ProducerOptions extends TopicLookupOptions {
   readonly acks?: -1 | 0 | 1
   /** The value of enable.idempotence. Default: true. */
   readonly isIdempotent?: boolean
+  /** Lets an invalid record fail its whole batch. A batch that is too large is still split. */
+  readonly failsWholeBatch?: boolean
   /** How long a batch that is not full waits for more records (linger.ms). Default: 0. */
   readonly lingerMs?: number | undefined
   /** A larger record fails without being sent (max.request.size). Default: no limit. */
@@ -564,7 +566,10 @@ export class Producer {
     const isNeverAppended =
       partitionQueue.backoff.failures === 0 && PRE_APPEND_ERRORS.includes(errorCode)
     if (!isNeverAppended) this.#resetProducerId(partitionQueue)
-    if (!RECORD_ERRORS.includes(errorCode)) return this.#finish(partitionQueue, error)
+    const isTooLarge =
+      errorCode === errors.MESSAGE_TOO_LARGE || errorCode === errors.RECORD_LIST_TOO_LARGE
+    const splits = this.#options.failsWholeBatch ? isTooLarge : RECORD_ERRORS.includes(errorCode)
+    if (!splits) return this.#finish(partitionQueue, error)
     if (records.isTagged && !isNeverAppended && this.#transactions !== undefined) {
       // The transaction cannot continue without the record, whose sequence number is in doubt.
       const why = `${error.message}, after an attempt with an unknown outcome`

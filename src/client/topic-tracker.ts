@@ -3,7 +3,7 @@
 import type { Clock } from '../../base/clock.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { errors } from '../../protocol/errors.ts'
-import type { TopicMetadata } from './client.ts'
+import type { Client, TopicMetadata } from './client.ts'
 
 /** A topic counts as deleted when every response has lacked it for this long. */
 export const DELETED_AFTER_MS = 10_000
@@ -29,11 +29,16 @@ export class TopicTracker {
   }
 
   /** Takes a topic from a Metadata response. 'recreated' is repeated until `track` or `forget`. */
-  observe({ name, errorCode, topicId }: TopicMetadata): TopicStatus {
+  observe(
+    { name, errorCode, topicId }: TopicMetadata,
+    from: Pick<Client, 'metadataFailedAt'>,
+  ): TopicStatus {
     if (!this.#topics.has(name!)) this.track(name!, ZERO_UUID)
     const known = this.#topics.get(name!)!
     if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) {
       const now = this.#clock.monotonic()
+      // The time of an outage does not count.
+      if ((known.missingSince ?? now) < from.metadataFailedAt) known.missingSince = now
       return now - (known.missingSince ??= now) < DELETED_AFTER_MS ? 'missing' : 'deleted'
     }
     known.missingSince = undefined

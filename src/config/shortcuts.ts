@@ -44,7 +44,9 @@ export const SHORTCUTS: readonly Shortcut[] = [
   {
     name: 'topic-creation-wait',
     scopes: ['development'],
-    gain: 'The request that automatically creates a topic succeeds.',
+    gain:
+      'The request that automatically creates a topic succeeds. In a cluster, that is certain ' +
+      'only on the node of the active controller.',
     kafka: 'Returns an error until the topic has a leader.',
     values: { 'samsa.auto.create.wait': 'true' },
     scenario: 'first-send',

@@ -52,7 +52,7 @@ function* storeProblems(
   if (password !== null && (isPem || bytes === undefined))
     yield `ssl.${store}.password is allowed only with a PKCS12 or JKS file`
   if (bytes === undefined) return
-  if (isForKafka && isPem !== (value(`ssl.${store}.type`) === 'PEM'))
+  if (isForKafka && !(isPem ? /^PEM$/ : /^(JKS|JCEKS|PKCS12)$/i).test(value(`ssl.${store}.type`)))
     yield `ssl.${store}.type must be ${isPem ? 'PEM' : 'PKCS12 or JKS'} for this ${store}`
   if (store === 'truststore') return
   if (isForKafka && inline !== null && value('ssl.keystore.certificate.chain') === null)
@@ -103,5 +103,5 @@ export function ownLogin(
     ? isPasswordOf(scram, password, credential)
     : mechanism === 'PLAIN' && plainUsers(options).get(user) === password
   if (isValid) return { user }
-  return { problem: `the username and password of its login module match no ${mechanism} user` }
+  return { problem: `its JAAS options username and password match no ${mechanism} user` }
 }

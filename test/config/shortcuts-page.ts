@@ -40,7 +40,8 @@ The key also works for \`samsa start\`, \`samsa cluster start\` and a fixture's 
 \`SAMSA_SHORTCUTS=false\` sets it for every fixture. A key that you set yourself always applies.
 
 "Fixture" includes \`samsa run\` and the Python and Java packages, which all use the development profile too.
-\`samsa.profile=kafka\` turns off only that profile's shortcuts. The \`defaults\` stage of \`npm run verify\` runs each
+\`samsa.profile=kafka\` leaves that profile instead: the broker listens on all interfaces, and its internal topics need
+three brokers, but a fixture keeps its own shortcuts. The \`defaults\` stage of \`npm run verify\` runs each
 scenario against Samsa and Apache Kafka.
 
 ${table(SHORTCUTS.filter(({ isKept }) => !isKept))}

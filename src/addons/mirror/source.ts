@@ -72,6 +72,10 @@ export class Source {
   }
 
   /** Returns the metadata of the given topics, or of all topics for null. */
+  get metadataFailedAt(): number {
+    return this.#client.metadataFailedAt
+  }
+
   metadata(topics: readonly string[] | null): Promise<ClusterMetadata> {
     return this.#client.metadata(topics, false)
   }

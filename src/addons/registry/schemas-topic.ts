@@ -151,7 +151,7 @@ export class SchemasTopic {
   async #findTopic(client: Client): Promise<TopicMetadata | undefined> {
     const { topic } = this.#options
     const found = (await client.metadata([topic])).topics[0]!
-    const status = this.#tracker.observe(found)
+    const status = this.#tracker.observe(found, client)
     if (status === 'deleted' && this.#position.offset > 0) this.#restartFromBeginning()
     this.#isMissing = status === 'missing'
     this.#conditions.changed()

@@ -69,5 +69,7 @@ function permissionProblem(
     authorizer
       .permissionsOf({ type: 'User', name }, host)
       .isAuthorized('CLUSTER_ACTION', 'CLUSTER', CLUSTER_NAME)
-  return ['127.0.0.1', ...hosts].some(isAllowed) ? undefined : `User:${name} is not in super.users`
+  return ['127.0.0.1', ...hosts].some(isAllowed)
+    ? undefined
+    : `User:${name} is not in super.users (separate users with ';')`
 }

@@ -22,6 +22,8 @@ export const CONSUMER_TUNING = (
 /** The defaults of Java's producer. */
 const BATCH_SIZE = 16_384
 const DELIVERY_TIMEOUT_MS = 120_000
+const HEARTBEAT_INTERVAL_MS = 3000
+const MAX_INT = 2 ** 31 - 1
 const BOOLEANS = { true: true, false: false }
 
 /** Reads properties. A bad value causes only a warning, because earlier releases ignored it. */
@@ -37,8 +39,8 @@ export class Tuning {
   integer(key: string): number | undefined {
     const text = this.#properties.get(key)?.trim()
     if (text === undefined) return undefined
-    if (/^\d+$/.test(text)) return Number(text)
-    this.#options.warn(`Ignoring ${key}=${text}: expected a non-negative integer.`)
+    if (/^\d+$/.test(text) && Number(text) <= MAX_INT) return Number(text)
+    this.#options.warn(`Ignoring ${key}=${text}: expected an integer from 0 to ${MAX_INT}.`)
     return undefined
   }
 
@@ -87,8 +89,17 @@ export class Tuning {
       fetchMaxWaitMs: this.integer('fetch.max.wait.ms'),
       fetchMinBytes: this.integer('fetch.min.bytes'),
       partitionMaxBytes: this.integer('max.partition.fetch.bytes'),
-      heartbeatIntervalMs: this.integer('heartbeat.interval.ms'),
+      heartbeatIntervalMs: this.#heartbeatIntervalMs(),
     }
+  }
+
+  #heartbeatIntervalMs(): number | undefined {
+    const given = this.integer('heartbeat.interval.ms')
+    const sessionMs = Number(this.#properties.get('session.timeout.ms')) || Infinity
+    if (given !== undefined && given < sessionMs) return given
+    if (given !== undefined)
+      this.#options.warn('Ignoring heartbeat.interval.ms: expected less than session.timeout.ms.')
+    return sessionMs > 0 && sessionMs < 3 * HEARTBEAT_INTERVAL_MS ? sessionMs / 3 : undefined
   }
 
   member(protocol: string): GroupMemberOptions {
@@ -101,6 +112,10 @@ export class Tuning {
       instanceId: this.#properties.get('group.instance.id') || undefined,
       sessionTimeoutMs: this.integer(session),
       assignor: this.#choice(strategy, { RangeAssignor: RANGE, RoundRobinAssignor: ROUND_ROBIN }),
+      // Earlier releases always used the range assignor, so its groups stay open to this member.
+      fallbackAssignors: this.#properties.get(strategy)?.includes('RoundRobin')
+        ? [RANGE, ROUND_ROBIN]
+        : [],
     }
   }
 }

@@ -26,7 +26,9 @@ export class ConsumerReport {
     this.#context = context
     this.#dateFormat = dateFormatOf(options)
     const isDetailed = options.has('show-detailed-stats')
-    if (isDetailed) this.#intervalMs = options.number('reporting-interval') ?? 5000
+    if (isDetailed)
+      this.#intervalMs =
+        options.number('reporting-interval', options.last('reporting-interval')) ?? 5000
     else options.ignore('reporting-interval', 'without --show-detailed-stats')
     const first = isDetailed ? 'time, threadId' : 'start.time, end.time'
     this.#header = options.has('hide-header') ? '' : `${first}, ${COLUMNS}\n`

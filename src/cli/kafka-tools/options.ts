@@ -170,8 +170,7 @@ export class ToolOptions {
   }
 
   /** Returns an option's value as an integer. Throws ToolFailure if it is not one. */
-  number(name: string): number | undefined {
-    const text = this.one(name)
+  number(name: string, text = this.one(name)): number | undefined {
     if (text === undefined) return undefined
     if (/^-?\d{1,15}$/.test(text)) return Number(text)
     throw new ToolFailure(`Cannot parse argument '${text}' of option ${name}`)
@@ -193,7 +192,9 @@ export class ToolOptions {
     return pairs
   }
 
-  /** Warns, if the option is given, that it has no effect under a condition such as 'with --all'. */
+  /**
+   * Warns, if the option is given, that it has no effect under a condition such as 'with --all'.
+   */
   ignore(name: string, condition: string): void {
     if (this.isGiven(name)) this.warn(`--${name} has no effect ${condition}.`)
     this.all(name)

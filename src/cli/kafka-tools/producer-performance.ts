@@ -97,7 +97,7 @@ export async function producerPerformance(
   const tuning = new Tuning(properties, options)
   const transactionalId =
     options.last('transactional-id') ??
-    properties.get('transactional.id') ??
+    (properties.get('transactional.id') || undefined) ??
     (options.has('transaction-duration-ms')
       ? `performance-producer-${randomUuid(context.random)}`
       : undefined)

@@ -269,7 +269,7 @@ async function alter(client: Client, options: ToolOptions): Promise<void> {
   const found = await requireTopics(client, options)
   const count = countOf(options, 'partitions')
   const assignment = assignmentOf(options.one('replica-assignment'))
-  const factor = options.number('replication-factor')
+  const factor = Number(options.last('replication-factor'))
   if (found.some(({ partitions }) => partitions[0]?.replicaNodes.length !== factor)) {
     rejectCombination(options, 'replication-factor', ['alter'])
   }

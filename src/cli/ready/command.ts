@@ -10,6 +10,7 @@ import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connectio
 import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DEFAULT_ADDRESS, localAddress } from '../shared/hints.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
 
 /**
  * The image's health check sets this variable. The output then also names the request that
@@ -99,7 +100,7 @@ export async function ready(context: CommandContext, words: readonly string[]): 
 
 /** Throws StartFailure if fewer than `min` brokers are live. */
 async function requireBrokers(client: Client, servers: string, min: number): Promise<void> {
-  const count = (await client.metadata([])).brokers.length
+  const count = (await client.send(Metadata, { topics: [] })).brokers.length
   if (count === 0)
     throw new StartFailure(`The server at ${servers} is responding, but no broker is ready yet.`)
   if (count < min)

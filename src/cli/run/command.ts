@@ -142,7 +142,7 @@ type RunOutcome = Pick<RunReport, 'outcome' | 'error'> & { readonly exitCode: nu
 
 export async function run(context: CommandContext, words: readonly string[]): Promise<number> {
   const request = await parseRun(context, words)
-  warnOfIgnoredVariables(context)
+  warnOfIgnoredVariables(context, 'SAMSA_SHORTCUTS')
   const progress: Progress = { rounds: [] }
   const report = (ending?: RunOutcome): void => {
     if (request.reportFile === undefined) return

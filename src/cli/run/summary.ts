@@ -2,6 +2,7 @@
 import { joinShortened, plural } from '../../../base/number-text.ts'
 import { type Finding, formatFinding, type Warning } from '../../telemetry/finding.ts'
 import { notice } from '../shared/notice.ts'
+import { LENIENCY_KEYS } from '../../config/leniencies.ts'
 
 const MAX_TOPICS = 5
 
@@ -20,8 +21,12 @@ export function findingsText(findings: readonly Finding[]): string {
 export function warningsText(warnings: readonly Warning[]): string {
   if (warnings.length === 0) return ''
   const list = warnings.map((warning) => `${formatFinding(warning)}\n`).join('')
+  const section = warnings.every(({ kind }) => LENIENCY_KEYS.has(kind))
+    ? 'lenient-defaults'
+    : 'warnings'
   return (
-    notice(`${plural(warnings.length, 'warning')} (see docs/reference/findings.md#warnings)`) + list
+    notice(`${plural(warnings.length, 'warning')} (see docs/reference/findings.md#${section})`) +
+    list
   )
 }
 

@@ -5,7 +5,7 @@ import { notice } from './notice.ts'
 
 /** Other text may be part of a secret, on a line whose predecessor lacks its backslash. */
 const KEY_NAME =
-  /^([a-z][a-z\d]*([._-][a-z][a-z\d]*)+|[A-Z]+(_[A-Z]+)+|acks|retries|debug|username|password)$/
+  /^([a-z][a-z\d]*([._-][a-z][a-z\d]*)+|[A-Z]+(_[A-Z]+)+|acks?|retries|debug|username|password)$/
 
 /** `isUsed` accepts the keys that the command reads in addition to those for TLS and SASL. */
 export function warnOfIgnoredKeys(
@@ -33,7 +33,13 @@ export function warnOfIgnoredKeys(
       !isUsed(name),
   )
   const shown = new Set(
-    others.map((name) => (KEY_NAME.test(name) ? name : 'lines without a valid key')),
+    others.map((name) =>
+      KEY_NAME.test(name)
+        ? name
+        : path.startsWith('--')
+          ? 'an unknown key'
+          : 'lines without a valid key',
+    ),
   )
   if (shown.size > 0) warn(`Ignoring ${[...shown].join(', ')}, which this command does not use.`)
 }

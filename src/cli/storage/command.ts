@@ -327,7 +327,9 @@ function checkClusterId(
   }
 }
 
-/** Warns about other static voters. Throws StartFailure if --standalone would split their quorum. */
+/**
+ * Warns about other static voters. Throws StartFailure if --standalone would split their quorum.
+ */
 function checkStaticVoters(context: CommandContext, config: BrokerConfig, options: Options): void {
   const key = 'controller.quorum.voters'
   const voters = config.text(key)

@@ -204,3 +204,15 @@ test('samsa produce says that a compacted topic needs keys', async () => {
   const { broker } = await start(1, { 'cleanup.policy': 'compact' })
   expect((await run(broker, 'produce t', 'x')).error).toContain('--key-field')
 })
+
+test.each(['session.timeout.ms=2000', 'fetch.max.bytes=3000000000'])(
+  'the console consumer prints a record once with %s',
+  async (property) => {
+    const { broker, tool } = await start()
+    append(broker.link(), 't', ['a'])
+    const { out } = await tool(
+      `consumer --topic t --group g --from-beginning --max-messages 2 --timeout-ms 12000 ${SET} ${property}`,
+    )
+    expect(out).toBe('a\n')
+  },
+)

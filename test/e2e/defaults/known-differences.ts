@@ -116,8 +116,9 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
 ]
 
 /** Returns the warning that Samsa must print along with this difference, if any. */
-export function warningOf(known: KnownDifference): string | undefined {
+export function warningOf(known: KnownDifference, mode?: Mode): string | undefined {
   const shortcut = SHORTCUTS.find(({ name }) => name === known.shortcut)
   if (shortcut === undefined) throw new Error(`SHORTCUTS has no entry '${known.shortcut}'`)
-  return shortcut.warning
+  // This warning needs two requests as proof, which may go to different brokers of a cluster.
+  return mode === 'cluster' && shortcut.warning === 'topic-not-ready' ? undefined : shortcut.warning
 }

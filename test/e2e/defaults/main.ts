@@ -99,7 +99,9 @@ async function restartBrokers(): Promise<void> {
 
 /** A broker prints each warning only once, so this repeats the cell on a broker of its own. */
 async function checkWarnings(comparison: Comparison): Promise<void> {
-  const expected = judge(comparison).known.flatMap((known) => warningOf(known) ?? [])
+  const expected = judge(comparison).known.flatMap(
+    (known) => warningOf(known, comparison.mode) ?? [],
+  )
   if (expected.length === 0) return
   const target = await startSamsa(comparison.checkout, comparison.mode)
   await runBatch([jobOf(comparison, `${comparison.name}, alone`, target, [])])

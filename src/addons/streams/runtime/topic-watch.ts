@@ -27,7 +27,7 @@ export class TopicWatch {
   /** Records the current IDs of the topics. Rejects with KafkaError, PeerError or ClientError. */
   static async open(client: Client, topics: readonly string[]): Promise<TopicWatch> {
     const watch = new TopicWatch(client, topics)
-    for (const topic of topics) watch.#tracker.observe(await client.topic(topic))
+    for (const topic of topics) watch.#tracker.observe(await client.topic(topic), client)
     return watch
   }
 
@@ -53,7 +53,7 @@ export class TopicWatch {
     if (this.#topics.length === 0) return
     for (let look = 1; ; look++) {
       const { brokers, topics } = await this.#client.metadata(this.#topics)
-      const statuses = topics.map((topic) => this.#tracker.observe(topic))
+      const statuses = topics.map((topic) => this.#tracker.observe(topic, this.#client))
       const gone = topics.filter((_, i) => statuses[i] !== 'unchanged')
       if (gone.length === 0) return
       const isConfirmed = brokers.length === 1 || look >= METADATA_CHECKS
