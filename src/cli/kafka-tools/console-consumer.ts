@@ -191,6 +191,11 @@ function offsetOf(options: ToolOptions): 'earliest' | 'latest' | number {
   )
 }
 
+const FORMATTER_PROPERTIES = new RegExp(
+  '^(print.(timestamp|partition|offset|delivery|epoch|headers|key|value)|null.literal|' +
+    '(key|line|headers).separator|(key|value|headers).deserializer)$',
+)
+
 function printerOf(context: CommandContext, options: ToolOptions): RecordPrinter {
   if (options.has('property')) {
     context.out(
@@ -203,8 +208,10 @@ function printerOf(context: CommandContext, options: ToolOptions): RecordPrinter
     const name = options.one(`${side}-deserializer`)
     if (name !== undefined) properties.set(`${side}.deserializer`, name)
   }
+  const given = options.pairs('property', 'formatter-property')
+  options.warnOfUnknown(given, FORMATTER_PROPERTIES, 'formatter')
   return formatterOf(options.one('formatter'), {
-    properties: new Map([...properties, ...options.pairs('property', 'formatter-property')]),
+    properties: new Map([...properties, ...given]),
     isInteractive: context.isInteractive === true,
   })
 }

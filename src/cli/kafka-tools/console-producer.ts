@@ -6,7 +6,7 @@ import { deliver } from '../../client/produce.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
 import { PRODUCER_PROPERTIES, Tuning } from './client-tuning.ts'
-import { type LineReader, lineReader, splitAtReturns } from './line-reader.ts'
+import { type LineReader, lineReader, splitAtReturns, READER_PROPERTIES } from './line-reader.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions } from './options.ts'
 import {
   clientProperties,
@@ -100,6 +100,7 @@ export async function consoleProducer(
     )
   }
   const given = options.pairs('property', 'reader-property')
+  options.warnOfUnknown(given, READER_PROPERTIES, 'line reader')
   const topic = given.get('topic') ?? named
   const read = readerOf(
     options,

@@ -18,6 +18,10 @@ const DEFAULTS = {
   'null.marker': undefined,
 } as const
 
+export const READER_PROPERTIES = new RegExp(
+  `^(topic|parse.key|parse.headers|ignore.error|${Object.keys(DEFAULTS).join('|')})$`,
+)
+
 type MarkerProperty = keyof typeof DEFAULTS
 
 /** Pairs of properties that must differ, because a line would otherwise be ambiguous. */

@@ -176,6 +176,13 @@ export class ToolOptions {
     throw new ToolFailure(`Cannot parse argument '${text}' of option ${name}`)
   }
 
+  /** Warns about the properties of a line reader or formatter that are not `known`. */
+  warnOfUnknown(properties: ReadonlyMap<string, string>, known: RegExp, owner: string): void {
+    const names = [...properties.keys()].filter((name) => !known.test(name))
+    if (names.length === 0) return
+    this.warn(`The ${owner} ignores ${names.join(', ')}. Set client keys with --command-property.`)
+  }
+
   /**
    * Collects the pairs from options such as `--property name=value`. If a name is repeated, the
    * last value wins.

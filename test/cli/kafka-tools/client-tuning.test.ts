@@ -216,3 +216,13 @@ test.each(['session.timeout.ms=2000', 'fetch.max.bytes=3000000000'])(
     expect(out).toBe('a\n')
   },
 )
+
+test('a client key or a typo in --property gets a warning', async () => {
+  const { tool } = await start()
+  const written = await tool('producer --topic t --property acks=1 --property key.separator=:')
+  expect(written.error).toContain('The line reader ignores acks. ')
+  const read = await tool(
+    'consumer --topic t --timeout-ms 100 --property print.keys=true --property print.key=true',
+  )
+  expect(read.error).toContain('The formatter ignores print.keys. ')
+})
