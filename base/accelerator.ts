@@ -28,6 +28,8 @@ export interface Accelerator {
    * system cannot send it.
    */
   sendFile(this: void, socket: number, file: number, position: number, length: number): number
+  /** Selects Reno congestion control for the connections that a listening socket will accept. */
+  useReno(this: void, listener: number): void
 }
 
 export const SEEN = {
@@ -46,6 +48,7 @@ const NO_ACCELERATOR: Accelerator = {
   seen: new Float64Array(5),
   checkBatch: () => false,
   sendFile: () => -1,
+  useReno: () => undefined,
 }
 
 let found: Accelerator | undefined
@@ -64,8 +67,8 @@ function load(): Accelerator {
     const module = createRequire(import.meta.url)(name) as Omit<Accelerator, 'isNative'>
     // The module is empty on a processor without the CRC-32C instruction.
     if (typeof module.sendFile !== 'function') return NO_ACCELERATOR
-    const { seen, checkBatch, sendFile } = module
-    return { isNative: true, seen, checkBatch, sendFile }
+    const { seen, checkBatch, sendFile, useReno } = module
+    return { isNative: true, seen, checkBatch, sendFile, useReno }
   } catch {
     return NO_ACCELERATOR
   }

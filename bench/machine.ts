@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { cpus, release, totalmem } from 'node:os'
 import { KAFKA_VERSION } from '../base/kafka-version.ts'
 import { runProgram } from '../test/support/program.ts'
+import { defaultCongestionControl } from '../src/net/congestion-control.ts'
 
 export interface Machine {
   readonly cpu: string
@@ -10,6 +11,8 @@ export interface Machine {
   readonly memoryGb: number
   readonly isVirtual: boolean
   readonly kernel: string
+  /** The default TCP algorithm. Results of 0.3.0 and earlier lack it. */
+  readonly congestionControl?: string
   readonly system: string
   readonly node: string
   readonly java: string
@@ -24,6 +27,7 @@ export function describeMachine(): Machine {
     memoryGb: Math.round(totalmem() / 2 ** 30),
     isVirtual: /^flags\s.*\bhypervisor\b/m.test(readFileSync('/proc/cpuinfo', 'utf8')),
     kernel: release(),
+    congestionControl: defaultCongestionControl(),
     system: systemName(),
     node: process.version.slice(1),
     java: javaVersion(),

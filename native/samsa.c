@@ -4,6 +4,8 @@
 #define _GNU_SOURCE
 #define NAPI_VERSION 8
 #include <errno.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <node_api.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -364,6 +366,17 @@ static napi_value send_file(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/** useReno(listener). Linux lets every user choose Reno. After an error, the default stays. */
+static napi_value use_reno(napi_env env, napi_callback_info info) {
+  napi_value arg;
+  size_t count = 1;
+  int32_t listener = -1;
+  napi_get_cb_info(env, info, &count, &arg, NULL, NULL);
+  napi_get_value_int32(env, arg, &listener);
+  setsockopt(listener, IPPROTO_TCP, TCP_CONGESTION, "reno", 4);
+  return NULL;
+}
+
 static void release(napi_env env, void *state, void *hint) {
   (void)env;
   (void)hint;
@@ -388,5 +401,7 @@ NAPI_MODULE_INIT() {
   napi_set_named_property(env, exports, "checkBatch", function);
   napi_create_function(env, "sendFile", NAPI_AUTO_LENGTH, send_file, NULL, &function);
   napi_set_named_property(env, exports, "sendFile", function);
+  napi_create_function(env, "useReno", NAPI_AUTO_LENGTH, use_reno, NULL, &function);
+  napi_set_named_property(env, exports, "useReno", function);
   return exports;
 }

@@ -22,6 +22,7 @@ import type { ClientTls } from './tls-network.ts'
 import type { TlsListening, TlsServer } from './tls-server.ts'
 import { type Secured, TlsSocket } from './tls-socket.ts'
 import { FileSendBudget } from './file-send-budget.ts'
+import { avoidLoopbackPacing } from './congestion-control.ts'
 
 type Accept = (socket: Socket) => SocketEvents | undefined
 
@@ -245,6 +246,7 @@ async function listenOn(
 ): Promise<Server> {
   const server = createServer(SERVER_OPTIONS, take)
   await openPort(server, { host, port })
+  avoidLoopbackPacing(server)
   // A later error affects a single accept (too many open files), so the listener keeps running.
   return server.on('error', () => undefined)
 }
