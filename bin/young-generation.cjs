@@ -11,30 +11,13 @@ const GROWN_BYTES = 1.5 * 1024 * 1024
 const MIN_COLLECTIONS = 20
 const WINDOW_MS = 1000
 
-let watchTimer
-let isReleased = false
-
 /**
  * Stops the young generation from growing, and starts monitoring collections after `afterMs`. The
  * delay keeps startup fast, and keeps the V8 flags unchanged until the code cache has been saved.
  */
 function limitYoungGeneration(afterMs) {
   grow(false)
-  watchTimer = setTimeout(watch, afterMs).unref()
-}
-
-/** Lifts the limit, for a command that creates much garbage and then exits. */
-function releaseYoungGeneration() {
-  clearTimeout(watchTimer)
-  isReleased = true
-  grow(true)
-}
-
-/** Runs `action` with the limit in place, because cached code is tied to V8's flags. */
-function whileLimited(action) {
-  if (isReleased) grow(false)
-  action()
-  if (isReleased) grow(true)
+  setTimeout(watch, afterMs).unref()
 }
 
 function watch() {
@@ -68,4 +51,4 @@ function semiSpaceCapacity() {
   return young.space_used_size + young.space_available_size
 }
 
-module.exports = { limitYoungGeneration, releaseYoungGeneration, whileLimited }
+module.exports = { limitYoungGeneration }

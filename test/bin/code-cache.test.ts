@@ -8,6 +8,7 @@ import vm from 'node:vm'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
 import { loadWithCodeCache, type Loaded } from '../../bin/code-cache.cjs'
 import { skipWithout } from '../support/platform.ts'
+import { programOf } from '../../scripts/common-js.mjs'
 
 let home: string
 let file: string
@@ -23,8 +24,8 @@ beforeEach(() => {
 afterEach(() => rmSync(home, { recursive: true, force: true }))
 
 function write(answer: number): void {
-  const source = `const path = require('node:path'); exports.answer = ${answer}; exports.name = path.basename(__filename)`
-  writeFileSync(file, source)
+  const main = `module.exports = { answer: ${answer}, name: require('node:path').basename(__samsaFileUrl), require }`
+  writeFileSync(file, programOf({ main, a: 'module.exports = {}', b: 'throw new Error("b")' }))
 }
 
 function load(directory = cache, compiledBytes = () => 1000): Loaded {
@@ -38,9 +39,30 @@ test('the second load uses the cache that the first load saved', () => {
   expect(load()).toMatchObject({ exports: { answer: 42 }, isFromCache: true })
 })
 
-test('reads non-ASCII source as UTF-8', () => {
-  writeFileSync(file, "exports.answer = '\u00fc\u20ac'", 'utf8')
-  expect(load().exports).toEqual({ answer: '\u00fc\u20ac' })
+test('the build rejects source that is not ASCII', () => {
+  expect(() => programOf({ main: '/\u20ac/' })).toThrow('non-ASCII')
+})
+
+test('runs a chunk once, when it is required, even after a new build', () => {
+  const { require } = load().exports as { require }
+  const line =
+    readFileSync(file, 'utf8')
+      .split('\n')
+      .findIndex((one) => one.includes('throw')) + 1
+  rmSync(file)
+  expect(require('a')).toBe(require('a'))
+  expect(() => require('b')).toThrow(
+    expect.objectContaining({ stack: expect.stringContaining(`program.cjs:${line}:`) }),
+  )
+})
+
+test('adds a new chunk to the cache, and keeps those that a run does not load', () => {
+  load().keep()
+  const second = load()
+  second.exports['require']('a')
+  second.keep()
+  load(cache, () => 2000).keep()
+  expect(readFileSync(path.join(cache, readdirSync(cache)[0]!), 'latin1')).toContain('["a",')
 })
 
 test('recompiles a changed file, even if its length is the same', () => {

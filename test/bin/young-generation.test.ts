@@ -10,11 +10,10 @@ const MODULE = pathToFileURL('bin/young-generation.cjs').href
  * capacity for a few ticks while it marks the heap. Each tick allocates 1 MB, a fifth of which
  * survives until the next tick.
  */
-function megabytesDuring(turns: number, setup = ''): number {
+function megabytesDuring(turns: number, setup = 'limitYoungGeneration(0)'): number {
   const program = `
     import { getHeapSpaceStatistics } from 'node:v8'
-    import { limitYoungGeneration, releaseYoungGeneration, whileLimited } from ${JSON.stringify(MODULE)}
-    limitYoungGeneration(0)
+    import { limitYoungGeneration } from ${JSON.stringify(MODULE)}
     ${setup}
     let kept = []
     const capacities = []
@@ -41,6 +40,6 @@ test('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => 
   expect(megabytesDuring(300)).toBe(2)
 })
 
-test('each semi-space grows further once the limit is lifted', () => {
-  expect(megabytesDuring(300, 'releaseYoungGeneration(); whileLimited(String)')).toBeGreaterThan(2)
+test('each semi-space grows further without the limit', () => {
+  expect(megabytesDuring(300, '')).toBeGreaterThan(2)
 })

@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } fr
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { programOf } from '../../scripts/common-js.mjs'
 
 test.each([
   ['cannot be looked up', "throw Object.assign(new Error('ENOENT'), { code: 'ERR_SYSTEM_ERROR' })"],
@@ -12,7 +13,10 @@ test.each([
   onTestFinished(() => rmSync(root, { recursive: true }))
   cpSync('bin', path.join(root, 'bin'), { recursive: true })
   mkdirSync(path.join(root, 'dist'))
-  writeFileSync(path.join(root, 'dist', 'cli.cjs'), "exports.main = async () => console.log('ran')")
+  writeFileSync(
+    path.join(root, 'dist', 'cli.cjs'),
+    programOf({ main: "module.exports.main = async () => console.log('ran')" }),
+  )
   writeFileSync(path.join(root, 'user.cjs'), `require('node:os').homedir = () => { ${homedir} }`)
   const words = ['--require', './user.cjs', path.join('bin', 'samsa')]
   const ran = spawnSync(process.execPath, words, { cwd: root, env: {}, encoding: 'utf8' })
