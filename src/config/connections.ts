@@ -23,16 +23,18 @@ export interface ConnectionLimits {
 
 export function connectionLimits(layers: ConfigLayers): ConnectionLimits {
   // Ignore a dynamic value of 0 that was stored before such values were rejected. It would lock out
-  // the clients that could undo it.
+  // the clients that could undo it. With overrides, a per-IP limit of 0 is a valid allow list.
   const limitOf = (key: 'max.connections' | 'max.connections.per.ip'): number =>
     effectiveValue(layers, key) || layers.broker.get(key)
-  const exceptions = parsePerIpOverrides(effectiveValue(layers, 'max.connections.per.ip.overrides'))
+  const parsed = parsePerIpOverrides(effectiveValue(layers, 'max.connections.per.ip.overrides'))
+  const exceptions = typeof parsed === 'string' ? new Map<string, number>() : parsed
+  const perIp = 'max.connections.per.ip'
   return {
     total: limitOf('max.connections'),
     perListener: perListenerLimits(layers, 'max.connections'),
     internalListeners: internalListenerNames(layers.broker),
-    defaultPerHost: limitOf('max.connections.per.ip'),
-    exceptions: typeof exceptions === 'string' ? new Map() : exceptions,
+    defaultPerHost: exceptions.size > 0 ? effectiveValue(layers, perIp) : limitOf(perIp),
+    exceptions,
     maxWaiting: layers.broker.get('socket.listen.backlog.size'),
   }
 }

@@ -95,7 +95,7 @@ export function saslListener(
     mechanisms: [...makers.keys()],
     maxReceiveBytes: value('sasl.server.max.receive.size'),
     startExchange: (mechanism) => makers.get(mechanism)!(),
-    maxSessionMs: (mechanism) => value('connections.max.reauth.ms', mechanism),
+    maxSessionMs: (mechanism) => Math.max(0, value('connections.max.reauth.ms', mechanism)),
   }
 }
 

@@ -42,3 +42,8 @@ test('dynamic limits override static ones, except for a stored 0', () => {
   const none = { 'max.connections': '0', 'max.connections.per.ip': '0' }
   expect(limits(set, none)).toMatchObject({ total: 50, defaultPerHost: 5 })
 })
+
+test('a dynamic per-IP limit of 0 turns the overrides into an allow list', () => {
+  const changed = { 'max.connections.per.ip': '0', 'max.connections.per.ip.overrides': '::1:5' }
+  expect(limits([], changed).defaultPerHost).toBe(0)
+})

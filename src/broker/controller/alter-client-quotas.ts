@@ -16,9 +16,11 @@ type Result = AlterClientQuotasResponse['entries'][number]
 /** The maximum value of each integer quota. Quotas that allow fractions map to undefined. */
 type Limits = Readonly<Record<string, number | undefined>>
 
+/** Java's Long.MAX_VALUE, rounded to the double that the protocol carries. */
+const MAX_LONG = 2 ** 63
 const CLIENT_QUOTA_LIMITS: Limits = {
-  producer_byte_rate: Number.MAX_SAFE_INTEGER,
-  consumer_byte_rate: Number.MAX_SAFE_INTEGER,
+  producer_byte_rate: MAX_LONG,
+  consumer_byte_rate: MAX_LONG,
   request_percentage: undefined,
   controller_mutation_rate: undefined,
 }

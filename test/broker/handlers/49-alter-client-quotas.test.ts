@@ -71,3 +71,8 @@ test('a duplicated entity gets an error, but its first change is applied', () =>
   expect(alter([change(1), change(2)])).toEqual([errors.INVALID_REQUEST])
   expect(quotas()).toEqual([['a consumer_byte_rate', 1]])
 })
+
+test.each(['producer_byte_rate', 'consumer_byte_rate'])('%s can be the largest long', (key) => {
+  expect(alter([entry({ user: 'a' }, [[key, 2 ** 63]])])).toEqual([errors.NONE])
+  expect(alter([entry({ user: 'a' }, [[key, 2 ** 64]])])).toEqual([errors.INVALID_REQUEST])
+})

@@ -176,6 +176,13 @@ test.each([
   },
 )
 
+test('a negative connections.max.reauth.ms sets no limit', async () => {
+  await start('connections.max.reauth.ms=-1')
+  const link = client()
+  expect(logIn(link, plainToken('alice', 'secret')).response.sessionLifetimeMs).toBe(0)
+  expect(isServed(link)).toBe(true)
+})
+
 test('an expiring session is closed unless the same user re-authenticates', async () => {
   await start('connections.max.reauth.ms=60000')
   const [renewed, other, idle] = [client(), client(), client()]
