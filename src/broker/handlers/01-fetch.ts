@@ -91,6 +91,8 @@ interface ReadPartition {
    * more bytes.
    */
   readonly hasLaterSegments?: boolean
+  /** The bytes that count towards minBytes. A batch that did not fit counts up to the limit. */
+  readonly availableBytes?: number
   /**
    * True if the partition is missing from this broker's metadata or the client may not read it.
    * Such partitions come last in the response and do not end the wait for the others.
@@ -362,7 +364,11 @@ class PendingFetch implements ReadWaiter {
       requested.fetchOffset,
       this.#isolation,
     )
-    return { requested, response, records, hasLaterSegments }
+    const visibleEnd = committed ? lastStableOffset : highWatermark
+    const end = this.#isolation === 'log_end' ? partition.log.writtenEndOffset : visibleEnd
+    const isLeftOut = !minOneMessage && records?.byteLength === 0 && requested.fetchOffset < end
+    const availableBytes = isLeftOut ? maxBytes : (records?.byteLength ?? 0)
+    return { requested, response, records, hasLaterSegments, availableBytes }
   }
 
   /**
@@ -418,12 +424,12 @@ class PendingFetch implements ReadWaiter {
     )
       return true
     let bytes = 0
-    for (const { requested, response, records, isUnknown, hasLaterSegments } of read) {
+    for (const { requested, response, availableBytes, isUnknown, hasLaterSegments } of read) {
       if (isUnknown) continue
       if (hasLaterSegments) return true
       if (response.errorCode !== errors.NONE || mustSend(response)) return true
       if (this.#replicaId >= 0 && advancesLogStart(requested, response)) return true
-      bytes += records?.byteLength ?? 0
+      bytes += availableBytes ?? 0
     }
     return bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
   }

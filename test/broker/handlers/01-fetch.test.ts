@@ -132,6 +132,17 @@ describe('long poll', () => {
     expect(valuesIn(fetched(poll.response).records)).toEqual(['a', 'b', 'c'])
   })
 
+  test('counts a batch that does not fit into the response towards minBytes', () => {
+    append(writer, 'letters', ['a'])
+    const draft = fetchDraft('letters', { ...parked, minBytes: 100, maxBytes: 100 })
+    const partitions = [0, 1].map((partition) => ({ ...draft.topics[0].partitions[0], partition }))
+    const poll = link.send(Fetch, 12, { ...draft, topics: [{ topic: 'letters', partitions }] })
+    bench.advance(10)
+    expect(poll.response).toBeUndefined()
+    append(writer, 'letters', ['b'], 1)
+    expect(valuesIn(fetched(poll.response).records)).toEqual(['a'])
+  })
+
   test('does not wait with maxWaitMs 0, with minBytes 0, or when a partition fails', () => {
     link.sendRequest(Fetch, 12, fetchDraft('letters', { maxWaitMs: 0 }))
     link.sendRequest(Fetch, 12, fetchDraft('letters', { maxWaitMs: 500, minBytes: 0 }))
