@@ -126,7 +126,7 @@ class ShortRun {
     for (let left = 1 + randomBelow(random, MAX_ACTIONS); left > 0; left--) {
       cast.act()
       await this.#advanceTime(durationOf(random, MAX_PAUSE_MS))
-      if (randomBelow(random, left === 1 ? 2 : 6) > 0) continue
+      if (this.#scene.isFaultless === true || randomBelow(random, left === 1 ? 2 : 6) > 0) continue
       this.#injectFault(cast, random)
       await this.#advanceTime(durationOf(random, 3 * MAX_PAUSE_MS))
     }

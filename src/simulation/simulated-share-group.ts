@@ -27,7 +27,7 @@ export interface SimulatedShareGroupOptions extends GroupEnvironment {
 export class SimulatedShareGroup {
   readonly group: string
   readonly #options: SimulatedShareGroupOptions
-  readonly #ledger: ShareLedger
+  readonly ledger: ShareLedger
   readonly #pool: MemberPool<ShareConsumer>
   readonly #poller: ShareStatePoller
 
@@ -36,7 +36,7 @@ export class SimulatedShareGroup {
     this.group = group
     this.#options = options
     const ledger = new ShareLedger({ cluster, topic, broken, ...rules })
-    this.#ledger = ledger
+    this.ledger = ledger
     // Processing sometimes takes longer than a short record lock lasts.
     const maxWorkMs = Math.min(1.2 * rules.lockMs, MAX_WORK_MS)
     const join = (_name: string, { client }: ClientProcess): ShareConsumer => {
@@ -53,6 +53,11 @@ export class SimulatedShareGroup {
 
   act(): void {
     this.#pool.act()
+  }
+
+  /** Makes all members leave or crash. */
+  disband(): void {
+    while (this.#pool.members.length > 0) this.#pool.act()
   }
 
   hurry(): void {
@@ -82,9 +87,9 @@ export class SimulatedShareGroup {
   missing(partitions: readonly (readonly StoredRecord[])[]): string | undefined {
     const { places } = this.#poller
     const open = partitions.findIndex((records, index) => {
-      return this.#ledger.due(index, records).length > 0 && places.get(index)?.lag !== 0
+      return this.ledger.due(index, records).length > 0 && places.get(index)?.lag !== 0
     })
-    if (open < 0) return this.#ledger.missing(partitions)
+    if (open < 0) return this.ledger.missing(partitions)
     return `the lag of ${this.#options.topic}-${open} is ${places.get(open)?.lag ?? 'unknown'}`
   }
 }

@@ -13,7 +13,7 @@ import {
   type DeadLetterTopic,
   deadLetterBatch,
   type DeadLetterSource,
-  type OriginalRecord,
+  type OriginalBatch,
   readOriginals,
   validateDeadLetterTopic,
 } from '../share/dead-letters.ts'
@@ -63,15 +63,10 @@ export class DeadLetterWriter implements DeadLetterQueue {
     if (image === undefined) return this.#create(topic.name, delivery)
     const layers = node.configLayers()
     const config = topicConfig(layers, node.metadata.image().config(RESOURCE_TOPIC, topic.name))
-    const { bytes, next } = deadLetterBatch(
-      delivery,
-      delivery.next,
-      this.#readOriginals(delivery),
-      {
-        maxBytes: config['max.message.bytes'],
-        now: node.clock.now(),
-      },
-    )
+    const { originals, lastOffset } = this.#readOriginals(delivery)
+    const source = { ...delivery, lastOffset: Math.min(lastOffset, delivery.lastOffset) }
+    const limits = { maxBytes: config['max.message.bytes'], now: node.clock.now() }
+    const { bytes, next } = deadLetterBatch(source, delivery.next, originals, limits)
     this.#produce(image, delivery.partition % image.partitions.length, bytes, (errorCode) => {
       if (errorCode !== errors.NONE) return this.#retryOrGiveUp(delivery, errorCode)
       delivery.next = next
@@ -100,14 +95,9 @@ export class DeadLetterWriter implements DeadLetterQueue {
    * copies records to its dead-letter topic. Later batches are read when their dead letters are
    * written.
    */
-  #readOriginals({
-    groupId,
-    topic,
-    partition,
-    next,
-  }: Delivery): ReadonlyMap<number, OriginalRecord> {
+  #readOriginals({ groupId, topic, topicId, partition, next }: Delivery): OriginalBatch {
     if (!this.#node.groupConfig(groupId)['errors.deadletterqueue.copy.record.enable']) return NONE
-    const source = this.#node.partitions.get(topic, partition)
+    const source = this.#node.partitions.localReplica(topic, partition, topicId)
     return source === undefined ? NONE : readOriginals(source, next)
   }
 
@@ -172,4 +162,4 @@ export class DeadLetterWriter implements DeadLetterQueue {
   }
 }
 
-const NONE: ReadonlyMap<number, OriginalRecord> = new Map()
+const NONE: OriginalBatch = { originals: new Map(), lastOffset: Infinity }

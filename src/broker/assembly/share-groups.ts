@@ -43,6 +43,7 @@ export function shareGroups(
   const shareSessions = new ShareSessionCache(limits, {
     memberLeft: (groupId, memberId) => shares.release(groupId, memberId),
     groupLeft: (groupId) => shares.close(groupId),
+    groupDisconnected: (groupId) => shares.forgetStartOffsets(groupId),
   })
   return { shares, shareSessions }
 }

@@ -56,7 +56,13 @@ export function validateDeadLetterTopic(
   return undefined
 }
 
-export type OriginalRecord = Pick<NewRecord, 'key' | 'value'>
+type OriginalRecord = Pick<NewRecord, 'key' | 'value'>
+
+/** The keys and values, by offset, that could be read up to `lastOffset`. */
+export interface OriginalBatch {
+  readonly originals: ReadonlyMap<number, OriginalRecord>
+  readonly lastOffset: number
+}
 
 const CAUSES: { readonly [Cause in DeadLetterCause]: string } = {
   rejected: 'Offset rejected by client.',
@@ -116,15 +122,9 @@ function headersOf(
   })
 }
 
-/**
- * Reads the keys and values of the batch that contains `offset`, keyed by offset. The result is
- * empty if the batch cannot be read.
- */
-export function readOriginals(
-  partition: Partition,
-  offset: number,
-): ReadonlyMap<number, OriginalRecord> {
-  const found = new Map<number, OriginalRecord>()
+/** Reads the batch that contains `offset`. The result has no records if it cannot be read. */
+export function readOriginals(partition: Partition, offset: number): OriginalBatch {
+  const originals = new Map<number, OriginalRecord>()
   const { codecs, settings } = partition
   const bytes = partition.guardRead<Uint8Array>(
     () => {
@@ -134,12 +134,14 @@ export function readOriginals(
     () => EMPTY,
   )
   const size = nextBatch(bytes, 0, bytes.length)
-  if (size === 0 || new BatchView(bytes, 0).isControl) return found
+  if (size === 0) return { originals, lastOffset: offset }
+  const { isControl, lastOffset } = new BatchView(bytes, 0)
   const records = decodeRecords(bytes.subarray(0, size), codecs, settings.decompressedMaxBytes)
-  if (!Array.isArray(records)) return found
-  for (const { offset: at, key, value } of records) found.set(at, { key, value })
-  return found
+  if (isControl || !Array.isArray(records)) return { originals, lastOffset }
+  for (const { offset: at, key, value } of records) originals.set(at, { key, value })
+  return { originals, lastOffset }
 }
 
 const EMPTY = new Uint8Array(0)
-const ONE_BATCH = { maxBytes: 1, minOneMessage: true, isolation: 'read_uncommitted' } as const
+// A new leader's high watermark can still be below records that were already delivered.
+const ONE_BATCH = { maxBytes: 1, minOneMessage: true, isolation: 'log_end' } as const

@@ -31,6 +31,8 @@ export interface ShareLeaderDependencies {
 
 export interface LedPartition extends SharePartitionKey {
   readonly leaderEpoch: number
+  /** The `unwrittenStart` of the closed share leader that this one replaces. */
+  readonly earlierStart?: ShareState | undefined
   /** Returns the log end offset. */
   endOffset(): number
   /** Finds the group's start offset, for when the stored state has none. */
@@ -42,7 +44,7 @@ export interface LedPartition extends SharePartitionKey {
   mayStartAdvance(): boolean
   /**
    * Called when this share leader can no longer be used, for example because a newer leader owns
-   * the state or the state was deleted.
+   * the state, the state was deleted, or the leader was closed and has nothing left to keep.
    */
   lost(): void
 }
@@ -58,6 +60,8 @@ export type AcknowledgeCallback = (writeError: PersisterError | null) => void
 
 /** The delay before retrying a failed write of a change that cannot be rolled back. */
 const REWRITE_DELAY_MS = 1000
+/** How long a closed leader retries failed writes. */
+const MAX_CLOSING_MS = 300_000
 
 export class ShareLeader {
   readonly #partition: LedPartition
@@ -72,6 +76,10 @@ export class ShareLeader {
    */
   #startOffsetState: 'kept' | 'unwritten' | 'on its way' = 'kept'
   #isStopped = false
+  /** Set while the group has no session on this broker. */
+  #closed: { readonly at: number; keepsStart: boolean } | undefined
+  /** The number of unfinished writes of state and of dead letters. */
+  #pendingWrites = 0
   /**
    * The error that stopped this leader: a failed read of the state, a failed lookup of the start
    * offset, or a fatal write error.
@@ -98,7 +106,14 @@ export class ShareLeader {
   get records():
     | Pick<SharePartition, 'nextFetchOffset' | 'canAcquire' | 'startOffset' | 'endOffset'>
     | undefined {
-    return this.#isStopped || this.#startOffsetState === 'on its way' ? undefined : this.#records
+    if (this.#isStopped || this.#closed !== undefined) return undefined
+    return this.#startOffsetState === 'on its way' ? undefined : this.#records
+  }
+
+  /** The group's position, if it depends on timing and only this leader knows it. */
+  get unwrittenStart(): ShareState | undefined {
+    if (this.#startOffsetState !== 'unwritten' || this.#records === undefined) return undefined
+    return { stateEpoch: this.#stateEpoch, startOffset: this.#records.startOffset, batches: [] }
   }
 
   /** The reason why this leader no longer delivers records, or null while it does. */
@@ -177,6 +192,27 @@ export class ShareLeader {
     for (const waiter of this.#waiters) waiter.readable()
   }
 
+  /** Stops delivering. The leader ends once it has no pending writes and no unwritten start. */
+  close(): void {
+    this.#closed ??= { at: this.#now(), keepsStart: true }
+    this.#endIfDrained()
+  }
+
+  forgetStartOffset(): void {
+    if (this.#closed !== undefined) this.#closed.keepsStart = false
+    this.#endIfDrained()
+  }
+
+  /**
+   * Resumes delivering, because a successor would repeat pending dead letters. Returns false if a
+   * closed leader has no write left that would reveal a reset of the group's offsets.
+   */
+  resume(): boolean {
+    if (this.#isDrained()) return false
+    this.#closed = undefined
+    return true
+  }
+
   stop(): void {
     if (this.#isStopped) return
     this.#isStopped = true
@@ -186,8 +222,24 @@ export class ShareLeader {
     this.wake()
   }
 
+  #isDrained(): boolean {
+    const isWriting = this.#pendingWrites > 0 || this.#rewriteTimer !== null
+    return this.#closed !== undefined && !isWriting && this.#records?.nextExpiry() === Infinity
+  }
+
+  #endIfDrained(): void {
+    const keepsStart = this.#closed?.keepsStart === true && this.unwrittenStart !== undefined
+    if (keepsStart || !this.#isDrained()) return
+    this.stop()
+    this.#partition.lost()
+  }
+
   #findStart(state: ShareState): void {
-    if (this.#partition.mayStartAdvance()) this.#startOffsetState = 'unwritten'
+    if (this.#partition.mayStartAdvance()) {
+      this.#startOffsetState = 'unwritten'
+      const { earlierStart } = this.#partition
+      if (earlierStart?.stateEpoch === state.stateEpoch) return this.#initialize(earlierStart)
+    }
     this.#partition.findStart((start) => {
       if (typeof start === 'number') this.#initialize({ ...state, startOffset: start })
       else this.#fail(start)
@@ -199,11 +251,10 @@ export class ShareLeader {
    * `share.auto.offset.reset` can still take effect, as in Apache Kafka.
    */
   #persistStartOffset(): void {
-    if (this.#startOffsetState !== 'unwritten' || this.#records === undefined || this.#isStopped)
-      return
-    if (this.#partition.endOffset() <= this.#records.startOffset) return
+    if (this.#startOffsetState !== 'unwritten' || this.records === undefined) return
+    if (this.#partition.endOffset() <= this.records.startOffset) return
     this.#startOffsetState = 'on its way'
-    this.#write(this.#records.rewriteState())
+    this.#write(this.#records!.rewriteState())
   }
 
   #initialize({ stateEpoch, startOffset, batches }: ShareState): void {
@@ -216,6 +267,7 @@ export class ShareLeader {
     this.#sendDeadLetters(this.#records.pendingDeadLetters())
     this.#persistStartOffset()
     this.wake()
+    this.#endIfDrained()
   }
 
   #fail(error: PersisterError): void {
@@ -229,11 +281,12 @@ export class ShareLeader {
     const { startOffset, deliveryCompleteCount, batches } = change
     const state = { stateEpoch: this.#stateEpoch, startOffset, deliveryCompleteCount, batches }
     const key = { groupId, topicId, partition, leaderEpoch }
+    this.#pendingWrites++
     this.#dependencies.persister.write({ ...key, ...state }, (writeError) => {
       const deadLetters = this.#records!.onWriteComplete(change, writeError === null)
       const error = writeError === null ? null : toClientError(writeError)
       done?.(error)
-      if (error !== null && FATAL_ERRORS.has(error.errorCode)) this.#fail(writeError!)
+      if (writeError !== null && this.#isFatal(writeError)) this.#fail(writeError)
       if (this.#isStopped) return
       if (writeError === null) this.#startOffsetState = 'kept'
       else if (change.isFinal) this.#scheduleRewrite()
@@ -242,7 +295,16 @@ export class ShareLeader {
       else this.#setExpiryTimer(this.#records!.nextExpiry())
       this.#sendDeadLetters(deadLetters)
       this.wake()
+      this.#pendingWrites--
+      this.#endIfDrained()
     })
+  }
+
+  #isFatal(error: PersisterError): boolean {
+    if (FATAL_ERRORS.has(toClientError(error).errorCode)) return true
+    if (this.#closed === undefined) return false
+    const isStateDeleted = error.errorCode === errors.INVALID_REQUEST
+    return isStateDeleted || this.#now() - this.#closed.at > MAX_CLOSING_MS
   }
 
   /**
@@ -257,10 +319,13 @@ export class ShareLeader {
   }
 
   #sendDeadLetters(deadLetters: readonly DeadLetters[]): void {
+    this.#pendingWrites += deadLetters.length
     for (const one of deadLetters) {
       this.#dependencies.deadLetters.enqueue(this.#partition, one, () => {
         const change = this.#isStopped ? null : this.#records!.archive(one)
         if (change !== null) this.#write(change)
+        this.#pendingWrites--
+        this.#endIfDrained()
       })
     }
   }
@@ -287,6 +352,7 @@ export class ShareLeader {
       if (change !== null) this.#write(change)
       this.#setExpiryTimer(this.#records!.nextExpiry())
       this.wake()
+      this.#endIfDrained()
     })
   }
 

@@ -1,13 +1,14 @@
 // Manages this broker's share partitions, one for each share group and partition that the broker
-// leads. A share partition is created by the first ShareFetch. It is closed when the broker loses
-// leadership of the partition, or when the group's last share session on this broker ends.
+// leads. A share partition is created by the first ShareFetch. It ends when the broker loses
+// leadership of the partition. After the group's last share session on this broker, it finishes its
+// writes, and the next session reads the stored state again.
 import { errors } from '../../../protocol/errors.ts'
 import type { SliceQueue } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
-import type { PersisterError } from './persister.ts'
+import type { PersisterError, ShareState } from './persister.ts'
 import { ShareLeader, type ShareLeaderDependencies } from './share-leader.ts'
 import { partitionKey } from './share-sessions.ts'
 import { startOffsetFor } from './start-offset.ts'
@@ -21,7 +22,7 @@ export interface SharePartitionManagerOptions extends ShareLeaderDependencies {
 
 interface SharePartitionEntry extends ReadWaiter {
   readonly partition: Partition
-  readonly leaderEpoch: number
+  leaderEpoch(): number
   readonly leader: ShareLeader
 }
 
@@ -43,9 +44,10 @@ export class SharePartitionManager {
   open(groupId: string, partition: Partition): ShareLeader {
     const key = partitionKey(partition.topicId, partition.index)
     const led = this.#groups.get(groupId)?.get(key)
-    if (led?.leaderEpoch === partition.leaderEpoch) return led.leader
+    const leader = led?.leaderEpoch() === partition.leaderEpoch ? led.leader : undefined
+    if (leader?.resume() === true) return leader
     this.#end(groupId, key)
-    return this.#createLeader(groupId, partition)
+    return this.#createLeader(groupId, partition, leader?.unwrittenStart)
   }
 
   find(groupId: string, topicId: Uuid, index: number): ShareLeader | undefined {
@@ -61,11 +63,21 @@ export class SharePartitionManager {
 
   /** Closes the group's share partitions, after its last session on this broker has ended. */
   close(groupId: string): void {
-    for (const [key] of this.#groups.get(groupId) ?? []) this.#end(groupId, key)
+    for (const { leader } of this.#groups.get(groupId)?.values() ?? []) leader.close()
   }
 
-  #createLeader(groupId: string, partition: Partition): ShareLeader {
-    const { topicId, index, leaderEpoch } = partition
+  /** Drops the unwritten start offsets of the group's closed share partitions. */
+  forgetStartOffsets(groupId: string): void {
+    for (const { leader } of this.#groups.get(groupId)?.values() ?? []) leader.forgetStartOffset()
+  }
+
+  #createLeader(groupId: string, partition: Partition, earlierStart?: ShareState): ShareLeader {
+    const { topicId, index } = partition
+    let epoch = partition.leaderEpoch
+    // A reassignment starts a new epoch under the same leader. If an epoch was skipped, another
+    // broker may have led the partition and changed the state.
+    const leaderEpoch = (): number =>
+      partition.leaderEpoch === epoch + 1 && partition.check(-1) === errors.NONE ? ++epoch : epoch
     const key = partitionKey(topicId, index)
     let isLost = false
     const leader = new ShareLeader(
@@ -73,7 +85,10 @@ export class SharePartitionManager {
         groupId,
         topicId,
         partition: index,
-        leaderEpoch,
+        get leaderEpoch() {
+          return leaderEpoch()
+        },
+        earlierStart,
         endOffset: () => partition.log.logEndOffset,
         findStart: (found) => this.#findStart(groupId, partition, found),
         mayStartAdvance: () => this.#options.resetOf(groupId) !== 'earliest',
@@ -91,7 +106,7 @@ export class SharePartitionManager {
       leaderEpoch,
       leader,
       readable: () => {
-        const errorCode = partition.check(leaderEpoch)
+        const errorCode = partition.check(leaderEpoch())
         if (errorCode === errors.NONE) leader.logChanged()
         else if (!isOutOfResources(partition, errorCode)) this.#end(groupId, key)
       },

@@ -23,7 +23,12 @@ export interface ShareSession {
 }
 
 interface OpenSession extends ShareSession {
-  readonly ofConnection: Set<ShareSession>
+  readonly ofConnection: ConnectionSessions
+}
+
+interface ConnectionSessions {
+  readonly open: Set<ShareSession>
+  lastEndedGroupId?: string | undefined
 }
 
 export interface ShareSessionRequest {
@@ -50,13 +55,15 @@ export interface SessionEvents {
   memberLeft(groupId: string, memberId: string): void
   /** Called when the group's last session on this broker has ended. */
   groupLeft(groupId: string): void
+  /** Called when the connection of an ended session closes, or ends another group's session. */
+  groupDisconnected(groupId: string): void
 }
 
 export class ShareSessionCache {
   readonly #limits: () => ShareSessionLimits
   readonly #events: SessionEvents
   readonly #sessions = new Map<string, OpenSession>()
-  readonly #byConnection = new Map<number, Set<ShareSession>>()
+  readonly #byConnection = new Map<number, ConnectionSessions>()
   readonly #membersOf = new Map<string, number>()
   readonly #endListeners = new Set<() => void>()
   /** The total number of partitions in all sessions. */
@@ -118,6 +125,7 @@ export class ShareSessionCache {
     this.#remove(session)
     this.#events.memberLeft(of.groupId, of.memberId)
     this.#removeGroupIfEmpty(of.groupId)
+    this.#setLastEnded(session.ofConnection, of.groupId)
     for (const listener of this.#endListeners) listener()
   }
 
@@ -137,11 +145,13 @@ export class ShareSessionCache {
   #create(request: ShareSessionRequest, connection: SessionConnection): ShareSession | number {
     const limits = this.#limits()
     const { groupId, memberId, partitions } = request
+    const ofConnection = this.#sessionsOf(connection)
     const isFull =
       this.#sessions.size >= limits.sessions ||
       this.#partitions + partitions.length > limits.partitions
     if (isFull) {
       this.#removeGroupIfEmpty(groupId)
+      this.#setLastEnded(ofConnection, groupId)
       return errors.SHARE_SESSION_LIMIT_REACHED
     }
     const listedPartitions = partitions.map(
@@ -149,7 +159,6 @@ export class ShareSessionCache {
         [partitionKey(topicId, index), { topicId, index, isDue: false }] as const,
     )
     const epoch = nextEpoch(FIRST_EPOCH)
-    const ofConnection = this.#sessionsOf(connection)
     const session = {
       groupId,
       memberId,
@@ -160,28 +169,35 @@ export class ShareSessionCache {
     this.#sessions.set(keyOf(request), session)
     this.#partitions += session.partitions.size
     this.#membersOf.set(groupId, (this.#membersOf.get(groupId) ?? 0) + 1)
-    ofConnection.add(session)
+    ofConnection.open.add(session)
     return session
   }
 
-  #sessionsOf(connection: SessionConnection): Set<ShareSession> {
+  #sessionsOf(connection: SessionConnection): ConnectionSessions {
     const { id } = connection
     const known = this.#byConnection.get(id)
     if (known !== undefined) return known
-    const sessions = new Set<ShareSession>()
+    const sessions = { open: new Set<ShareSession>() }
     this.#byConnection.set(id, sessions)
     connection.whenClosed(() => {
       this.#byConnection.delete(id)
-      for (const session of sessions) this.end(session)
+      for (const session of sessions.open) this.end(session)
+      this.#setLastEnded(sessions, undefined)
     })
     return sessions
+  }
+
+  #setLastEnded(sessions: ConnectionSessions, groupId: string | undefined): void {
+    const before = sessions.lastEndedGroupId
+    sessions.lastEndedGroupId = groupId
+    if (before !== undefined && before !== groupId) this.#events.groupDisconnected(before)
   }
 
   #remove(session: OpenSession): void {
     this.#sessions.delete(keyOf(session))
     this.#partitions -= session.partitions.size
     this.#membersOf.set(session.groupId, this.#membersOf.get(session.groupId)! - 1)
-    session.ofConnection.delete(session)
+    session.ofConnection.open.delete(session)
   }
 
   #removeGroupIfEmpty(groupId: string): void {

@@ -81,7 +81,7 @@ const CLOSE_DETECTION_MS = 10_000
 
 /**
  * One period of leadership of a partition. It also ends when the leader's last share session
- * closes, because the leader then drops its in-memory share state.
+ * closes, because the leader may then drop its in-memory share state.
  */
 interface Leadership {
   readonly held: Partition
@@ -101,6 +101,8 @@ interface RecordState {
    * confirmed.
    */
   isDecided: boolean
+  /** Whether the broker has confirmed a rejection. */
+  isRejected: boolean
   /** Whether the share coordinator has persisted the record as finished. */
   isWritten: boolean
   /** When an accept or reject was confirmed. The record must not be redelivered after that. */
@@ -206,8 +208,15 @@ export class ShareLedger {
       )
         continue
       const seen = this.#recordOf(acknowledgement)
+      seen.isRejected ||= acknowledgement.acknowledgeType === 'reject'
       seen.settledAt = Math.min(seen.settledAt, this.#now())
     }
+  }
+
+  /** Returns whether a record was rejected, or has used up its deliveries without an outcome. */
+  hasFailed(partition: number, offset: number): boolean {
+    const { isRejected, isDecided, deliveries } = this.#recordOf({ partition, offset })
+    return isRejected || (!isDecided && deliveries >= this.#options.deliveryCountLimit)
   }
 
   /** Records the persisted state that the share coordinator reported for a partition. */
@@ -324,6 +333,7 @@ export class ShareLedger {
     const seen: RecordState = {
       deliveries: 0,
       isDecided: false,
+      isRejected: false,
       isWritten: false,
       settledAt: Infinity,
       reign: undefined,

@@ -8,6 +8,8 @@ export interface Scene {
   readonly name: string
   /** The possible cluster sizes. The seed selects one. */
   readonly sizes: readonly number[]
+  /** Whether the brokers run without outages. */
+  readonly isFaultless?: boolean
   /** Returns settings for all brokers, which override those in simulation-settings.ts. */
   settings(seed: number, size: number): readonly string[]
   /**

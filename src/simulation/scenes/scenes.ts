@@ -1,4 +1,5 @@
 // The scenes for short runs. Consecutive seeds cycle through them.
+import { deadLetterScene } from './dead-letter-scene.ts'
 import { mixedGroup } from './mixed-group.ts'
 import { moveScene } from './move-scene.ts'
 import type { Scene } from './scene.ts'
@@ -12,6 +13,7 @@ export const scenes: readonly Scene[] = [
   transactionScene,
   sequenceScene,
   moveScene,
+  deadLetterScene,
 ]
 
 export function sceneOf(seed: number): Scene {

@@ -12,10 +12,10 @@ import type { ShareRules } from '../checks/share-ledger.ts'
 import { SimulatedShareGroup } from '../simulated-share-group.ts'
 import { shareGroupSettings, shareRulesOf } from '../simulation-settings.ts'
 
-const GROUP = 'sharers'
-const TOPIC = 'orders'
+export const GROUP = 'sharers'
+export const TOPIC = 'orders'
 const STATES = '__share_group_state'
-const PARTITIONS = 2
+export const PARTITIONS = 2
 const PRODUCER = 100
 const FIRST_MEMBER = 1000
 const MAX_BATCHES = 6
@@ -54,6 +54,27 @@ function rulesOf(seed: number): ShareRules {
     : { ...rules, lockMs: LONG_LOCK_MS + randomBelow(random, SPREAD_MS) }
 }
 
+export function startShareClients(stage: SceneContext): {
+  producer: SimulatedProducer
+  group: SimulatedShareGroup
+} {
+  const { cluster, nodes, seed, broken } = stage
+  const producer = new SimulatedProducer(new SimulatedClient(cluster, PRODUCER, TOPIC, nodes), {
+    partitions: PARTITIONS,
+    random: randomOf(seed, 'records'),
+    events: { stored: () => undefined, broken },
+  })
+  const group = new SimulatedShareGroup({
+    ...stage,
+    group: GROUP,
+    topic: TOPIC,
+    firstId: FIRST_MEMBER,
+    random: randomOf(seed, GROUP),
+    rules: rulesOf(seed),
+  })
+  return { producer, group }
+}
+
 class ShareWorkload implements SceneWorkload {
   readonly steadyMs = 0
   readonly #stage: SceneContext
@@ -65,22 +86,11 @@ class ShareWorkload implements SceneWorkload {
   #storedRecords: readonly (readonly StoredRecord[])[] | undefined
 
   constructor(stage: SceneContext) {
-    const { cluster, nodes, seed, broken } = stage
     this.#stage = stage
-    this.#random = randomOf(seed, 'share scene')
-    this.#producer = new SimulatedProducer(new SimulatedClient(cluster, PRODUCER, TOPIC, nodes), {
-      partitions: PARTITIONS,
-      random: randomOf(seed, 'records'),
-      events: { stored: () => undefined, broken },
-    })
-    this.#group = new SimulatedShareGroup({
-      ...stage,
-      group: GROUP,
-      topic: TOPIC,
-      firstId: FIRST_MEMBER,
-      random: randomOf(seed, GROUP),
-      rules: rulesOf(seed),
-    })
+    this.#random = randomOf(stage.seed, 'share scene')
+    const { producer, group } = startShareClients(stage)
+    this.#producer = producer
+    this.#group = group
     this.#group.act()
   }
 

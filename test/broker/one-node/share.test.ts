@@ -385,3 +385,20 @@ test('members keep their records while the disk is full', async () => {
   expect(a.acknowledge(0, 1)).toBe('NONE')
   await bench.stop()
 })
+
+test('copies rejected records of several batches after the last member has closed', async () => {
+  const { bench, link, member } = await setUp({
+    set: ['errors.deadletterqueue.auto.create.topics.enable=true'],
+    group: {
+      'errors.deadletterqueue.topic.name': 'dlq.t',
+      'errors.deadletterqueue.copy.record.enable': 'true',
+    },
+  })
+  for (const values of [['a'], ['b', 'c'], ['d', 'e']]) append(link, 't', values)
+  const a = member()
+  a.fetch()
+  expect(a.acknowledge(0, 3, reject, { shareSessionEpoch: -1 })).toBe('NONE')
+  bench.advance(5000)
+  expect(member('b').fetch().acquired).toEqual(['4-4 x2'])
+  expect(lettersIn(link, 0).map(({ value }) => value)).toEqual(['a', 'b', 'c', 'd'])
+})

@@ -1,4 +1,4 @@
-// Tests the leader of a share partition when the share coordinator rejects its writes.
+// Tests the leader of a share partition across failed writes, new epochs and the end of sessions.
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
@@ -55,10 +55,12 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
     partition.highWatermark = partition.log.logEndOffset = endOffset
     for (const reader of readers) reader.readable()
   }
-  const elect = () => {
-    partition.leaderEpoch++
+  const open = (newEpochs = 0) => {
+    partition.leaderEpoch += newEpochs
     return shares.open('g', partition as unknown as Partition)
   }
+  /** Moves the leadership to another broker and back. */
+  const elect = () => open(2)
   /** Acquires up to `maxRecords` records and formats them as "first-last xDELIVERIES". */
   const take = (leader, maxRecords = 100) => {
     if (leader.records?.canAcquire() !== true) return []
@@ -70,7 +72,7 @@ function setUp({ startOffset = 0, reset = 'earliest', rules = {} } = {}) {
       .acquire({ ...wish, fetchOffset, batches })
       .map((one) => `${one.firstOffset}-${one.lastOffset} x${one.deliveryCount}`)
   }
-  return { clock, persister, letters, shares, grow, elect, take }
+  return { clock, persister, letters, shares, grow, open, elect, take, readers }
 }
 
 function accept(leader, firstOffset, lastOffset) {
@@ -185,4 +187,70 @@ test('aborted records stop counting as lag while an earlier acknowledgement is i
   persister.respondToAll()
   const { startOffset, deliveryCompleteCount } = persister.stateOf(KEY)!
   expect(startOffset + deliveryCompleteCount).toBe(10)
+})
+
+test('locks survive new leader epochs while the broker stays the leader', () => {
+  const { open, grow, take, persister } = setUp()
+  take(open())
+  expect(take(open(1))).toEqual([])
+  grow(11)
+  expect(take(open(1))).toEqual(['10-10 x1'])
+  accept(open(), 0, 10)
+  expect(persister.writes).toMatchObject([{ leaderEpoch: 2 }])
+})
+
+/** Ends the last session during the last delivery, with the state write still pending. */
+function closeDuringLastDelivery(failsWith: number = errors.NONE) {
+  const harness = setUp({ rules: { deliveryCountLimit: 1, hasDeadLetters: true } })
+  harness.take(harness.open())
+  Object.assign(harness.persister, { isLate: true, failsWith })
+  harness.shares.release('g', 'a')
+  harness.shares.close('g')
+  harness.persister.isLate = false
+  return harness
+}
+
+test.each([false, true])('sends dead letters once after closing (reopened: %s)', (isReopened) => {
+  const { open, persister, letters, readers } = closeDuringLastDelivery()
+  if (isReopened) open()
+  persister.respondToAll()
+  expect(letters).toEqual(['0-9'])
+  expect(persister.stateOf(KEY).batches).toMatchObject([{ deliveryState: 4 }])
+  expect(readers.size).toBe(isReopened ? 1 : 0)
+})
+
+test('a closed share partition finishes its writes after a coordinator outage', () => {
+  const { clock, persister, letters, readers } = closeDuringLastDelivery(AWAY)
+  persister.respondToAll()
+  clock.advance(60_000)
+  persister.failsWith = errors.NONE
+  clock.advance(2000)
+  expect([letters, persister.stateOf(KEY).startOffset, readers.size]).toEqual([['0-9'], 10, 0])
+})
+
+test.each([
+  ['its group was deleted', errors.INVALID_REQUEST, 0],
+  ['its offsets were reset', errors.FENCED_STATE_EPOCH, 0],
+  ['its writes fail for five minutes', AWAY, 302_000],
+])('a closed share partition is dropped if %s', (_why, errorCode, ms) => {
+  const { clock, persister, readers } = closeDuringLastDelivery(errorCode)
+  persister.respondToAll()
+  clock.advance(ms)
+  expect(readers.size).toBe(0)
+})
+
+test.each([
+  ['nothing else', 10, () => undefined],
+  ['a disconnect', 15, ({ shares }) => shares.forgetStartOffsets('g')],
+  ['a reset of the offsets', 3, ({ persister }) => persister.initialize(KEY, 3, 1)],
+  ['a deletion of the offsets', 15, ({ persister }) => persister.initialize(KEY, -1, 1)],
+  ['a cleared log', 0, ({ grow }) => grow(0)],
+])('after its last session and %s, a group at latest resumes at %i', (_what, start, happen) => {
+  const harness = setUp({ startOffset: -1, reset: 'latest' })
+  harness.open()
+  harness.shares.close('g')
+  happen(harness)
+  harness.grow(15)
+  expect(harness.persister.writes).toEqual([])
+  expect(harness.open().records.startOffset).toBe(start)
 })

@@ -7,9 +7,11 @@ const TOPIC = 'aaaaaaaaaaaaaaaaaaaaaA'
 
 function setUp(limits = {}) {
   const events = []
+  const disconnected = []
   const sessions = new ShareSessionCache(() => ({ sessions: 2, partitions: 5, ...limits }), {
     memberLeft: (groupId, memberId) => events.push(`${memberId} left ${groupId}`),
     groupLeft: (groupId) => events.push(`${groupId} is gone`),
+    groupDisconnected: (groupId) => disconnected.push(groupId),
   })
   const begin = (
     memberId,
@@ -27,7 +29,7 @@ function setUp(limits = {}) {
     }
     return sessions.openOrContinue(request, on)
   }
-  return { sessions, events, begin }
+  return { sessions, events, disconnected, begin }
 }
 
 function connection(id) {
@@ -96,4 +98,16 @@ test('a session that moved to another connection survives closing the old one', 
   begin('a', 0, [0], { on: connection(2) })
   old.close()
   expect([sessions.size, events]).toEqual([1, []])
+})
+
+test('a connection retains only the group whose session ended last, until it closes', () => {
+  const { sessions, disconnected, begin } = setUp()
+  const on = connection(1)
+  for (const groupId of ['g', 'g', 'h']) {
+    begin('a', 0, [0], { on, groupId })
+    sessions.end({ groupId, memberId: 'a' })
+  }
+  expect(disconnected).toEqual(['g'])
+  on.close()
+  expect(disconnected).toEqual(['g', 'h'])
 })

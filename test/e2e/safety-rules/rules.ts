@@ -30,7 +30,7 @@ const events = ['test/broker/controller/eligible-random.test.ts']
 const fetcherResponses = ['test/broker/partition/fetcher-responses.test.ts']
 const migration = ['test/broker/coordinator/group/consumer/migration.test.ts']
 /** The same runs as `npm run sim -- --groups --seeds 1-200`. */
-const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-200' }
+const byShortRuns = { found: ['test/simulation/groups.test.ts'], seeds: '1-240' }
 
 const durability: readonly Rule[] = [
   {
@@ -334,8 +334,15 @@ const absentCoordinators: readonly Rule[] = [
   {
     name: 'the start offset of a share group is persisted before the first delivery',
     file: SHARE_LEADER,
-    text: "if (this.#partition.mayStartAdvance()) this.#startOffsetState = 'unwritten'",
+    text: "this.#startOffsetState = 'unwritten'",
     broken: '',
+    ...byShortRuns,
+  },
+  {
+    name: 'a share partition writes its dead letters after its last session',
+    file: SHARE_LEADER,
+    text: 'if (keepsStart || !this.#isDrained()) return',
+    broken: 'if (this.#closed === undefined) return',
     ...byShortRuns,
   },
   {
