@@ -30,7 +30,11 @@ setting() {
   file=${2%% --*}
   case $file in
   /*) ;;
-  *) [ ! -d "/proc/$1/cwd" ] || file=/proc/$1/cwd/$file ;;
+  *)
+    # Linux has pwdx in the same package as ps, and macOS has lsof.
+    directory=$({ pwdx "$1" || lsof -a -d cwd -p "$1" -Fn; } 2>/dev/null | sed -n 's/^n//p; s/^[0-9]*: //p')
+    file=${directory:-.}/$file
+    ;;
   esac
   { cat -- "$file"; printf '\n%s\n' "$2" | tr ' ' '\n'; } | tr -d ' \t\r' |
     sed -n "s/^--[a-z]*=//; s/^${key}[=:]//p" | tail -n 1
