@@ -234,9 +234,16 @@ contains every counted run with its commit and date. The [profiles](../bench/REA
 
 function environment({ machine, workloads }: Results): string[][] {
   const kind = machine.isVirtual ? 'virtual' : 'physical'
+  const algorithms = new Set(
+    workloads.flatMap(({ later }) => (later?.machine ?? machine).congestionControl ?? []),
+  )
   return [
     ['Machine', `${machine.cpu}, ${machine.cores} cores, ${machine.memoryGb} GB, ${kind}`],
     ['Operating system', `${machine.system}, Linux ${machine.kernel}`],
+    ...[...algorithms].map((name) => [
+      'TCP congestion control',
+      `${name}. The results for consumers [depend on it](../bench/README.md#consuming).`,
+    ]),
     ['Node.js', machine.node],
     [
       'Apache Kafka',
