@@ -58,7 +58,7 @@ export class MetadataLoader {
     this.#state = emptyState(<K, V>() => new VersionedMap<K, V>(), this.#touched)
   }
 
-  /** Advances the committed position to `offset`, which may be that of a control record. */
+  /** Advances the committed position to a record's offset and epoch. It may be a control record. */
   advance(offset: number, epoch: number): void {
     if (this.#state.transaction !== undefined || offset <= this.#offset) return
     this.#offset = offset

@@ -477,11 +477,10 @@ export class Metadata {
 
   #applyCommitted(highWatermark: number): void {
     if (this.#state !== 'open') return
-    const epoch = this.#raft.leaderEpoch()
-    this.#log.takeCommitted(highWatermark, ({ record, offset, epoch: ofRecord }) =>
-      this.#loader.replay(record, offset, ofRecord),
+    this.#log.takeCommitted(highWatermark, ({ record, offset, epoch }) =>
+      this.#loader.replay(record, offset, epoch),
     )
-    this.#loader.advance(highWatermark - 1, epoch)
+    this.#loader.advance(highWatermark - 1, this.#raft.log.epochAt(highWatermark - 1))
     // Publish only when caught up. An outdated image would make this broker delete logs that are in
     // use again.
     const published = this.#raft.isCaughtUp() ? this.#loader.publish() : undefined

@@ -132,7 +132,11 @@ export class RaftFollower {
       // same records again.
       if (response.errorCode !== errors.NONE || !this.#raft.log.isOpen) return this.#scheduleRetry()
       const local = { epoch, highWatermark: this.#committedEnd() }
-      const problem = checkFetchResponse(response, local, this.#raft.log.end)
+      // A snapshot's epoch is no lower bound for the next batch, because it may be too late (scan.ts).
+      const { log } = this.#raft
+      const { offset } = log.end
+      const minEpoch = offset > log.startOffset ? log.epochAt(offset - 1) : 0
+      const problem = checkFetchResponse(response, local, { epoch: minEpoch, offset })
       if (problem === undefined) this.#handleFetchResponse(source, response)
       else this.#ignore(source, problem)
     })

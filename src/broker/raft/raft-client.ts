@@ -257,12 +257,13 @@ export class KafkaRaftClient {
     lastContainedLogTimestamp: number,
   ): void {
     assert(id.endOffset <= this.highWatermark(), 'a snapshot may contain only committed records')
+    assert(
+      id.epoch === this.log.epochAt(id.endOffset - 1),
+      "a snapshot has its last record's epoch",
+    )
     const { kraftVersion, voters } = this.voters.before(id.endOffset)
-    // The caller sees only data records. If the last record is a control record, `id` may have a
-    // later epoch, and a replica with that snapshot would reject the batches that follow it.
-    const epoch = this.log.epochAt(id.endOffset - 1) ?? id.epoch
     const info = { lastContainedLogTimestamp, voters: kraftVersion > 0 ? voters : undefined }
-    this.log.writeSnapshot({ ...info, id: { ...id, epoch } }, values)
+    this.log.writeSnapshot({ ...info, id }, values)
     this.voters.dropBefore(id.endOffset)
   }
 

@@ -19,6 +19,7 @@ import type { LogEnd } from './quorum.ts'
 import type { ScannedLog } from './scan.ts'
 import {
   BOOTSTRAP_SNAPSHOT,
+  compareSnapshots,
   listSnapshots,
   removeLeftovers,
   snapshotFile,
@@ -107,6 +108,7 @@ export class KafkaRaftLog {
     const { fs, clock, random, tail, directory, scanned } = options
     this.#options = options
     const newest = scanned.snapshot
+    correctSnapshotName(options)
     const isShared = options.isShared && newest !== undefined
     this.#snapshots = isShared ? listSnapshots(fs, directory) : newest === undefined ? [] : [newest]
     const startOffset = this.#start().endOffset
@@ -162,12 +164,12 @@ export class KafkaRaftLog {
     if (syncedOffset >= end.offset) return end
     const { epoch, endOffset } = this.#start()
     if (syncedOffset <= endOffset) return { epoch, offset: endOffset }
-    return { epoch: this.epochAt(syncedOffset - 1) ?? epoch, offset: syncedOffset }
+    return { epoch: this.epochAt(syncedOffset - 1), offset: syncedOffset }
   }
 
-  /** Returns the epoch of the record at `offset`, or undefined if the log starts after it. */
-  epochAt(offset: number): number | undefined {
-    return this.#log.leaderEpochs.epochFor(offset)
+  /** Returns the epoch of the record at `offset`, or the snapshot's if the log starts after it. */
+  epochAt(offset: number): number {
+    return this.#log.leaderEpochs.epochFor(offset) ?? this.#start().epoch
   }
 
   get isOpen(): boolean {
@@ -358,7 +360,8 @@ export class KafkaRaftLog {
   /**
    * Aligns the log with the snapshots, because the previous process may have exited in the middle
    * of `installSnapshot`. A snapshot that is ahead of the log, by offset or by epoch, replaces it.
-   * A snapshot that ends before the log starts is ignored until `#retainSnapshots` deletes it.
+   * A snapshot that ends before the log starts, or names a later epoch than the newest one, is
+   * ignored until `#retainSnapshots` deletes it.
    */
   #alignWithSnapshots(newest: SnapshotId | undefined): void {
     if (newest === undefined) return
@@ -367,7 +370,7 @@ export class KafkaRaftLog {
     const isAhead = logEndOffset < newest.endOffset || lastEpoch < newest.epoch
     this.#snapshots = isAhead
       ? [newest]
-      : this.#snapshots.filter(({ endOffset }) => endOffset >= logStartOffset)
+      : this.#snapshots.filter((id) => id.endOffset >= logStartOffset && id.epoch <= newest.epoch)
     const failure = isAhead
       ? this.#log.truncateFullyAndStartAt(newest.endOffset)
       : this.#log.deleteRecordsBefore(this.#start().endOffset)
@@ -386,7 +389,7 @@ export class KafkaRaftLog {
     this.#snapshots = snapshots
     try {
       for (const older of listSnapshots(fs, directory)) {
-        if (older.endOffset < this.#start().endOffset) removeFile(fs, this.snapshotPath(older))
+        if (compareSnapshots(older, this.#start()) < 0) removeFile(fs, this.snapshotPath(older))
       }
     } catch (cause) {
       // If the disk is full, the deletion is retried after the next snapshot.
@@ -397,6 +400,19 @@ export class KafkaRaftLog {
 }
 
 const SAME: Comparison = { kind: 'same' }
+
+/** Renames the newest snapshot if the scan has corrected its epoch. Throws LogFailure. */
+function correctSnapshotName({ fs, directory, scanned }: RaftLogOptions): void {
+  const { snapshot, snapshotOnDisk } = scanned
+  if (!snapshot || !snapshotOnDisk || snapshot.epoch === snapshotOnDisk.epoch) return
+  const pathOf = (id: SnapshotId): string => join(directory, snapshotFile(id))
+  try {
+    fs.rename(pathOf(snapshotOnDisk), pathOf(snapshot))
+    fs.syncDirectory(directory)
+  } catch (cause) {
+    throw new LogFailure(directory, 'write', cause)
+  }
+}
 
 /**
  * Limits the segment size to about `snapshotBytes`. Only whole segments are deleted after a

@@ -1,5 +1,6 @@
 // Reads the latest snapshot and the log after it without modifying the directory, so that an
 // unsupported directory is rejected before anything is written.
+import type { BatchView } from '../../../protocol/records/index.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
@@ -17,6 +18,8 @@ import { STATIC_VOTERS, type VoterHistory, withControls } from './voter-history.
 export interface ScannedLog {
   readonly quorumState: QuorumState | undefined
   readonly snapshot: SnapshotId | undefined
+  /** The ID in the snapshot's file name, whose epoch may be too late (see `maxSnapshotEpoch`). */
+  readonly snapshotOnDisk?: SnapshotId | undefined
   /**
    * The records of the latest snapshot, followed by those of the log after it. All offsets are
    * below `endOffset`.
@@ -71,12 +74,15 @@ export function scanMetadataLog(fs: FileSystem, directory: string): ScannedLog {
     lastTimestampMs: -1,
     bytesAfterSnapshot: 0,
   }
-  const withLog = { ...ofSnapshot, records: [...ofSnapshot.records] }
+  const withLog: ScanState = { ...ofSnapshot, records: [...ofSnapshot.records] }
   scanSegments(fs, directory, withLog)
+  const epoch = Math.min(ofSnapshot.lastEpoch, withLog.maxSnapshotEpoch ?? Infinity)
+  if (withLog.bytesAfterSnapshot === 0) withLog.lastEpoch = epoch
   // A log that ends in an epoch before the snapshot's has diverged, and the snapshot replaces it.
-  const found = withLog.lastEpoch < ofSnapshot.lastEpoch ? ofSnapshot : withLog
+  const found = withLog.lastEpoch < epoch ? ofSnapshot : withLog
   const hasBootstrap = first !== undefined
-  return { quorumState, snapshot, bootstrap: first?.records ?? [], hasBootstrap, ...found }
+  const ids = { snapshot: snapshot && { ...snapshot, epoch }, snapshotOnDisk: snapshot }
+  return { quorumState, ...ids, bootstrap: first?.records ?? [], hasBootstrap, ...found }
 }
 
 interface ScanState {
@@ -86,15 +92,27 @@ interface ScanState {
   lastEpoch: number
   lastTimestampMs: number
   bytesAfterSnapshot: number
+  maxSnapshotEpoch?: number
+}
+
+/**
+ * Returns the latest epoch that a snapshot can have, given the first batch that reaches its end.
+ * Release 3bb4d580 named a snapshot after the current epoch if it ended with a control record. That
+ * record has the true epoch, and if the log starts after it, the next batch gives an upper bound.
+ * An earlier epoch in any other batch means that the log has diverged from a downloaded snapshot.
+ */
+function maxSnapshotEpoch(batch: BatchView, endOffset: number): number {
+  const isLastRecord = batch.isControl && batch.nextOffset === endOffset
+  return isLastRecord || batch.baseOffset === endOffset ? batch.partitionLeaderEpoch : Infinity
 }
 
 function scanSegments(fs: FileSystem, directory: string, found: ScanState): void {
   const from = found.endOffset
   const names = fs.readdir(directory).filter((name) => /^\d{20}\.log$/.test(name))
   const bases = names.map((name) => Number(name.slice(0, 20))).sort((a, b) => a - b)
-  // The segment that holds `from` is the last one that starts at or before it.
-  const firstIndex = bases.findLastIndex((base) => base <= from)
-  if (bases.length > 0 && firstIndex < 0) {
+  // Start with the segment that holds the snapshot's last record, if the log still has it.
+  const firstIndex = bases.findLastIndex((base) => base < from)
+  if (bases.length > 0 && bases[0]! > from) {
     throw new UnreadableMetadata(`${directory}: offsets from ${from} to ${bases[0]} are missing`)
   }
   for (const [i, base] of bases.entries()) {
@@ -102,7 +120,7 @@ function scanSegments(fs: FileSystem, directory: string, found: ScanState): void
     const path = join(directory, `${String(base).padStart(20, '0')}.log`)
     const bytes = readFile(fs, path) ?? Buffer.alloc(0)
     const end = scanSegment(bytes, path, found)
-    if (end < bytes.length && i < bases.length - 1) {
+    if (end < bytes.length && i < bases.length - 1 && bases[i + 1]! > from) {
       throw new UnreadableMetadata(`${path} is corrupt at byte ${end} and is not the last segment`)
     }
   }
@@ -117,7 +135,9 @@ function scanSegment(bytes: Buffer, path: string, found: ScanState): number {
     control(record, offset) {
       if (offset >= from) found.voters = withControls(found.voters, [{ record, offset }])
     },
-    batch({ nextOffset, partitionLeaderEpoch, maxTimestamp, sizeInBytes }) {
+    batch(batch) {
+      const { nextOffset, partitionLeaderEpoch, maxTimestamp, sizeInBytes } = batch
+      if (nextOffset >= from) found.maxSnapshotEpoch ??= maxSnapshotEpoch(batch, from)
       if (nextOffset <= from) return
       found.endOffset = nextOffset
       found.lastEpoch = partitionLeaderEpoch

@@ -55,7 +55,11 @@ export function listSnapshots(fs: FileSystem, directory: string): SnapshotId[] {
     const id = parseSnapshotFile(name)
     if (id !== undefined && id.endOffset > 0) found.push(id)
   }
-  return found.sort((a, b) => a.endOffset - b.endOffset || a.epoch - b.epoch)
+  return found.sort(compareSnapshots)
+}
+
+export function compareSnapshots(a: SnapshotId, b: SnapshotId): number {
+  return a.endOffset - b.endOffset || a.epoch - b.epoch
 }
 
 /** Deletes the files that an interrupted write or deletion left behind. */

@@ -1,8 +1,10 @@
 // Tests a quorum node that restarts with a snapshot or a vote from its previous process.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { snapshotBytes, snapshotFile } from '../../../src/broker/raft/snapshot.ts'
+import { controlBatch, leaderChangeRecord } from '../../../src/broker/raft/control-records.ts'
+import { listSnapshots, snapshotBytes, snapshotFile } from '../../../src/broker/raft/snapshot.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { LIMITS } from '../../storage/log/log-kit.ts'
 import {
   about,
   DIRECTORY,
@@ -71,15 +73,65 @@ test('keeps the records after a snapshot of its own log', () => {
   expect(restarted(node).raft.log.end).toEqual({ epoch: 5, offset: 5 })
 })
 
-test("names a snapshot after its last record's epoch, not after the current epoch", () => {
-  const node = followerWith([4, 4, 4], 2)
-  node.raft.writeSnapshot({ epoch: 5, endOffset: 2 }, [].values(), 0)
-  node.clock.settle()
-  const { log } = restarted(node).raft
-  expect([log.newestSnapshot, log.end]).toEqual([
-    { epoch: 4, endOffset: 2 },
-    { epoch: 4, offset: 3 },
-  ])
+test("does not write a snapshot with another epoch than its last record's", () => {
+  const { raft } = followerWith([4, 4, 4], 2)
+  expect(() => raft.writeSnapshot({ epoch: 5, endOffset: 2 }, [].values(), 0)).toThrow(/epoch/)
+})
+
+// Release 3bb4d580 named a snapshot after the current epoch if it ended with a control record.
+describe('an upgraded follower whose snapshot names too late an epoch', () => {
+  const CORRECTED = { epoch: 3, endOffset: 2 }
+
+  /** The snapshot ends with the LeaderChange of epoch 3, and one record follows for each epoch. */
+  function released(epochs: number[], options = {}) {
+    const node = following(scriptedNode({ options }))
+    const place = { baseOffset: 1, epoch: 3, timestampMs: 0 }
+    const change = controlBatch([leaderChangeRecord(2, [1, 2, 3])], place)
+    const later = epochs.map((epoch, i) => recordAt(2 + i, epoch))
+    for (const records of [recordAt(0, 2), change, ...later]) node.fetched({ records })
+    putSnapshot(node, 5, 2)
+    return node
+  }
+
+  test.each([[[]], [[3, 3]], [[4]], [[3, 5]]])(
+    'keeps its later records of epochs %j across two restarts, and continues to fetch',
+    (epochs: number[]) => {
+      const { raft, fs, fetched } = following(restarted(restarted(released(epochs))))
+      const end = { epoch: epochs.at(-1) ?? 3, offset: 2 + epochs.length }
+      expect([raft.quorum.logEnd, listSnapshots(fs, DIRECTORY)]).toEqual([end, [CORRECTED]])
+      fetched({ records: recordAt(end.offset, end.epoch), highWatermark: end.offset + 1 })
+      expect(raft.highWatermark()).toBe(end.offset + 1)
+    },
+  )
+
+  test('finds the epoch in the previous segment', () => {
+    const node = released([4], { limits: { ...LIMITS, segmentBytes: 120 } })
+    expect(node.fs.readdir(DIRECTORY)).toContain('00000000000000000002.log')
+    expect(restarted(node).raft.log.newestSnapshot).toEqual(CORRECTED)
+  })
+
+  test('ignores an older snapshot that has the same mistake', () => {
+    const node = released([3])
+    putSnapshot(node, 5, 1)
+    expect(restarted(node).raft.log.compare({ epoch: 3, offset: 2 }).kind).toBe('same')
+  })
+
+  test('accepts and keeps the records after such a snapshot from its leader', () => {
+    const empty = following()
+    empty.fetched({ records: recordAt(0, 2) })
+    putSnapshot(empty, 5, 2)
+    const node = following(restarted(empty))
+    for (const offset of [2, 3]) node.fetched({ records: recordAt(offset, 3) })
+    const { log } = restarted(node).raft
+    expect([log.newestSnapshot, log.end]).toEqual([CORRECTED, { epoch: 3, offset: 4 }])
+  })
+
+  test("replaces the renamed snapshot with the leader's if its log had diverged after all", () => {
+    const node = restarted(released([3]))
+    putSnapshot(node, 5, 2)
+    node.raft.log.installSnapshot({ epoch: 5, endOffset: 2 })
+    expect(restarted(node).raft.log.compare({ epoch: 5, offset: 2 }).kind).toBe('same')
+  })
 })
 
 function restartedWithSnapshot() {
