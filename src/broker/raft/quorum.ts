@@ -115,7 +115,7 @@ export interface DurableQuorum extends Pick<
 
 /**
  * Returns the state to persist. The vote is dropped once the epoch has a leader, and a restarted
- * node acts as if it had voted for that leader (raft-client.ts).
+ * node acts as if it had voted for that leader (`openQuorum`).
  */
 export function durableState(quorum: Quorum): DurableQuorum {
   const { epoch, leaderId, votedId, votedDirectoryId, isNew } = quorum
@@ -133,14 +133,17 @@ const FIRST_BACKOFF_MS = 50
 /** Returns the initial state of a starting node, based on its stored state and its log. */
 export function openQuorum(
   rules: QuorumRules,
-  stored: DurableQuorum,
+  stored: DurableQuorum & { readonly lacksLeaderAddress?: boolean },
   logEnd: LogEnd,
   context: StepContext,
 ): Quorum {
+  // The file has no vote once the epoch has a leader. That leader counts as the vote, so that this
+  // node cannot vote twice if it forgets the leader or does not know its address.
+  const votedId = stored.votedId >= 0 ? stored.votedId : stored.leaderId
   const quorum: Quorum = {
     epoch: Math.max(stored.epoch, logEnd.epoch),
     leaderId: -1,
-    votedId: stored.epoch >= logEnd.epoch ? stored.votedId : -1,
+    votedId: stored.epoch >= logEnd.epoch ? votedId : -1,
     votedDirectoryId: stored.epoch >= logEnd.epoch ? stored.votedDirectoryId : undefined,
     role: { name: 'unattached', until: Infinity },
     lostElections: 0,
@@ -162,7 +165,7 @@ export function openQuorum(
     rules.isRemoved === true
       ? context.now + electionTimeoutMs(rules, context)
       : context.now + FIRST_BACKOFF_MS * (1 + 3 * context.random())
-  if (stored.epoch === quorum.epoch && stored.leaderId >= 0) {
+  if (stored.epoch === quorum.epoch && stored.leaderId >= 0 && stored.lacksLeaderAddress !== true) {
     const role: Role = { name: 'follower', hasFetched: false, until }
     return { ...quorum, leaderId: stored.leaderId, role }
   }

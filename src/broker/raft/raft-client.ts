@@ -108,17 +108,15 @@ export class KafkaRaftClient {
     const { quorumState, lastEpoch } = scanned
     const stored = {
       epoch: quorumState?.leaderEpoch ?? 0,
-      leaderId: this.#leaderIfReachable(quorumState?.leaderId ?? -1),
+      leaderId: quorumState?.leaderId ?? -1,
       votedId: quorumState?.votedId ?? -1,
       votedDirectoryId: directoryIdIfKnown(quorumState?.votedDirectoryId),
       isNew: quorumState?.isNew === true,
     }
     const { epoch, offset } = this.log.end
     const end = { epoch: Math.max(epoch, lastEpoch), offset }
-    // The file has no vote once the epoch has a leader. That leader counts as the vote, so that
-    // this node cannot vote twice if it forgets the leader or does not know its address.
-    const votedId = stored.votedId >= 0 ? stored.votedId : (quorumState?.leaderId ?? -1)
-    const opened = rules.openQuorum(this.rules, { ...stored, votedId }, end, this.#stepContext())
+    const known = { ...stored, lacksLeaderAddress: this.#leaderIfReachable(stored.leaderId) < 0 }
+    const opened = rules.openQuorum(this.rules, known, end, this.#stepContext())
     if (network !== undefined) {
       this.#follower = new RaftFollower(this, { ...this.#options, network })
       const periodMs = this.rules.fetchTimeoutMs

@@ -79,6 +79,7 @@ interface Node {
   fetchId: number
 }
 
+const RIVAL_ID = 99
 const NOBODY: Voters = new Map()
 const NEW_DISK = { epoch: 0, leaderId: -1, votedId: -1 }
 const TIMES = { electionTimeoutMs: 1000, electionBackoffMaxMs: 1000, fetchTimeoutMs: 2000 }
@@ -223,7 +224,10 @@ export class QuorumCluster {
     node.isUp = true
     node.checkedUpTo = 0
     node.rules = this.#rulesOf(node, node.log)
-    const quorum = rules.openQuorum(node.rules, node.disk, endOf(node.log), this.moment())
+    // With dynamic voters, a node starts with only the addresses in its own log's voter set.
+    const lacksLeaderAddress = !node.rules.voters.includes(node.disk.leaderId)
+    const stored = { ...node.disk, lacksLeaderAddress }
+    const quorum = rules.openQuorum(node.rules, stored, endOf(node.log), this.moment())
     node.quorum = { ...quorum, role: { name: 'unattached', until: 0 } }
     this.#move(node, quorum, true)
     this.#note(`${node.rules.nodeId} starts as ${quorum.role.name}`)
@@ -523,12 +527,17 @@ export class QuorumCluster {
 
   #checkVote(node: Node, { epoch, votedId }: Quorum): void {
     if (epoch < node.disk.epoch) throw new Error(`node ${node.rules.nodeId} goes back to ${epoch}`)
-    if (votedId < 0) return
     const { nodeId, directoryId = '' } = node.rules
     const key = `${nodeId}/${directoryId}/${epoch}`
     const before = this.#votes.get(key)
-    if (before !== undefined && before !== votedId) throw new Error(`${key} votes twice`)
-    this.#votes.set(key, votedId)
+    if (before === undefined) {
+      if (votedId >= 0) this.#votes.set(key, votedId)
+      return
+    }
+    // A restarted node counts the elected leader as its vote, which cannot elect a second one.
+    const allowed = [-1, before, this.#leaders.get(epoch)]
+    if (!allowed.includes(votedId)) throw new Error(`${key} votes twice`)
+    if (wouldVoteForRival(node)) throw new Error(`${key} would vote twice`)
   }
 
   #checkCommitted(node: Node): void {
@@ -582,6 +591,16 @@ export class QuorumCluster {
       }
     }
   }
+}
+
+/**
+ * Whether the node would grant a vote to another candidate of its epoch. A schedule rarely delays a
+ * real rival's request for long enough to expose a forgotten vote.
+ */
+function wouldVoteForRival({ rules: own, quorum }: Node): boolean {
+  const { epoch, logEnd } = quorum
+  const request = { candidateId: RIVAL_ID, epoch, logEnd, isPreVote: false }
+  return rules.handleVoteRequest(own, quorum, request, { now: 0, random: () => 0 }).isGranted
 }
 
 function withVoters(settings: QuorumRules, voters: Voters, votersOffset: number): QuorumRules {

@@ -87,6 +87,13 @@ const durability: readonly Rule[] = [
 /** KIP-853: dynamic controller quorums. */
 const voters: readonly Rule[] = [
   {
+    name: 'a restarted node does not vote twice in an epoch',
+    file: QUORUM,
+    text: 'stored.votedId >= 0 ? stored.votedId : stored.leaderId',
+    broken: 'stored.votedId',
+    found: schedules,
+  },
+  {
     name: 'a voter change is committed before the next one starts',
     file: RECONFIGURATION,
     text: "return highWatermark <= (rules.votersOffset ?? -1) ? 'voters not committed' : undefined",
