@@ -41,6 +41,13 @@ const durability: readonly Rule[] = [
     found: ['test/broker/raft/transitions.test.ts'],
   },
   {
+    name: "durability: a metadata snapshot has its last record's epoch",
+    file: 'src/broker/controller/metadata.ts',
+    text: 'this.#raft.log.epochAt(highWatermark - 1)',
+    broken: 'this.#raft.leaderEpoch()',
+    found: ['test/broker/controller/follower-snapshot.test.ts'],
+  },
+  {
     name: 'durability: AlterPartition rejects a stale partition epoch',
     file: 'src/broker/controller/alter-partition.ts',
     text: 'request.partitionEpoch < partitionEpoch',
