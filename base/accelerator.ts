@@ -65,8 +65,8 @@ function load(): Accelerator {
     // depths.
     const name = `#native/${process.platform}-${process.arch}`
     const module = createRequire(import.meta.url)(name) as Omit<Accelerator, 'isNative'>
-    // The module is empty on a processor without the CRC-32C instruction.
-    if (typeof module.sendFile !== 'function') return NO_ACCELERATOR
+    // The module is empty on a processor without CRC-32C, and incomplete if its build is outdated.
+    if (typeof module.useReno !== 'function') return NO_ACCELERATOR
     const { seen, checkBatch, sendFile, useReno } = module
     return { isNative: true, seen, checkBatch, sendFile, useReno }
   } catch {
