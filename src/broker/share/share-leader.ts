@@ -204,13 +204,16 @@ export class ShareLeader {
   }
 
   /**
-   * Resumes delivering, because a successor would repeat pending dead letters. Returns false if a
-   * closed leader has no write left that would reveal a reset of the group's offsets.
+   * Resumes delivering, because a successor would repeat pending dead letters. A closed leader
+   * first writes its state, which is fenced if the group's offsets were reset in the meantime.
+   * Returns false if a successor has to take over.
    */
   resume(): boolean {
+    if (this.#closed === undefined) return true
     if (this.#isDrained()) return false
     this.#closed = undefined
-    return true
+    if (this.#records !== undefined) this.#writeBeforeDelivering()
+    return !this.#isStopped
   }
 
   stop(): void {
@@ -252,7 +255,10 @@ export class ShareLeader {
    */
   #persistStartOffset(): void {
     if (this.#startOffsetState !== 'unwritten' || this.records === undefined) return
-    if (this.#partition.endOffset() <= this.records.startOffset) return
+    if (this.#partition.endOffset() > this.records.startOffset) this.#writeBeforeDelivering()
+  }
+
+  #writeBeforeDelivering(): void {
     this.#startOffsetState = 'on its way'
     this.#write(this.#records!.rewriteState())
   }

@@ -254,3 +254,15 @@ test.each([
   expect(harness.persister.writes).toEqual([])
   expect(harness.open().records.startOffset).toBe(start)
 })
+
+test.each([
+  ['its position', undefined, ['10-19 x1']],
+  ['offsets that were reset', 15, ['15-19 x1']],
+])('a session that starts while a write is being retried uses %s', (_what, resetTo, acquired) => {
+  const { open, take, grow, persister } = closeDuringLastDelivery(AWAY)
+  persister.respondToAll()
+  persister.failsWith = errors.NONE
+  grow(20)
+  if (resetTo !== undefined) persister.initialize(KEY, resetTo, 1)
+  expect(take(open())).toEqual(acquired)
+})
