@@ -53,6 +53,10 @@ export class DescriptorRetryFileSystem implements FileSystem {
     this.#inner.rmdir(path)
   }
 
+  setModifiedTime(path: string, mtimeMs: number): void {
+    this.#inner.setModifiedTime?.(path, mtimeMs)
+  }
+
   stat(path: string): FileStat | undefined {
     return this.#inner.stat(path)
   }

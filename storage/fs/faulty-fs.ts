@@ -115,6 +115,10 @@ export class FaultyFileSystem implements FileSystem {
     this.#run('rmdir', path, 0, () => this.#inner.rmdir(path))
   }
 
+  setModifiedTime(path: string, mtimeMs: number): void {
+    this.#inner.setModifiedTime?.(path, mtimeMs)
+  }
+
   stat(path: string): FileStat | undefined {
     return this.#run('stat', path, 0, () => this.#inner.stat(path))
   }

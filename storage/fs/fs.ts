@@ -71,6 +71,8 @@ export interface FileSystem {
   rmdir(path: string): void
   /** undefined if the path does not exist. */
   stat(path: string): FileStat | undefined
+  /** Sets a file's modification time, if the file system allows it. */
+  setModifiedTime?(path: string, mtimeMs: number): void
   /** Resolves the symbolic links in an existing path. Omitted by file systems without links. */
   realPath?(path: string): string
   /** Syncs a directory: names created, renamed or removed in it survive a power loss. */

@@ -97,6 +97,11 @@ export class GuardedFileSystem implements FileSystem {
     return this.#inner.readdir(path)
   }
 
+  setModifiedTime(path: string, mtimeMs: number): void {
+    this.#guardOf(path)?.assertNow()
+    this.#inner.setModifiedTime?.(path, mtimeMs)
+  }
+
   stat(path: string): FileStat | undefined {
     return this.#inner.stat(path)
   }

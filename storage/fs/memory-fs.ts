@@ -128,6 +128,11 @@ export class MemoryFileSystem implements FileSystem {
     directory.entries.delete(name)
   }
 
+  setModifiedTime(path: string, mtimeMs: number): void {
+    const node = this.#find(path)
+    if (node?.kind === 'file') node.mtimeMs = mtimeMs
+  }
+
   stat(path: string): FileStat | undefined {
     const node = this.#find(path)
     if (node === undefined) return undefined

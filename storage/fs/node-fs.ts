@@ -24,6 +24,7 @@ import {
   statfsSync,
   unlink,
   unlinkSync,
+  utimesSync,
   write,
   writeSync,
 } from 'node:fs'
@@ -54,6 +55,7 @@ export function nodeFileSystem(): FileSystem {
     unlink: (path) => unlinkSync(path),
     rmdir: (path) => rmdirSync(path),
     stat,
+    setModifiedTime,
     realPath: (path) => realpathSync(path),
     syncDirectory,
     // On success Deno calls back without arguments, and callers compare the error with null.
@@ -243,4 +245,12 @@ function syncDirectoryLater(path: string, done: (error: Error | null) => void): 
     if (error !== null) done(error)
     else fsync(descriptor, (failure) => close(descriptor, () => done(failure)))
   })
+}
+
+function setModifiedTime(path: string, mtimeMs: number): void {
+  try {
+    utimesSync(path, mtimeMs / 1000, mtimeMs / 1000)
+  } catch {
+    // Mounts that map all files to another owner reject this, although the files are writable.
+  }
 }

@@ -157,6 +157,9 @@ export class SegmentSwap {
     const places = new Renames(fs)
     removeStrays(this.#context, paths)
     try {
+      // As in Kafka, the new file keeps the age of the records, because retention may rely on it.
+      const newest = fs.stat(old.at(-1)!.path)
+      if (newest !== undefined) fs.setModifiedTime?.(paths[0]!, newest.mtimeMs)
       for (const path of paths) swap.rename(path, swapPath(path))
       yield 'sync'
       const segment = this.#installSegment()

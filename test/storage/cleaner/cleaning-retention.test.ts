@@ -68,3 +68,15 @@ for (const how of ['retention', 'DeleteRecords'] as const) {
     expect([...outcomes].sort()).toEqual(['done', 'overtaken'])
   })
 }
+
+test('compaction does not renew the age of a segment that it empties', () => {
+  const kit = new CleanerKit({ retentionMs: 20_000 })
+  kit.put([[null, 'no key']])
+  kit.sealAll()
+  const modifiedAt = () => kit.memory.stat(kit.log.segments().first().path)!.mtimeMs
+  kit.clock.advance(15_000)
+  kit.clean()
+  expect(modifiedAt()).toBe(NOW)
+  kit.clock.advance(6000)
+  expect(expireSegments(kit.log, 2, 10)).toMatchObject({ segments: 2 })
+})
