@@ -6,7 +6,7 @@ import type { BatchView } from '../../protocol/records/batch.ts'
 import { join } from '../fs/path.ts'
 import { readFile, removeFile, writeFile } from '../fs/whole-file.ts'
 import { decodeProducerSnapshot, encodeProducerSnapshot } from './producer-snapshot.ts'
-import { endTxnMarker, type ProducerEntry, Producers } from './producers.ts'
+import { endTxnMarker, Producers } from './producers.ts'
 import type { LogContext } from '../segment/log-context.ts'
 import { newestTime } from '../segment/newest-time.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -33,6 +33,8 @@ export class ProducerStateManager {
   readonly #expirationMs: number
   /** The offsets of the snapshot files, in ascending order. */
   #snapshots: number[] = []
+  /** The log start offset at the last rebuild, which ignored all records below it. */
+  #rebuiltFrom = 0
   /** The offset of a snapshot whose write failed. */
   #failedSnapshot: number | undefined
   /** Snapshots taken at a roll. They are written together with the batches before them. */
@@ -139,6 +141,7 @@ export class ProducerStateManager {
     from: RebuildLimits = {},
   ): Generator<void, void> {
     this.#prepared = []
+    this.#rebuiltFrom = logStartOffset
     // Later snapshots may cover lost records, or be torn.
     const limit = Math.min(end, from.snapshot ?? end)
     this.#dropSnapshots((offset) => offset > limit || offset < logStartOffset)
@@ -176,12 +179,25 @@ export class ProducerStateManager {
     const replayed = start === undefined ? undefined : abortedIn(segment, start)
     const place = { segments, segment }
     const isTrue =
-      replayed === undefined ? isPlausible(stored, place) : matchesReplay(stored, replayed, place)
+      replayed === undefined
+        ? isPlausible(stored, place)
+        : matchesReplay(stored, replayed, place) || this.#matchesRebuild(stored, place)
     if (!isTrue)
       segment.replaceTxnIndex(replayed ?? this.#abortedOf(segments, [segment]).get(segment)!)
     const { txn } = segment.indexes()
     txn.unchecked = 0
     return txn
+  }
+
+  /** Whether the index matches a replay that ignores deleted records, as `rebuild` does. */
+  #matchesRebuild(stored: TxnIndex, { segments, segment }: IndexOwnerSegment): boolean {
+    const from = this.#rebuiltFrom
+    const producers = this.#producersAt(segments, segment.baseOffset)
+    if (producers === undefined) return false
+    producers.restateTxns((entry, first) =>
+      firstTxnOffsetFrom(segments, entry, Math.max(first, from)),
+    )
+    return matchesReplay(stored, abortedIn(segment, producers, from), { segments, segment, from })
   }
 
   /**
@@ -199,6 +215,7 @@ export class ProducerStateManager {
   /** Resets the state after all records were removed and the log continues at `offset`. */
   restartAt(offset: number): void {
     this.#prepared = []
+    this.#rebuiltFrom = offset
     this.producers.clear()
     for (const snapshot of this.#snapshots.toReversed()) this.dropSnapshot(snapshot)
     this.snapshotAt(offset)
@@ -331,7 +348,7 @@ export class ProducerStateManager {
 /** Returns the offset of the producer's first transactional data batch at or after `from`. */
 function firstTxnOffsetFrom(
   segments: SegmentList,
-  { producerId, batches }: ProducerEntry,
+  { producerId, batches }: { producerId: number; batches: readonly { lastOffset: number }[] },
   from: number,
 ): number | undefined {
   const last = batches.at(-1)?.lastOffset ?? -1
@@ -353,10 +370,10 @@ function firstTxnOffsetFrom(
 }
 
 /** Builds a segment's transaction index by replay. `producers` is the state at its base offset. */
-function abortedIn(segment: Segment, producers: Producers): TxnIndex {
+function abortedIn(segment: Segment, producers: Producers, from = 0): TxnIndex {
   const txn = new TxnIndex()
   if (segment.writtenSize === 0) return txn
-  segment.scan(0, SCAN_WINDOW_BYTES, (batch) => {
+  segment.scan(segment.positionOf(from), SCAN_WINDOW_BYTES, (batch) => {
     const completed = producers.apply(batch)
     if (completed === undefined || !completed.isAborted) return
     const { producerId, firstOffset, lastOffset } = completed
@@ -370,6 +387,8 @@ function abortedIn(segment: Segment, producers: Producers): TxnIndex {
 interface IndexOwnerSegment {
   readonly segments: SegmentList
   readonly segment: Segment
+  /** Records below this offset are deleted, so the index may hide them or not (default: 0). */
+  readonly from?: number
 }
 
 /**
@@ -380,7 +399,7 @@ function matchesReplay(stored: TxnIndex, replayed: TxnIndex, place: IndexOwnerSe
   const byMarker = new Map(stored.entries().map((entry) => [entry.lastOffset, entry]))
   for (const entry of replayed.entries()) {
     const found = byMarker.get(entry.lastOffset)
-    if (found === undefined || !isEquivalent(found, entry, place.segments)) return false
+    if (found === undefined || !isEquivalent(found, entry, place)) return false
     byMarker.delete(entry.lastOffset)
   }
   return uncheckedEntries(stored).every(
@@ -420,12 +439,17 @@ function isEntryPlausible(entry: AbortedTxn, { segments, segment }: IndexOwnerSe
  * stored last stable offset may be lower than the replayed one, because that only makes a lookup
  * scan more entries.
  */
-function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, segments: SegmentList): boolean {
+function isEquivalent(stored: AbortedTxn, replayed: AbortedTxn, place: IndexOwnerSegment): boolean {
+  const { segments, from = 0 } = place
   if (stored.producerId !== replayed.producerId) return false
   if (stored.lastStableOffset > replayed.lastStableOffset) return false
   if (stored.firstOffset === replayed.firstOffset) return true
   if (stored.firstOffset > replayed.firstOffset) return false
-  return testBatchAt(segments, stored.firstOffset, () => true) === undefined
+  if (testBatchAt(segments, stored.firstOffset, () => true) === undefined) return true
+  const txn = { producerId: stored.producerId, batches: [stored] }
+  return (
+    stored.firstOffset < from && firstTxnOffsetFrom(segments, txn, from) === replayed.firstOffset
+  )
 }
 
 /**

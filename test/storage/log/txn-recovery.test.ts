@@ -236,3 +236,26 @@ test('fails the log instead of returning wrong results if a transaction index di
   expect(() => kit.log.abortedTxns(0, Infinity)).toThrow(LogFailure)
   expect(kit.log.failure?.damage?.file).toContain('.txnindex')
 })
+
+test.each([1, 2, 3, 4, 5, 6])(
+  'accepts an index that was recovered from start offset %i',
+  (logStartOffset) => {
+    const kit = new CleanerKit()
+    for (const baseSequence of [0, 1]) {
+      for (const producerId of [1, 2])
+        kit.put([['a', 'aborted']], { ...TXN, producerId, baseSequence })
+    }
+    for (const producerId of [2, 1]) kit.finish(producerId, 'abort')
+    kit.put([['a', 'aborted']], { ...TXN, producerId: 3 })
+    kit.finish(3, 'abort')
+    kit.memory.crash(() => 'written')
+    const aborted = kit
+      .open({ cleanShutdown: false, logStartOffset })
+      .abortedTxns(logStartOffset, 8)
+    kit.log.close()
+    expect(kit.open({ logStartOffset }).abortedTxns(logStartOffset, 8)).toEqual(aborted)
+    kit.log.close()
+    kit.open({ logStartOffset: logStartOffset + 1 }).abortedTxns(7, 8)
+    expect(kit.reports).toEqual([])
+  },
+)
