@@ -50,3 +50,7 @@ export function putInt64(bytes: Uint8Array, at: number, value: number): void {
   putInt32(bytes, at, high)
   putInt32(bytes, at + 4, low)
 }
+
+export function bigInt64At(bytes: Uint8Array, at: number): bigint {
+  return (BigInt(int32At(bytes, at)) << 32n) + BigInt(uint32At(bytes, at + 4))
+}

@@ -48,6 +48,8 @@ export interface LogOptions extends PartsOptions, SyncOptions {
 /** Which records a truncation removes: those from an offset on, or all. */
 export type TruncationScope = 'end' | 'all'
 
+type ResumePurpose = 'writes' | 'retention'
+
 /** A view of the batch being appended. It can be reused because appends are synchronous. */
 const appended = new BatchView(new Uint8Array(0))
 
@@ -74,8 +76,8 @@ export class Log {
   #failure: LogFailure | undefined
   /** Rolls back the unwritten appends after a failure. Created when first needed. */
   #undo: AppendUndo | undefined
-  /** True if `resume` was called while the rollback was running. */
-  #isResumeDue = false
+  /** Set if `resume` was called while the rollback was running. */
+  #dueResume: ResumePurpose | undefined
   /** True if the indexes, producer snapshot or leader epochs on disk may be out of date. */
   #isChanged: boolean
 
@@ -237,7 +239,7 @@ export class Log {
 
   #appendBatch(batch: BatchView, bytes: number, memory: KeptMemory | undefined): void {
     let active = this.#segments.active()
-    if (active.shouldRoll(bytes, batch.maxTimestamp, batch.lastOffset)) {
+    if (active.shouldRoll(bytes, batch.roundedMaxTimestamp, batch.lastOffset)) {
       active = this.#roller.roll(active, batch.baseOffset)
     }
     if (batch.partitionLeaderEpoch >= 0) {
@@ -306,11 +308,17 @@ export class Log {
 
   // Roll
 
-  /** Seals the active segment, unless it is empty. The next append goes to a new segment. */
-  roll(): LogFailure | undefined {
+  /**
+   * Seals the active segment, unless it is empty. The next append goes to a new segment. A
+   * `nextOffset` beyond the end of the log leaves a gap, as compaction does.
+   */
+  roll(nextOffset = 0): LogFailure | undefined {
     return this.#change('roll', () => {
       const active = this.#segments.active()
-      if (active.size === 0) return
+      const offsets = this.#offsets
+      if (nextOffset > offsets.logEndOffset)
+        offsets.logEndOffset = offsets.writtenEndOffset = nextOffset
+      else if (active.size === 0) return
       this.#isChanged = true
       // Create the empty file now. Its name preserves the end offset once older segments are
       // deleted.
@@ -574,7 +582,7 @@ export class Log {
     this.#state = 'failed'
     this.#syncer.flushAlarm.stop()
     this.#undo = undefined
-    this.#isResumeDue = false
+    this.#dueResume = undefined
     // If the log is corrupt and has no unwritten appends, skip the undo. It would rebuild the
     // producer state, which would only read the damaged bytes again.
     const isWritten = this.#offsets.logEndOffset === this.#offsets.writtenEndOffset
@@ -588,7 +596,7 @@ export class Log {
     this.#undo.start(this.#parts, isClosed, (error) => {
       if (isClosed()) return
       if (error === undefined) {
-        if (this.#isResumeDue) this.resume()
+        if (this.#dueResume !== undefined) this.resume(this.#dueResume)
         return
       }
       this.producers.clear()
@@ -608,33 +616,47 @@ export class Log {
   }
 
   /** Accepts writes again after a shortage of disk space or file descriptors, without recovering
-   * the log from disk. Returns a failure if it cannot resume or the rollback is still running. */
-  resume(): LogFailure | undefined {
+   * the log from disk. Returns a failure if it cannot resume or the rollback is still running.
+   * For 'retention', it opens even if the files of a roll do not fit yet. It must then be resumed
+   * again before any other change. */
+  resume(purpose: ResumePurpose = 'writes'): LogFailure | undefined {
+    if (this.#state === 'open') return this.#resumeRoll()
     if (this.#state !== 'failed') return this.#failure
     this.#finishSwap()
     if (shortageOf(this.#failure) === undefined || this.isHalfDone) return this.#failure
     // The rollback itself may have failed because of the same shortage.
     if (this.#undo === undefined || this.#undo.state === 'none') this.#undoAppends()
     const undo = this.#undo!
-    this.#isResumeDue = undo.state === 'running'
-    if (this.#isResumeDue) return this.#failure
+    this.#dueResume = undo.state === 'running' ? purpose : undefined
+    if (this.#dueResume !== undefined) return this.#failure
     if (undo.state === 'none') return new LogFailure(this.directory, 'open', undo.error)
     try {
       const active = this.#segments.active()
       const size = active.writtenSize === 0 ? 0 : active.file().handle.size()
       assert(size >= active.writtenSize, `${active.path} has the bytes that were written`)
       this.#roller.resume()
-      // This also trims preallocated space from the rolled segments. Recovery after a later crash
-      // would mistake those zeros for corruption.
-      this.#roller.finish(this.#offsets.logStartOffset)
     } catch (error) {
       return new LogFailure(this.directory, 'open', error)
     }
+    const failure = this.#resumeRoll()
+    if (failure !== undefined && (purpose === 'writes' || shortageOf(failure) !== 'space'))
+      return failure
     this.#state = 'open'
     this.#failure = undefined
     this.#isChanged = true
     this.#syncer.advancePromisedEnd()
-    return undefined
+    return failure
+  }
+
+  #resumeRoll(): LogFailure | undefined {
+    try {
+      // This also trims preallocated space from the rolled segments. Recovery after a later crash
+      // would mistake those zeros for corruption.
+      this.#roller.finish(this.#offsets.logStartOffset)
+      return undefined
+    } catch (error) {
+      return new LogFailure(this.directory, 'open', error)
+    }
   }
 
   // Close

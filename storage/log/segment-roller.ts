@@ -2,6 +2,7 @@
 // immediately, while the sealed segment's index files and the producer snapshot are written with
 // the next write. SegmentRoller tracks which of those files are still unwritten or unsynced.
 import { pushAll } from '../../base/arrays.ts'
+import { shortageOf } from '../fs/shortage.ts'
 import { removeFile } from '../fs/whole-file.ts'
 import type { ProducerStateManager } from '../producers/producer-state.ts'
 import type { LogContext } from '../segment/log-context.ts'
@@ -47,7 +48,7 @@ export class SegmentRoller {
    * index file was written. The caller schedules an fsync but does not wait for it, as in
    * Kafka. */
   finish(logStartOffset: number): boolean {
-    this.#producerState.writePrepared()
+    this.#writeSnapshots(logStartOffset)
     if (this.#sealed.length === 0) return false
     const first = this.#segments.at(this.#segments.floor(logStartOffset))!.baseOffset
     let isWritten = false
@@ -59,6 +60,18 @@ export class SegmentRoller {
       this.#sealed.shift()
     }
     return isWritten
+  }
+
+  #writeSnapshots(logStartOffset: number): void {
+    try {
+      this.#producerState.writePrepared()
+    } catch (error) {
+      // If all earlier records have expired, only this roll can free their space. It continues
+      // without the snapshot, which describes nothing but those records.
+      const { baseOffset } = this.#segments.active()
+      if (shortageOf(error) !== 'space' || baseOffset > logStartOffset) throw error
+      this.#producerState.dropSnapshot(baseOffset)
+    }
   }
 
   /**

@@ -3,9 +3,10 @@
 // the first such batch, and in it the first matching record at or above logStartOffset. A batch
 // that decompresses to a large size is read one chunk per step. If compaction or retention removes
 // the segment in the meantime, the search restarts.
-import { BatchView } from '../../protocol/records/batch.ts'
+import { BASE_TIMESTAMP_AT, BatchView, MAX_TIMESTAMP_AT } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
 import { recordBytes } from '../../protocol/records/decode.ts'
+import { bigInt64At } from '../../protocol/records/int.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
 import { canDecompressAtOnce, streamRecords } from '../../protocol/records/record-stream.ts'
 import { timestampOf } from '../../protocol/records/rewrite.ts'
@@ -14,6 +15,7 @@ import { LogFailure } from '../segment/log-failure.ts'
 import type { Segment } from '../segment/segment.ts'
 
 const WINDOW_BYTES = 64 * 1024
+const STEP_BYTES = 1024 * 1024
 
 export interface TimestampOffset {
   readonly offset: number
@@ -31,7 +33,7 @@ export interface Decompression {
 export type TimeSearch = Generator<void, TimestampOffset | undefined>
 
 /** Returns whether a record is the one being searched for. */
-type Accept = (timestamp: number, offset: number) => boolean
+type Accept = (timestamp: number, offset: number, timestampDelta: number) => boolean
 
 /** Signals that a segment was removed from the log while one of its batches was being read. */
 const SEGMENT_REMOVED = Symbol('gone')
@@ -101,6 +103,7 @@ function* latestIn(log: Log, decompression: Decompression): Generator<void, Foun
   const latest = latestSegment(log)
   if (latest === undefined || latest.maxTimestamp() < 0) return undefined
   const largest = latest.maxTimestamp()
+  if (largest === Infinity) return yield* scanForLargest(log, decompression)
   return yield* firstIn(latest, latest.positionOf(latest.offsetOfMaxTimestamp()), {
     directory: log.directory,
     decompression,
@@ -196,7 +199,7 @@ function firstAccepted(
   while (cursor.next()) {
     const offset = batch.baseOffset + cursor.offsetDelta
     const timestamp = timestampOf(batch, cursor)
-    if (accept(timestamp, offset)) {
+    if (accept(timestamp, offset, cursor.timestampDelta)) {
       return { offset, timestamp, leaderEpoch: batch.partitionLeaderEpoch }
     }
   }
@@ -206,4 +209,27 @@ function firstAccepted(
 function unreadable({ baseOffset }: BatchView, { directory }: Search, reason: string): LogFailure {
   const cause = `the batch at offset ${baseOffset} cannot be read: ${reason}`
   return new LogFailure(directory, 'read', cause)
+}
+
+/** Reads the whole log for its largest timestamp, because the indexes stop at 2^53. */
+function* scanForLargest(log: Log, decompression: Decompression): Generator<void, Found> {
+  let best = { timestamp: -1n, offset: -1, delta: 0 }
+  const visit = ({ buffer, start, baseOffset: offset }: BatchView): void => {
+    const timestamp = bigInt64At(buffer, start + MAX_TIMESTAMP_AT)
+    const delta = Number(timestamp - bigInt64At(buffer, start + BASE_TIMESTAMP_AT))
+    if (timestamp > best.timestamp) best = { timestamp, offset, delta }
+  }
+  const end = log.writtenEndOffset
+  for (let next = 0; next < Math.min(end, log.writtenEndOffset);) {
+    next = log.forEachBatch(next, visit, STEP_BYTES)
+    yield
+    if (log.state === 'closed') return undefined
+  }
+  const segment = log.segments().at(log.segments().floor(best.offset))!
+  return yield* firstIn(segment, segment.positionOf(best.offset), {
+    directory: log.directory,
+    decompression,
+    wants: (batch) => batch.baseOffset >= best.offset,
+    accept: (_timestamp, _offset, delta) => delta >= best.delta,
+  })
 }

@@ -191,7 +191,7 @@ export class Segment implements IndexOwner {
   noteBatch(batch: BatchView): void {
     const { offset, time } = this.indexesToChange()
     const { maxTimestamp } = batch
-    if (this.size === 0) this.#firstTimestamp = maxTimestamp
+    if (this.size === 0) this.#firstTimestamp = batch.roundedMaxTimestamp
     if (maxTimestamp > this.maxTimestamp()) {
       this.#maxTimestamp = maxTimestamp
       this.#offsetOfMaxTimestamp = batch.lastOffset
@@ -366,7 +366,7 @@ export class Segment implements IndexOwner {
   firstBatchTimestamp(): number | undefined {
     if (this.#firstTimestamp === undefined && this.writtenSize > 0) {
       this.scan(0, LOOKUP_WINDOW_BYTES, (batch) => {
-        this.#firstTimestamp = batch.maxTimestamp
+        this.#firstTimestamp = batch.roundedMaxTimestamp
         return false
       })
     }

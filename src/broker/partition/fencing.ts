@@ -70,7 +70,7 @@ export class FencedPartitions {
     if (!isStarved) return
     this.#starved.add(partition)
     // Resume the log now if possible, so that segments below its start offset can free up space.
-    partition.log.resume()
+    partition.log.resume('retention')
     const isWaiting = (): boolean => this.#isFenced(partition)
     const resume = (): unknown => this.#resume(partition)
     directory?.resourceWaiter.add({ name: partition.name, isWaiting, resume }, failure)

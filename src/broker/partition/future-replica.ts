@@ -25,7 +25,7 @@ export class FutureReplica {
     let bytes = 0
     // The first batch may begin before the start of the log.
     let isFirst = log.sizeInBytes() === 0
-    source.forEachBatch(
+    const next = source.forEachBatch(
       log.logEndOffset,
       (batch) => {
         if (isFirst && batch.baseOffset < log.logEndOffset) this.#startAt(batch.baseOffset)
@@ -35,7 +35,9 @@ export class FutureReplica {
       },
       maxBytes,
     )
-    const failure = log.flushWrites()
+    // No batch shows a gap at the end of the source, so the name of a new segment has to.
+    const endsInGap = next === source.logEndOffset && next > log.logEndOffset
+    const failure = endsInGap ? log.roll(next) : log.flushWrites()
     if (failure !== undefined) throw failure
     return bytes
   }

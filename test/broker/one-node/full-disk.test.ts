@@ -168,6 +168,28 @@ describe('records', () => {
     expect([linesWith('is fenced'), bench.failures]).toEqual([[], []])
   })
 
+  test.each([
+    ['its only segment', {}, /./],
+    ['a roll', { 'internal.segment.bytes': '100' }, /index|snapshot|probe/],
+  ])('expire in a partition that filled the disk in %s', async (_, sizes, unwritable) => {
+    const configs = { ...sizes, 'retention.ms': '1000', 'file.delete.delay.ms': '0' }
+    createTopic(link, 'old', { configs })
+    append(link, 'old', ['a'])
+    bench.files.decide(({ kind, path }) =>
+      kind === 'write' && unwritable.test(path) ? { kind: 'fail', code: 'ENOSPC' } : undefined,
+    )
+    const more = () => produced(link.sendRequest(Produce, 9, produceDraft('old', batchOf(['b']))))
+    expect(more().errorCode).toBe(errors.KAFKA_STORAGE_ERROR)
+    bench.advance(5000)
+    await bench.settled(bench.broker().logs.retain('old'))
+    bench.advance(100)
+    expect(bench.memory.readdir(`${DATA}/old-0`).join()).not.toContain('00000.log')
+    bench.crash()
+    await bench.start()
+    link = bench.link()
+    expect(more().baseOffset).toBeGreaterThan(0)
+  })
+
   test('survive a kill while the disk is full', async () => {
     fill()
     write('b')
