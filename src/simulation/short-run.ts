@@ -91,6 +91,7 @@ class ShortRun {
       cast.calm()
       await this.#until(() => cast.missing(), cast.steadyMs)
     }
+    await cast.finish?.((missing) => this.#until(missing, 0))
   }
 
   /** Adds each node's view of the cluster to the timeline. */

@@ -8,6 +8,7 @@ import { randomBelow, randomOf } from '../../base/random.ts'
 import { ElectLeaders } from '../../protocol/api/43-elect-leaders.ts'
 import { TRANSACTION_VERSION } from '../broker/controller/features.ts'
 import { SimulatedAdministrator } from './clients/administrator.ts'
+import { leftoverDirectory } from './checks/clean-up.ts'
 import { SafetyChecker } from './checks/safety-checker.ts'
 import { SimulatedClient } from './clients/client.ts'
 import { Cluster } from './cluster.ts'
@@ -200,6 +201,9 @@ class Simulation {
     const stored = this.#checkEnd(producers, committers, transactor)
     await this.#readAll(groups, stored)
     for (const owner of owners) this.#checkOwnedTopic(owner)
+    this.#describeWait = () =>
+      this.#nodes.flatMap((id) => leftoverDirectory(this.#cluster, id) ?? []).join(', ')
+    await this.#until(() => this.#describeWait() === '', MAX_RECOVERY_MS)
     await this.#quorum?.takeAway((isTrue, maxMs) => this.#until(isTrue, maxMs))
   }
 

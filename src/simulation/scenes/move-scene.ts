@@ -8,9 +8,11 @@ import { type BatchFields, buildBatch } from '../../../protocol/records/builder.
 import { codecs, START_TIME } from '../clients/batches.ts'
 import { SimulatedClient } from '../clients/client.ts'
 import { LOG_DIRECTORIES, unsettledReplica } from '../clients/directory-mover.ts'
+import { leftoverDirectory, leftoverFile } from '../checks/clean-up.ts'
 import { checkTransactions, committedValues } from '../checks/log-check.ts'
 import { areReplicasInSync, storedIn } from '../checks/replicas.ts'
-import type { SceneWorkload, Scene, SceneContext } from './scene.ts'
+import type { SceneWorkload, Scene, SceneContext, WaitUntil } from './scene.ts'
+import { expireOnFullDisk } from './full-disk.ts'
 import { SimulatedTransactor } from '../clients/transactor.ts'
 import { writeBatch } from '../clients/write-batch.ts'
 
@@ -37,6 +39,8 @@ export const moveScene: Scene = {
       `log.dirs=${LOG_DIRECTORIES.join(',')}`,
       `replica.alter.log.dirs.io.max.bytes.per.second=${bytesPerSecond}`,
       'log.cleaner.backoff.ms=200',
+      'log.retention.check.interval.ms=5000',
+      'log.segment.delete.delay.ms=1000',
     ]
   },
   async cast(stage) {
@@ -107,7 +111,11 @@ class MoveWorkload implements SceneWorkload {
       if (found !== String(value))
         this.#stage.broken(`key ${key} has the value ${found}, expected ${value}`)
     }
-    return undefined
+    return leftoverDirectory(cluster, nodes[0]!) ?? leftoverFile(cluster, nodes[0]!)
+  }
+
+  finish(until: WaitUntil): Promise<void> {
+    return expireOnFullDisk(this.#stage, until)
   }
 
   /** Starts a move to the other directory. Sometimes cancels a move instead. */

@@ -23,6 +23,9 @@ export interface Scene {
   cast(stage: SceneContext): Promise<SceneWorkload>
 }
 
+/** Advances time until `missing` returns undefined. Fails the run on timeout. */
+export type WaitUntil = (missing: () => string | undefined) => Promise<void>
+
 export interface SceneContext {
   readonly cluster: Cluster
   readonly nodes: readonly number[]
@@ -55,4 +58,6 @@ export interface SceneWorkload {
   missing(): string | undefined
   /** How long `missing` must keep returning undefined before the round ends. */
   readonly steadyMs: number
+  /** Runs final checks after the last round. */
+  finish?(until: WaitUntil): Promise<void>
 }
