@@ -1,6 +1,6 @@
 // Classifies the file names in a partition's directory, without opening any file.
 import { LEADER_EPOCH_CHECKPOINT } from '../log/epochs.ts'
-import { PARTITION_METADATA } from '../directory/identity.ts'
+import { DAMAGE_MARKER, PARTITION_METADATA } from '../directory/identity.ts'
 import * as names from '../segment/segment-file.ts'
 import type { Report } from './finding.ts'
 
@@ -20,6 +20,7 @@ const METADATA_SNAPSHOT = /^\d{20}-\d{10}\.checkpoint$/
 const FIXED_NAMES: ReadonlySet<string> = new Set([
   PARTITION_METADATA,
   LEADER_EPOCH_CHECKPOINT,
+  DAMAGE_MARKER,
   'quorum-state',
 ])
 

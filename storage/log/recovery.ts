@@ -8,7 +8,7 @@ import type { FileSystem } from '../fs/fs.ts'
 import { codeOf } from '../fs/fs-error.ts'
 import { join } from '../fs/path.ts'
 import { readFile, removeFile } from '../fs/whole-file.ts'
-import { PARTITION_METADATA } from '../directory/identity.ts'
+import { DAMAGE_MARKER, PARTITION_METADATA } from '../directory/identity.ts'
 import { LogDamage, LogFailure, type LogReport } from '../segment/log-failure.ts'
 import type { ProducerStateManager } from '../producers/producer-state.ts'
 import { RecoveredEpochs } from './recovered-epochs.ts'
@@ -52,7 +52,9 @@ export function loadLog(
   try {
     const fileNames = stop.isNew === true ? undefined : list(context.fs, context.directory)
     const files = fileNames === undefined ? [] : completeSwaps(context, fileNames)
-    loader = new LogLoader(context, stop)
+    // The checkpoint of a damaged log also says 0 if its recovery point was unknown.
+    const isPointUnknown = stop.recoveryPoint === 0 && files.includes(DAMAGE_MARKER)
+    loader = new LogLoader(context, isPointUnknown ? { ...stop, recoveryPoint: undefined } : stop)
     return open(loader, {
       stop,
       files,
@@ -94,6 +96,7 @@ function open(loader: LogLoader, found: DirectoryContents): LoadedLog {
   producers.restoreAborted(segments, loader.unindexed)
   loader.writeMissingIndexes()
   const indexPaths = loader.recovery.writeIndexes(segments)
+  if (files.includes(DAMAGE_MARKER)) loader.removeDamageMarker()
   return {
     indexPaths,
     segments,
@@ -146,7 +149,7 @@ class LogLoader {
     this.#dropBelowStart()
     this.#epochs.read(fileNames.has(LEADER_EPOCH_CHECKPOINT))
     let end = bases.length > 0 ? this.#findEnd() : this.segments.active().baseOffset
-    this.#checkRecoveryPoint(end)
+    this.#checkRecoveryPoint(end, fileNames.has(DAMAGE_MARKER))
     this.#removeOrphans(files, new Set(bases))
     if (end < this.#stop.logStartOffset) end = this.#resetToStartOffset(end)
     this.#completeIndexes(fileNames)
@@ -275,16 +278,15 @@ class LogLoader {
 
   /**
    * Checks that the log reaches the recovery point, since otherwise synced records are missing.
-   * This is fatal only after a clean shutdown. After an unclean one, the log may have been
-   * truncated before a new checkpoint was written.
+   * This is fatal unless a crash may have come between a truncation and its checkpoint.
    */
-  #checkRecoveryPoint(end: number): void {
+  #checkRecoveryPoint(end: number, wasDamaged: boolean): void {
     const { cleanShutdown, recoveryPoint = 0, repair = false, logStartOffset } = this.#stop
     // Records below logStartOffset were deleted on purpose, so they do not count as missing.
     if (Math.max(end, logStartOffset) >= recoveryPoint) return
     const { path, writtenSize } = this.segments.active()
     const cause = `the log was synced up to offset ${recoveryPoint} but ends at offset ${end}`
-    if (cleanShutdown && !repair) throw new LogDamage(path, writtenSize, cause)
+    if ((cleanShutdown || wasDamaged) && !repair) throw new LogDamage(path, writtenSize, cause)
     const what = 'end before the recovery point'
     this.#report({ file: path, what, position: writtenSize, cause })
   }
@@ -339,6 +341,11 @@ class LogLoader {
    */
   syncDirectory(): void {
     this.#context.fs.syncDirectory(this.#context.directory)
+  }
+
+  removeDamageMarker(): void {
+    removeFile(this.#context.fs, join(this.#context.directory, DAMAGE_MARKER))
+    this.syncDirectory()
   }
 
   #removeOrphans(files: readonly string[], bases: ReadonlySet<number>): void {

@@ -51,7 +51,7 @@ export function logTriggers(deps: LogTriggerDeps): LogTriggers {
         return compactReplicas(deps.maintenance.cleaner, partitions)
       }),
     reopen: (topic, partition) =>
-      attempt(() => ({ partitions: reopenAll(deps, selectReplicas(deps, topic, partition)) })),
+      attempt(() => ({ partitions: reopenAll(deps, topic, partition) })),
     clear: async (topic) => ({
       partitions: await clearAll(deps, selectReplicas(deps, topic).filter(isUserPartition)),
     }),
@@ -97,13 +97,14 @@ async function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]):
   return cleared
 }
 
-function reopenAll(deps: LogTriggerDeps, partitions: readonly Partition[]): number {
-  const fenced = partitions.filter(({ state }) => state === 'failed')
+function reopenAll(deps: LogTriggerDeps, topic?: string, index?: number): number {
+  const opened = deps.isRunning() ? deps.partitions.openOffline(topic, index) : 0
+  const fenced = selectReplicas(deps, topic, index).filter(({ state }) => state === 'failed')
   for (const partition of fenced) {
     deps.partitions.reopen(partition)
     deps.wakeWaiters(partition)
   }
-  return fenced.length
+  return opened + fenced.length
 }
 
 /**

@@ -21,9 +21,13 @@ export function reportLine({ file, what, position, lostBytes, cause }: LogReport
   return `${DESCRIPTIONS[what] ?? what}: ${where}${lost}${why}`
 }
 
+export function isDamage(failure: unknown): failure is LogFailure & { damage: LogDamage } {
+  return failure instanceof LogFailure && failure.damage !== undefined
+}
+
 /** Returns repair advice to append to the message about a damaged partition, or an empty string. */
 export function repairAdvice(failure: unknown, fs: FileSystem): string {
-  if (!(failure instanceof LogFailure) || failure.damage === undefined) return ''
+  if (!isDamage(failure)) return ''
   const { damage, directory } = failure
   const bytes = bytesAfterDamage(damage, directory, fs)
   const loss = bytes === 0 ? 'no further data will be lost' : `${bytes} bytes will be lost`

@@ -270,17 +270,24 @@ export class PartitionDirectories {
 
   /**
    * Runs at startup. Resumes unfinished removals, removes replicas that were reassigned to other
-   * brokers in the meantime, and renames directories of unknown topics to `-stray`.
+   * brokers in the meantime, and renames directories of unknown topics to `-stray`. An entry that
+   * fails is reported to `failed`, and does not keep the others from being cleaned up.
    */
-  *reconcile(assigned: ReplicaLocator): Generator<void, void> {
-    const { directory } = this.#options
+  *reconcile(assigned: ReplicaLocator, failed: (error: unknown) => void): Generator<void, void> {
+    const { fs, directory } = this.#options
     for (const name of this.#names().values()) {
+      if (this.#state === 'closed') return
       const found = parsePartitionDirectory(name)
       if (found === undefined || name === METADATA_DIRECTORY) continue
-      if (found.state === 'delete') this.#toRemove.push(join(directory, name))
-      else if (found.state === 'live') {
-        const place = assigned(found.topic, found.partition)
-        if (place?.where !== 'here') this.#removeOrMarkStray(name, found.topic, place)
+      const path = join(directory, name)
+      const place = assigned(found.topic, found.partition)
+      const isUnassigned = found.state === 'live' && place?.where !== 'here'
+      try {
+        if (found.state === 'delete') this.#toRemove.push(path)
+        else if (isUnassigned && fs.stat(path)?.kind === 'directory')
+          this.#removeOrMarkStray(name, found.topic, place)
+      } catch (error) {
+        failed(error)
       }
       yield
     }

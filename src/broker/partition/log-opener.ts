@@ -2,14 +2,17 @@
 // checkpoints. Also owns the resources that all logs of a broker share.
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
+import { DAMAGE_MARKER } from '../../../storage/directory/identity.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
+import { join } from '../../../storage/fs/path.ts'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { SyncSlots } from '../../../storage/log/background-sync.ts'
 import { Log, type LogOptions } from '../../../storage/log/log.ts'
 import { FileRemovals } from '../../../storage/segment/file-removals.ts'
 import { type LogShared, logShared } from '../../../storage/segment/log-context.ts'
 import type { LogReport } from '../../../storage/segment/log-failure.ts'
 import type { TailCache } from '../../../storage/segment/tail-cache.ts'
-import { reportLine } from './damage.ts'
+import { isDamage, reportLine } from './damage.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { LogDirectory } from './log-directory.ts'
 import type { Partition, PartitionIdentity } from './partition.ts'
@@ -73,7 +76,7 @@ export class LogOpener {
     // to an earlier partition.
     if (!isFound && checkpoints.dropEntries(topic, index)) this.#callbacks.hasStaleRows(directory)
     const ends = isFound ? checkpoints.of(`${topic}-${index}`) : NEW_LOG
-    return Log.open({
+    return this.#openMarkingDamage({
       ...this.#sharedOptions,
       producerIdExpirationMs: this.#options.producerIdExpirationMs(),
       onSynced: () => this.#callbacks.synced(topic, index),
@@ -88,6 +91,23 @@ export class LogOpener {
       cleanedOffset: ends.cleanedOffset,
       ...stop,
     })
+  }
+
+  /**
+   * Opens a log, and marks its directory if it is damaged. A shutdown with an offline
+   * partition is unclean, so the next start would otherwise blame the damage on a crash.
+   */
+  #openMarkingDamage(options: LogOptions): Log {
+    const { fs, directory } = options
+    try {
+      return Log.open(options)
+    } catch (error) {
+      if (isDamage(error)) {
+        writeFile(fs, join(directory, DAMAGE_MARKER), Buffer.alloc(0))
+        fs.syncDirectory(directory)
+      }
+      throw error
+    }
   }
 
   /** Opens an empty log for a future replica in a newly created directory. Throws on failure. */

@@ -11,9 +11,8 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { isFileInUse } from '../../../storage/fs/fs-error.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { LogOptions } from '../../../storage/log/log.ts'
-import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
-import { repairAdvice } from './damage.ts'
+import { isDamage, repairAdvice } from './damage.ts'
 import { type ReplicaLocator, IN_USE_RETRY_MS } from './directories.ts'
 import { DirectoryMoves, type MoveRules } from './directory-moves.ts'
 import { FencedPartitions } from './fencing.ts'
@@ -81,6 +80,11 @@ export interface TopicsChange {
   readonly configured: ReadonlySet<string>
 }
 
+/** A partition that could not be opened. It has no `failure` if its log directory is offline. */
+interface OfflinePartition extends UnopenedPartition<TopicLimits, ReplicaRole> {
+  readonly failure?: unknown
+}
+
 export class ReplicaManager {
   /** Resumes writers that ran out of space or descriptors in the metadata log's directory. */
   readonly resourceWaiter: ResourceWaiter
@@ -96,13 +100,9 @@ export class ReplicaManager {
   readonly #deletions: PartitionDeletions
   /** The options that all partitions share. */
   readonly #partitionOptions: Omit<PartitionOptions, 'leaderEpoch' | 'settings'>
-  /** The partitions that could not be opened, as a map from partition name to topic. */
-  readonly #offline = new Map<string, string>()
-  /** Names of the offline partitions whose only in-sync replica is damaged. */
-  readonly #damaged = new Set<string>()
+  /** The partitions that could not be opened, by name. */
+  readonly #offline = new Map<string, OfflinePartition>()
   readonly #unopened = new UnopenedPartitions<TopicLimits, ReplicaRole>()
-  /** Offline partitions to open again shortly, because a file was in use or descriptors ran out. */
-  readonly #postponed = new UnopenedPartitions<TopicLimits, ReplicaRole>()
   #isRetryScheduled = false
   #isOpening = false
   /**
@@ -199,7 +199,8 @@ export class ReplicaManager {
    * replica is damaged. See `Partition.checkForReading`.
    */
   errorForMissingOnRead(topic: string, index: number): number {
-    const isDamaged = this.#damaged.has(`${topic}-${index}`)
+    const { failure, role } = this.#offline.get(`${topic}-${index}`) ?? {}
+    const isDamaged = isDamage(failure) && isOnlyInSyncReplica(role)
     return isDamaged ? errors.CORRUPT_MESSAGE : this.errorForMissing(topic, index)
   }
 
@@ -286,10 +287,14 @@ export class ReplicaManager {
 
   *#reconcile(assignedIn: (directory: LogDirectory) => ReplicaLocator): Generator<void, void> {
     for (const directory of this.directories.online()) {
+      const failed = (error: unknown): void => {
+        if (this.directories.failed(directory, error)) return
+        this.#options.note('error', `failed to clean up ${directory.path}: ${String(error)}`)
+      }
       try {
-        yield* directory.names.reconcile(assignedIn(directory))
+        yield* directory.names.reconcile(assignedIn(directory), failed)
       } catch (error) {
-        if (!this.directories.failed(directory, error)) throw error
+        failed(error)
       }
       directory.checkpoints.allOpened()
       if (directory.isOnline && this.#withStaleRows.has(directory)) directory.checkpoints.write()
@@ -432,7 +437,7 @@ export class ReplicaManager {
    */
   #topicIds(): (readonly [string, Uuid])[] {
     const ids: (readonly [string, Uuid])[] = []
-    const offline = new Set(this.#offline.values())
+    const offline = new Set(Array.from(this.#offline.values(), ({ topic }) => topic))
     for (const [topic, partitions] of this.#byTopic) {
       const id = partitions.find((partition) => partition !== undefined)?.topicId
       const isWhole = !offline.has(topic) && !this.#unopened.has(topic)
@@ -455,7 +460,6 @@ export class ReplicaManager {
     for (const assignment of topic.partitions) {
       const { index, leader, leaderEpoch, replicas } = assignment
       const ownId = this.#options.nodeId
-      this.#postponed.take(topic.name, index)
       if (leader !== ownId && !replicas.includes(ownId)) {
         this.#removeReplica(topic, assignment)
         continue
@@ -527,7 +531,7 @@ export class ReplicaManager {
     const name = `${topic}-${index}`
     const directory = this.directories.of(waiting)
     if (directory?.isOnline !== true) {
-      this.#offline.set(name, topic)
+      this.#offline.set(name, { ...waiting, failure: undefined })
       return undefined
     }
     const settings = limits.partition
@@ -550,28 +554,36 @@ export class ReplicaManager {
       if (role !== undefined) this.#options.settleSoon(partition)
       return partition
     } catch (error) {
-      const wasOffline = this.#offline.has(name)
-      this.#offline.set(name, topic)
-      directory.unopenable.add(name)
-      const isInUse = isFileInUse(error)
-      if (isInUse || shortageOf(error) === 'descriptors') {
-        const until = isInUse ? 'a file is no longer in use' : 'file descriptors are available'
-        const what = `${name} is offline until ${until}: ${String(error)}`
-        if (!wasOffline) this.#options.note('warn', what)
-        this.#postpone(waiting)
-        return undefined
-      }
-      const isDamage = error instanceof LogFailure && error.damage !== undefined
-      if (isDamage && isOnlyInSyncReplica(role)) this.#damaged.add(name)
-      if (this.directories.failed(directory, error)) return undefined
-      const what = `${name} is offline because its log could not be opened: ${String(error)}`
-      this.#options.note('error', `${what}${repairAdvice(error, this.#options.fs)}`)
+      this.#failedToOpen({ ...waiting, failure: error }, directory)
       return undefined
     }
   }
 
-  #postpone(waiting: UnopenedPartition<TopicLimits, ReplicaRole>): void {
-    this.#postponed.add(waiting)
+  /** Takes the partition offline, and schedules another attempt if the failure is temporary. */
+  #failedToOpen(offline: OfflinePartition, directory: LogDirectory): void {
+    const { topic, index, failure } = offline
+    const name = `${topic}-${index}`
+    const before = this.#offline.get(name)
+    this.#offline.set(name, offline)
+    directory.unopenable.add(name)
+    const until = briefWaitFor(failure)
+    if (until !== undefined) {
+      const what = `${name} is offline until ${until}: ${String(failure)}`
+      if (before === undefined) this.#options.note('warn', what)
+      return this.#scheduleRetry()
+    }
+    if (this.directories.failed(directory, failure)) return
+    if (shortageOf(failure) === 'space') {
+      if (shortageOf(before?.failure) === 'space') return
+      const isWaiting = (): boolean => this.#offline.has(name)
+      const resume = (): unknown => this.#openAgain(name)
+      directory.resourceWaiter.add({ name, isWaiting, resume }, failure)
+    }
+    const what = `${name} is offline because its log could not be opened: ${String(failure)}`
+    this.#options.note('error', `${what}${repairAdvice(failure, this.#options.fs)}`)
+  }
+
+  #scheduleRetry(): void {
     if (this.#isRetryScheduled) return
     this.#isRetryScheduled = true
     const { clock } = this.#options
@@ -580,27 +592,52 @@ export class ReplicaManager {
 
   *#openPostponed(): Generator<void, void> {
     this.#isRetryScheduled = false
-    // A partition that fails again is added back, so iterate over a snapshot of the list.
-    for (const { topic, index } of this.#postponed.list()) {
-      const waiting = this.#postponed.take(topic, index)
-      const partition = waiting && this.#openPartition(waiting)
-      if (partition !== undefined) {
-        this.#options.note('info', `${partition.name} is online`)
-        this.#options.reopened(partition)
-      }
+    for (const [name, { failure }] of this.#offline) {
+      if (briefWaitFor(failure) !== undefined) this.#openAgain(name)
       yield
     }
   }
 
+  /** Tries to open an offline partition, and returns the error if that fails. */
+  #openAgain(name: string): unknown {
+    const offline = this.#offline.get(name)!
+    // A metadata change may have queued the partition again, with a newer role.
+    const queued = this.#unopened.take(offline.topic, offline.index)
+    const partition = this.#openPartition(queued ?? offline)
+    if (partition === undefined) return this.#offline.get(name)?.failure
+    this.#options.note('info', `${name} is online`)
+    this.#options.reopened(partition)
+    return undefined
+  }
+
+  /** Opens the matching partitions that failed to open, and returns their number, or throws. */
+  openOffline(topic?: string, index?: number): number {
+    const before = this.#offline.size
+    for (const [name, one] of this.#offline) {
+      if ((topic ?? one.topic) !== one.topic || (index ?? one.index) !== one.index) continue
+      const failure = this.#openAgain(name)
+      if (failure !== undefined) throw failure
+    }
+    return before - this.#offline.size
+  }
+
   #forgetOffline(name: string): boolean {
     if (!this.#offline.delete(name)) return false
-    this.#damaged.delete(name)
     for (const { unopenable } of this.directories.all) unopenable.delete(name)
     return true
   }
 
-  /** Whether any partition with replicas on other brokers is fenced here. */
+  /**
+   * Whether any partition with replicas on other brokers has failed here. A partition that could
+   * not be opened counts only while it shares the ISR with other replicas. A restart need not fix
+   * it, so the broker would otherwise never finish starting.
+   */
   hasFencedReplica(): boolean {
+    for (const offline of this.#offline.values()) {
+      const isr = offline.role?.assignment.isr ?? []
+      const sharesIsr = isr.length > 1 && isr.includes(this.#options.nodeId)
+      if (sharesIsr && this.directories.of(offline)?.isOnline === true) return true
+    }
     return this.#fencing.hasReplicated()
   }
 
@@ -628,7 +665,9 @@ export class ReplicaManager {
     if (partitions === undefined) return
     const limits = this.#options.settingsOf(image, name)
     this.#unopened.configure(name, limits)
-    this.#postponed.configure(name, limits)
+    for (const [key, offline] of this.#offline) {
+      if (offline.topic === name) this.#offline.set(key, { ...offline, limits })
+    }
     for (const partition of partitions) {
       if (partition === undefined) continue
       partition.settings = limits.partition
@@ -647,7 +686,6 @@ export class ReplicaManager {
       const partitions = this.#byTopic.get(topic.name) ?? []
       this.#byTopic.delete(topic.name)
       this.#unopened.removeTopic(topic.name)
-      this.#postponed.removeTopic(topic.name)
       for (const { checkpoints } of this.directories.all) checkpoints.topicRemoved(topic)
       const indexes = topic.partitions.map(({ index }) => index)
       for (const index of indexes) this.#forgetOffline(`${topic.name}-${index}`)
@@ -661,4 +699,10 @@ export class ReplicaManager {
       this.#state === 'open' && this.localReplica(partition.topic, partition.index) === partition
     )
   }
+}
+
+/** Describes what a partition waits for after a failure that usually ends within moments. */
+function briefWaitFor(failure: unknown): string | undefined {
+  if (isFileInUse(failure)) return 'a file is no longer in use'
+  return shortageOf(failure) === 'descriptors' ? 'file descriptors are available' : undefined
 }

@@ -43,12 +43,6 @@ export class UnopenedPartitions<Limits, Role> {
     return this.#topics.has(topic)
   }
 
-  list(): { readonly topic: string; readonly index: number }[] {
-    return [...this.#topics].flatMap(([topic, { partitions }]) =>
-      Array.from(partitions.keys(), (index) => ({ topic, index })),
-    )
-  }
-
   configure(topic: string, limits: Limits): void {
     const waiting = this.#topics.get(topic)
     if (waiting !== undefined) waiting.limits = limits

@@ -56,3 +56,22 @@ test('without another in-sync replica, fetch gets CORRUPT_MESSAGE and no leader 
   await bench.until(() => imageOf(bench).leader === -1)
   expect(await fetchFrom(bench, 1)).toBe('KAFKA_STORAGE_ERROR')
 })
+
+test('a replica that cannot be opened hands over, and its broker serves other partitions', async () => {
+  const bench = await ClusterHarness.start()
+  bench.disk(1)!.open('/data/t-0', 'create').close()
+  const restart = async () => {
+    await bench.stop(1)
+    bench.boot(1)
+    await bench.running(1)
+  }
+  await restart()
+  await bench.createTopic('other', [1])
+  await bench.createTopic('t', [1, 2])
+  for (let start = 0; start < 3; start++) {
+    if (start > 0) await restart()
+    await bench.pass(10_000)
+    expect(imageOf(bench)).toMatchObject({ leader: 2, isr: [2] })
+    expect(bench.partition('other')!.leader).toBe(1)
+  }
+})

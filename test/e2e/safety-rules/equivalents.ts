@@ -27,8 +27,6 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'With one directory, both maps are empty. The condition only saves the lookups.',
   },
   'src/broker/partition/replica-manager.ts': {
-    '#openPartition: always error instanceof LogFailure':
-      'No other error has the field `damage`. The condition only narrows the type.',
     '#openPartition: never role === undefined':
       'A partition without a role ignores the checkpoint. The condition only saves the lookup.',
   },
