@@ -3,7 +3,7 @@ import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import { METADATA_DIRECTORY } from '../../broker/controller/format.ts'
 import type { Cluster } from '../cluster.ts'
 
-/** Describes a directory of a deleted or moving partition. Stray directories are kept on purpose. */
+/** Describes a directory of a deleted or moving partition. Strays are kept on purpose. */
 export function leftoverDirectory(cluster: Cluster, id: number): string | undefined {
   for (const { path } of cluster.node(id)?.parts?.partitions.directories.online() ?? []) {
     for (const name of cluster.disk(id)!.readdir(path)) {
