@@ -63,14 +63,20 @@ const WITHOUT_NODE = {
   },
 }
 
-/** Empties the one-string descriptions of configuration keys, which the lab never requests. */
+/** Empties the descriptions of configuration keys and shortcuts, which the lab never requests. */
 const WITHOUT_KEY_DOCS = {
   name: 'without-key-docs',
   setup(build) {
-    build.onLoad({ filter: /src[\\/]config[\\/]keys[\\/].*\.ts$/ }, ({ path: file }) => {
-      const contents = readFileSync(file, 'utf8').replaceAll(/^ +doc: '[^']*',$/gm, "doc: '',")
-      return { contents, loader: 'ts' }
-    })
+    build.onLoad(
+      { filter: /src[\\/]config[\\/](keys[\\/].*|shortcuts)\.ts$/ },
+      ({ path: file }) => {
+        const contents = readFileSync(file, 'utf8').replaceAll(
+          /^ +(doc|gain|kafka):(\s+('[^'\n]*'|"[^"\n]*")( \+)?)+,$/gm,
+          "$1: '',",
+        )
+        return { contents, loader: 'ts' }
+      },
+    )
   },
 }
 

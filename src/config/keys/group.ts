@@ -5,7 +5,9 @@ export const groupKeys = {
   'consumer.assignment.interval.ms': int(1000, {
     min: 0,
     from: [{ name: 'group.consumer.assignment.interval.ms', times: 1 }],
-    doc: 'Minimum interval between assignment computations for a group that uses the consumer protocol (KIP-848).',
+    doc:
+      'Minimum interval between assignment computations for a group that uses the consumer ' +
+      'protocol (KIP-848).',
   }),
   'consumer.assignor.offload.enable': boolean(true, {
     from: [{ name: 'group.consumer.assignor.offload.enable', times: 1 }],
@@ -21,7 +23,9 @@ export const groupKeys = {
   'consumer.session.timeout.ms': int(45000, {
     min: 1,
     from: [{ name: 'group.consumer.session.timeout.ms', times: 1 }],
-    doc: 'Time without a heartbeat after which a member that uses the consumer protocol (KIP-848) is removed from the group.',
+    doc:
+      'Time without a heartbeat after which a member that uses the consumer protocol ' +
+      '(KIP-848) is removed from the group.',
   }),
   'errors.deadletterqueue.copy.record.enable': boolean(false, {
     doc: 'Whether records in the dead letter topic include the key and value of the failed record.',
@@ -43,7 +47,9 @@ export const groupKeys = {
   'share.auto.offset.reset': string('latest', {
     pattern: /^(latest|earliest|by_duration:P(?!$)(\d+D)?(T(?=\d)(\d+H)?(\d+M)?(\d+(\.\d+)?S)?)?)$/,
     shape: 'latest, earliest or by_duration:PnDTnHnMn.nS',
-    doc: 'Position at which a new share group starts reading: `latest`, `earliest` or `by_duration:<ISO 8601 duration>`.',
+    doc:
+      'Position at which a new share group starts reading: `latest`, `earliest` or ' +
+      '`by_duration:<ISO 8601 duration>`.',
   }),
   'share.delivery.count.limit': int(5, {
     min: 2,
@@ -57,7 +63,9 @@ export const groupKeys = {
   }),
   'share.isolation.level': string('read_uncommitted', {
     oneOf: ['read_committed', 'read_uncommitted'],
-    doc: 'Whether a share group also reads records of open and aborted transactions (`read_uncommitted`) or not (`read_committed`).',
+    doc:
+      'Whether a share group also reads records of open and aborted transactions ' +
+      '(`read_uncommitted`) or not (`read_committed`).',
   }),
   'share.partition.max.record.locks': int(2000, {
     min: 100,
@@ -124,7 +132,9 @@ export const groupKeys = {
   'streams.rack.aware.assignment.tags': list('', {
     distinct: true,
     from: [{ name: 'group.streams.rack.aware.assignment.tags', times: 1 }],
-    doc: 'Client tags that every member should have (a member that lacks one gets the status MISSING_CLIENT_TAGS, but tags do not affect task placement).',
+    doc:
+      'Client tags that every member should have (a member that lacks one gets the status ' +
+      'MISSING_CLIENT_TAGS, but tags do not affect task placement).',
   }),
   'streams.session.timeout.ms': int(45000, {
     min: 1,
@@ -142,12 +152,16 @@ export const groupKeys = {
 export const coordinatorKeys = {
   'add.partitions.to.txn.retry.backoff.max.ms': int(100, {
     min: 0,
-    doc: 'Maximum time that a request waits for the previous transaction with the same transactional id to complete.',
+    doc:
+      'Maximum time that a request waits for the previous transaction with the same ' +
+      'transactional id to complete.',
   }),
   'add.partitions.to.txn.retry.backoff.ms': int(20, {
     min: 1,
     used: false,
-    doc: 'Initial backoff before AddPartitionsToTxn is retried while the previous transaction is still completing.',
+    doc:
+      'Initial backoff before AddPartitionsToTxn is retried while the previous transaction is ' +
+      'still completing.',
   }),
   'errors.deadletterqueue.auto.create.topics.enable': boolean(false, {
     dynamic: 'cluster-wide',
@@ -171,7 +185,9 @@ export const coordinatorKeys = {
   'group.consumer.assignors': list('uniform,range', {
     distinct: true,
     notEmpty: true,
-    doc: 'Server-side assignors available to groups that use the consumer protocol (the first is the default).',
+    doc:
+      'Server-side assignors available to groups that use the consumer protocol (the first is ' +
+      'the default).',
   }),
   'group.consumer.heartbeat.interval.ms': int(5000, {
     min: 1,
@@ -195,7 +211,9 @@ export const coordinatorKeys = {
   }),
   'group.consumer.migration.policy': string('bidirectional', {
     anyCaseOf: ['DISABLED', 'DOWNGRADE', 'UPGRADE', 'BIDIRECTIONAL'],
-    doc: 'Directions in which a running group can migrate between the classic and consumer protocols: `bidirectional`, `upgrade`, `downgrade` or `disabled`.',
+    doc:
+      'Directions in which a running group can migrate between the classic and consumer ' +
+      'protocols: `bidirectional`, `upgrade`, `downgrade` or `disabled`.',
   }),
   'group.consumer.min.assignment.interval.ms': int(0, {
     min: 0,
@@ -221,7 +239,9 @@ export const coordinatorKeys = {
   'group.coordinator.append.linger.ms': int(-1, {
     min: -1,
     used: false,
-    doc: 'How long the group coordinator batches records before it writes them (-1 adapts to the load).',
+    doc:
+      'How long the group coordinator batches records before it writes them (-1 adapts to the ' +
+      'load).',
   }),
   'group.coordinator.background.threads': int(2, {
     min: 1,
@@ -238,7 +258,9 @@ export const coordinatorKeys = {
     distinct: true,
     notEmpty: true,
     oneOf: ['consumer', 'classic', 'share', 'streams'],
-    doc: 'Enabled group protocols, which must include `classic` (`share` has no effect here, because the `share.version` feature enables share groups).',
+    doc:
+      'Enabled group protocols, which must include `classic` (`share` has no effect here, ' +
+      'because the `share.version` feature enables share groups).',
   }),
   'group.coordinator.threads': int(4, {
     min: 1,
@@ -502,11 +524,15 @@ export const coordinatorKeys = {
     min: 0,
     max: 4,
     used: false,
-    doc: 'Compression codec of the offsets topic: 0 for none, 1 for gzip, 2 for snappy, 3 for lz4, 4 for zstd.',
+    doc:
+      'Compression codec of the offsets topic: 0 for none, 1 for gzip, 2 for snappy, 3 for ' +
+      'lz4, 4 for zstd.',
   }),
   'offsets.topic.num.partitions': int(50, {
     min: 1,
-    doc: 'Number of partitions of the offsets topic, which cannot change after the topic is created.',
+    doc:
+      'Number of partitions of the offsets topic, which cannot change after the topic is ' +
+      'created.',
   }),
   'offsets.topic.replication.factor': short(3, {
     min: 1,
@@ -519,7 +545,9 @@ export const coordinatorKeys = {
   'share.coordinator.append.linger.ms': int(-1, {
     min: -1,
     used: false,
-    doc: 'How long the share coordinator batches records before it writes them (-1 adapts to the load).',
+    doc:
+      'How long the share coordinator batches records before it writes them (-1 adapts to the ' +
+      'load).',
   }),
   'share.coordinator.cached.buffer.max.bytes': int(1048588, {
     min: 524288,
@@ -592,7 +620,9 @@ export const coordinatorKeys = {
   }),
   'transaction.partition.verification.enable': boolean(true, {
     dynamic: 'cluster-wide',
-    doc: 'Whether the broker verifies with the transaction coordinator that a partition is part of the transaction before it appends transactional records.',
+    doc:
+      'Whether the broker verifies with the transaction coordinator that a partition is part ' +
+      'of the transaction before it appends transactional records.',
   }),
   'transaction.remove.expired.transaction.cleanup.interval.ms': int(3600000, {
     min: 1,

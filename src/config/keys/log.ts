@@ -31,7 +31,10 @@ export const logKeys = {
     directories: true,
     distinct: true,
     dynamic: 'per-broker',
-    doc: 'Log directories that accept no new partitions, or `*` for all (requires metadata.version 30 or later; replicas cannot be assigned to a broker whose directories are all cordoned).',
+    doc:
+      'Log directories that accept no new partitions, or `*` for all (requires ' +
+      'metadata.version 30 or later; replicas cannot be assigned to a broker whose ' +
+      'directories are all cordoned).',
   }),
   'log.cleaner.backoff.ms': long(15000, {
     min: 0,
@@ -99,13 +102,17 @@ export const logKeys = {
   }),
   'log.dir.failure.timeout.ms': long(30000, {
     min: 1,
-    doc: 'How long the broker tries to report a failed log directory to the controller before it shuts down.',
+    doc:
+      'How long the broker tries to report a failed log directory to the controller before it ' +
+      'shuts down.',
   }),
   'log.dirs': list(null, {
     directories: true,
     distinct: true,
     notEmpty: true,
-    doc: 'Comma-separated directories for topic data (by default, the first also holds the metadata log).',
+    doc:
+      'Comma-separated directories for topic data (by default, the first also holds the ' +
+      'metadata log).',
   }),
   'log.flush.interval.messages': long(LONG_MAX, {
     min: 1,
@@ -121,7 +128,9 @@ export const logKeys = {
     doc: 'Interval at which the recovery point checkpoint file is written.',
   }),
   'log.flush.scheduler.interval.ms': long(LONG_MAX, {
-    doc: 'Interval between checks for logs to flush, and the default for `flush.ms` if `log.flush.interval.ms` is not set.',
+    doc:
+      'Interval between checks for logs to flush, and the default for `flush.ms` if ' +
+      '`log.flush.interval.ms` is not set.',
   }),
   'log.flush.start.offset.checkpoint.interval.ms': int(60000, {
     min: 0,
@@ -195,11 +204,15 @@ export const logKeys = {
   }),
   'log.retention.hours': int(168, {
     notZero: true,
-    doc: 'Default for the topic key `retention.ms`, in hours, used if neither `log.retention.ms` nor `log.retention.minutes` is set.',
+    doc:
+      'Default for the topic key `retention.ms`, in hours, used if neither `log.retention.ms` ' +
+      'nor `log.retention.minutes` is set.',
   }),
   'log.retention.minutes': int(null, {
     notZero: true,
-    doc: 'Default for the topic key `retention.ms`, in minutes, used if `log.retention.ms` is not set.',
+    doc:
+      'Default for the topic key `retention.ms`, in minutes, used if `log.retention.ms` is ' +
+      'not set.',
   }),
   'log.retention.ms': long(null, {
     notZero: true,
@@ -212,7 +225,9 @@ export const logKeys = {
   }),
   'log.roll.jitter.hours': int(0, {
     min: 0,
-    doc: 'Default for the topic key `segment.jitter.ms`, in hours, used if `log.roll.jitter.ms` is not set.',
+    doc:
+      'Default for the topic key `segment.jitter.ms`, in hours, used if `log.roll.jitter.ms` ' +
+      'is not set.',
   }),
   'log.roll.jitter.ms': long(null, {
     min: 0,
@@ -254,7 +269,9 @@ export const logKeys = {
     min: 1,
     dynamic: 'cluster-wide',
     used: false,
-    doc: 'Number of threads per data directory that recover logs at startup (Samsa uses one thread).',
+    doc:
+      'Number of threads per data directory that recover logs at startup (Samsa uses one ' +
+      'thread).',
   }),
   'producer.id.expiration.check.interval.ms': int(600000, {
     min: 1,

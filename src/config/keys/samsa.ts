@@ -47,11 +47,15 @@ export const samsaKeys = {
   }),
   'samsa.like': string(null, {
     ...LIKE_RULES,
-    doc: 'Apache Kafka release, such as `3.9`, to whose API versions and features clients are limited, without changing stored feature levels (default: no limit).',
+    doc:
+      'Apache Kafka release, such as `3.9`, to whose API versions and features clients are ' +
+      'limited, without changing stored feature levels (default: no limit).',
   }),
   'samsa.log.level': string('info', {
     oneOf: ['debug', 'info', 'warn', 'error'],
-    doc: 'Initial log level, where `debug` logs every request (an embedded broker uses its `log` option instead).',
+    doc:
+      'Initial log level, where `debug` logs every request (an embedded broker uses its `log` ' +
+      'option instead).',
   }),
   'samsa.log.format': string('text', {
     oneOf: ['text', 'json'],
@@ -72,14 +76,18 @@ export const samsaKeys = {
     doc: "Limit on the wait of a consumer's Fetch, for a broker that tests control.",
   }),
   'samsa.findings.enable': boolean(false, {
-    doc: 'Whether to watch requests for probable bugs in applications, which the console, the test fixture and `samsa run` show as findings.',
+    doc:
+      'Whether to watch requests for probable bugs in applications, which the console, the test ' +
+      'fixture and `samsa run` show as findings.',
   }),
   'samsa.findings.ignore': list('', {
     pattern: new RegExp(`^(${FINDING_KINDS.join('|')})(:(client|group|topic)=((?!:\\w+=).)+)*$`),
     shape:
       `a kind (${FINDING_KINDS.join(', ')}), optionally followed by :client=PATTERN, ` +
       ':group=PATTERN or :topic=PATTERN',
-    doc: 'Findings and warnings to leave out, such as `began-at-end:topic=audit-*`: each is a kind, optionally limited to a `client`, `group` or `topic`.',
+    doc:
+      'Findings and warnings to leave out, such as `began-at-end:topic=audit-*`: each is a kind, ' +
+      'optionally limited to a `client`, `group` or `topic`.',
   }),
   'samsa.container': boolean(false, {
     doc:
@@ -98,24 +106,37 @@ export const samsaKeys = {
     doc: "Timeout for a client's TLS handshake, and separately for its SASL authentication.",
   }),
   'samsa.token': password({
-    doc: 'Password for the control port and the console (default: none, except in a container, where one is generated and printed at each start).',
+    doc:
+      'Password for the control port and the console (default: none, except in a container, ' +
+      'where one is generated and printed at each start).',
   }),
   'samsa.jaas.file': string(null, {
-    doc: 'JAAS file for listeners that have no `sasl.jaas.config` (can also be set with `-Djava.security.auth.login.config` in `KAFKA_OPTS`).',
+    doc:
+      'JAAS file for listeners that have no `sasl.jaas.config` (can also be set with ' +
+      '`-Djava.security.auth.login.config` in `KAFKA_OPTS`).',
   }),
   'samsa.scram.users': password({
-    doc: 'SCRAM users to create at the first start, as space-separated entries such as `SCRAM-SHA-256=[name=alice,password=secret]`.',
+    doc:
+      'SCRAM users to create at the first start, as space-separated entries such as ' +
+      '`SCRAM-SHA-256=[name=alice,password=secret]`.',
   }),
   'samsa.auto.create.wait': boolean(false, {
-    doc: 'Whether a Metadata request that auto-creates a topic waits until the topic has a leader, so that the client does not have to retry.',
+    doc:
+      'Whether a Metadata request that auto-creates a topic waits until the topic has a ' +
+      'leader, so that the client does not have to retry.',
   }),
   'samsa.group.ghost.eviction': string('auto', {
     oneOf: ['auto', 'on', 'off'],
-    doc: 'When a single broker removes a group member whose connections have all closed: `auto` (in the development profile, if it has exited or is replaced), `on` (after one second) or `off` (after its session timeout).',
+    doc:
+      'When a single broker removes a group member whose connections have all closed: `auto` (in ' +
+      'the development profile, if it has exited or is replaced), `on` (after one second) or ' +
+      '`off` (after its session timeout).',
   }),
   'samsa.record.validation': string('full', {
     oneOf: ['full', 'header'],
-    doc: 'How to validate produced batches: `full` checks every record, and `header` checks only the batch header and checksum.',
+    doc:
+      'How to validate produced batches: `full` checks every record, and `header` checks only ' +
+      'the batch header and checksum.',
   }),
   'samsa.record.age': string('timestamp', {
     oneOf: ['timestamp', 'arrival'],
@@ -129,7 +150,10 @@ export const samsaKeys = {
     doc: 'Maximum size to which a compressed batch can expand during validation.',
   }),
   'samsa.log.repair': boolean(false, {
-    doc: 'Whether startup after a crash scans every log and truncates it at the first corrupt batch, discarding all later records (if false, a partition with corruption in already flushed data stays offline until you repair it).',
+    doc:
+      'Whether startup after a crash scans every log and truncates it at the first corrupt ' +
+      'batch, discarding all later records (if false, a partition with corruption in already ' +
+      'flushed data stays offline until you repair it).',
   }),
   'samsa.tail.cache.bytes': long(16 * MEBIBYTE, {
     min: 0,
@@ -137,23 +161,33 @@ export const samsaKeys = {
   }),
   'samsa.index.cache.bytes': long(32 * MEBIBYTE, {
     min: 0,
-    doc: 'Memory for caching the indexes of inactive segments (the least recently used are evicted and reloaded when needed).',
+    doc:
+      'Memory for caching the indexes of inactive segments (the least recently used are ' +
+      'evicted and reloaded when needed).',
   }),
   'samsa.open.files.max': int(null, {
     min: 1,
-    doc: 'Maximum number of log files kept open at once, which leaves the remaining file descriptors for connections (default: half of `ulimit -n`, minus 64, and at most 8192).',
+    doc:
+      'Maximum number of log files kept open at once, which leaves the remaining file ' +
+      'descriptors for connections (default: half of `ulimit -n`, minus 64, and at most 8192).',
   }),
   'samsa.in.flight.bytes': long(256 * MEBIBYTE, {
     min: MEBIBYTE,
-    doc: 'Total size of in-flight requests across all connections above which the broker stops reading new requests.',
+    doc:
+      'Total size of in-flight requests across all connections above which the broker stops ' +
+      'reading new requests.',
   }),
   'samsa.connection.in.flight.bytes': long(16 * MEBIBYTE, {
     min: 1024,
-    doc: 'Total size of in-flight requests on one connection above which the broker stops reading from it.',
+    doc:
+      'Total size of in-flight requests on one connection above which the broker stops ' +
+      'reading from it.',
   }),
   'samsa.connection.in.flight.requests': int(1000, {
     min: 1,
-    doc: 'Number of in-flight requests on one connection above which the broker stops reading from it.',
+    doc:
+      'Number of in-flight requests on one connection above which the broker stops reading ' +
+      'from it.',
   }),
   'samsa.connection.unsent.bytes': long(8 * MEBIBYTE, {
     min: 1024,
