@@ -19,7 +19,10 @@ export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDel
   readonly partitioner?: Partitioner | undefined
 }
 
-export interface ProduceOptions extends Pick<ProducerOptions, 'acks' | 'compression' | 'codecs'> {
+export interface ProduceOptions extends Pick<
+  ProducerOptions,
+  'acks' | 'compression' | 'codecs' | 'failsWholeBatch'
+> {
   /** Receives the results as they arrive, for a caller that needs them after a failure too. */
   readonly results?: ProduceResult[]
 }

@@ -79,7 +79,7 @@ async function writeQueue(
     const batch = batchAt(queue, end)
     end += batch.length
     try {
-      await produce(client, topic, batch, { results })
+      await produce(client, topic, batch, { results, failsWholeBatch: false })
     } catch (error) {
       const at = results.reduce((sum, { count }) => sum + count, 0)
       return failedResult(written(), queue.slice(at), {

@@ -99,8 +99,10 @@ test('shows the status of a group, and names a member that disconnects', async (
   }
   await client.close()
   await vi.waitFor(async () => {
-    expect((await run('findings')).out).toMatch(/without leaving group billing.*orders-0/s)
+    expect((await run('findings')).out).toContain('a member that is not connected: shop')
   }, 20_000)
+  expect(await run('groups reset billing --topic orders --to-earliest')).toMatchObject({ code: 0 })
+  expect((await run('findings')).out).toMatch(/without leaving group billing.*orders-0/s)
 })
 
 test.each([

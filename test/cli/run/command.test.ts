@@ -6,7 +6,7 @@ import { environmentEntries } from '../../../src/config/environment.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { fakeContext } from '../fake-context.ts'
 
-test('gives the command a broker and a control port, and prints nothing itself', async () => {
+test('gives the command a broker and a control port, and mentions only an ignored variable', async () => {
   let seen
   const context = fakeContext({
     environment: { HOME: '/home/me', KAFKA_LISTENERS: 'PLAINTEXT://nowhere:1' },
@@ -20,7 +20,10 @@ test('gives the command a broker and a control port, and prints nothing itself',
   })
   const words = ['run', '--topic', 'orders:3', '--', 'pytest', '--help', '-x']
   expect(await runCommand(context, words)).toBe(7)
-  expect(context.printed).toEqual({ out: '', error: '' })
+  expect(context.printed).toEqual({
+    out: '',
+    error: expect.stringMatching(/^.* ignore KAFKA_LISTENERS.*\n$/),
+  })
   const { environment, status } = seen
   expect(seen).toMatchObject({ words: ['pytest', '--help', '-x'], created: 200 })
   expect(environment.HOME).toBe('/home/me')
