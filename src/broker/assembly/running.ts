@@ -72,7 +72,8 @@ export interface LogTriggers {
   compact(topic: string, partition?: number): Promise<CompactionRound>
   /**
    * Reopens partitions that went offline after a disk error. Their logs are read and repaired as
-   * after a crash. Rejects if one cannot be opened; that partition stays offline.
+   * after a crash. Rejects if one cannot be opened; that partition stays offline. A partition that
+   * never opened is skipped instead, unless no partition that the arguments name is open.
    */
   reopen(topic?: string, partition?: number): Promise<{ readonly partitions: number }>
   /**

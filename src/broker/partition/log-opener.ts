@@ -3,6 +3,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Random } from '../../../base/random.ts'
 import { DAMAGE_MARKER } from '../../../storage/directory/identity.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
@@ -40,6 +41,7 @@ interface OpenerCallbacks {
 
 /** Leaves two of the thread pool's four threads free for disk reads. */
 const MAX_CONCURRENT_SYNCS = 2
+const MARKER_RETRY_MS = 1000
 const NEW_LOG = { recoveryPoint: 0, logStartOffset: 0, cleanedOffset: 0 }
 
 export class LogOpener {
@@ -47,6 +49,8 @@ export class LogOpener {
   readonly #directories: LogDirectories
   readonly #callbacks: OpenerCallbacks
   readonly #sharedOptions
+  /** The directories of damaged logs whose marker has yet to be written. */
+  readonly #unmarked = new Set<string>()
 
   constructor(options: LogOpenerOptions, directories: LogDirectories, callbacks: OpenerCallbacks) {
     const { fs, clock, random, tail, shared = logShared(fs), repair = false } = options
@@ -98,15 +102,39 @@ export class LogOpener {
    * partition is unclean, so the next start would otherwise blame the damage on a crash.
    */
   #openMarkingDamage(options: LogOptions): Log {
-    const { fs, directory } = options
+    const { directory } = options
     try {
-      return Log.open(options)
+      const log = Log.open(options)
+      this.#unmarked.delete(directory)
+      return log
     } catch (error) {
       if (isDamage(error)) {
-        writeFile(fs, join(directory, DAMAGE_MARKER), Buffer.alloc(0))
-        fs.syncDirectory(directory)
+        this.#unmarked.add(directory)
+        this.#mark(directory)
       }
       throw error
+    }
+  }
+
+  #mark(directory: string): void {
+    const { fs, clock } = this.#options
+    if (!this.#unmarked.has(directory)) return
+    try {
+      writeFile(fs, join(directory, DAMAGE_MARKER), Buffer.alloc(0))
+      fs.syncDirectory(directory)
+      this.#unmarked.delete(directory)
+    } catch (error) {
+      if (codeOf(error) === 'ENOENT') this.#unmarked.delete(directory)
+      else clock.at(clock.monotonic() + MARKER_RETRY_MS, () => this.#mark(directory))
+    }
+  }
+
+  /** Makes a last attempt to write the missing damage markers. */
+  close(): void {
+    for (const directory of this.#unmarked) {
+      this.#mark(directory)
+      const line = `failed to mark ${directory} as damaged: restore or repair it before restarting`
+      if (this.#unmarked.delete(directory)) this.#options.note('error', line)
     }
   }
 

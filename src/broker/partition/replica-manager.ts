@@ -83,7 +83,12 @@ export interface TopicsChange {
 /** A partition that could not be opened. It has no `failure` if its log directory is offline. */
 interface OfflinePartition extends UnopenedPartition<TopicLimits, ReplicaRole> {
   readonly failure?: unknown
+  /** The monotonic time of the first failure. */
+  readonly since?: number
 }
+
+/** How long a replica may wait for a file or descriptor before its broker gives up leadership. */
+const MAX_BRIEF_WAIT_MS = 10_000
 
 export class ReplicaManager {
   /** Resumes writers that ran out of space or descriptors in the metadata log's directory. */
@@ -427,6 +432,7 @@ export class ReplicaManager {
       clean = false
       this.#options.note('error', `failed to close ${partition.name}: ${failure}`)
     }
+    this.#logOpener.close()
     for (const { checkpoints } of this.directories.online()) clean = checkpoints.close() && clean
     return clean && !this.directories.hasOffline()
   }
@@ -564,7 +570,7 @@ export class ReplicaManager {
     const { topic, index, failure } = offline
     const name = `${topic}-${index}`
     const before = this.#offline.get(name)
-    this.#offline.set(name, offline)
+    this.#offline.set(name, { ...offline, since: before?.since ?? this.#options.clock.monotonic() })
     directory.unopenable.add(name)
     const until = briefWaitFor(failure)
     if (until !== undefined) {
@@ -610,14 +616,17 @@ export class ReplicaManager {
     return undefined
   }
 
-  /** Opens the matching partitions that failed to open, and returns their number, or throws. */
+  /** Opens the matching partitions that failed to open, and returns their number. */
   openOffline(topic?: string, index?: number): number {
     const before = this.#offline.size
+    let failure: unknown
     for (const [name, one] of this.#offline) {
       if ((topic ?? one.topic) !== one.topic || (index ?? one.index) !== one.index) continue
-      const failure = this.#openAgain(name)
-      if (failure !== undefined) throw failure
+      failure = this.#openAgain(name) ?? failure
     }
+    // Failures are logged. Throw only if the named topic or partition is still entirely offline.
+    const isNoneOpen = topic !== undefined && !this.#byTopic.get(topic)?.some(Boolean)
+    if (failure !== undefined && (index !== undefined || isNoneOpen)) throw failure
     return before - this.#offline.size
   }
 
@@ -634,6 +643,8 @@ export class ReplicaManager {
    */
   hasFencedReplica(): boolean {
     for (const offline of this.#offline.values()) {
+      const waitedMs = this.#options.clock.monotonic() - (offline.since ?? 0)
+      if (briefWaitFor(offline.failure) !== undefined && waitedMs < MAX_BRIEF_WAIT_MS) continue
       const isr = offline.role?.assignment.isr ?? []
       const sharesIsr = isr.length > 1 && isr.includes(this.#options.nodeId)
       if (sharesIsr && this.directories.of(offline)?.isOnline === true) return true

@@ -75,3 +75,23 @@ test('a replica that cannot be opened hands over, and its broker serves other pa
     expect(bench.partition('other')!.leader).toBe(1)
   }
 })
+
+test('a replica that lacks file descriptors fences its broker only if that lasts', async () => {
+  const bench = await ClusterHarness.start()
+  await bench.stop(1)
+  // The broker has to read this leftover directory before it can create the replica.
+  bench.disk(1)!.mkdir('/data/t-0')
+  bench.boot(1)
+  bench
+    .node(1)!
+    .files.decide(({ kind, path }) =>
+      kind === 'open' && path.includes('/t-0') ? { kind: 'fail', code: 'EMFILE' } : undefined,
+    )
+  await bench.running(1)
+  await bench.createTopic('other', [1, 2])
+  await bench.createTopic('t', [1, 2])
+  await bench.pass(5000)
+  expect(bench.partition('other')).toMatchObject({ leader: 1, leaderEpoch: 0 })
+  await bench.pass(15_000)
+  expect(imageOf(bench)).toMatchObject({ leader: 2, isr: [2] })
+})

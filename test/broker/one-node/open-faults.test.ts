@@ -67,7 +67,7 @@ describe.each(['stop', 'crash'] as const)('after each %s', (ending) => {
     ['open', 'ENOSPC'],
   ])('a partition whose %s fails with %s loses nothing', async (kind, code) => {
     await expectOffline(() => fail(kind, code))
-    await expect(harness.broker().logs.reopen('t')).rejects.toThrow(code)
+    await expect(harness.broker().logs.reopen('t', 0)).rejects.toThrow(code)
     harness.files.decide(() => undefined)
     // A shortage ends automatically.
     if (code === 'EIO') await harness.settled(harness.broker().logs.reopen('t'))
@@ -94,4 +94,34 @@ test('clean-up ignores a dated file, and continues after an unreadable directory
   expect(harness.memory.stat(deleted)).toBeUndefined()
   expect(harness.lines.join()).not.toContain('20260101')
   expect(harness.lines.join()).toContain('failed to clean up')
+})
+
+test.each([undefined, 't'])(
+  'logs.reopen(%s) continues after a damaged partition',
+  async (topic) => {
+    removeFile(harness.memory, SEGMENT)
+    await harness.start()
+    write(1)
+    fail('write', 'EIO', '/t-1')
+    expect(write(1)).toBe('KAFKA_STORAGE_ERROR')
+    harness.files.decide(() => undefined)
+    expect(await harness.settled(harness.broker().logs.reopen(topic))).toEqual({ partitions: 1 })
+    expect([write(), write(1)]).toEqual(['KAFKA_STORAGE_ERROR', 'NONE'])
+  },
+)
+
+test.each([
+  ['stop', 0],
+  ['crash', 2000],
+] as const)('damage found on a full disk is reported, and survives a %s', async (ending, ms) => {
+  removeFile(harness.memory, SEGMENT)
+  fail('open', 'ENOSPC', 'samsa.damaged')
+  await harness.start()
+  harness.advance(3000)
+  expect(harness.lines.join()).toContain('samsa log repair')
+  harness.files.decide(() => undefined)
+  harness.advance(ms)
+  await harness[ending]()
+  await harness.start()
+  expect(write()).toBe('KAFKA_STORAGE_ERROR')
 })
