@@ -140,11 +140,6 @@ export class BatchView {
   get maxTimestamp(): number {
     return int64At(this.buffer, this.start + MAX_TIMESTAMP_AT)
   }
-  /** Like `maxTimestamp`, but a value beyond 2^53, such as nanoseconds, is rounded and finite. */
-  get roundedMaxTimestamp(): number {
-    const at = this.start + MAX_TIMESTAMP_AT
-    return int32At(this.buffer, at) * 2 ** 32 + uint32At(this.buffer, at + 4)
-  }
   get producerId(): number {
     return int64At(this.buffer, this.start + PRODUCER_ID_AT)
   }

@@ -239,7 +239,7 @@ export class Log {
 
   #appendBatch(batch: BatchView, bytes: number, memory: KeptMemory | undefined): void {
     let active = this.#segments.active()
-    if (active.shouldRoll(bytes, batch.roundedMaxTimestamp, batch.lastOffset)) {
+    if (active.shouldRoll(bytes, batch.maxTimestamp, batch.lastOffset)) {
       active = this.#roller.roll(active, batch.baseOffset)
     }
     if (batch.partitionLeaderEpoch >= 0) {

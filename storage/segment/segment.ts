@@ -180,18 +180,19 @@ export class Segment implements IndexOwner {
 
   /**
    * Returns the segment's age: `messageTimestamp` minus the first batch's timestamp. If the first
-   * batch has no timestamp, returns the time since `#createdMs`.
+   * batch has no timestamp, or either is beyond 2^53, returns the time since `#createdMs`.
    */
   #ageMs(messageTimestamp: number): number {
     const first = this.firstBatchTimestamp() ?? -1
-    return first >= 0 ? messageTimestamp - first : this.#context.clock.now() - this.#createdMs
+    const age = messageTimestamp - first
+    return first >= 0 && Number.isFinite(age) ? age : this.#context.clock.now() - this.#createdMs
   }
 
   /** Updates the size, timestamps and indexes for a batch that is appended. */
   noteBatch(batch: BatchView): void {
     const { offset, time } = this.indexesToChange()
     const { maxTimestamp } = batch
-    if (this.size === 0) this.#firstTimestamp = batch.roundedMaxTimestamp
+    if (this.size === 0) this.#firstTimestamp = maxTimestamp
     if (maxTimestamp > this.maxTimestamp()) {
       this.#maxTimestamp = maxTimestamp
       this.#offsetOfMaxTimestamp = batch.lastOffset
@@ -366,7 +367,7 @@ export class Segment implements IndexOwner {
   firstBatchTimestamp(): number | undefined {
     if (this.#firstTimestamp === undefined && this.writtenSize > 0) {
       this.scan(0, LOOKUP_WINDOW_BYTES, (batch) => {
-        this.#firstTimestamp = batch.roundedMaxTimestamp
+        this.#firstTimestamp = batch.maxTimestamp
         return false
       })
     }
