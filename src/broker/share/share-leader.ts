@@ -69,6 +69,11 @@ export class ShareLeader {
   /** Undefined until the stored state has been read. */
   #records: SharePartition | undefined
   #stateEpoch = 0
+  #storedStartOffset = -1
+  /** True if the group may have been deleted and recreated while this leader was closed. */
+  #mayBeStale = false
+  /** The writes that wait for the stored state to be read, oldest first. */
+  readonly #unchecked: AcknowledgeCallback[] = []
   /**
    * Whether the start offset has been persisted. A start offset that depends on timing, as with
    * `latest`, must be written before the first record is delivered. Otherwise the next leader could
@@ -93,11 +98,10 @@ export class ShareLeader {
   constructor(partition: LedPartition, dependencies: ShareLeaderDependencies) {
     this.#partition = partition
     this.#dependencies = dependencies
-    const { groupId, topicId, partition: index, leaderEpoch } = partition
-    const key = { groupId, topicId, partition: index, leaderEpoch }
-    dependencies.persister.read(key, (result) => {
-      if ('errorCode' in result) this.#fail(result)
-      else if (result.startOffset >= 0) this.#initialize(result)
+    dependencies.persister.read(partition, (result) => {
+      if ('errorCode' in result) return this.#fail(result)
+      this.#storedStartOffset = result.startOffset
+      if (result.startOffset >= 0) this.#initialize(result)
       else this.#findStart(result)
     })
   }
@@ -195,6 +199,7 @@ export class ShareLeader {
   /** Stops delivering. The leader ends once it has no pending writes and no unwritten start. */
   close(): void {
     this.#closed ??= { at: this.#now(), keepsStart: true }
+    this.#mayBeStale = true
     this.#endIfDrained()
   }
 
@@ -288,7 +293,8 @@ export class ShareLeader {
     const state = { stateEpoch: this.#stateEpoch, startOffset, deliveryCompleteCount, batches }
     const key = { groupId, topicId, partition, leaderEpoch }
     this.#pendingWrites++
-    this.#dependencies.persister.write({ ...key, ...state }, (writeError) => {
+    const written: AcknowledgeCallback = (writeError) => {
+      if (writeError === null) this.#storedStartOffset = startOffset
       const deadLetters = this.#records!.onWriteComplete(change, writeError === null)
       const error = writeError === null ? null : toClientError(writeError)
       done?.(error)
@@ -303,6 +309,27 @@ export class ShareLeader {
       this.wake()
       this.#pendingWrites--
       this.#endIfDrained()
+    }
+    this.#checkState((error) => {
+      if (error === null) this.#dependencies.persister.write({ ...key, ...state }, written)
+      else written(error)
+    })
+  }
+
+  /** Checks that the state is still ours, because a recreated group's epoch fences no write. */
+  #checkState(checked: AcknowledgeCallback): void {
+    if (!this.#mayBeStale) return checked(null)
+    if (this.#unchecked.push(checked) > 1) return
+    this.#dependencies.persister.read(this.#partition, (stored) => {
+      let error: PersisterError | null = null
+      if ('errorCode' in stored) error = stored
+      else if (
+        stored.stateEpoch !== this.#stateEpoch ||
+        stored.startOffset < this.#storedStartOffset
+      )
+        error = { errorCode: errors.FENCED_STATE_EPOCH, errorMessage: null }
+      else this.#mayBeStale = this.#closed !== undefined
+      for (const waiting of this.#unchecked.splice(0)) waiting(error)
     })
   }
 

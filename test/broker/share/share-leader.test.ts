@@ -266,3 +266,22 @@ test.each([
   if (resetTo !== undefined) persister.initialize(KEY, resetTo, 1)
   expect(take(open())).toEqual(acquired)
 })
+
+test.each([
+  ['a lower state epoch', 7, 1],
+  ['the same state epoch', -1, 7],
+])('a closed share partition does not overwrite a group recreated with %s', (_, start, epoch) => {
+  for (const isResumed of [false, true]) {
+    const { clock, persister, shares, open, take } = setUp()
+    persister.initialize(KEY, 5, 7)
+    take(open())
+    persister.failsWith = AWAY
+    shares.release('g', 'a')
+    shares.close('g')
+    persister.failsWith = errors.NONE
+    persister.initialize(KEY, start, epoch)
+    if (isResumed) open()
+    clock.advance(3000)
+    expect(persister.stateOf(KEY)).toMatchObject({ startOffset: start, batches: [] })
+  }
+})
