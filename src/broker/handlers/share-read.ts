@@ -56,6 +56,8 @@ interface ReadAttempt {
   readonly idle: readonly SharedPartition[]
   /** True if the group may acquire more records from at least one partition. */
   readonly isOpen: boolean
+  /** The unused part of maxBytes that waiting cannot fill. It counts towards minBytes. */
+  readonly unusableBytes: number
 }
 
 export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
@@ -179,13 +181,16 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     // Divide the bytes equally, so that a partition with a large backlog does not starve the
     // others.
     const maxBytes = Math.max(1, Math.floor(this.#maxBytes / Math.max(1, open.length)))
+    let unusableBytes = Math.max(0, this.#maxBytes - maxBytes * open.length)
+    const end = this.#isolation === 'read_committed' ? 'lastStableOffset' : 'highWatermark'
     for (const one of open) {
       const read = this.#readOne(one, maxBytes, found.length === 0)
       if (typeof read === 'number') rejected.push(withoutRecords(one.session, read))
       else if (read === undefined) idle.push(withoutRecords(one.session, errors.NONE))
       else found.push(read)
+      if (read === undefined && one.fetchOffset < one.partition[end]) unusableBytes += maxBytes
     }
-    return { rejected, found, idle, isOpen: open.length > 0 }
+    return { rejected, found, idle, isOpen: open.length > 0, unusableBytes }
   }
 
   /**
@@ -245,10 +250,11 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     return { ...one, fetchOffset, records, hasLaterSegments }
   }
 
-  #isSatisfied({ found, isOpen }: ReadAttempt): boolean {
+  #isSatisfied({ found, isOpen, unusableBytes }: ReadAttempt): boolean {
     if (found.some(({ hasLaterSegments }) => hasLaterSegments)) return true
     const bytes = found.reduce((sum, { records }) => sum + records.byteLength, 0)
-    return isOpen && bytes >= Math.min(this.#request.minBytes, this.#maxBytes)
+    const counted = bytes === 0 ? 0 : bytes + unusableBytes
+    return isOpen && counted >= Math.min(this.#request.minBytes, this.#maxBytes)
   }
 
   #acquire(found: readonly AcquirableRecords[]): SharedPartition[] {

@@ -402,3 +402,20 @@ test('copies rejected records of several batches after the last member has close
   expect(member('b').fetch().acquired).toEqual(['4-4 x2'])
   expect(lettersIn(link, 0).map(({ value }) => value)).toEqual(['a', 'b', 'c', 'd'])
 })
+
+test.each([
+  [600, 900],
+  [2000, 2000],
+])('a backlog satisfies minBytes %i with maxBytes %i', async (minBytes, maxBytes) => {
+  const { bench, link } = await setUp()
+  const topicId = createTopic(link, 'wide', { partitions: 3 })
+  initializeGroup(link, 'g', topicId, { partitions: 3 })
+  const request = { partitions: [0, 1, 2], minBytes, maxBytes, maxWaitMs: 5000 }
+  const sent = new ShareMember(bench.link(), topicId).send(request)
+  append(link, 'wide', ['x'.repeat(400)])
+  bench.advance(100)
+  expect(sent.response).toBeUndefined()
+  for (let i = 0; i < 9; i++) append(link, 'wide', ['x'.repeat(400)], i % 3)
+  bench.advance(100)
+  expect(sent.response).toBeDefined()
+})
