@@ -9,7 +9,11 @@ import {
   RECOVERY_POINT_CHECKPOINT,
   writeOffsetCheckpoint,
 } from '../../../storage/directory/checkpoint.ts'
-import { readPartitionMetadata } from '../../../storage/directory/identity.ts'
+import {
+  readCleanShutdown,
+  readPartitionMetadata,
+  writeCleanShutdown,
+} from '../../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import type { DirectoryLock } from '../../../storage/fs/fs.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
@@ -97,6 +101,10 @@ function truncate(request: LogRequest, directory: string): void {
   const { context, place } = request
   const { fs, clock, random } = context
   const topicId = readPartitionMetadata(fs, directory)
+  // With its broker epoch, the controller would trust this replica, and the others would truncate
+  // their logs to match it. The marker itself stays, because the other logs were closed cleanly.
+  if (readCleanShutdown(fs, place.dataDirectory) !== undefined)
+    writeCleanShutdown(fs, place.dataDirectory, -1)
   try {
     const log = Log.open({
       fs,

@@ -3,7 +3,11 @@ import {
   readOffsetCheckpoint,
   writeOffsetCheckpoint,
 } from '../../../storage/directory/checkpoint.ts'
-import { writeMetaProperties } from '../../../storage/directory/identity.ts'
+import {
+  readCleanShutdown,
+  writeCleanShutdown,
+  writeMetaProperties,
+} from '../../../storage/directory/identity.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { DIRECTORY, FIRST, Planted, SECOND, THIRD } from '../../storage/inspect/planted.ts'
 import { fakeContext } from '../fake-context.ts'
@@ -123,4 +127,14 @@ test('truncates nothing while a broker has the directory open', async () => {
     expect.stringContaining('A running broker is using /logs. Stop it'),
   ])
   expect(everything(planted)).toEqual(before)
+})
+
+test('a truncation removes the broker epoch, so that the controller distrusts the replica', async () => {
+  const planted = stopped()
+  writeCleanShutdown(planted.kit.memory, '/logs', 7)
+  await run(planted, 'repair /logs --cut')
+  expect(readCleanShutdown(planted.kit.memory, '/logs')).toBe(7)
+  planted.change(`${THIRD}.log`, (bytes) => bytes.subarray(0, -10))
+  await run(planted, 'repair /logs --cut')
+  expect(readCleanShutdown(planted.kit.memory, '/logs')).toBe(-1)
 })
