@@ -33,15 +33,17 @@ export type { UseKafkaOptions } from './index.ts'
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
+  const ended = new WeakSet<object>()
   const each = (reset: () => Promise<void>): void =>
     beforeEach((context) => {
-      // The runner aborts the signal when the test has ended.
-      const isRunning = () => !(context.signal?.aborted ?? true)
+      // Node aborts the signal when the test has ended, but Deno only runs the afterEach hook.
+      const isRunning = () => !ended.has(context) && !(context.signal?.aborted ?? true)
       return tests.start(context, { fullName: (context as TestOutcome).fullName, isRunning }, reset)
     })
   const kafka = kafkaInHooks({ first: before, each, last: after }, options)
   const finish = afterTest(kafka, options.trace)
   afterEach((context) => {
+    ended.add(context)
     const { name, fullName = name, error } = context as TestOutcome
     if (!error) return finish(undefined)
     const title = `${path.relative('.', process.argv[1] ?? '')} > ${fullName}`
