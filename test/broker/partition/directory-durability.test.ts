@@ -88,7 +88,12 @@ test.each([
 ] as const)('at startup, a replica that is %j leaves %j', (place, expected) => {
   const { clock, open, create, suffixes } = disk()
   create()
-  Array.from(open().reconcile(() => place))
+  Array.from(
+    open().reconcile(
+      () => place,
+      (error) => expect.unreachable(String(error)),
+    ),
+  )
   clock.settle()
   expect(suffixes()).toEqual(expected)
 })
