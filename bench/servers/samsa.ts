@@ -32,6 +32,9 @@ export async function samsaPlace(
   const settings = { ...VARIANTS[peer], ...shared, ...config }
   const where = peer === 'samsa-memory' ? ['--memory'] : ['--data-dir', dataDir]
   const args = [path.join(checkoutOf(peer), 'bin/samsa'), 'start', '--port', String(port), ...where]
+  // Listen on loopback, as Apache Kafka does here and Samsa does by default. Later settings win.
+  if (peer === 'samsa' || peer === 'samsa-before')
+    args.push('--set', `listeners=PLAINTEXT://127.0.0.1:${port}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
   return {
     peer,
