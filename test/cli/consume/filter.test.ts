@@ -20,7 +20,9 @@ async function withRecords(records, ...produceOptions) {
   }
   const start = (command, words, more = {}) => {
     const { network, clock } = harness
-    const context = fakeContext({ network: async () => network, clock, ...more })
+    let isLoaded = false
+    const connect = async () => ((isLoaded = true), network)
+    const context = fakeContext({ network: connect, clock, ...more })
     context.addFile('/order.avsc', ORDER)
     let isDone = false
     const running = command(context, words).finally(() => (isDone = true))
@@ -28,7 +30,8 @@ async function withRecords(records, ...produceOptions) {
       const [code] = await Promise.all([running, until(() => isDone)])
       return { code, ...context.printed }
     }
-    return { context, result }
+    // Loading the parser takes real time, during which any amount of virtual time can pass.
+    return { context, result, loaded: () => until(() => isLoaded) }
   }
   const send = (topic, sent) => {
     const input = async function* () {
@@ -156,8 +159,7 @@ test('explains the wait if it follows a topic in which nothing has matched', asy
   const { send, start, until } = await withRecords(ORDERS)
   const words = ['t', '--from-beginning', '-f', '-n', '1', '--filter', 'refund']
   const { context, result } = start(consume, words)
-  const giveUpMs = context.clock.monotonic() + 5000
-  await until(() => context.clock.monotonic() > giveUpMs)
+  await until(() => context.printed.error !== '')
   await send('t', [{ value: 'refund' }])
   expect(await result()).toEqual({
     code: 0,
@@ -168,7 +170,8 @@ test('explains the wait if it follows a topic in which nothing has matched', asy
 
 test('points to --from-beginning although records arrive that do not match', async () => {
   const { send, start, until } = await withRecords(ORDERS)
-  const { context, result } = start(consume, ['t', '-n', '1', '--filter', 'refund'])
+  const { context, result, loaded } = start(consume, ['t', '-n', '1', '--filter', 'refund'])
+  await loaded()
   const startMs = context.clock.monotonic()
   await until(() => context.clock.monotonic() > startMs + 300)
   await send('t', ORDERS)
