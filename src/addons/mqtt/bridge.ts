@@ -1,5 +1,7 @@
 // The bridge between an existing MQTT broker and any Kafka cluster. Connects the MQTT side to the
 // Kafka side and stops them in the right order.
+import { type Client, LATEST } from '../../client/index.ts'
+import { topicOffsets } from '../../client/topic-offsets.ts'
 import type { Address, Network } from '../../net/network.ts'
 import { ConnectionLog } from './connection-log.ts'
 import { EchoFilter } from './echo-filter.ts'
@@ -9,7 +11,7 @@ import { OutboundPublisher } from './outbound-publisher.ts'
 import { loadPacketFormat } from './packets.ts'
 import type { Version } from './publish.ts'
 import { RemoteBroker, type RemoteBrokerOptions } from './remote-broker.ts'
-import { inboundRoutes, outboundRoutes, type Route } from './routes.ts'
+import { inboundRoutes, outboundRoutes, patternOf, type Route } from './routes.ts'
 import { covers, overlap } from './topic-filter.ts'
 
 export interface BridgeOptions extends KafkaSideOptions {
@@ -41,6 +43,7 @@ export interface RunningBridge {
 }
 
 const STOP_TIMEOUT_MS = 5000
+const LOOKUP_TIMEOUT_MS = 3000
 
 /** Starts the bridge. It connects to the MQTT broker only after Kafka is reachable. */
 export function startBridge(options: BridgeOptions): RunningBridge {
@@ -53,9 +56,10 @@ export function startBridge(options: BridgeOptions): RunningBridge {
   const kafka = new KafkaSide({
     ...options,
     unrouted,
+    logsRoutes: true,
     facts: () => (outbound === undefined ? {} : { sent: outbound.sentCount }),
   })
-  const { client, forwarder, stalls } = kafka
+  const { client, forwarder, stalls, counts } = kafka
   const routesOut = outboundRoutes(routes)
   const echoFilter = new EchoFilter(mqtt.clientId, inboundRoutes(routes), routesOut)
   const remoteOptions: RemoteBrokerOptions = {
@@ -70,22 +74,17 @@ export function startBridge(options: BridgeOptions): RunningBridge {
     failed,
     log: new ConnectionLog({ ...mqtt, routes, stalls, log }),
   }
-  void kafka.reachable().then((isReached) => {
-    if (!isReached || isStopped) return
+  void kafka.reachable().then(async (isReached) => {
+    if (!isReached) return
+    const emptyFilters = await filtersWithoutRecords(client, inboundRoutes(routes))
+    if (isStopped) return
     if (routesOut.length > 0) {
       const markOf = echoFilter.markOf.bind(echoFilter)
       const groupId = mqtt.clientId
-      outbound = new OutboundPublisher({
-        client,
-        groupId,
-        routes: routesOut,
-        forwarder,
-        stalls,
-        markOf,
-        log,
-      })
+      const shared = { client, forwarder, stalls, counts, log }
+      outbound = new OutboundPublisher({ ...shared, groupId, routes: routesOut, markOf })
     }
-    remote = new RemoteBroker({ ...remoteOptions, outbound })
+    remote = new RemoteBroker({ ...remoteOptions, outbound, emptyFilters })
   })
   return {
     traffic: () => kafka.forwarder.traffic(),
@@ -97,6 +96,25 @@ export function startBridge(options: BridgeOptions): RunningBridge {
       await kafka.close()
     },
   }
+}
+
+/**
+ * Returns the filters whose Kafka topics have never had a record. Kafka lacks their retained
+ * messages, even if the MQTT session has received them. Returns none if Kafka does not respond.
+ */
+function filtersWithoutRecords(client: Client, routes: readonly Route[]): Promise<string[]> {
+  const find = async (): Promise<string[]> => {
+    const into = (name: string): Route[] => routes.filter((one) => patternOf(one.topic).test(name))
+    const { topics } = await client.metadata(null)
+    const targets = topics.filter(({ name, isInternal }) => !isInternal && into(name!).length > 0)
+    const ends = await topicOffsets(client, targets, LATEST)
+    const used = targets.flatMap(({ name, partitions }) =>
+      partitions.every((one) => ends.get(name!)?.get(one.partitionIndex) === 0) ? [] : into(name!),
+    )
+    const filters = routes.map(({ filter }) => filter)
+    return filters.filter((filter) => !used.some((one) => overlap(one.filter, filter)))
+  }
+  return Promise.race([find(), client.sleep(LOOKUP_TIMEOUT_MS).then(() => [])]).catch(() => [])
 }
 
 /**

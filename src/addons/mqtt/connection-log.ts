@@ -1,7 +1,7 @@
 // Reports the state of the bridge's connection to its MQTT broker, with the routes that it affects.
 import type { Address } from '../../net/network.ts'
 import type { LogCallback } from './kafka-side.ts'
-import { type AnyRoute, inputsOf, inboundRoutes } from './routes.ts'
+import { type AnyRoute, inputsOf, inboundRoutes, outboundRoutes } from './routes.ts'
 import type { Stalls } from './stalls.ts'
 
 export interface ConnectionLogOptions {
@@ -62,12 +62,16 @@ export class ConnectionLog {
 
   sessionLost(): void {
     const { routes, clientId, log } = this.#options
-    if (inboundRoutes(routes).length === 0) return
+    const inbound = inboundRoutes(routes)
+    const lost =
+      inbound.length > 0 ? [`with it ${inputsOf(inbound)} since the last connection`] : []
+    const retaining = outboundRoutes(routes).filter(({ retain }) => retain)
+    if (retaining.length > 0) lost.push(`probably ${inputsOf(retaining)} that it had retained`)
+    if (lost.length === 0) return
     log(
       'warn',
-      `The ${this.#broker} has lost the session of ${clientId}, and with it ` +
-        `${inputsOf(inboundRoutes(routes))} since the last connection. Enable persistence on that ` +
-        'broker, and let no other client use this client id',
+      `The ${this.#broker} has lost the session of ${clientId}, and ${lost.join(', and ')}. ` +
+        'Enable persistence on that broker, and let no other client use this client id',
     )
   }
 }

@@ -2,7 +2,7 @@
 // few topics. Also extracts the record key and value from a payload.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import { COPY, TOPIC_HEADER } from './headers.ts'
+import { COPY, headerText, TOPIC_HEADER, withoutDelivery } from './headers.ts'
 import { fieldText } from './json-text.ts'
 import { MAX_REMEMBERED_TOPICS } from './limits.ts'
 import {
@@ -12,6 +12,7 @@ import {
   type Route,
   type RouteMatch,
 } from './routes.ts'
+import { MAX_TEXT_BYTES } from './topic-filter.ts'
 
 /** The dead-letter reason for a message that matches no route. */
 export const NO_ROUTE = 'no route matches the MQTT topic'
@@ -21,10 +22,8 @@ export interface Destination {
   readonly topic: string | null
   readonly reason: string
   readonly key: Buffer
-  readonly keyField: Route['keyField']
   readonly headers: readonly RecordHeader[]
-  readonly field: Route['field']
-  readonly isEmptyNull: boolean
+  readonly route: Route | undefined
 }
 
 export class Destinations {
@@ -51,25 +50,29 @@ export class Destinations {
     return found
   }
 
+  /**
+   * Returns the headers that apply to a record's delivery. Stream processors copy the headers of
+   * their input, so a record whose MQTT topic is routed only to other Kafka topics is a derived
+   * one.
+   */
+  deliveryHeaders(kafkaTopic: string, headers: readonly RecordHeader[]): readonly RecordHeader[] {
+    const mqttTopic = headerText(headers, TOPIC_HEADER)
+    if (mqttTopic === undefined || mqttTopic.length > MAX_TEXT_BYTES) return headers
+    const isDerived = this.of(mqttTopic).every(({ route, topic }) => route && topic !== kafkaTopic)
+    return isDerived ? withoutDelivery(headers) : headers
+  }
+
   #find(mqttTopic: string, match: RouteMatch | undefined, more: RecordHeader[]): Destination {
     const name = Buffer.from(mqttTopic)
     const headers = [{ key: TOPIC_HEADER, value: name }, ...more]
-    const nowhere = {
-      topic: null,
-      key: name,
-      keyField: null,
-      headers,
-      field: null,
-      isEmptyNull: false,
-    }
+    const nowhere = { topic: null, key: name, headers, route: match?.route }
     if (match === undefined) return { ...nowhere, reason: NO_ROUTE }
     const { route, found } = match
     const topic = fillTemplate(route.topic, mqttTopic, found).replaceAll('/', '.')
     const rejection = invalidKafkaTopic(topic) ?? this.#forgedTopicError(topic, route)
     if (rejection !== undefined) return { ...nowhere, reason: `'${topic}' ${rejection}` }
     const key = Buffer.from(fillTemplate(route.key, mqttTopic, found))
-    const { keyField, field, isEmptyNull } = route
-    return { topic, reason: '', key, keyField, headers, field, isEmptyNull }
+    return { topic, reason: '', key, headers, route }
   }
 
   /**
@@ -85,12 +88,14 @@ export class Destinations {
 
 /**
  * Returns the record key and value that the route extracts from a payload, or an error message if
- * the payload does not contain them.
+ * the payload does not contain them or has no topic to go to.
  */
 export function readPayload(
   payload: Buffer,
-  { key, keyField, field, isEmptyNull }: Destination,
+  { topic, reason, key, route }: Destination,
 ): { readonly key: Buffer; readonly value: Buffer | null } | string {
+  if (topic === null) return reason
+  const { keyField, field, isEmptyNull } = route!
   if (isEmptyNull && payload.length === 0) return { key, value: null }
   if (keyField === null && field === null) return { key, value: payload }
   const text = payload.toString('utf8')

@@ -11,14 +11,15 @@ import type { TopicMetadata, TopicPartition } from '../../client/index.ts'
 import { headersOf, propertiesOf } from './headers.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
 import { type FanoutContext, createRecordFanout } from './offers.ts'
-import type { Qos } from './publish.ts'
 import type { RetainedMessages } from './retained.ts'
+import type { MappedTopic } from './topic-mapper.ts'
 
 export interface FeedOptions extends FanoutContext {
   readonly clock: Clock
   readonly reading: Client
   readonly metadataClient: Client
   readonly retained: RetainedMessages
+  readonly warn: (line: string) => void
   /** Called when reading from Kafka keeps failing. */
   readonly onRetriableError?: (error: Error) => void
 }
@@ -27,6 +28,8 @@ export interface FeedOptions extends FanoutContext {
 export interface Progress {
   readonly topicId: string
   readonly offsets: Readonly<Record<number, number>>
+  /** The routes that have retained the records before these offsets. Missing up to 0.3.0. */
+  readonly routes?: readonly string[] | undefined
 }
 
 /** The state of a topic that the feed is reading or is about to read. */
@@ -46,7 +49,7 @@ interface TopicState {
 }
 
 const REFRESH_INTERVAL_MS = 1000
-/** How `resume` waits for the retained messages of outbound routes. */
+/** How the feed waits for the retained messages of outbound routes. */
 const RETAIN_WAIT = { initialMs: 1, maxMs: 20, timeoutMs: 5000 }
 
 export class Feed {
@@ -74,6 +77,8 @@ export class Feed {
   #refreshing: Promise<boolean> | null = null
   #alarm: Alarm | null = null
   readonly #fullSubscribers = new Set<Subscriber>()
+  /** The partitions that are read again from the beginning, with the new routes that need it. */
+  readonly #rereads = new Map<FeedPartition, readonly string[]>()
   #roomWaiters: (() => void)[] = []
   #isClosed = false
   #isSuspended = false
@@ -97,10 +102,18 @@ export class Feed {
   }
 
   /** Restores the position in a topic from before the restart. Must be called before `start`. */
-  restore(topic: string, { topicId, offsets }: Progress): void {
+  restore(topic: string, { topicId, offsets, routes }: Progress): void {
+    const current = this.#options.topicMapper.retainingRoutes(topic)
+    for (const route of routes?.filter((one) => !current.includes(one)) ?? []) {
+      const advice = 'Publish an empty retained message to clear each of them'
+      this.#options.warn(`Route '${route}' was removed, but its retained messages stay. ${advice}`)
+    }
+    const added = current.filter((route) => routes?.includes(route) === false)
     this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
     for (const [partition, next] of Object.entries(offsets)) {
-      this.source({ topic, partition: Number(partition) })!.next = next
+      const source = this.source({ topic, partition: Number(partition) })!
+      source.next = next
+      if (next > 0 && added.length > 0) this.#rereads.set(source, added)
     }
   }
 
@@ -108,6 +121,11 @@ export class Feed {
   start(): void {
     this.#restoredFilters = [...this.#options.subscriptions.filters()]
     void this.#refresh()
+  }
+
+  /** Resolves when the new routes with `retain` have read the earlier records. */
+  reread(): Promise<void> {
+    return this.#waitWhile(() => this.#rereads.size > 0)
   }
 
   /** Returns the state of a partition, or undefined if its topic is not being read. */
@@ -132,7 +150,9 @@ export class Feed {
       .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
       .map(([topic, { topicId, sources }]) => {
         const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
-        return [topic, { topicId, offsets }]
+        const unread = [...sources.values()].flatMap((one) => this.#rereads.get(one) ?? [])
+        const routes = this.#options.topicMapper.retainingRoutes(topic)
+        return [topic, { topicId, offsets, routes: routes.filter((one) => !unread.includes(one)) }]
       })
   }
 
@@ -177,8 +197,12 @@ export class Feed {
     await this.subscribed([])
     const sources = [...this.#topics.values()].flatMap((topic) => [...topic.sources.values()])
     const isBehind = ({ next, liveFrom, isGone }: FeedPartition) => next < liveFrom && !isGone
+    await this.#waitWhile(() => sources.some(isBehind))
+  }
+
+  async #waitWhile(isBehind: () => boolean): Promise<void> {
     const backoff = new Backoff(this.#options.clock, RETAIN_WAIT)
-    while (sources.some(isBehind) && !this.#isClosed && (await backoff.wait()));
+    while (isBehind() && !this.#isClosed && (await backoff.wait()));
   }
 
   close(): void {
@@ -295,14 +319,17 @@ export class Feed {
       // end.
       source.next = known === undefined ? end : Math.min(source.next, end)
       source.liveFrom = Math.min(source.liveFrom, end)
-      positions.set(partition, source.next)
+      positions.set(partition, this.#rereads.has(source) ? 0 : source.next)
     }
     reading.state = 'followed'
     this.#follower.add(topic, positions)
   }
 
   #dropTopic(topic: string): void {
-    for (const source of this.#topics.get(topic)!.sources.values()) source.isGone = true
+    for (const source of this.#topics.get(topic)!.sources.values()) {
+      source.isGone = true
+      this.#rereads.delete(source)
+    }
     this.#topics.delete(topic)
     this.#follower.remove(topic)
     this.#options.reading.invalidateTopic(topic)
@@ -315,7 +342,10 @@ export class Feed {
     // resumes after the last record that it offered.
     if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
     const offer = createRecordFanout(this.#options, source)
+    const from = this.#rereads.has(source) ? source.next : 0
     for (const record of records) {
+      if (record.offset + 1 >= from) this.#rereads.delete(source)
+      if (record.offset < from) continue
       if (this.#fullSubscribers.size > 0)
         await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))
       if (this.#isClosed || source.isGone) return
@@ -329,15 +359,18 @@ export class Feed {
     const { topicMapper, retained, clock } = this.#options
     const { topic: kafkaTopic, partition } = source
     const mappedTopicsOf = topicMapper.of(kafkaTopic)
-    const last = new Map<string, { record: DecodedRecord; qos: Qos }>()
+    const last = new Map<string, MappedTopic & { record: DecodedRecord }>()
     for (const record of records) {
-      for (const { topic, qos, route } of mappedTopicsOf(record)) {
-        if (route?.retain === true) last.set(topic, { record, qos })
+      const only = record.offset < source.next ? this.#rereads.get(source) : undefined
+      for (const mapped of mappedTopicsOf(record)) {
+        const { topic, route } = mapped
+        if (route?.retain && only?.includes(route.name) !== false)
+          last.set(topic, { ...mapped, record })
       }
     }
-    const kept = Array.from(last, ([topic, { record, qos }]) => {
+    const kept = Array.from(last, ([topic, { record, qos, ...mapped }]) => {
       const payload = Buffer.from(record.value ?? [])
-      const headers = headersOf(propertiesOf(record.headers))
+      const headers = headersOf(propertiesOf(mapped.headers))
       const { timestamp, offset } = record
       const writtenAt = Math.max(clock.now(), timestamp)
       const position = { topic: kafkaTopic, partition, offset, writtenAt, source }

@@ -13,6 +13,7 @@ import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.t
 import type { Route } from './routes.ts'
 import { causeOf } from './stall-causes.ts'
 import type { Stalls } from './stalls.ts'
+import type { RouteCounts } from './route-counts.ts'
 
 const ERROR_HEADER = 'mqtt.error'
 
@@ -35,6 +36,7 @@ export interface ForwarderOptions {
   readonly clock: Clock
   readonly producer: Pick<Producer, 'send'>
   readonly stalls: Stalls
+  readonly counts: RouteCounts
   readonly routes: readonly Route[]
   readonly deadLetterTopic: string
   /** Called for each message that goes to the dead-letter topic. `topic` is its origin. */
@@ -79,8 +81,8 @@ const DEAD_LETTER_RETRY_MS = 1000
 const OVERSIZED_PREFIX_BYTES = 500
 
 export class Forwarder {
+  readonly destinations: Destinations
   readonly #options: ForwarderOptions
-  readonly #destinations: Destinations
   #received = 0
   #delivered = 0
   #rejected = 0
@@ -94,7 +96,7 @@ export class Forwarder {
 
   constructor(options: ForwarderOptions) {
     this.#options = options
-    this.#destinations = new Destinations(options.routes, options.deadLetterTopic)
+    this.destinations = new Destinations(options.routes, options.deadLetterTopic)
   }
 
   traffic(): Traffic {
@@ -107,12 +109,12 @@ export class Forwarder {
    * topic if no route matches, or if that route yields no valid topic.
    */
   topicOf(mqttTopic: string): string {
-    return this.#destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
+    return this.destinations.of(mqttTopic)[0]!.topic ?? this.#options.deadLetterTopic
   }
 
   /** Returns all Kafka topics that the messages of an MQTT topic are written to. */
   topicsOf(mqttTopic: string): string[] {
-    return this.#destinations
+    return this.destinations
       .of(mqttTopic)
       .map(({ topic }) => topic ?? this.#options.deadLetterTopic)
   }
@@ -159,7 +161,7 @@ export class Forwarder {
    */
   forward(message: MqttMessage, done: (isDeadLetter: boolean) => void): void {
     const payload = Buffer.from(message.payload)
-    const destinations = this.#destinations.of(message.topic)
+    const destinations = this.destinations.of(message.topic)
     // Each record has the MQTT topic in a header, and by default also as its key.
     const topicBytes = HEADER_WEIGHT + 2 * Buffer.byteLength(message.topic)
     const bytes = destinations.length * (payload.length + weightOf(message.headers) + topicBytes)
@@ -221,21 +223,22 @@ export class Forwarder {
     finish: (record: WrittenRecord | null) => void,
   ): void {
     this.#received++
-    const { topic } = destination
+    const count = destination.route && this.#options.counts.of(destination.route)
+    if (count) count.in++
     let { headers } = destination
     if (message.retain) headers = [...headers, RETAINED]
     headers = withQos(headers, message.qos)
     if (message.headers.length > 0) headers = [...headers, ...message.headers]
     const record = readPayload(payload, destination)
     const { topic: mqttTopic, mayCreate } = message
-    if (topic === null || typeof record === 'string') {
-      const reason = typeof record === 'string' ? record : destination.reason
-      if (reason === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
-      this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, reason, () =>
+    if (typeof record === 'string') {
+      if (record === NO_ROUTE) this.#options.unrouted?.(mqttTopic)
+      this.#sendToDeadLetterTopic({ topic: mqttTopic, payload, headers }, record, () =>
         finish(null),
       )
       return
     }
+    const topic = destination.topic!
     const timestamp = this.#options.clock.now()
     const sent = { timestamp, ...record, headers, mayCreate }
     const { producer, stalls } = this.#options
@@ -244,6 +247,8 @@ export class Forwarder {
       stalls.end(wait, error === null)
       if (error === null) {
         this.#delivered++
+        count!.out++
+        count!.last = { topic, key: record.key }
         this.#options.written?.(topic)
         finish({ topic, partition, offset, value: record.value, timestamp })
       } else if (this.#heldWrites !== null) {

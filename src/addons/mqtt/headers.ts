@@ -51,6 +51,11 @@ export const HEADER_WEIGHT = 200
 const MAX_EXPIRY_SECONDS = 0xffff_ffff
 const NO_HEADERS: readonly RecordHeader[] = []
 
+/** Removes the headers that say where, how and until when a message is delivered. */
+export function withoutDelivery(headers: readonly RecordHeader[]): RecordHeader[] {
+  return headers.filter(({ key }) => !NO_PROPERTY.has(key) && key !== EXPIRY && key !== FORMAT)
+}
+
 /** Returns the highest QoS with which subscribers get a record. */
 export function qosOf(headers: readonly RecordHeader[]): Qos {
   const text = headerText(headers, QOS_HEADER)

@@ -10,6 +10,7 @@ import { routeWarnings } from './route-warnings.ts'
 import { type AnyRoute, inputsOf, inboundRoutes } from './routes.ts'
 import { causeOf } from './stall-causes.ts'
 import { Stalls } from './stalls.ts'
+import { RouteCounts } from './route-counts.ts'
 
 type Level = 'info' | 'warn' | 'error'
 /** Writes a log line with optional structured fields. */
@@ -34,6 +35,7 @@ export interface KafkaSideOptions {
    * that line.
    */
   readonly facts?: () => Readonly<Record<string, number>>
+  readonly logsRoutes?: boolean
   readonly unrouted?: ForwarderOptions['unrouted']
   readonly retain?: ForwarderOptions['retain']
   readonly written?: ForwarderOptions['written']
@@ -47,6 +49,7 @@ export class KafkaSide {
   readonly client: Client
   readonly forwarder: Forwarder
   readonly stalls: Stalls
+  readonly counts: RouteCounts
   readonly #options: KafkaSideOptions
   /** Writes the MQTT port's own state. */
   readonly producer: Pick<Producer, 'send'> = {
@@ -73,6 +76,7 @@ export class KafkaSide {
     const toKafka = { network, clock, bootstrap, prefersBootstrap, clientId }
     this.client = new Client({ ...toKafka, hasOwnRetries: true })
     this.stalls = new Stalls(this.client, log)
+    this.counts = new RouteCounts(routes)
     this.#producer = this.#createProducer()
     const deadLetterLog = new PeerLog(clock, (_level, line) => warnOfMistake(line))
     this.forwarder = new Forwarder({
@@ -81,6 +85,7 @@ export class KafkaSide {
         send: (topic, record, delivered) => this.#producer.send(topic, record, delivered),
       },
       stalls: this.stalls,
+      counts: this.counts,
       routes: inboundRoutes(routes),
       deadLetterTopic,
       ...(unrouted === undefined ? {} : { unrouted }),
@@ -158,6 +163,7 @@ export class KafkaSide {
   }
 
   #report(): void {
+    if (this.#options.logsRoutes) this.counts.report(this.#options.log.bind(null, 'info'))
     const now = this.forwarder.traffic()
     const last = this.#reported
     const facts = this.#options.facts?.()

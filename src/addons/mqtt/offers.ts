@@ -1,7 +1,7 @@
 // Offers a record to each subscriber with a matching filter, once per subscriber. Used both for new
 // records and for records that are reread.
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import type { TopicMapper } from './topic-mapper.ts'
+import { KAFKA_PREFIX, type TopicMapper } from './topic-mapper.ts'
 import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from './headers.ts'
 import type { OutgoingMessage, FeedPartition, Subscriber, Subscription } from './inbox.ts'
 import type { SubscriptionTree } from './subscription-tree.ts'
@@ -25,9 +25,9 @@ export function createRecordFanout(
   const kafkaTopic = source.topic
   const mappedTopicsOf = topicMapper.of(kafkaTopic)
   return (record) => {
-    const { offset, timestamp, headers } = record
+    const { offset, timestamp } = record
     const isOld = offset < source.liveFrom
-    for (const { topic, qos, route } of mappedTopicsOf(record)) {
+    for (const { topic, qos, headers, route } of mappedTopicsOf(record)) {
       const found = new Map<Subscriber, Subscription[]>()
       for (const subscription of subscriptions.match(topic).keys()) {
         const { subscriber, since, isRestored } = subscription
@@ -40,6 +40,7 @@ export function createRecordFanout(
         else others.push(subscription)
       }
       if (found.size === 0) continue
+      if (route === null && !topic.startsWith(KAFKA_PREFIX)) topicMapper.warnIfRewritten(topic)
       const message: OutgoingMessage = {
         topic,
         // Copy the value, because a queued view would keep the whole fetch response in memory.

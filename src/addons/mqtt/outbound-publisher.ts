@@ -31,10 +31,11 @@ import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { PacketLink } from './packet-link.ts'
 import type { UserProperty } from './properties.ts'
 import { ReadProgress } from './read-progress.ts'
-import { isFailure, reasonText } from './reasons.ts'
+import { isFailure, REASONS, reasonText } from './reasons.ts'
 import { SendWindow } from './send-window.ts'
 import type { Cause } from './stall-causes.ts'
 import type { Activity, Stalls, Wait } from './stalls.ts'
+import type { RouteCounts } from './route-counts.ts'
 
 export interface OutboundPublisherOptions {
   readonly client: Client
@@ -43,6 +44,7 @@ export interface OutboundPublisherOptions {
   readonly routes: readonly OutwardRoute[]
   readonly forwarder: Forwarder
   readonly stalls: Stalls
+  readonly counts: RouteCounts
   /**
    * Returns the user property that lets the bridge recognize its own message, if the message could
    * be delivered back to it.
@@ -93,7 +95,9 @@ export class OutboundPublisher {
   readonly #window = new SendWindow<Outgoing>()
   /** The offset after the last record read, by partition name. */
   readonly #readOffsets = new Map<string, TopicPartitionOffset>()
-  #committed = { text: '[]', at: 0 }
+  /** Distinguishes equal offsets before and after a topic was emptied. */
+  #readCount = 0
+  #committed = { text: '[0]', at: 0 }
   #link: PacketLink | null = null
   readonly #poisonDetector = new PoisonMessageDetector<Outgoing>()
   /** The timer that keeps a new connection idle before a suspected poison message is sent. */
@@ -113,10 +117,10 @@ export class OutboundPublisher {
     const consumer = (this.#consumer = new Consumer({ client, groupId, ...reading }))
     const topics = (this.#topics = [...new Set(routes.map((one) => one.kafkaTopic))])
     this.#progress = new ReadProgress({
+      ...options,
       topics,
       consumer,
-      stalls,
-      warn: (line) => log('warn', line),
+      warn: log.bind(null, 'warn'),
     })
     void this.#runUntilStopped('read', REFRESH_INTERVAL_MS, () => this.#assign())
     void this.#runUntilStopped('read', 0, () => this.#read())
@@ -175,6 +179,11 @@ export class OutboundPublisher {
       )
     } else {
       this.sentCount++
+      const count = this.#options.counts.of(outgoing.route)
+      count.out++
+      count.last = { topic: outgoing.topic }
+      if (reasonCode === REASONS.NO_MATCHING_SUBSCRIBERS)
+        count.noSubscribers = (count.noSubscribers ?? 0) + 1
       this.#finish(outgoing)
     }
     if (this.#link !== null && this.#window.items.size === 0) {
@@ -227,21 +236,19 @@ export class OutboundPublisher {
 
   async #assign(): Promise<void> {
     const { topics } = await this.#options.client.metadata(this.#topics)
+    for (const topic of topics) this.#progress.described(topic)
     const assigned = this.#consumer.assignment()
-    const partitions = topics.flatMap(
-      ({ name, topicId, errorCode, partitions }): TopicPartition[] => {
-        const topic = name!
-        if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
-        if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
-        this.#progress.described(topic, topicId)
-        return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
-      },
-    )
+    const partitions = topics.flatMap(({ name, errorCode, partitions }): TopicPartition[] => {
+      const topic = name!
+      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
+      if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
+      return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
+    })
     const known = new Set(assigned.map(formatTopicPartition))
     const added = partitions.filter((one) => !known.has(formatTopicPartition(one)))
     // Retention may have deleted records after these offsets while the bridge was stopped.
     const committed = added.length === 0 ? [] : await this.#consumer.committed(added)
-    for (const offset of committed) this.#progress.moveTo(offset)
+    for (const offset of committed) this.#progress.resumeAt(offset)
     const names = new Set(partitions.map(formatTopicPartition))
     for (const name of this.#readOffsets.keys())
       if (!names.has(name)) this.#readOffsets.delete(name)
@@ -277,6 +284,7 @@ export class OutboundPublisher {
     const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
     for (const record of records) {
       for (const route of routes) {
+        this.#options.counts.of(route).in++
         const topic = topicOfRecord(route, record)
         if (typeof topic === 'string' && this.#wasPublishedTo(topic, record, kafkaTopic)) continue
         const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
@@ -286,6 +294,7 @@ export class OutboundPublisher {
         else this.#sendToDeadLetterTopic(outgoing, topic.reason)
       }
     }
+    this.#readCount += records.length
     const reached = { topic: kafkaTopic, partition, offset: nextOffset }
     this.#readOffsets.set(formatTopicPartition(reached), reached)
   }
@@ -312,12 +321,17 @@ export class OutboundPublisher {
 
   #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
     const { route, record, topic } = outgoing
-    const { client, markOf, stalls } = this.#options
+    const { client, markOf, stalls, forwarder, counts, log } = this.#options
     const { buffer, byteOffset, length } = record.value ?? EMPTY
     const payload = Buffer.from(buffer, byteOffset, length)
-    const properties = propertiesOf(record.headers)
+    const headers = forwarder.destinations.deliveryHeaders(route.kafkaTopic, record.headers)
+    const properties = propertiesOf(headers)
     const ageMs = client.clock.now() - record.timestamp
     if (isExpired(properties, ageMs)) {
+      const count = counts.of(route)
+      count.expired = (count.expired ?? 0) + 1
+      const skipped = `Route '${route.text}' skipped ${positionText(outgoing)}`
+      if (count.expired === 1) log('warn', `${skipped}, because its mqtt.message-expiry has passed`)
       this.#window.remove(messageId)
       return this.#finish(outgoing)
     }
@@ -364,9 +378,9 @@ export class OutboundPublisher {
     }
     const isOld = now - this.#committed.at >= RECOMMIT_MS
     if (isOld) await this.#addIdleOffsets(places)
-    const text = JSON.stringify([...places.values()])
+    const text = JSON.stringify([this.#readCount, ...places.values()])
     if (text === this.#committed.text && !isOld) return
-    await this.#consumer.commit([...places.values()])
+    await this.#consumer.commit(Array.from(places.values(), (one) => this.#progress.named(one)))
     this.#committed = { text, at: isOld ? now : this.#committed.at }
   }
 

@@ -20,6 +20,8 @@ export interface OutwardRoute {
   readonly direction: 'out'
   /** The route as the user wrote it. */
   readonly text: string
+  /** The route with normalized spaces, which identifies it in a saved position. */
+  readonly name: string
   readonly kafkaTopic: string
   readonly template: readonly (string | Placeholder)[]
   /** A filter that matches every MQTT topic that the route can publish to, and possibly others. */
@@ -53,6 +55,7 @@ export function parseOutwardRoute(
   return {
     direction: 'out',
     text: text.trim(),
+    name: `${name} <= ${source.word}${options.length > 0 ? ' retain' : ''}`,
     kafkaTopic: source.word,
     template,
     filter: filterOf(template),

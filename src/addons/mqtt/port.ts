@@ -124,7 +124,7 @@ class MqttPort implements RunningMqttPort {
     const onRetriableError = ({ message }: Error): void =>
       log('warn', `Cannot read from Kafka for MQTT subscribers, retrying: ${message}`)
     const feeding = { clock, reading, metadataClient: client, retained, onRetriableError }
-    const feed = (this.#feed = new Feed({ ...audience, ...feeding }))
+    const feed = (this.#feed = new Feed({ ...audience, ...feeding, warn: log.bind(null, 'warn') }))
     this.#catchUp = new CatchUp({
       ...audience,
       client: reading.fork(),
@@ -201,13 +201,13 @@ class MqttPort implements RunningMqttPort {
   }
 
   #createTopicMapper(): TopicMapper {
-    const { routes, deadLetterTopic } = this.#options
+    const { clock, routes, deadLetterTopic, warnOfMistake: warn } = this.#options
+    const routeLog = warn ? new PeerLog(clock, (_level, line) => warn(line)) : this.#peers
     return new TopicMapper({
       routes,
       deadLetterTopic,
-      topicOf: (topic) => this.#kafka.forwarder.topicOf(topic),
-      onUnmappable: ({ text }, reason) =>
-        this.#peers.line('warn', text, `Kafka-to-MQTT route '${text}' skipped a record: ${reason}`),
+      forwarder: this.#kafka.forwarder,
+      warn: ({ text }, line) => routeLog.line('warn', text, line),
     })
   }
 
@@ -233,6 +233,7 @@ class MqttPort implements RunningMqttPort {
     await this.#kafka.reachable()
     await this.#retained.load()
     await this.#sessions.load()
+    await this.#feed.reread()
     const serve: Serve = (socket, left) => {
       const device = new Device(socket, this.#connectionContext, left)
       this.#devices.add(device)

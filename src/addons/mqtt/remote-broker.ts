@@ -37,6 +37,8 @@ export interface RemoteBrokerOptions {
   readonly username?: string
   readonly password?: string
   readonly filters: readonly string[]
+  /** The filters that need the retained messages even if the session has them already. */
+  readonly emptyFilters?: readonly string[]
   readonly version?: Version | undefined
   readonly echoFilter: EchoFilter
   /** True if any outbound route publishes retained messages. */
@@ -72,6 +74,7 @@ const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
  */
 const RECEIVE_MAXIMUM = 1000
 /** Values of the Retain Handling option of MQTT 5. */
+const ALL_RETAINED = 0
 const RETAINED_IF_NEW = 1
 const NO_RETAINED = 2
 const ENDED_BY_PEER = /alert|closed the connection|disconnected|ECONNRESET|EPIPE/
@@ -377,12 +380,13 @@ export class RemoteBroker {
    * because a packet has only one Subscription Identifier.
    */
   #subscribe(): void {
-    const { filters } = this.#options
-    const rh = this.#isSessionSubscribed ? NO_RETAINED : RETAINED_IF_NEW
+    const { filters, emptyFilters } = this.#options
     if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
     this.#copies.isSubscribed = this.#isSessionSubscribed
     this.#pendingFilters = new Map(filters.map((filter, index) => [index + 1, filter]))
     for (const [messageId, topic] of this.#pendingFilters) {
+      const atFirst = emptyFilters?.includes(topic) ? ALL_RETAINED : RETAINED_IF_NEW
+      const rh = this.#isSessionSubscribed ? NO_RETAINED : atFirst
       // Without Retain As Published, the broker clears the flag of live messages.
       const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
       const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}

@@ -258,3 +258,11 @@ export function inputsOf(routes: readonly AnyRoute[]): string {
   )
   return `the messages of ${joinShortened([...names], MAX_NAMED_INPUTS)}`
 }
+
+/** Returns a pattern that matches every Kafka topic that a route's topic template can produce. */
+export function patternOf(template: Route['topic']): RegExp {
+  const pieces = template.map((piece) =>
+    typeof piece === 'string' ? piece.replaceAll('.', '\\.') : '.*',
+  )
+  return new RegExp(`^${pieces.join('')}$`)
+}

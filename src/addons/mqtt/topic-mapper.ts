@@ -2,13 +2,14 @@
 // topic that the message was published to, the topics of the outbound routes, or kafka/TOPIC if
 // there is no other. Also maps in reverse, from a topic filter to the Kafka topics that it can
 // match.
-import type { DecodedRecord } from '../../../protocol/records/index.ts'
+import type { DecodedRecord, RecordHeader } from '../../../protocol/records/index.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from './headers.ts'
 import { type OutwardRoute, topicOfRecord } from './outward-routes.ts'
 import type { Qos } from './publish.ts'
-import { type AnyRoute, inboundRoutes, outboundRoutes, type Route } from './routes.ts'
+import { type AnyRoute, inboundRoutes, outboundRoutes, patternOf, type Route } from './routes.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from './own-topics.ts'
 import { invalidTopicName, matchTopic, MAX_TEXT_BYTES, overlap } from './topic-filter.ts'
+import type { Forwarder } from './forwarder.ts'
 
 export interface TopicMapperOptions {
   readonly routes: readonly AnyRoute[]
@@ -17,18 +18,15 @@ export interface TopicMapperOptions {
    * an outbound route applies, the record is delivered under kafka/TOPIC.
    */
   readonly deadLetterTopic: string
-  /**
-   * Returns the Kafka topic that the messages of an MQTT topic are written to, or the first one if
-   * there are several.
-   */
-  readonly topicOf: (mqttTopic: string) => string
-  /** Called when an outbound route cannot build an MQTT topic for a record. */
-  readonly onUnmappable: (route: OutwardRoute, reason: string) => void
+  readonly forwarder: Pick<Forwarder, 'topicOf' | 'destinations'>
+  readonly warn: (route: AnyRoute, line: string) => void
 }
 
 export interface MappedTopic {
   readonly topic: string
   readonly qos: Qos
+  /** The record's headers that apply to the message. */
+  readonly headers: readonly RecordHeader[]
   /**
    * The outbound route that produced the topic. Null if the topic comes from the record's header or
    * is kafka/TOPIC.
@@ -43,6 +41,7 @@ export class TopicMapper {
   readonly #options: TopicMapperOptions
   readonly #writers: readonly { readonly filter: string; readonly topic: RegExp }[]
   readonly #readers: readonly OutwardRoute[]
+  readonly #warned = new Set<Route>()
 
   constructor(options: TopicMapperOptions) {
     this.#options = options
@@ -59,25 +58,45 @@ export class TopicMapper {
     return new Set(this.#readers.filter(({ retain }) => retain).map((route) => route.kafkaTopic))
   }
 
+  /** Returns the names of a Kafka topic's routes with `retain`. */
+  retainingRoutes(topic: string): string[] {
+    return this.#readers.flatMap((one) => (one.retain && one.kafkaTopic === topic ? one.name : []))
+  }
+
+  /** Warns once for each route that subscribers get its record instead of the device's payload. */
+  warnIfRewritten(topic: string): void {
+    const { route } = this.#options.forwarder.destinations.of(topic)[0]!
+    if (!route?.field?.length || this.#warned.has(route)) return
+    this.#warned.add(route)
+    this.#options.warn(
+      route,
+      `Route '${route.text}': subscribers of ${topic} get only this field. To give them the whole ` +
+        "payload, put a route without value= first, and end it with 'continue'",
+    )
+  }
+
   /** Returns a function that lists the MQTT topics of a record from `kafkaTopic`. */
   of(kafkaTopic: string): (record: DecodedRecord) => MappedTopic[] {
     const isRouted = this.#filtersInto(kafkaTopic).length > 0
     const routes = this.#readers.filter((route) => route.kafkaTopic === kafkaTopic)
     const own = `${KAFKA_PREFIX}${kafkaTopic}`
+    const { forwarder, warn } = this.#options
     return (record) => {
-      const { headers } = record
+      const headers = forwarder.destinations.deliveryHeaders(kafkaTopic, record.headers)
       const found: MappedTopic[] = []
       const qos = qosOf(headers)
       const named = isRouted ? headerText(headers, TOPIC_HEADER) : undefined
       const isCopy = headers.some(({ key }) => key === COPY.key)
-      if (named && !isCopy && isSendable(named)) found.push({ topic: named, qos, route: null })
+      if (named && !isCopy && isSendable(named))
+        found.push({ topic: named, qos, headers, route: null })
       for (const route of routes) {
         const topic = topicOfRecord(route, record)
-        if (typeof topic !== 'string') this.#options.onUnmappable(route, topic.reason)
+        if (typeof topic !== 'string')
+          warn(route, `Kafka-to-MQTT route '${route.text}' skipped a record: ${topic.reason}`)
         else if (topic !== named && found.every((one) => one.topic !== topic))
-          found.push({ topic, qos: qos === 2 ? 2 : 1, route })
+          found.push({ topic, qos: qos === 2 ? 2 : 1, headers, route })
       }
-      if (found.length === 0) found.push({ topic: own, qos, route: null })
+      if (found.length === 0) found.push({ topic: own, qos, headers, route: null })
       return found
     }
   }
@@ -107,7 +126,7 @@ export class TopicMapper {
   kafkaTopicFor(topic: string): string {
     return topic.startsWith(KAFKA_PREFIX)
       ? topic.slice(KAFKA_PREFIX.length)
-      : this.#options.topicOf(topic)
+      : this.#options.forwarder.topicOf(topic)
   }
 
   /**
@@ -129,12 +148,4 @@ export class TopicMapper {
 /** Validates an MQTT topic from a record header, which any Kafka client could have written. */
 function isSendable(topic: string): boolean {
   return invalidTopicName(topic) === undefined && Buffer.byteLength(topic) <= MAX_TEXT_BYTES
-}
-
-/** Returns a pattern that matches every Kafka topic that a route's topic template can produce. */
-function patternOf(template: Route['topic']): RegExp {
-  const pieces = template.map((piece) =>
-    typeof piece === 'string' ? piece.replaceAll('.', '\\.') : '.*',
-  )
-  return new RegExp(`^${pieces.join('')}$`)
 }

@@ -331,3 +331,23 @@ test('logs a client that does not speak MQTT', async () => {
     /^A client \(.*\) was disconnected: the connection did not start with an MQTT CONNECT packet/,
   )
 })
+
+test('does not deliver a derived record with the topic, QoS or expiry of its message', async () => {
+  const on = await start(['v/+/+ => {2} key={1}', 'alerts/{key} <= alerts'])
+  const device = await on.device().connectFive('one')
+  await device.subscribe('v/#', { topic: 'alerts/+', qos: 2 })
+  const inherited = { 'mqtt.topic': 'v/a/obd', 'mqtt.qos': '2', 'mqtt.message-expiry': '60' }
+  await on.write('alerts', ['a hot'], { ...inherited, 'mqtt.response-topic': 'back' })
+  await on.pass(2000)
+  expect(device.published()).toMatchObject([{ topic: 'alerts/a', qos: 1 }])
+  expect(device.published()[0]!.properties).toEqual({ responseTopic: 'back' })
+})
+
+test('warns once that subscribers get only the field of a payload', async () => {
+  const on = await start(['v/+ => speed value=$.speed continue', 'v/+ => obd'])
+  const device = await on.device().connect('one')
+  await device.subscribe('v/+')
+  for (const topic of ['v/a', 'v/b']) device.publish(topic, '{"speed":1}')
+  await on.pass(2000)
+  expect(on.said).toEqual([expect.stringContaining('subscribers of v/a get only this field')])
+})

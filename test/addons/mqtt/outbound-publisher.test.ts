@@ -1,6 +1,6 @@
 // Tests publishing Kafka records to an external MQTT broker.
 import { describe, expect, test } from 'vitest'
-import { increasePartitions } from '../../../src/client/admin.ts'
+import { deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
 import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
@@ -18,15 +18,17 @@ async function start(routes = [OUT], version?: 4 | 5) {
   const mqtt = await FakeMqttBroker.start(clock, bench.network, 1883)
   const client = await clientOf(bench)
   const said: string[] = []
-  const run = () => {
+  const counts: unknown[] = []
+  const run = (current = routes) => {
     const { network, kill } = mortal(bench.network)
     const bridge = startBridge({
       network,
       clock,
       bootstrap: [{ host: 'localhost', port: 9092 }],
-      routes: routes.map((route) => parseAnyRoute(route, '--route')),
+      routes: current.map((route) => parseAnyRoute(route, '--route')),
       deadLetterTopic: 'dead',
-      log: (_level, message) => said.push(message),
+      log: (_level, message, facts) =>
+        facts?.['in'] ? counts.push([message, facts]) : said.push(message),
       mqtt: { network, address: { host: 'localhost', port: 1883 }, clientId: 'bridge', version },
       failed: (sentence) => said.push(sentence),
     })
@@ -37,6 +39,7 @@ async function start(routes = [OUT], version?: 4 | 5) {
     client,
     mqtt,
     said,
+    counts,
     run,
     write: (lines, headers = {}, topic = 'commands') =>
       passing(bench, produce(client, topic, recordsFrom(lines, headers))),
@@ -269,4 +272,82 @@ test('warns when fetches keep failing, and publishes the records afterwards', as
   recover()
   await until(bench, () => mqtt.published.length > 0)
   expect(mqtt.published).toEqual(['d/a/cmd 1'])
+})
+
+test('a derived record does not inherit the expiry of a message', async () => {
+  const { mqtt, run, write, pass, said } = await start([OUT, 'd/+/obd => obd'])
+  await write(['a derived'], { 'mqtt.topic': 'd/a/obd', 'mqtt.message-expiry': '1' })
+  await write(['a own', 'b own'], { 'mqtt.message-expiry': '1' })
+  await pass(2000)
+  run()
+  await pass(2000)
+  expect(mqtt.published).toEqual(['d/a/cmd derived'])
+  expect(said.filter((line) => line.includes('expiry'))).toEqual([
+    `Route '${OUT}' skipped commands-0 at offset 1, because its mqtt.message-expiry has passed`,
+  ])
+})
+
+test('logs the counts of each route, and mentions an idle route once', async () => {
+  const routes = [OUT, 'd/+/obd => obd key={1} value=$.v', 'd/+/gsp => gps']
+  const { mqtt, run, write, pass, said, counts } = await start(routes)
+  mqtt.five = 'speaks'
+  mqtt.reasonOf = () => 0x10
+  run()
+  await pass(11_000)
+  expect(said.join()).not.toContain('received nothing')
+  await write(['a 1'])
+  for (const payload of ['{"v":1}', '{}']) mqtt.publish('d/a/obd', payload)
+  await pass(30_000)
+  expect(counts).toEqual([
+    [`Route '${OUT}'`, { in: 1, out: 1, noSubscribers: 1, lastTopic: 'd/a/cmd' }],
+    [`Route '${routes[1]}'`, { in: 2, out: 1, lastTopic: 'obd', lastKey: 'a' }],
+  ])
+  expect(said.filter((line) => line.includes('nothing'))).toEqual([expect.stringContaining('gsp')])
+})
+
+test('warns if the committed offsets belong to other routes', async () => {
+  const { run, write, pass, said } = await start()
+  const warnings: number[] = []
+  for (const route of [OUT, OUT.replace('<=', ' <= '), `${OUT} retain`, OUT, OUT]) {
+    await write(['a 1'])
+    const running = run([route])
+    await pass(2000)
+    await running.stop()
+    warnings.push(said.splice(0).filter((line) => line.includes('is new')).length)
+  }
+  expect(warnings).toEqual([0, 0, 1, 1, 0])
+})
+
+test('imports the retained messages again only if Kafka has lost them', async () => {
+  const { bench, client, mqtt, run, pass, records } = await start(['a/+ => a', 'b/+ => b'])
+  mqtt.five = 'speaks'
+  mqtt.needsSubscription = true
+  for (const topic of ['a/1', 'b/1']) mqtt.publish(topic, 'x', {}, true)
+  for (let round = 0; round < 2; round++) {
+    const running = run()
+    await pass(2000)
+    await running.stop()
+    expect([(await records('a')).length, (await records('b')).length]).toEqual([1, 1])
+    await passing(bench, deleteTopics(client, ['a']))
+  }
+})
+
+test('warns if the MQTT broker has lost the retained messages of a route', async () => {
+  const { mqtt, run, pass, said } = await start([`${OUT} retain`])
+  run()
+  await pass(1000)
+  mqtt.crash()
+  await pass(2000)
+  expect(said.join()).toContain('probably the messages of commands that it had retained')
+})
+
+test('commits an equal offset again after the topic was recreated', async () => {
+  const { bench, client, run, write, pass, committed } = await start()
+  run()
+  for (let round = 0; round < 2; round++) {
+    await write(['a 1'])
+    await pass(3500)
+    expect(await committed()).toBe(1)
+    await passing(bench, deleteTopics(client, ['commands']))
+  }
 })

@@ -88,11 +88,12 @@ export async function start(
       running: RunningMqttPort,
       how: 'stop' | 'kill' = 'stop',
       meanwhile = (): Promise<unknown> => Promise.resolve(),
+      newRoutes = routes,
     ) => {
       if (how === 'kill') kills.get(running)!()
       await passing(bench, running.stop())
       await meanwhile()
-      return open(bench, said, routes, guard)
+      return open(bench, said, newRoutes, guard)
     },
     /** Produces Kafka records. Each line is `KEY VALUE`, or only a key for a null value. */
     write: (topic: string, lines: readonly string[], headers: Record<string, string> = {}) =>

@@ -189,3 +189,23 @@ describe.each([
     expect(await on.values('all')).toContain('lost')
   })
 })
+
+test.each(['typo/{key} <= limits retain', 'temp/{key} <= limits'])(
+  'a route that replaces %s retains the earlier records, and repeats none to a session',
+  async (before) => {
+    const on = await start([before])
+    const device = await on.device().connect('kept', { clean: false })
+    await device.subscribe('+/hall')
+    await on.write('limits', ['hall 1', 'hall 2'])
+    await on.pass(2000)
+    device.acknowledgeAll()
+    await on.pass(100)
+    await on.restart(on.port, 'stop', undefined, ['temp/{key} <= limits retain'])
+    expect(await served(on, 'temp/+')).toEqual(['temp/hall 2'])
+    const resumed = await on.device().connect('kept', { clean: false })
+    await on.write('limits', ['hall 3'])
+    await on.pass(2000)
+    expect(resumed.published().map(({ payload }) => String(payload))).toEqual(['3'])
+    expect(on.said.join().includes('was removed')).toBe(before.endsWith('retain'))
+  },
+)
