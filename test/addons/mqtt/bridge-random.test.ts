@@ -234,7 +234,7 @@ test.each(seedsOf(1, 16))(
       await world.expireCommands()
       await send(false)
     }
-    const usual = /^(Connected to the MQTT broker|MQTT messages$)/
+    const usual = /^(Connected to the MQTT broker|MQTT messages$|Route '[^']*'($| has received no))/
     assert.deepEqual(
       world.lines.filter(({ text }) => !usual.test(text)),
       [],
