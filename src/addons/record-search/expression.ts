@@ -3,9 +3,11 @@
 // error. Acorn parses the text, and each syntax node is compiled to a closure.
 import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from '../../../base/exact-json.ts'
-import { CALLABLE, callMethod } from './expression-methods.ts'
+import { formatCount } from '../../../base/number-text.ts'
+import { CALLABLE, callMethod, WRONG_TYPE } from './expression-methods.ts'
 import { InvalidSearch } from './invalid-search.ts'
-import { toComparable } from './zoned-time.ts'
+import { ARITHMETIC, calculate, comparison, COMPARISONS, isAbsent, typeOf } from './operators.ts'
+import { type TimeFormat, timesIn } from './zoned-time.ts'
 
 /** The record fields that an expression can refer to. */
 export interface RecordFields {
@@ -33,6 +35,8 @@ export interface Expression {
   matches(subject: RecordFields): boolean
   /** Returns the fields that the expression has accessed but that no record has had so far. */
   unknown(): string[]
+  /** Returns sentences that count the records for which the result may be wrong. */
+  doubts(): string[]
 }
 
 const NAMES = ['key', 'value', 'headers', 'partition', 'offset', 'timestamp', 'time'] as const
@@ -45,7 +49,7 @@ interface Scope {
 type Evaluate = (scope: Scope) => unknown
 
 /** Compiles an expression. Throws InvalidSearch with the position and the cause. */
-export function compileExpression(text: string): Expression {
+export function compileExpression(text: string, timeOf = timesIn('UTC')): Expression {
   // The parentheses make the parser read the text as a single expression.
   const whole = `(${text}\n)`
   let statements
@@ -58,13 +62,25 @@ export function compileExpression(text: string): Expression {
   }
   const tree = statements[0]!
   if (statements.length > 1) throw expressionError(whole, tree.end - 1, 'syntax error')
-  const compiler = new Compiler(whole)
+  const compiler = new Compiler(whole, timeOf)
+  const doubts = new Map<string, number>()
   const evaluate = compiler.compile(tree.expression as SyntaxNode, [])
   return {
     hasPattern: compiler.hasPattern,
     readsKey: compiler.readsKey,
     valueMembers: compiler.valueMembers && [...compiler.valueMembers],
-    matches: (subject) => Boolean(evaluate({ subject, locals: {} })),
+    matches(subject) {
+      const isMatch = Boolean(evaluate({ subject, locals: {} }))
+      const { doubt } = compiler
+      compiler.doubt = undefined
+      if (doubt !== undefined) doubts.set(doubt, (doubts.get(doubt) ?? 0) + 1)
+      return isMatch
+    },
+    doubts: () =>
+      Array.from(
+        doubts,
+        ([what, n]) => `${formatCount(n)} record${n === 1 ? '' : 's'} had ${what}.`,
+      ),
     unknown: () => [...compiler.fields].filter(([, isKnown]) => !isKnown).map(([path]) => path),
   }
 }
@@ -113,10 +129,14 @@ class Compiler {
   hasPattern = false
   readsKey = false
   valueMembers: Set<string> | undefined = new Set()
+  /** The first problem of the current record. */
+  doubt: string | undefined
   readonly #text: string
+  readonly #timeOf: TimeFormat
 
-  constructor(text: string) {
+  constructor(text: string, timeOf: TimeFormat) {
     this.#text = text
+    this.#timeOf = timeOf
   }
 
   compile(tree: Node, locals: readonly string[]): Evaluate {
@@ -139,10 +159,7 @@ class Compiler {
       case 'UnaryExpression':
         return orUndefined(this.#unary(node, part(node.argument)))
       case 'BinaryExpression':
-        return orUndefined(
-          this.#timeComparison(node, locals) ??
-            this.#binary(node, part(node.left), part(node.right)),
-        )
+        return orUndefined(this.#binary(node, part(node.left), part(node.right)))
       case 'LogicalExpression':
         return logical(node.operator, part(node.left), part(node.right))
       case 'ConditionalExpression': {
@@ -164,6 +181,12 @@ class Compiler {
 
   #fail(at: number, why: string): never {
     throw expressionError(this.#text, at, why)
+  }
+
+  /** Returns a function that notes that the current record does not suit a node. */
+  #mismatchOf({ start, end }: SyntaxNode, what?: string): () => void {
+    const doubt = what ?? `another type than ${this.#text.slice(start, end)} needs`
+    return () => void (this.doubt ??= doubt)
   }
 
   #name({ name, start }: SyntaxNode, locals: readonly string[]): Evaluate {
@@ -191,12 +214,19 @@ class Compiler {
       : this.compile(node.object, locals)
     const property = node.computed ? this.compile(node.property, locals) : () => name
     const path = pathOf(node)
-    if (path === undefined) return (scope) => fieldOf(object(scope), property(scope))
+    const owner = pathOf(node.object)
+    const isWhole = owner === 'key' || owner === 'value'
+    const mismatch = this.#mismatchOf(
+      node,
+      isWhole ? `a ${owner} that could not be parsed as a JSON object` : undefined,
+    )
     const { fields } = this
     let isKnown = false
     return (scope) => {
-      const found = fieldOf(object(scope), property(scope))
-      if (!isKnown) {
+      const of = object(scope)
+      const found = fieldOf(of, property(scope))
+      if (found === undefined && of !== undefined && typeof of !== 'object') mismatch()
+      if (!isKnown && path !== undefined) {
         isKnown = found !== undefined
         fields.set(path, isKnown)
       }
@@ -204,7 +234,8 @@ class Compiler {
     }
   }
 
-  #call({ callee, arguments: given, start }: SyntaxNode, locals: readonly string[]): Evaluate {
+  #call(node: SyntaxNode, locals: readonly string[]): Evaluate {
+    const { callee, arguments: given, start } = node
     if (callee.type !== 'MemberExpression' || callee.computed) {
       return this.#fail(start, "only methods can be called, as in key.startsWith('a')")
     }
@@ -218,49 +249,45 @@ class Compiler {
     this.hasPattern ||= name === 'match'
     const object = this.compile(callee.object, locals)
     const values = given.map((each) => this.compile(each, locals))
-    return (scope) =>
-      callMethod(
-        object(scope),
-        name,
-        values.map((each) => each(scope)),
-      )
+    const mismatch = this.#mismatchOf(node)
+    return (scope) => {
+      const [on, operands] = [object(scope), values.map((each) => each(scope))]
+      const result = callMethod(on, name, operands)
+      if (result !== WRONG_TYPE) return result
+      if (!isAbsent(on) && !operands.some(isAbsent)) mismatch()
+      return name === 'test' ? false : undefined
+    }
   }
 
   #unary({ operator, start }: SyntaxNode, of: Evaluate): Evaluate {
     if (operator === '!') return (scope) => !of(scope)
-    if (operator === '-') return (scope) => minus(of(scope))
-    if (operator === '+') return (scope) => Number(of(scope))
-    if (operator === 'typeof') return (scope) => typeof bigintToNumber(of(scope))
+    if (operator === '-') return (scope) => calculate('-', 0, of(scope))
+    if (operator === '+') return (scope) => calculate('*', 1, of(scope))
+    if (operator === 'typeof') return (scope) => typeOf(of(scope))
     return this.#fail(start, `the operator ${operator} is not supported in a search`)
   }
 
-  #binary({ operator, left }: SyntaxNode, one: Evaluate, other: Evaluate): Evaluate {
-    const calculate = OPERATORS[operator]
-    if (calculate === undefined)
-      return this.#fail(left.end, `the operator ${operator} is not supported in a search`)
-    if (!ARITHMETIC_OPERATORS.has(operator))
-      return (scope) => calculate(one(scope) as number, other(scope) as number)
-    return (scope) =>
-      calculate(bigintToNumber(one(scope)) as number, bigintToNumber(other(scope)) as number)
-  }
-
-  /** Compiles a comparison with `time`. Returns undefined for any other binary expression. */
-  #timeComparison(
-    { operator, left, right }: SyntaxNode,
-    locals: readonly string[],
-  ): Evaluate | undefined {
-    const compare = ARITHMETIC_OPERATORS.has(operator) ? undefined : OPERATORS[operator]
-    const time = [left, right].find(({ type, name }) => type === 'Identifier' && name === 'time')
-    if (compare === undefined || time === undefined || locals.includes('time')) return undefined
-    const other = time === left ? right : left
-    if (typeof other.value === 'string' && /^\d\d?[:./]/.test(other.value)) {
-      this.#fail(other.start, "a time must start with the date, as in '2026-12-24T18:00'")
+  #binary(node: SyntaxNode, one: Evaluate, other: Evaluate): Evaluate {
+    const { operator, left, right, start, end } = node
+    if (/^\d{4}-\d\d?-\d\d?$/.test(this.#text.slice(start, end)))
+      this.#fail(start, "put a date in quotes, as in '2026-12-24'")
+    const mismatch = this.#mismatchOf(node)
+    if (operator in ARITHMETIC) {
+      return (scope) => {
+        const [first, second] = [one(scope), other(scope)]
+        const result = calculate(operator, first, second)
+        if (!Number.isNaN(result)) return result
+        if (!isAbsent(first) && !isAbsent(second)) mismatch()
+        return undefined
+      }
     }
-    const evaluate = this.compile(other, locals)
-    return (scope) => {
-      const [own, given] = toComparable(scope.subject, evaluate(scope)) as [number, number]
-      return time === left ? compare(own, given) : compare(given, own)
-    }
+    if (!(operator in COMPARISONS))
+      this.#fail(left.end, `the operator ${operator} is not supported in a search`)
+    const given = left.name === 'time' ? right : right.name === 'time' ? left : undefined
+    if (typeof given?.value === 'string' && /^\d\d?[:./]/.test(given.value))
+      this.#fail(given.start, "a time must start with the date, as in '2026-12-24T18:00'")
+    const compare = comparison(operator, this.#timeOf, mismatch)
+    return (scope) => compare(one(scope), other(scope))
   }
 
   #template({ quasis, expressions }: SyntaxNode, locals: readonly string[]): Evaluate {
@@ -333,18 +360,6 @@ function literal({ value, raw }: SyntaxNode): Evaluate {
   return () => exact
 }
 
-function minus(value: unknown): unknown {
-  return typeof value === 'bigint' ? -value : -Number(value)
-}
-
-/**
- * Converts a bigint to a number for arithmetic, because JavaScript does not allow mixing the two
- * types.
- */
-function bigintToNumber(value: unknown): unknown {
-  return typeof value === 'bigint' ? Number(value) : value
-}
-
 function logical(operator: string, one: Evaluate, other: Evaluate): Evaluate {
   if (operator === '&&') return (scope) => one(scope) && other(scope)
   if (operator === '||') return (scope) => one(scope) || other(scope)
@@ -354,30 +369,6 @@ function logical(operator: string, one: Evaluate, other: Evaluate): Evaluate {
 function textOf(value: unknown): string {
   return typeof value === 'string' ? value : (textOfExact(value) ?? 'undefined')
 }
-
-/**
- * The binary operators. At run time the operands can have any type and follow JavaScript's coercion
- * rules, so `== 7` also matches "7".
- */
-const OPERATORS: Readonly<Record<string, (one: number, other: number) => unknown>> = {
-  // oxlint-disable-next-line eqeqeq -- the user wrote the tolerant comparison
-  '==': (one, other) => one == other,
-  // oxlint-disable-next-line eqeqeq -- the user wrote the tolerant comparison
-  '!=': (one, other) => one != other,
-  '===': (one, other) => one === other,
-  '!==': (one, other) => one !== other,
-  '<': (one, other) => one < other,
-  '<=': (one, other) => one <= other,
-  '>': (one, other) => one > other,
-  '>=': (one, other) => one >= other,
-  '+': (one, other) => one + other,
-  '-': (one, other) => one - other,
-  '*': (one, other) => one * other,
-  '/': (one, other) => one / other,
-  '%': (one, other) => one % other,
-}
-
-const ARITHMETIC_OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%'])
 
 /**
  * Whether one character was added, dropped, replaced or moved. A looser match would take fields

@@ -2,6 +2,7 @@
 import { bufferOf } from '../../../base/buffer-view.ts'
 import { parseExact } from '../../../base/exact-json.ts'
 import { compileExpression, type RecordFields } from './expression.ts'
+import { InvalidSearch } from './invalid-search.ts'
 import { isPickable, pickMembers } from './member-picker.ts'
 import { timesIn } from './zoned-time.ts'
 
@@ -35,6 +36,8 @@ export interface RecordMatcher {
   matches(record: SearchedRecord, decode?: Decode): boolean
   /** Returns the fields of the expression that no record had. */
   unknown(): string[]
+  /** Counts the records that could not be parsed, or had another type than the search needs. */
+  doubts?(): string[]
 }
 
 export interface SearchCriteria {
@@ -44,19 +47,21 @@ export interface SearchCriteria {
   readonly zone?: string
 }
 
-/** Throws InvalidSearch if the expression or the time zone is invalid. */
+/** Throws InvalidSearch if the text, the expression or the time zone is invalid. */
 export function recordMatcher({ text, key, expression, zone }: SearchCriteria): RecordMatcher {
   if (key !== undefined) return keyMatcher(key)
   if (expression === undefined) return new TextMatcher(text ?? '')
-  const compiled = compileExpression(expression)
+  const timeOf = timesIn(zone ?? 'UTC')
+  const compiled = compileExpression(expression, timeOf)
   const valueMembers = compiled.valueMembers?.every(isPickable) ? compiled.valueMembers : undefined
-  const options = { timeOf: timesIn(zone ?? 'UTC'), valueMembers }
+  const options = { timeOf, valueMembers }
   return {
     mayBacktrack: compiled.hasPattern,
     readsKey: compiled.readsKey,
     mayHave: () => true,
     matches: (record, decode) => compiled.matches(new LazyRecordFields(record, options, decode)),
     unknown: () => compiled.unknown(),
+    doubts: () => compiled.doubts(),
   }
 }
 
@@ -72,10 +77,11 @@ function keyMatcher(text: string): RecordMatcher {
   }
 }
 
-/**
- * Matches text case-insensitively. Non-ASCII characters match both as UTF-8 and as JSON escapes
- * such as \u00e9.
- */
+/** A much longer text exceeds the size of a regular expression. */
+const MAX_TEXT_LENGTH = 4000
+const JSON_ESCAPES = /(?:\\(?:u[\da-fA-F]{4}|["\\/bfnrt])){1,1000}/g
+
+/** Matches text case-insensitively, both as it is stored and with its JSON escapes resolved. */
 class TextMatcher implements RecordMatcher {
   readonly mayBacktrack = false
   readonly readsKey = true
@@ -89,18 +95,19 @@ class TextMatcher implements RecordMatcher {
   readonly #encoding: 'latin1' | 'utf8'
 
   constructor(text: string) {
+    if (text.length > MAX_TEXT_LENGTH)
+      throw new InvalidSearch(`The search text exceeds the limit of ${MAX_TEXT_LENGTH} characters.`)
     const isAscii = /^[\0-\x7F]*$/.test(text)
     this.#encoding = isAscii ? 'latin1' : 'utf8'
     const part = text.match(/[\d_.@#-]{2,}/g)?.toSorted((a, b) => b.length - a.length)[0]
     this.#part = part === undefined ? undefined : Buffer.from(part)
-    const plain = patternOf(text)
-    const escaped = patternOf(text.replaceAll(/[^\0-\x7F]/g, escapeOf))
-    this.#pattern = new RegExp(isAscii ? plain : `${plain}|${escaped}`, isAscii ? 'i' : 'iu')
+    this.#pattern = new RegExp(patternOf(text), isAscii ? 'i' : 'iu')
   }
 
   mayHave(records: Uint8Array): boolean {
-    if (this.#part !== undefined && !bufferOf(records).includes(this.#part)) return false
-    return this.#isIn(records)
+    const bytes = bufferOf(records)
+    const lacksPart = this.#part !== undefined && !bytes.includes(this.#part)
+    return (!lacksPart || bytes.includes('\\u00')) && this.#isIn(records)
   }
 
   matches(record: SearchedRecord, decode?: Decode): boolean {
@@ -116,24 +123,23 @@ class TextMatcher implements RecordMatcher {
   #isIn(content: Uint8Array | string | null): boolean {
     if (content === null) return false
     const text = typeof content === 'string' ? content : bufferOf(content).toString(this.#encoding)
-    return this.#pattern.test(text)
+    if (this.#pattern.test(text)) return true
+    return text.includes('\\') && this.#pattern.test(text.replaceAll(JSON_ESCAPES, unescaped))
   }
 }
 
 /**
  * Builds a pattern that tolerates some differences in JSON formatting. Whitespace is optional
- * around a colon or comma that follows a double quote, so `"a": 1` matches `"a":1`. A slash also
- * matches the escape \/.
+ * around a colon or comma that follows a double quote, so `"a": 1` matches `"a":1`.
  */
 function patternOf(text: string): string {
   return text
     .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
-    .replaceAll('/', String.raw`\\?/`)
     .replaceAll(/"\s*([:,])\s*/g, String.raw`"\s*$1\s*`)
 }
 
-function escapeOf(char: string): string {
-  return `\\u${char.charCodeAt(0).toString(16).padStart(4, '0')}`
+function unescaped(escapes: string): string {
+  return JSON.parse(`"${escapes}"`) as string
 }
 
 interface FieldOptions {
@@ -195,7 +201,8 @@ class LazyRecordFields implements RecordFields {
     const text = bufferOf(bytes).toString()
     if (!/^\s*[[{]/.test(text)) return text
     try {
-      return parseExact(text)
+      // Trimming also removes a byte order mark.
+      return parseExact(text.trimStart())
     } catch {
       return text
     }

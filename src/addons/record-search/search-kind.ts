@@ -17,6 +17,8 @@ const WORD = /(?<![\w$.])[a-zA-Z_$][\w$]*/g
 const PARAMETERS = /([\w$]+|\([\w$,\s]*\))\s*=>/g
 /** Matches a comparison or a method call. */
 const TEST = /[\w)\]]\s*([=!]==?|[<>]=?)\s*[\w([!+-]|[\w)\]]\.\w+\(/
+/** Matches a record's field as other query languages use it, such as `key = 'a'`. */
+const FOREIGN_TEST = new RegExp(String.raw`\b${NAME}( *=|\.\w| (like|in|is) )| in ${NAME}\b`, 'i')
 
 export function kindOf(text: string): SearchKind {
   if (EXPRESSION_START.test(text)) return 'expression'
@@ -28,7 +30,7 @@ export function kindOf(text: string): SearchKind {
 }
 
 export function mayBeExpression(text: string): boolean {
-  return TEST.test(codeOf(text))
+  return TEST.test(codeOf(text)) || FOREIGN_TEST.test(codeOf(text))
 }
 
 /**

@@ -1,4 +1,4 @@
-// Formats timestamps in a time zone, and compares them with the times in a search expression.
+// Formats timestamps in a time zone, and compares the dates in a search expression.
 import { isoTime, timeOfIso } from '../../../base/clock.ts'
 import { InvalidSearch } from './invalid-search.ts'
 
@@ -9,11 +9,13 @@ import { InvalidSearch } from './invalid-search.ts'
 const QUARTER_MS = 15 * 60_000
 const MAX_TIME = 8.64e15 - 86_400_000
 
+export type TimeFormat = (timestamp: number) => string
+
 /**
  * Returns a function that formats a timestamp as ISO 8601 with the zone's offset, or as '' if it is
  * out of range. Throws InvalidSearch for an unknown zone.
  */
-export function timesIn(zone: string): (timestamp: number) => string {
+export function timesIn(zone: string): TimeFormat {
   const format = formatOf(zone)
   // Cache the offset, because an Intl call takes microseconds and consecutive records usually have
   // the same offset.
@@ -21,7 +23,7 @@ export function timesIn(zone: string): (timestamp: number) => string {
   return (timestamp) => {
     if (Math.abs(timestamp) > MAX_TIME) return ''
     const quarter = Math.floor(timestamp / QUARTER_MS)
-    if (quarter !== known.quarter) {
+    if (quarter !== known.quarter && zone !== 'UTC') {
       const [text = 'Z', sign, hours = 0, minutes = 0] =
         /([+-])(\d\d):(\d\d)/.exec(format.format(timestamp)) ?? []
       const ms = (sign === '-' ? -60_000 : 60_000) * (60 * Number(hours) + Number(minutes))
@@ -39,22 +41,44 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   }
 }
 
-const WITH_ZONE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d+)?)? ?(Z|[+-]\d\d:?\d\d)$/i
-const WITHOUT_ZONE = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(\.\d{1,3})?)?$/i
-const ZEROS = '0000-00-00T00:00:00.000'
+const DATE =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d)(:\d\d)?(:\d\d)?(?:[.,](\d+))? ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i
 
 /**
- * Converts a record's time and the other operand to comparable values. They are compared as
- * instants if the operand is a number or has a time zone, and as local date-time strings otherwise.
+ * Subtracts two dates, or returns undefined if an operand is neither ISO 8601 nor epoch
+ * milliseconds. A date without a time zone is in the zone of `timeOf`.
  */
-export function toComparable(
-  record: { readonly time: string; readonly timestamp: number },
+export function timeDifference(
+  one: unknown,
   other: unknown,
-): readonly [time: unknown, other: unknown] {
-  if (typeof other === 'number') return [record.timestamp, other]
-  if (typeof other !== 'string') return [record.time, other]
-  if (WITH_ZONE.test(other)) return [record.timestamp, timeOfIso(other)]
-  const typed = other.replace(' ', 'T').toUpperCase()
-  if (!WITHOUT_ZONE.test(other)) return [record.time, typed]
-  return [record.time.slice(0, ZEROS.length), typed + ZEROS.slice(typed.length)]
+  timeOf: TimeFormat,
+  mismatch: () => void,
+): number | undefined {
+  const [first, second] = [parseTime(one), parseTime(other)]
+  if (first === undefined || second === undefined) {
+    // The start of a date, such as '2026-12', has the right order as text.
+    const rest = first === undefined ? one : other
+    const isOtherText = typeof rest === 'string' && !/^\d{4}(-\d\d)?$/.test(rest)
+    if (isOtherText && typeof (first ? one : second && other) === 'string') mismatch()
+    return undefined
+  }
+  // Outside the years 1973 to 5138, a number probably counts seconds or microseconds.
+  if ([one, other].some((ms) => typeof ms === 'number' && (ms < 1e11 || ms >= 1e14))) mismatch()
+  if (first.hasZone !== second.hasZone) {
+    const zoned = first.hasZone ? first : second
+    zoned.ms = timeOfIso(timeOf(zoned.ms).replace(/[+-]\d\d:\d\d$/, 'Z'))
+  }
+  return first.ms - second.ms || first.nanos - second.nanos
+}
+
+function parseTime(value: unknown): { ms: number; nanos: number; hasZone: boolean } | undefined {
+  if (typeof value === 'number') return { ms: value, nanos: 0, hasZone: true }
+  const parts = typeof value === 'string' && value[4] === '-' && DATE.exec(value)
+  if (!parts) return undefined
+  const [, date, hour = '00', minute = ':00', second = ':00', fraction = '', zone] = parts
+  const digits = fraction.padEnd(9, '0')
+  const offset = zone?.length === 3 ? `${zone}:00` : (zone ?? 'Z')
+  const ms = timeOfIso(`${date}T${hour}${minute}${second}.${digits.slice(0, 3)}${offset}`)
+  const nanos = Number(digits.slice(3, 9))
+  return Number.isNaN(ms) ? undefined : { ms, nanos, hasZone: zone !== undefined }
 }

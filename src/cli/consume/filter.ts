@@ -40,19 +40,17 @@ export async function parseFilter(
   if (text === '') throw usageFailure('The value of --filter must not be empty.')
   const search = await import('../../addons/record-search/bundled-search.ts')
   const kind = chosen ?? search.kindOf(text)
-  if (kind === 'text') {
-    const mayBeMisread = chosen === undefined && search.mayBeExpression(text)
-    return new Filter(context, search.recordMatcher({ text }), { follow, mayBeMisread })
-  }
-  if (kind !== 'expression') {
+  if (kind !== 'text' && kind !== 'expression') {
     throw usageFailure(`Invalid value '${kind}' for --filter-as: expected text or expression.`)
   }
   try {
-    const matcher = search.recordMatcher({ expression: text })
-    return new Filter(context, matcher, { follow, mayBeMisread: false })
+    const matcher = search.recordMatcher({ [kind]: text })
+    const mayBeMisread = kind === 'text' && chosen === undefined && search.mayBeExpression(text)
+    return new Filter(context, matcher, { follow, mayBeMisread })
   } catch (error) {
     if (!(error instanceof search.InvalidSearch)) throw error
-    const advice = chosen === undefined ? ' To search for it as text, add --filter-as text.' : ''
+    const isGuess = chosen === undefined && kind === 'expression'
+    const advice = isGuess ? ' To search for it as text, add --filter-as text.' : ''
     throw usageFailure(error.message + advice)
   }
 }
@@ -72,6 +70,7 @@ export class Filter {
   #intervalStart: { readonly atMs: number; readonly scanned: number }
   #hintTimer: { cancel(): void } | undefined
   #hasHinted = false
+  #shownDoubts: readonly string[] = []
 
   constructor(context: CommandContext, matcher: RecordMatcher, options: FilterOptions) {
     this.#context = context
@@ -134,6 +133,10 @@ export class Filter {
   }
 
   #showHint(): void {
+    const doubts = this.#matcher.doubts?.() ?? []
+    for (const doubt of doubts.filter((one) => !this.#shownDoubts.includes(one)))
+      this.#context.error(`samsa: ${printableLines(doubt)}\n`)
+    this.#shownDoubts = doubts
     const hint = this.#hasHinted || this.#scanned === 0 ? undefined : this.#hint()
     if (hint === undefined) return
     this.#hasHinted = true

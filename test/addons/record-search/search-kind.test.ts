@@ -42,5 +42,6 @@ test.each([
 
 test('flags text that contains a comparison as a possible expression', () => {
   const texts = ['amount > 100', "status == 'a'", "name.startsWith('a')", 'paid', 'a.b']
+  expect(["key = 'a'", "'a' in value", 'has(record.value.a)'].every(mayBeExpression)).toBe(true)
   expect(texts.map(mayBeExpression)).toEqual([true, true, true, false, false])
 })

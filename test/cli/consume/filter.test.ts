@@ -152,7 +152,11 @@ test.each([
 
 test('continues after a record whose field cannot be converted for a comparison', async () => {
   const { filter } = await withRecords([{ value: { a: { toString: 1 } } }, { value: { a: 2 } }])
-  expect(await filter('value.a > 1')).toEqual({ code: 0, out: '{"a":2}\n', error: '' })
+  expect(await filter('value.a > 1')).toEqual({
+    code: 0,
+    out: '{"a":2}\n',
+    error: 'samsa: 1 record had another type than value.a > 1 needs.\n',
+  })
 })
 
 test('explains the wait if it follows a topic in which nothing has matched', async () => {

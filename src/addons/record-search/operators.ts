@@ -1,0 +1,75 @@
+// The binary operators of a search. They follow JavaScript's coercion, so `== 7` also matches "7",
+// except that dates and long integers count by value and that null has no order.
+import { isLongInteger } from '../../../base/exact-json.ts'
+import { type TimeFormat, timeDifference } from './zoned-time.ts'
+
+type Operators = Readonly<Record<string, (one: number, other: number) => unknown>>
+
+export const COMPARISONS: Operators = {
+  // oxlint-disable-next-line eqeqeq -- the user wrote the tolerant comparison
+  '==': (one, other) => one == other,
+  // oxlint-disable-next-line eqeqeq -- the user wrote the tolerant comparison
+  '!=': (one, other) => one != other,
+  '===': (one, other) => one === other,
+  '!==': (one, other) => one !== other,
+  '<': (one, other) => one < other,
+  '<=': (one, other) => one <= other,
+  '>': (one, other) => one > other,
+  '>=': (one, other) => one >= other,
+}
+
+export const ARITHMETIC: Operators = {
+  '+': (one, other) => one + other,
+  '-': (one, other) => one - other,
+  '*': (one, other) => one * other,
+  '/': (one, other) => one / other,
+  '%': (one, other) => one % other,
+}
+
+/** Returns a comparison, which calls `mismatch` if the operands' types make it meaningless. */
+export function comparison(operator: string, timeOf: TimeFormat, mismatch: () => void) {
+  const compare = COMPARISONS[operator] as (one: unknown, other: unknown) => boolean
+  const [isOrder, isStrict] = [/[<>]/.test(operator), operator.length === 3]
+  return (one: unknown, other: unknown): boolean => {
+    const [type, otherType] = [typeOf(one), typeOf(other)]
+    if (type === 'number' && otherType === 'number') return compare(one, other)
+    if (isAbsent(one) || isAbsent(other)) return !isOrder && compare(one, other)
+    const difference = timeDifference(one, other, timeOf, mismatch)
+    if (difference !== undefined) return compare(difference, 0)
+    if (isOrder && isInteger(one) && isInteger(other)) return compare(BigInt(one), BigInt(other))
+    const isComparable = type === otherType || (!isStrict && isNumeric(one) && isNumeric(other))
+    if (!isComparable || type === 'object') mismatch()
+    return compare(one, other)
+  }
+}
+
+/** Calculates exactly if a long integer is involved and the result is an integer. */
+export function calculate(operator: string, one: unknown, other: unknown): unknown {
+  const apply = ARITHMETIC[operator] as (one: unknown, other: unknown) => unknown
+  if (operator === '+' && (typeof one === 'string' || typeof other === 'string'))
+    return apply(one, other)
+  const [first, second] = [Number(one ?? NaN), Number(other ?? NaN)]
+  const rounded = apply(first, second) as number
+  const isLong = Math.max(Math.abs(first), Math.abs(second), Math.abs(rounded)) >= 2 ** 53
+  if (!isLong || !Number.isFinite(rounded) || !isInteger(one) || !isInteger(other)) return rounded
+  if (operator === '/' && BigInt(one) % BigInt(other) !== 0n) return rounded
+  const exact = apply(BigInt(one), BigInt(other)) as bigint
+  return isLongInteger(String(exact)) ? exact : Number(exact)
+}
+
+export function typeOf(value: unknown): string {
+  return typeof value === 'bigint' ? 'number' : typeof value
+}
+
+export function isAbsent(value: unknown): value is null | undefined {
+  return value === null || value === undefined
+}
+
+function isInteger(value: unknown): value is number | bigint | string {
+  if (typeof value === 'string') return /^-?\d{1,40}$/.test(value)
+  return typeof value === 'bigint' || Number.isInteger(value)
+}
+
+function isNumeric(value: unknown): boolean {
+  return typeof value === 'string' ? !Number.isNaN(Number(value)) : typeOf(value) === 'number'
+}
