@@ -110,7 +110,7 @@ function parserOf(start: FileStart, options: ReadOptions): Parser<FileRecord> {
     if (head !== undefined) return ownCsvParser(head, warn)
     return jsonItems(
       { isArray, maxCharacters, maxRecordBytes },
-      withDataLossWarning(ownJsonReader(warn), warn),
+      withDataLossWarning(ownJsonReader(warn), 'rpk', warn),
     )
   }
   const parse = entryParser(start, options)
@@ -139,7 +139,7 @@ function entryParser(start: FileStart, options: ReadOptions): Parser {
     maxCharacters,
     maxRecordBytes,
   }
-  if (form.format === 'rpk') return jsonItems(layout, withDataLossWarning(rpkEntry, warn))
+  if (form.format === 'rpk') return jsonItems(layout, withDataLossWarning(rpkEntry, 'rpk', warn))
   if (form.format === 'kcat') return kcatParser(layout, start.isBinary, warn)
   const exported = EXPORT_FORMATS.find((format) => format === form.format)
   if (exported !== undefined) {
@@ -160,8 +160,9 @@ function entryParser(start: FileStart, options: ReadOptions): Parser {
 
 /** Skips kcat's status lines, which `2>&1` and `docker run -t` mix into a dump. */
 function kcatParser(layout: JsonLayout, isBinary: boolean, warn: Warn): Parser {
+  const read = withDataLossWarning((text, line) => kcatEntry(text, line, isBinary), 'jq', warn)
   const parse = jsonItems(layout, (text, line) => {
-    if (!text.startsWith('% ')) return kcatEntry(text, line, isBinary)
+    if (!text.startsWith('% ')) return read(text, line)
     if (text.startsWith('% ERROR')) warn(`The dump may be incomplete. kcat printed: ${text}`, line)
     return undefined
   })
@@ -174,18 +175,20 @@ function toRecordOrError(entry: Entry | ImportFormatError, form: RecordForm) {
   return entry instanceof ImportFormatError ? entry : recordOfEntry(entry, form)
 }
 
-/** rpk prints the escape of U+FFFD in place of each byte that is not UTF-8. */
+/** Both tools print U+FFFD in place of bytes that are not UTF-8. Only rpk escapes it. */
 function withDataLossWarning<Item>(
   read: (text: string, line: number) => Item,
+  tool: 'rpk' | 'jq',
   warn: Warn,
 ): typeof read {
   let hasWarned = false
   return (text, line) => {
-    if (!hasWarned && /[^\\]\\ufffd/.test(text) && dumpToolOf(text) === 'rpk') {
+    const sign = tool === 'rpk' ? /[^\\]\\ufffd/ : /\uFFFD|\xEF\xBF\xBD/
+    if (!hasWarned && sign.test(text) && (tool === 'jq' || dumpToolOf(text) === 'rpk')) {
       hasWarned = true
       warn(
-        "The dump has lost binary data, which rpk replaces with \\ufffd. Use 'samsa export' or " +
-          "'kcat -J' to keep it.",
+        `The dump has lost binary data, which ${tool} replaces with \\ufffd. Use 'samsa export' ` +
+          "or the unchanged output of 'kcat -J' to keep it.",
         line,
       )
     }

@@ -8,5 +8,5 @@ export { readJson } from './formats/json-payload.ts'
 export const loadGenerator = () => import('./generator/index.ts')
 export { avroValues } from './serde/avro-values.ts'
 export { chooseMessage, messagesOf } from './serde/record-codec.ts'
-export { framedEncoder } from './serde/schema-records.ts'
+export { framedEncoder, framedJson } from './serde/schema-records.ts'
 export * from './serde/index.ts'

@@ -2,10 +2,11 @@
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { FileRecord } from '../record-files/file-record.ts'
 import { type RecordTime, recordTimeIn } from '../record-files/record-time.ts'
+import { TopicKeys } from '../record-files/topic-keys.ts'
 import type { Formats } from './compatibility.ts'
 import type { Field } from './field.ts'
 import type { Encoder } from './schema-catalog.ts'
-import { MAX_SEED_RECORDS } from './seed.ts'
+import { MAX_SEED_RECORDS, type TopicData } from './seed.ts'
 
 export interface GeneratedSource {
   readonly count: number
@@ -20,9 +21,20 @@ interface SourceOptions {
   readonly keySchema: Encoder | undefined
   readonly valueSchema: Encoder | undefined
   readonly defaultRandomSeed: number
+  readonly earlierTopics: ReadonlyMap<string, TopicData>
+  readonly warn: (message: string) => void
 }
 
-const FIELDS = ['generate', 'rate', 'randomSeed', 'startTime', 'keyField', 'set', 'setKey'] as const
+const FIELDS = [
+  'generate',
+  'rate',
+  'randomSeed',
+  'startTime',
+  'keyField',
+  'set',
+  'setKey',
+  'keysFrom',
+] as const
 const DEFAULT_RATE = 1000
 const IDENTITY_RECORDS = 10
 /** The time for the records in `identity`. Any fixed time would do. */
@@ -64,9 +76,12 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
     type: formats.recordTypeOf(schema.parsed, selector.message),
     fixed: new Map(set?.entries().map(([path, value]) => [path, value.json()])),
   })
+  const keysFrom = fields.keysFrom?.entries() ?? []
+  const keys = new Map(keysFrom.map(([path, topic]) => [path, keysOf(topic, options)]))
   const generate = checked(() =>
     recordGenerator({
-      value: partOf(valueSchema, fields.set),
+      value: { ...partOf(valueSchema, fields.set), keys },
+      warn: options.warn,
       key: keySchema && partOf(keySchema, fields.setKey),
       keyField: fields.keyField?.text(),
       randomSeed: fields.randomSeed?.integer(0, 2 ** 32 - 1) ?? options.defaultRandomSeed,
@@ -78,9 +93,10 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
     checked(() => generate(index, IDENTITY_TIME_MS)),
   )
   const schemas = [keySchema, valueSchema].map((each) => each?.schema.parsed.canonical)
+  const sources = keysFrom.map(([, topic]) => options.earlierTopics.get(topic.text())!.hash)
   return {
     count,
-    identity: JSON.stringify([item.json(), schemas, samples]),
+    identity: JSON.stringify([item.json(), schemas, samples, ...sources]),
     record(index, nowMs) {
       const time = { ...start, timestamp: start.timestamp + offsetOf(index) }
       // Fractions of a second vary in their encoded size, and nodes that load the seed at slightly
@@ -93,6 +109,17 @@ export async function readGenerated(item: Field, options: SourceOptions): Promis
       return { ...time, ...parts, line: 0, isText: false, headers: [], partition: null }
     },
   }
+}
+
+function keysOf(field: Field, { formats, earlierTopics }: SourceOptions): string[] {
+  const topic = field.text()
+  const { records } =
+    earlierTopics.get(topic) ??
+    field.fail(`Declare the topic ${topic} with records above this one.`)
+  const keys = new TopicKeys(topic, (message) => field.fail(message))
+  for (const { key, value, keySchema } of records)
+    keys.add(key, value === null, keySchema && formats.framedJson(keySchema.parsed, key!))
+  return keys.sorted()
 }
 
 function fieldOf(text: string | null): FileRecord['key'] {

@@ -79,6 +79,7 @@ export class RecordLoader {
   readonly #folder: SeedFolder
   readonly #catalog: SchemaCatalog
   readonly #options: LoaderOptions
+  readonly #topics = new Map<string, TopicData>()
   #count = 0
   #generatedBytes = 0
 
@@ -118,7 +119,9 @@ export class RecordLoader {
     if (records.length === 0) return undefined
     const generation =
       runs.length === 0 ? undefined : generationOf(runs, records, this.#options.nowMs)
-    return { records, hash: hash.digest('hex'), maxBatchBytes: rules.maxBatchBytes, generation }
+    const { name, maxBatchBytes } = rules
+    this.#topics.set(name, { records, hash: hash.digest('hex'), maxBatchBytes, generation })
+    return this.#topics.get(name)
   }
 
   /** Appends the records of an item. `position` counts the topic's earlier generated items. */
@@ -130,7 +133,9 @@ export class RecordLoader {
   ): Promise<GeneratedRun> {
     const formats = await this.#catalog.formats()
     const defaultRandomSeed = randomOf(0, `${position} ${rules.name}`).uint32()
-    const source = await readGenerated(item, { ...rules, formats, defaultRandomSeed })
+    const warn = (notice: string) => position === 0 && this.#options.warn?.(item.located(notice))
+    const options = { ...rules, formats, defaultRandomSeed, earlierTopics: this.#topics, warn }
+    const source = await readGenerated(item, options)
     const { count, identity } = source
     const first = records.length
     const recordAt = (index: number, nowMs: number): SeedRecord => {

@@ -17,7 +17,7 @@ import { DeferredStop } from './deferred-stop.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
-import { generatedRecords } from './generated-input.ts'
+import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
@@ -128,8 +128,10 @@ export async function produce(context: CommandContext, words: readonly string[])
       // The limit applies after compression.
       const lookUpSizeLimit = async () =>
         sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
+      const registry = options['schema-registry']
+      const keys = generation && (await readKeys(context, client, generation, registry))
       const batches = generation
-        ? generatedRecords(context, generation, writers!)
+        ? generatedRecords(context, generation, writers!, keys)
         : form === undefined
           ? lineRecords(context, options, writers)
           : fileRecords(context, form, { writers, lookUpSizeLimit, stop })

@@ -32,6 +32,12 @@ export const GENERATE_OPTIONS = {
     doc: 'Give a generated field a fixed value, as in customer.city=Oslo (repeatable)',
   },
   'set-key': { type: 'string', multiple: true, value: 'FIELD=VALUE', doc: 'Like --set, for keys' },
+  'keys-from': {
+    type: 'string',
+    multiple: true,
+    value: 'FIELD=TOPIC',
+    doc: 'Give a generated field one of the keys of TOPIC, so that the topics join (repeatable)',
+  },
 } as const
 
 export interface Generation {
@@ -41,6 +47,8 @@ export interface Generation {
   readonly randomSeed: number
   readonly startMs: number | undefined
   readonly keyField: string | undefined
+  /** The topic whose keys each field takes. */
+  readonly keysFrom: readonly { readonly name: string; readonly value: string }[]
   readonly fixed: Readonly<Record<'key' | 'value', ReadonlyMap<string, string>>>
 }
 
@@ -93,7 +101,8 @@ export function generationOf(context: CommandContext, options: Options): Generat
     return new Map(pairs.map(({ name, value }) => [name, value]))
   }
   const fixed = { key: fixedBy('set-key'), value: fixedBy('set') }
-  return { count, rate, randomSeed, startMs, keyField: options['key-field'], fixed }
+  const keysFrom = options['keys-from'].map((one) => pairOption('--keys-from', one, 'FIELD=TOPIC'))
+  return { count, rate, keysFrom, randomSeed, startMs, keyField: options['key-field'], fixed }
 }
 
 function checkCombination(isGiven: (option: string) => boolean): void {

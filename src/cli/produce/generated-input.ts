@@ -1,10 +1,13 @@
 // Generates the records of `samsa produce --generate` in small batches, at the requested rate.
 import { isError } from '../../../base/built-in-types.ts'
 import { printableLines } from '../../../base/printable.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { TopicKeys } from '../../addons/record-files/topic-keys.ts'
+import { type Client, consume } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
-import type { SchemaWriters } from '../shared/record-schemas.ts'
+import { recordReader, type SchemaWriters } from '../shared/record-schemas.ts'
 import type { Generation } from './generate-options.ts'
 import type { InputRecord } from './sender.ts'
 
@@ -13,17 +16,43 @@ const MAX_BATCH_BYTES = 512 * 1024
 /** After a stall, the rate is exceeded only to catch up on this much time. */
 const MAX_BACKLOG_MS = 1000
 
+type Keys = Map<string, readonly string[]>
+
+/** Reads the topics of --keys-from. Rejects with StartFailure or an error of the client. */
+export async function readKeys(
+  context: CommandContext,
+  client: Client,
+  { keysFrom }: Generation,
+  registry: string | undefined,
+): Promise<Keys> {
+  const found: Keys = new Map()
+  for (const { name, value: topic } of keysFrom) {
+    const reader = await recordReader(context, { 'schema-registry': registry }, true)
+    const keys = new TopicKeys(topic, (message) => {
+      throw new StartFailure(message, EXIT_FAILURE)
+    })
+    for await (const batch of consume(client, topic, { codecs: new Codecs(), committed: true })) {
+      const onlyKeys = batch.map((record) => ({ ...record, value: null }))
+      for (const [at, { key, decoded }] of (await reader.read(topic, onlyKeys, Infinity)).entries())
+        keys.add(key, batch[at]!.value === null, decoded?.key?.json)
+    }
+    found.set(name, keys.sorted())
+  }
+  return found
+}
+
 /** Throws StartFailure if a valid record cannot be generated. */
 export async function* generatedRecords(
   context: CommandContext,
   generation: Generation,
   writers: SchemaWriters,
+  keys: Keys = new Map(),
 ): AsyncGenerator<InputRecord[]> {
   const { clock } = context
   const { count, rate, startMs } = generation
   const intervalMs = rate === undefined ? 0 : 1000 / rate
   try {
-    const generate = await encodingGenerator(generation, writers)
+    const generate = await encodingGenerator(context, generation, writers, keys)
     let dueAt = clock.monotonic()
     for (let index = 0; index < count;) {
       if (dueAt > clock.monotonic()) await context.pause(Math.ceil(dueAt - clock.monotonic()))
@@ -47,16 +76,19 @@ export async function* generatedRecords(
 }
 
 async function encodingGenerator(
+  context: CommandContext,
   { randomSeed, keyField, fixed }: Generation,
   writers: SchemaWriters,
+  keys: Keys,
 ) {
   const formats = await import('../../addons/registry/bundled-formats.ts')
   const { recordGenerator } = await formats.loadGenerator()
   const generate = recordGenerator({
-    value: { type: writers.value!.recordType(), fixed: fixed.value },
+    value: { type: writers.value!.recordType(), fixed: fixed.value, keys },
     key: writers.key && { type: writers.key.recordType(), fixed: fixed.key },
     keyField,
     randomSeed,
+    warn: (notice) => context.error(`samsa: ${printableLines(notice)}\n`),
     advice: (part, path) =>
       `Give it a value with ${part === 'key' ? '--set-key' : '--set'} ${shellWord(path)}=VALUE.`,
   })

@@ -43,7 +43,7 @@ export async function* lineRecords(
   })
   let isFirst = true
   for await (const chunk of utf8Input(context.input())) {
-    if (isFirst) checkIsLines(context, chunk)
+    if (isFirst) checkIsLines(context, chunk, json)
     isFirst = false
     if (!json && !watcher.isDone) watcher.push(Buffer.from(chunk).toString())
     yield lines.take(chunk).map(numbered)
@@ -52,9 +52,15 @@ export async function* lineRecords(
   if (separator && line > 0 && !hasKey) context.error(missingSeparatorWarning(written))
 }
 
-function checkIsLines(context: CommandContext, start: Uint8Array): void {
+function checkIsLines(context: CommandContext, start: Uint8Array, isJson: boolean): void {
   if (isAvroFile(start)) {
     throw usageFailure('The input is an Avro container file, not lines. Pass --format avro.')
+  }
+  if (/^[[{]\r?\n\s+["{]/.test(Buffer.from(start.subarray(0, 100)).toString())) {
+    const advice = optionsAdvice({ format: isJson ? 'records' : 'values' })
+    context.error(
+      `samsa: Each line is one record, but the input seems to be indented JSON.${advice}\n`,
+    )
   }
   // This is only a warning, because a record's value can be any bytes.
   const binary = describeBinary(start)

@@ -84,3 +84,20 @@ test.each([
 ])('rejects %s', async (item, message) => {
   await expect(seedOf(item)).rejects.toThrow(message)
 })
+
+test('keysFrom takes the decoded keys of an earlier topic, whenever the seed is loaded', async () => {
+  const joined = (count: number, topic = 't', nowMs = NOW) =>
+    seedOf(
+      `{ generate: ${count}, keyField: id } }
+  u: { valueSchema: t-value, records: { generate: 40, keysFrom: { zip: ${topic} } }`,
+      nowMs,
+    )
+  const { topics } = await joined(3)
+  const [users, views] = topics.map(({ data }) =>
+    data.records.map(({ value }) => JSON.parse(text(value.subarray(5)))),
+  )
+  expect(new Set(views.map(({ zip }) => zip))).toEqual(new Set(users.map(({ id }) => `${id}`)))
+  expect((await joined(3, 't', NOW + DAY_MS)).topics[1].data.hash).toBe(topics[1].data.hash)
+  expect((await joined(4)).topics[1].data.hash).not.toBe(topics[1].data.hash)
+  await expect(joined(3, 'u')).rejects.toThrow('Declare the topic u with records above')
+})

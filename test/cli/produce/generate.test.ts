@@ -22,8 +22,8 @@ beforeAll(async () => {
 afterAll(() => kafka.stop())
 
 /** Runs a command line in which `@` is replaced by the registry option. */
-async function run(command: typeof produce, line: string) {
-  const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock() })
+async function run(command: typeof produce, line: string, more = {}) {
+  const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock(), ...more })
   for (const [path, text] of Object.entries(FILES)) context.addFile(path, text)
   const words = line.replace('@', `--schema-registry ${kafka.schemaRegistryUrl}`).split(' ')
   return {
@@ -108,4 +108,25 @@ test('a filter on the value ignores a numeric key that looks like a schema ID', 
   await kafka.produce('numeric', { key: Buffer.of(...value.subarray(0, 5), 99, 99, 99), value })
   const line = 'numeric @ --from-beginning --format %o --filter value.city=="Rome"'
   expect(await run(consume, line)).toEqual({ code: 0, out: '01', error: '' })
+})
+
+test('--keys-from fills a field with the current keys of another topic', async () => {
+  const cities = ['Rome', '7', 'Gone'].map((key) => ({ key, value: 'x' }))
+  await kafka.produce('cities', ...cities, { key: 'Gone', value: null })
+  const line = 'visits @ --value-schema /a.proto --generate 50 --random-seed 1 --keys-from city='
+  expect((await run(produce, `${line}cities`)).code).toBe(0)
+  const { out } = await run(consume, 'visits @ --from-beginning')
+  expect(new Set(out.match(/(?<="city":")\w+/g))).toEqual(new Set(['Rome', '7']))
+  await expect(run(produce, `${line}visits`)).rejects.toThrow('has no records with a key')
+  await expect(run(produce, `${line}cities --set city=a`)).rejects.toThrow('Cannot set both')
+})
+
+test.each([
+  ['', '{\n  "id": 1\n}\n', '--format values'],
+  [' --format kcat', '{"key":"1","payload":"\\u0000\uFFFD"}\n', 'which jq replaces'],
+])('warns about input that was reformatted%s', async (options, text, warning) => {
+  const input = async function* () {
+    yield Buffer.from(text)
+  }
+  expect((await run(produce, `piped${options}`, { input })).error).toContain(warning)
 })

@@ -14,6 +14,7 @@ import type { Json, JsonObject } from '../formats/json.ts'
 import { LOSSLESS } from '../formats/representation.ts'
 import { annotatedValue, isTime } from './avro-annotations.ts'
 import { entriesFor, itemsFor } from './collections.ts'
+import { datagenOf } from './datagen.ts'
 import type { Draw } from './draw.ts'
 import { Heights } from './heights.ts'
 import { memoized } from './memoized.ts'
@@ -36,6 +37,11 @@ export class AvroGenerator {
   value(type: AvroType, place: Place, draw: Draw): Json {
     const fixed = place.fixedValue((value) => avroEncoder(type)(value))
     if (fixed !== undefined) return fixed
+    const usual = this.#usualValue(type, place, draw)
+    return datagenOf(type).correct?.(usual, place, draw.side) ?? usual
+  }
+
+  #usualValue(type: AvroType, place: Place, draw: Draw): Json {
     draw.count(place, type.kind === 'fixed' ? type.size : 0)
     const annotated = place.fixedNames.length > 0 ? undefined : annotatedValue(type, place, draw)
     if (annotated !== undefined) return annotated
@@ -65,7 +71,12 @@ export class AvroGenerator {
     if (samples.length > 0 && !place.fixed?.readings && place.fixedNames.length === 0) {
       const sample = adaptSample(draw.pick(samples), place, draw)
       const encode = () => draw.count(place, avroEncoder(field.type)(sample).length)
-      if (problemOf(encode) === undefined) return sample
+      if (problemOf(encode) === undefined) {
+        const { correct } = datagenOf(field.type)
+        if (correct) return correct(sample, place, draw.side)
+        const hasInnerHint = partsOf(field.type).some((part) => datagenOf(part).correct)
+        return hasInnerHint ? this.value(field.type, place, draw.side) : sample
+      }
     }
     return this.value(field.type, place, draw)
   }
@@ -98,6 +109,22 @@ export class AvroGenerator {
     }
     return isNullable ? (draw.optional(place, generate) ?? null) : generate()
   }
+}
+
+/** Names the hints for Kafka Connect Datagen that have no effect, such as "length of items". */
+export function unusedHints(root: AvroType): string[] {
+  const found: string[] = []
+  const owners = new Map([[root, 'the schema']])
+  for (const [type, owner] of owners) {
+    for (const hint of datagenOf(type).unused) found.push(`${hint} of ${owner}`)
+    for (const field of type.kind === 'record' ? type.fields.values() : []) {
+      owners.set(field.type, field.name)
+      if (field.properties.has('arg.properties'))
+        found.push(`arg.properties of ${field.name} (they belong inside its type)`)
+    }
+    for (const part of partsOf(type)) if (!owners.has(part)) owners.set(part, owner)
+  }
+  return found
 }
 
 /** A file often lists a record after its parts, which makes it a union. This omits the parts. */

@@ -19,27 +19,33 @@ const MAX_FIRST_ID = 100_000_000
 export class Draw {
   /** The time of the record, in epoch milliseconds. */
   readonly timeMs: number
+  readonly index: number
   readonly #seed: number
-  readonly #index: number
   // One generator has only 32 bits of state, with which UUIDs would repeat within a large run.
   readonly #seedRandom: Random
   readonly #indexRandom: Random
   #instant: string | undefined
+  #side: Draw | undefined
   #values = 0
   #limit = MAX_VALUES
 
   /** The choices depend only on `seed` and `index`, and not on earlier records. */
-  constructor(seed: number, index: number, timeMs: number) {
+  constructor(seed: number, index: number, timeMs: number, indexSeed = index) {
     this.timeMs = timeMs
     this.#seed = seed
-    this.#index = index
+    this.index = index
     this.#seedRandom = randomOf(seed, 'values')
-    this.#indexRandom = seededRandom(index)
+    this.#indexRandom = seededRandom(indexSeed)
   }
 
   /** The time of the record, in ISO 8601. */
   get instant(): string {
     return (this.#instant ??= `${instantText(this.timeMs, 3)}Z`)
+  }
+
+  /** Further choices, which leave the other fields of a random seed's records unchanged. */
+  get side(): Draw {
+    return (this.#side ??= new Draw(~this.#seed >>> 0, this.index, this.timeMs, ~this.index >>> 0))
   }
 
   uint32(): number {
@@ -73,7 +79,7 @@ export class Draw {
   /** Returns an ID that increases by one per record, or a random ID inside an array or map. */
   id(place: Place): number {
     if (place.isRepeated) return this.integer(1, MAX_FIRST_ID)
-    return 1 + (randomOf(this.#seed, place.path).uint32() % MAX_FIRST_ID) + this.#index
+    return 1 + (randomOf(this.#seed, place.path).uint32() % MAX_FIRST_ID) + this.index
   }
 
   /** Decides whether an optional value is filled. */

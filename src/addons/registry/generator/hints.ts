@@ -13,11 +13,13 @@ const ENDINGS = {
   id: `id|uu?id|guid|identifier|key|(${ENTITIES})id`,
   email: 'e ?mail( address)?',
   ip: 'ip(v4)?( addr(ess)?)?',
+  mac: 'mac address',
   url: 'url|uri|link|href|website|homepage|endpoint',
   host: 'host( ?name)?|domain|server',
   birthDate: 'birth ?(date|day)|date of birth|dob',
   timeZone: 'time ?zone|tz',
   duration: '(response|elapsed|processing|wait|cpu) time( \\w+)?|duration|elapsed|latency|timeout',
+  span: '(delivery|travel|lead|preparation|idle) time (s|sec|second)',
   epochSeconds: '(at|time|timestamp|ts|epoch) (s|sec|second)',
   epochMicros: '(at|time|timestamp|ts|epoch) (us|micro)',
   epochNanos: '(at|time|timestamp|ts|epoch|unix) (ns|nano)',
@@ -64,7 +66,7 @@ const ENDINGS = {
   port: 'port',
 } as const
 
-export type Hint = keyof typeof ENDINGS | 'word'
+export type Hint = keyof typeof ENDINGS | 'region' | 'word'
 
 const PATTERNS = Object.entries(ENDINGS).map(([hint, ending]) => ({
   hint: hint as Hint,

@@ -5,7 +5,7 @@ import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'
 import { LOSSLESS } from '../formats/representation.ts'
 import { messageEncoder, payloadEncoder, type RecordType } from '../serde/record-codec.ts'
-import { AvroGenerator } from './avro.ts'
+import { AvroGenerator, unusedHints } from './avro.ts'
 import { Draw } from './draw.ts'
 import { JsonGenerator } from './json-schema/generator.ts'
 import { type FixedField, namesIn, Place, problemOf, UnmetConstraint } from './place.ts'
@@ -20,6 +20,8 @@ export interface PartOptions {
    * that, and otherwise as a string.
    */
   readonly fixed?: ReadonlyMap<string, string>
+  /** The keys of other topics, by the path of the field that takes one of them as its value. */
+  readonly keys?: ReadonlyMap<string, readonly string[]>
 }
 
 export interface GeneratorOptions {
@@ -31,6 +33,8 @@ export interface GeneratorOptions {
   readonly randomSeed: number
   /** Returns a sentence that says how to fix the value of a field that cannot be generated. */
   readonly advice: (part: Part, path: string) => string
+  /** Called at most once, with the parts of the schemas that have no effect. */
+  readonly warn?: (notice: string) => void
 }
 
 export interface GeneratedRecord {
@@ -54,6 +58,8 @@ export function recordGenerator(
   const { keyField, randomSeed } = options
   const values = new PartGenerator('value', options.value, options)
   const keys = options.key && new PartGenerator('key', options.key, options)
+  const unused = [...values.unused, ...(keys?.unused ?? [])].join(', ')
+  if (unused !== '') options.warn?.(`The generated records ignore ${unused}.`)
   const keyOf = (value: Json, draw: Draw): string | null => {
     if (keyField === undefined)
       return keys ? jsonText(keys.sharingFields(keys.generate(draw), value)) : null
@@ -74,14 +80,17 @@ export function recordGenerator(
 }
 
 class PartGenerator {
+  readonly unused: readonly string[] = []
+  #draw!: Draw
   readonly #part: Part
   readonly #advice: GeneratorOptions['advice']
   readonly #root: Place
   readonly #generate: (draw: Draw) => Json
   readonly #validate: (value: Json) => unknown
 
-  constructor(part: Part, { type, fixed }: PartOptions, { keyField, advice }: GeneratorOptions) {
-    const tree = fixedTree(fixed ?? new Map(), part === 'value' ? keyField : undefined)
+  constructor(part: Part, options: PartOptions, { keyField, advice }: GeneratorOptions) {
+    const { type } = options
+    const tree = fixedTree(options, part === 'value' ? keyField : undefined, () => this.#draw.side)
     const root = Place.root(part, tree)
     this.#part = part
     this.#advice = advice
@@ -92,16 +101,19 @@ class PartGenerator {
       this.#validate = messageEncoder(type.model, type.message)
     } else if (type.type === 'AVRO') {
       const generator = new AvroGenerator()
+      this.unused = unusedHints(type.model.root)
       this.#generate = (draw) => generator.value(type.model.root, root, draw)
       this.#validate = payloadEncoder(type, LOSSLESS)
     } else {
       const generator = new JsonGenerator(type.model)
+      this.unused = generator.unused()
       this.#generate = (draw) => generator.generate(root, draw)
       this.#validate = (value) => generator.validate(value)
     }
   }
 
   generate(draw: Draw): Json {
+    this.#draw = draw
     let failure: UnmetConstraint | undefined
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       draw.restart()
@@ -143,23 +155,36 @@ class PartGenerator {
 }
 
 /** `keyField` is added without a value, so that it is never omitted or null. */
-function fixedTree(fixed: ReadonlyMap<string, string>, keyField: string | undefined): FixedField {
+function fixedTree(
+  { fixed = new Map(), keys = new Map() }: PartOptions,
+  keyField: string | undefined,
+  draw: () => Draw,
+): FixedField {
   const root: FixedField = { children: new Map() }
   const nodeAt = (path: string) =>
     namesIn(path).reduce(({ children }, name) => {
       if (!children.has(name)) children.set(name, { children: new Map() })
       return children.get(name)!
     }, root)
-  for (const [path, text] of fixed) {
-    const inner = [...fixed.keys()].find((other) => other.startsWith(`${path}.`))
+  const paths = [...fixed.keys(), ...keys.keys()]
+  for (const [index, path] of paths.entries()) {
+    const inner = paths.find((other, at) => at !== index && `${other}.`.startsWith(`${path}.`))
     if (inner !== undefined)
       throw new GenerationError(`Cannot set both ${quoted(path)} and ${quoted(inner)}. Remove one.`)
-    const readings: Json[] = []
-    problemOf(() => readings.push(readJson(text)))
-    nodeAt(path).readings = typeof readings[0] === 'string' ? readings : [...readings, text]
+    const readings = fixed.has(path) && readingsOf(fixed.get(path)!, false)
+    nodeAt(path).readings = () => readings || readingsOf(draw().pick(keys.get(path)!), true)
   }
   if (keyField !== undefined) nodeAt(keyField)
   return root
+}
+
+/** A key that is a record with one field also stands for the value of that field. */
+function readingsOf(text: string, isKey: boolean): Json[] {
+  const readings: Json[] = []
+  problemOf(() => readings.push(readJson(text)))
+  const [json] = readings
+  if (isKey && json instanceof Map && json.size === 1) readings.push([...json.values()][0]!)
+  return typeof json === 'string' ? readings : [...readings, text]
 }
 
 function fieldAt(value: Json, path: string): Json {

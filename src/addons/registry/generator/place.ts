@@ -6,7 +6,7 @@ import { type Hint, hintOf, nameHintOf } from './hints.ts'
 /** A field that must be present. Its value is generated unless it has `readings`. */
 export interface FixedField {
   /** The possible meanings of the user's text, such as 7 and "7". The first valid one is used. */
-  readings?: readonly Json[]
+  readings?: () => readonly Json[]
   readonly children: Map<string, FixedField>
 }
 
@@ -78,6 +78,8 @@ export class Place {
   field(name: string, typeName = ''): Place {
     let hint = this.#hint(name, hintOf)
     if (hint === 'name') hint = this.#hint(`${this.#fieldName} ${typeName} `, nameHintOf)
+    else if (/^state$/i.test(name) && /address|location/i.test(this.#fieldName + typeName))
+      hint = 'region'
     // In a list of pairs, the key is a label rather than an ID.
     else if (name === 'key' && this.isRepeated) hint = 'word'
     return new Place(this, name, this.fixed?.children.get(name), hint)
@@ -117,7 +119,7 @@ export class Place {
   fixedValue(check: (value: Json) => unknown): Json | undefined {
     if (this.fixed?.readings === undefined) return undefined
     let first: string | undefined
-    for (const reading of this.fixed.readings) {
+    for (const reading of this.fixed.readings()) {
       const problem = problemOf(() => check(reading))
       if (problem === undefined) return reading
       first ??= problem

@@ -26,6 +26,8 @@ const TEXTS: Partial<Record<Hint, (draw: Draw) => string>> = {
   epochMillis: (draw) => String(draw.timeMs),
   email: (draw) => `${textFor('userName', draw)}@example.com`,
   ip: (draw) => `${draw.pick(['192.0.2', '198.51.100', '203.0.113'])}.${draw.integer(1, 254)}`,
+  mac: (draw) => `02:00:00${[1, 2, 3].map(() => `:${draw.integer(10, 99)}`).join('')}`,
+  region: oneOf(words.REGIONS),
   url: (draw) => `https://example.com/${draw.pick(words.WORDS)}/${draw.integer(1, 9999)}`,
   host: (draw) => `${draw.pick(words.WORDS)}.example.com`,
   birthDate: (draw) => dateFor('birthDate', draw),
@@ -149,6 +151,7 @@ export function integerFor(place: Place, draw: Draw, bits: 32 | 64): JsonNumber 
   const [min, max] = rangeFor(hint)
   let value: number | bigint
   if (hint === 'id') value = draw.id(place)
+  else if (hint === 'span') value = draw.side.integer(60, 3600)
   else if (hint === 'year') value = Number(dateFor(hint, draw).slice(0, 4))
   else if (digits === undefined) value = draw.integer(Math.max(0, min), max)
   else value = inUnit(timeFor(hint, draw), bits === 32 ? 0 : digits)
@@ -159,7 +162,7 @@ export function fractionFor(place: Place, draw: Draw): JsonNumber {
   const { hint } = place
   // By convention, a floating-point time is in seconds.
   if (hint === 'time') return new JsonNumber(String(draw.timeMs / 1000))
-  if (isFresh(hint) || hint === 'year') return integerFor(place, draw, 64)
+  if (isFresh(hint) || hint === 'year' || hint === 'span') return integerFor(place, draw, 64)
   const [min, max] = rangeFor(hint)
   return new JsonNumber(scaledText(BigInt(draw.integer(min * 100, max * 100)), 2))
 }

@@ -9,6 +9,7 @@ export const LAST_NAMES = list(`Adams, Ali, Berg, Brown, Costa, Dubois, Garcia, 
 export const CITIES = list(`Amsterdam, Austin, Berlin, Cairo, Chicago, Dublin, Lagos, Lima, Lisbon,
   London, Madrid, Mumbai, Nairobi, Osaka, Oslo, Paris, Prague, Seoul, Sydney, Toronto`)
 export const COUNTRIES = list('Brazil, Canada, France, Germany, India, Japan, Kenya, Mexico, Spain')
+export const REGIONS = list('California, Colorado, Illinois, Ohio, Oregon, Texas')
 export const COUNTRY_CODES = list('BR, CA, DE, ES, FR, GB, IN, JP, KE, MX, US')
 export const CURRENCIES = list('USD, EUR, GBP, JPY, CHF, CAD, INR')
 export const LANGUAGES = list('en, de, es, fr, ja, pt')

@@ -145,6 +145,12 @@ export function framedDecoder<Value>(
   }
 }
 
+/** Decodes a record whose schema ID is still a placeholder. Throws InvalidRecord. */
+export function framedJson(schema: Schema, framed: Uint8Array): string {
+  const bytes = Buffer.concat([idPrefix(1), framed.subarray(prefixLength(1))])
+  return jsonText(framedDecoder(schema, LOSSLESS, {})(bytes).value)
+}
+
 /** Prepares an encoder for values of the given representation. Throws InvalidSchema. */
 export function framedEncoder(
   { id, schema }: RegisteredSchema,

@@ -12,6 +12,7 @@ interface Options {
   set?: Record<string, string>
   keyField?: string
   key?: unknown
+  warn?: (notice: string) => void
   references?: { name: string; text: string }[]
 }
 
@@ -25,6 +26,7 @@ export function records(type: SchemaType, schema: unknown, options: Options = {}
     value: { type: typeOf(schema), fixed: new Map(Object.entries(set)) },
     key: key === undefined ? undefined : { type: typeOf(key) },
     keyField,
+    warn: (notice) => options.warn?.(notice),
     randomSeed: seed,
     advice: (_, path) => `Set ${path}.`,
   })

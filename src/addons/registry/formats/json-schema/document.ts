@@ -127,6 +127,10 @@ export class JsonSchema {
     return this.#unresolved.get(schema)
   }
 
+  unresolvedReferences(): string[] {
+    return [...new Set(this.#unresolved.values())]
+  }
+
   targetOf(schema: JsonObject): Subschema | undefined {
     return this.#targets.get(schema)
   }

@@ -22,6 +22,7 @@ import { stringFor } from './strings.ts'
 /** The attempts for one value. Each branch of an `anyOf` or `oneOf` adds two more. */
 const MAX_ROUNDS = 32
 const META_SCHEMA = /^https?:\/\/json-schema\.org\/[^#]*schema#?$/
+const MAIN = /^(type|properties|required|\$ref|\$schema|(all|any|one)Of|enum|const|pattern)$/
 /** These keywords negate a subschema or can hide a negation, so both readings must be checked. */
 const NEGATIONS = ['not', 'oneOf', 'anyOf', 'if']
 /** Without these keywords, an object or an array is valid if it is built from valid members. */
@@ -57,6 +58,15 @@ export class JsonGenerator {
     this.#checker = new Checker(this.#document)
     this.#cache = new ConstraintsCache(this.#document)
     this.#validateAsDeclared = this.#document === declared ? undefined : jsonValidator(declared)
+  }
+
+  /** Names the parts of the schema that have no effect. */
+  unused(): string[] {
+    const { root } = this.#document
+    if (root instanceof Map && root.size > 0 && ![...root.keys()].some((key) => MAIN.test(key)))
+      return ['the whole file, which lacks "type" and "properties" and may be a sample record']
+    const references = this.#document.unresolvedReferences().filter((to) => !META_SCHEMA.test(to))
+    return references.map((to) => `the $ref ${quoted(to)} (register it as a reference)`)
   }
 
   /** The caller must pass the result to `validate`. */

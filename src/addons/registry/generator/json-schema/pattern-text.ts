@@ -17,12 +17,20 @@ const MAX_CODE_POINT = 0x2ffff
 const terms = new WeakMap<Pattern, Term>()
 const alphabets = new WeakMap<CharacterSet, Alphabets>()
 
-export function patternText(source: string, { constraints, place, draw, round }: Attempt): string {
+export function patternText(source: string, attempt: Attempt): string {
+  const { constraints } = attempt
   const pattern = constraints.document.pattern(source)
-  if (pattern === undefined) return ''
+  return pattern ? textMatching(pattern, source, constraints.derived(lengthBounds), attempt) : ''
+}
+
+export function textMatching(
+  pattern: Pattern,
+  source: string,
+  [min, max]: readonly [number, number],
+  { place, draw, round }: Pick<Attempt, 'place' | 'draw' | 'round'>,
+): string {
   if (!terms.has(pattern)) terms.set(pattern, parseAnyDialect(source))
   const root = terms.get(pattern)!
-  const [min, max] = constraints.derived(lengthBounds)
   const shortest = minLengthOf(root)
   draw.count(place, shortest)
   const least = Math.max(min, shortest)
