@@ -275,6 +275,8 @@ export function renderView(
   const head = [`${leaderText(view)}; cluster ${status.clusterId} in ${status.directory}`]
   const lack = quorumWarning(view)
   if (lack !== undefined) head.push(lack)
+  if (view.controller !== null && (lack !== undefined || view.controller.id < 0))
+    head.push('Leaders and in-sync replicas show the last known state, which may be outdated')
   const isKnown = view.controller !== null || partitions.length > 0
   const isMixed = status.nodes.some(({ program = SAMSA }) => program !== SAMSA)
   const nodes = table([

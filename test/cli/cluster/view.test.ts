@@ -92,6 +92,12 @@ test('shows the processes even if no node responds', () => {
   )
 })
 
+test.each([-1, 3])('marks the tables as outdated without a quorum (controller %i)', (id) => {
+  const states = ['killed', 'killed', 'running']
+  const frozen = view({ states, controller: { id, epoch: 1 }, partitions: [OFFSETS] })
+  expect(renderView(frozen, { height: Infinity })[2]).toContain('may be outdated')
+})
+
 /** Returns `count` partitions of a topic, each with `change` applied. */
 function many(topic: string, count: number, change: Partial<PartitionView> = {}) {
   return Array.from({ length: count }, (_, i) => ({ name: `${topic}-${i}`, ...change }))
