@@ -17,8 +17,8 @@ beforeEach(async () => {
 
 test('shows a healthy pipeline without problems, and hides the console', async () => {
   append(broker.link('shop'), 'orders', ['a', 'b', 'c'])
-  broker.consumer('billing', { clientId: 'biller' }).fetch(0).commit(2)
-  append(broker.link('biller'), 'payments', ['a', 'b'])
+  const billing = broker.consumer('billing', { clientId: 'biller' }).fetch(0).commit(2)
+  append(billing.coordinator, 'payments', ['a', 'b'])
   read(broker.link('kcat'), 'payments')
   read(broker.link('samsa-console'), 'payments')
   expect(await broker.edges()).toEqual([
@@ -51,6 +51,8 @@ test('separates producers with a default ID, and continues one that reconnects',
 })
 
 test('combines the clients of Kafka Streams, and expects no reader of a changelog', async () => {
+  const service = { id: 'service:1', name: 'app' }
+  broker = await Watched.start([], async (connections) => connections.map(() => service))
   createTopic(broker.link(), 'app-counts-changelog')
   append(broker.link('shop'), 'orders', ['a'])
   broker.consumer('app', { clientId: 'app-1f-StreamThread-1-consumer' })

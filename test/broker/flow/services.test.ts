@@ -88,6 +88,12 @@ test('does not give a group in an unknown process the writes of a known process'
   expect(await broker.edges()).toEqual(['app > payments: 1', 'orders > invoices: 0'])
 })
 
+test('does not give a group the writes with its client ID if neither process is known', async () => {
+  await inProcess(undefined, () => append(broker.link('app'), 'payments', ['a']))
+  await inProcess(undefined, () => broker.consumer('invoices', { clientId: 'app' }))
+  expect(await broker.edges()).toEqual(['app > payments: 1', 'orders > invoices: 0'])
+})
+
 test('numbers services with one name, and gives none a group that they share', async () => {
   for (const service of [SHOP, { ...BILLING, name: 'shop' }]) {
     await inProcess(service, () => [

@@ -4,7 +4,7 @@ import type { FlowService } from '../../../telemetry/flow.ts'
 import type { MetadataImage, TopicImage } from '../../controller/image.ts'
 import { isInternalTopic } from '../../handlers/internal-topics.ts'
 import type { Pool } from '../../consumers/attribution.ts'
-import { type Identity, mayBeSameClient } from '../../consumers/peer.ts'
+import { mayBeSameClient, type Peer } from '../../consumers/peer.ts'
 import type { Reader } from '../../consumers/reader.ts'
 import type { ConsumerTracker } from '../../consumers/tracker.ts'
 import { applicationOf } from '../client-ids.ts'
@@ -20,7 +20,7 @@ export interface Client {
   /** Undefined if the coordinator does not list the group. */
   group?: Group
   service?: FlowService | undefined
-  readonly identities: Set<Identity>
+  readonly identities: Set<Peer>
   isConnected: boolean
   /** By topic name. */
   readonly writes: Map<string, Meter[]>
@@ -131,12 +131,11 @@ export class Clients {
     const known = this.#sources.get(source)
     if (known !== undefined) return known
     const { clientId, service } = source.identity
-    // The connections of a group are unknown if it uses only other brokers.
     const fits = ({ identities }: Client): boolean =>
-      identities.size === 0 || [...identities].some((one) => hasSameOrigin(one, source.identity))
+      [...identities].some((one) => hasSameOrigin(one, source))
     const users = [...(this.#applications.get(applicationOf(clientId) ?? '') ?? [])].filter(fits)
     const client: Client = (users.length === 1 ? users[0] : undefined) ??
-      (users.length === 0 ? this.#transactionalGroup(source.identity) : undefined) ?? {
+      (users.length === 0 ? this.#transactionalGroup(source) : undefined) ?? {
         ...newClient(`client:${source.id}`, clientName(clientId), null),
         service,
       }
@@ -158,8 +157,8 @@ export class Clients {
     return services.size === 1 ? [...services][0] : undefined
   }
 
-  #transactionalGroup(producer: Identity): Client | undefined {
-    const commit = this.#traffic.transactionalGroups.get(producer.clientId)
+  #transactionalGroup(producer: Source): Client | undefined {
+    const commit = this.#traffic.transactionalGroups.get(producer.identity.clientId)
     return commit && hasSameOrigin(commit.peer, producer)
       ? this.#groups.get(commit.group)
       : undefined
@@ -194,13 +193,11 @@ export class Clients {
 }
 
 /**
- * A shared client ID proves little, because frameworks give all their applications the same one. A
- * connection that closed before its process was looked up therefore matches no known service.
+ * Returns whether a connection is one of the client's, or is in its process. A shared client ID
+ * proves nothing, because frameworks give all their applications the same one.
  */
-function hasSameOrigin(one: Identity, other: Identity): boolean {
-  if (one.service || other.service) return one.service === other.service
-  const isSameLibrary = one.software === other.software || !one.software || !other.software
-  return one.host === other.host && isSameLibrary
+function hasSameOrigin({ sourceId, service }: Peer, { id, identity }: Source): boolean {
+  return sourceId === id || (service !== undefined && service === identity.service)
 }
 
 /** Gives a reader to the only one of its candidate groups that can be in its process. */
