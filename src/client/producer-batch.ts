@@ -20,6 +20,8 @@ export interface DeliveryCallback {
   (error: Error | null, offset?: number, partition?: number, rejectedTag?: number): void
   /** If present, one call of this replaces the calls for consecutive accepted records. */
   readonly accepted?: (count: number, lastOffset: number, partition: number) => void
+  /** Called before a retry. `isQueued` means that the failed attempt had only earlier records. */
+  readonly retrying?: ((error: Error, isQueued: boolean) => void) | undefined
 }
 
 export interface Routing {

@@ -631,6 +631,9 @@ export class Producer {
     const { retries = Infinity } = this.#options
     if ((partitionQueue.batch?.attempts ?? 0) > retries) return this.close(error)
     this.#failingQueues.add(partitionQueue)
+    const { batch, queue } = partitionQueue
+    for (const [i, { runs }] of (batch === null ? queue : [batch.records, ...queue]).entries())
+      for (const { delivered } of runs) delivered.retrying?.(error, i > 0)
     this.#reportError(error)
     this.#topics.forget(partitionQueue.topic)
     const { clock } = this.#client

@@ -141,11 +141,12 @@ export class TransactionalProducer {
   /** Wraps a callback, so that the transaction waits for its call and fails if it gets an error. */
   #trackDelivery(delivered: DeliveryCallback | undefined): DeliveryCallback {
     this.#pending++
-    return (error, offset) => {
+    const tracked: DeliveryCallback = (error, offset, partition) => {
       if (error !== null) this.#fail(error)
-      delivered?.(error === null ? null : this.#failure!, offset)
+      delivered?.(error === null ? null : this.#failure!, offset, partition)
       if (--this.#pending === 0) for (const resolve of this.#flushWaiters.splice(0)) resolve()
     }
+    return delivered?.retrying ? Object.assign(tracked, { retrying: delivered.retrying }) : tracked
   }
 
   /**

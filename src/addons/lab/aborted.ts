@@ -5,8 +5,12 @@ import type { View } from './tables.ts'
  * Returns whether the next marker from the record's producer is an abort marker. `log` is the node
  * and the partition, such as `1/orders-0`.
  */
-export function isAborted(view: View, log: string, offset: number): boolean {
-  const record = view.records.get(`${log}/${offset}`)
+export function isAborted(
+  view: View,
+  log: string,
+  offset: number,
+  record = view.records.get(`${log}/${offset}`),
+): boolean {
   if (record?.isTransactional !== true || record.marker !== null) return false
   const end = view.logs.get(log)?.end ?? 0
   for (let next = offset + 1; next < end; next++) {

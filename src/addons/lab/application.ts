@@ -130,10 +130,12 @@ export class Application {
   /** Runs `work` to completion, and leaves the group if it exceeds max.poll.interval.ms. */
   async #withPollTimeout(work: () => Promise<void>): Promise<void> {
     const { clock } = this.#options.client
-    const alarm = clock.at(clock.monotonic() + this.#settings.pollIntervalMs + 1, () => {
+    const { pollIntervalMs } = this.#settings
+    const alarm = clock.at(clock.monotonic() + pollIntervalMs + 1, () => {
       if (this.#hasLeft) return
       this.#state = 'thrown out'
       this.#overruns++
+      this.#options.changed({ exceededMs: pollIntervalMs })
       this.#publishState()
       void this.#consumer.stepOut()
     })

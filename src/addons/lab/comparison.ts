@@ -7,6 +7,7 @@ import {
   type NodeRow,
   type PartitionRow,
   type View,
+  isRejected,
   type WriteRow,
   UNREACHED,
 } from './tables.ts'
@@ -71,9 +72,12 @@ export function writeStatusOf(write: WriteRow, view: View): Side {
   }
   if (state === 'sending') {
     if (error === null) return { text: t`in flight`, tone: 'plain' }
-    if (error !== UNREACHED) return { text: t`rejected, retrying`, tone: 'bad' }
+    if (isRejected(write) && !write.isQueued) return { text: t`rejected, retrying`, tone: 'bad' }
     if (controllerOf(view) === undefined) return { text: t`waiting (no controller)`, tone: 'plain' }
-    return { text: t`waiting for a response`, tone: 'plain' }
+    return {
+      text: error === UNREACHED ? t`waiting for a response` : t`waiting for a retry`,
+      tone: 'plain',
+    }
   }
   if (write.acks === '0') return { text: t`sent with acks=0`, tone: 'plain' }
   if (isLost(write, view)) return { text: t`acknowledged but lost`, tone: 'bad' }

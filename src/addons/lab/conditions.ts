@@ -21,8 +21,8 @@ import {
   type Message,
   type PartitionRow,
   type RecordRow,
-  UNREACHED,
   type View,
+  isRejected,
   type WriteRow,
 } from './tables.ts'
 import { standardCheck } from './old-spellings.ts'
@@ -455,10 +455,6 @@ function acknowledgedWrites(view: View, value: string | null): WriteRow[] {
 
 function defineCondition(text: string, test: Test): readonly [RegExp, Test] {
   return [new RegExp(`^${text}$`), test]
-}
-
-function isRejected({ error }: WriteRow): boolean {
-  return error !== null && error !== UNREACHED
 }
 
 export function isProduceResponse({ api, isRequest }: Message): boolean {

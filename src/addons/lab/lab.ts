@@ -121,6 +121,11 @@ export class Lab {
     return this.#events
   }
 
+  /** The simulation itself, with which tests compare the tables and the narration. */
+  get cluster(): Cluster {
+    return this.#cluster
+  }
+
   get view(): View {
     return this.#tableStore.view
   }
@@ -376,7 +381,7 @@ export class Lab {
     const known = this.#transactions.get(name)
     if (known !== undefined) return known
     const { client } = this.#process(TRANSACTIONS + this.#transactions.size, name)
-    const created = new TransactionClient(client, name)
+    const created = new TransactionClient(client, name, METADATA_AGE_MS)
     this.#transactions.set(name, created)
     return created
   }

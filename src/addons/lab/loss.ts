@@ -1,6 +1,6 @@
 // Detects acknowledged records that the current leader does not have. Such a loss results from
 // acks=1, an unclean leader election, or a power loss on all nodes.
-import type { RecordRow, View, WriteRow } from './tables.ts'
+import type { RecordIdentity, View, WriteRow } from './tables.ts'
 
 /**
  * Returns whether an acknowledged write is missing from the leader's log. If there is no working
@@ -22,8 +22,10 @@ export function isLost(write: WriteRow, view: View): boolean {
   return leads ? lacks(leader) : replicas.length > 0 && replicas.every(lacks)
 }
 
-export function matchesWrite(write: WriteRow, record: RecordRow): boolean {
-  const { key, value, timestamp = record.timestamp } = write
+export function matchesWrite(
+  { key, value, timestamp }: RecordIdentity,
+  record: RecordIdentity,
+): boolean {
   return record.value === value && record.key === key && record.timestamp === timestamp
 }
 

@@ -1,11 +1,10 @@
 // The producer for the records that the user types. It tracks each record in the `writes` table,
 // and lingers briefly so that records written at the same time share a batch.
 import type { Client } from '../../client/client.ts'
-import { produce } from '../../client/produce.ts'
 import { Producer, type ProducerRecord } from '../../client/producer.ts'
 import type { Action } from './acts.ts'
 import { reasonOf } from './write-errors.ts'
-import type { TableStore, WriteRow } from './tables.ts'
+import { type TableStore, UNREACHED, type WriteRow } from './tables.ts'
 import type { TransactionClient } from './transaction-client.ts'
 
 type Write = Extract<Action, { readonly do: 'write' }>
@@ -23,17 +22,17 @@ export interface ManualProducerOptions {
 
 export class ManualProducer {
   readonly #options: ManualProducerOptions
-  #producer: Producer
+  /** By acks and enable.idempotence, which are fixed for the life of a producer. */
+  readonly #producers = new Map<string, Producer>()
   #writes = 0
-  /** The IDs of the writes that the idempotent producer has not delivered yet. */
-  readonly #undelivered = new Set<string>()
+  /** The latest error that concerned only one partition. */
+  #partitionError: Error | undefined
   /** The total bytes of records without a key, by topic. */
   readonly #keylessBytes = new Map<string, number>()
   readonly #lingeringSends: (() => void)[] = []
 
   constructor(options: ManualProducerOptions) {
     this.#options = options
-    this.#producer = this.#newProducer()
   }
 
   write(act: Write, transaction: TransactionClient | undefined): void {
@@ -44,50 +43,42 @@ export class ManualProducer {
   /** Refreshes a topic's partition count, as clients do after metadata.max.age.ms. */
   refresh(topic: string): void {
     this.#options.client.invalidateTopic(topic)
-    this.#producer = this.#newProducer()
+    this.#producers.clear()
   }
 
-  #newProducer(): Producer {
-    return new Producer({
-      client: this.#options.client,
-      onRetriableError: (why) => this.#onRetriableError(why),
-    })
+  #producerFor({ acks, idempotent }: Write): Producer {
+    const key = `${acks} ${idempotent}`
+    const producer =
+      this.#producers.get(key) ??
+      new Producer({
+        client: this.#options.client,
+        acks: acks === 'all' ? -1 : acks === '1' ? 1 : 0,
+        isIdempotent: idempotent,
+        onRetriableError: (error) => this.#markDelayed(error, acks),
+      })
+    this.#producers.set(key, producer)
+    return producer
   }
 
   #write(act: Write, transaction: TransactionClient | undefined): void {
     const { tableStore, client } = this.#options
-    const { topic, key, value, idempotent } = act
+    const { topic, key, value } = act
     const id = String(++this.#writes)
     const timestamp = client.clock.now()
     const acks = transaction === undefined ? act.acks : 'all'
     const about = { client: this.#options.id, topic, key, value, acks, partition: -1, offset: -1 }
-    const made = transaction === undefined && { timestamp }
-    tableStore.set('writes', id, { ...about, ...made, error: null, state: 'sending' })
-    const written = (where: Partial<WriteRow> = {}): void =>
-      this.#updateWrite(id, { ...where, state: 'acknowledged', error: null })
-    const failed = (error: unknown): void =>
-      this.#updateWrite(id, { state: 'failed', error: reasonOf(error) })
-    const record = this.#recordOf(act, timestamp)
-    if (transaction !== undefined) {
-      transaction
-        .write(topic, record)
-        .then(({ partition, baseOffset: offset }) => written({ partition, offset }), failed)
-    } else if (idempotent && acks === 'all') {
-      this.#undelivered.add(id)
-      this.#linger(() =>
-        this.#producer.send(topic, record, (error) => {
-          this.#undelivered.delete(id)
-          if (error === null) written(this.#locateWrite(tableStore.get('writes', id)!))
-          else failed(error)
-        }),
-      )
-    } else {
-      const options = { acks: acks === 'all' ? (-1 as const) : acks === '1' ? 1 : 0 } as const
-      produce(client, topic, [record], options).then(
-        ([place]) => written({ partition: place!.partition, offset: place!.baseOffset }),
-        failed,
-      )
+    tableStore.set('writes', id, { ...about, timestamp, error: null, state: 'sending' })
+    const delivered = (error: Error | null, offset = -1, partition = -1): void => {
+      if (error !== null) this.#updateWrite(id, { state: 'failed', error: reasonOf(error) })
+      else this.#updateWrite(id, { partition, offset, state: 'acknowledged', error: null })
     }
+    delivered.retrying = (error: Error, isQueued: boolean): void => {
+      this.#partitionError = error
+      this.#updateWrite(id, { error: reasonOf(error, true), isQueued })
+    }
+    const record = this.#recordOf(act, timestamp)
+    if (transaction !== undefined) transaction.send(topic, record, delivered)
+    else this.#linger(() => this.#producerFor(act).send(topic, record, delivered))
   }
 
   #recordOf({ topic, key, value }: Write, timestamp: number): ProducerRecord {
@@ -111,25 +102,13 @@ export class ManualProducer {
     })
   }
 
-  /** Finds a write's partition and offset by searching the logs. */
-  #locateWrite({ topic, key, value, timestamp }: WriteRow): Partial<WriteRow> {
-    const { records, partitions } = this.#options.tableStore.view
-    for (const [place, record] of records) {
-      if (record.timestamp !== timestamp || record.value !== value || record.key !== key) continue
-      const [, name = '', offset] = place.split('/')
-      const found = partitions.get(name)
-      if (found?.topic === topic) return { partition: found.index, offset: Number(offset) }
+  /** Marks the pending writes when their producer cannot get metadata or a producer ID. */
+  #markDelayed(error: Error | null, acks: string): void {
+    if (error === null || error === this.#partitionError) return
+    for (const [id, write] of this.#options.tableStore.view.writes) {
+      if (write.state === 'sending' && write.acks === acks && write.error === null)
+        this.#updateWrite(id, { error: UNREACHED, isQueued: true })
     }
-    return {}
-  }
-
-  /**
-   * Records a retriable error on the idempotent producer's pending writes, or clears the error if
-   * `why` is null.
-   */
-  #onRetriableError(why: Error | null): void {
-    for (const id of this.#undelivered)
-      this.#updateWrite(id, { error: why === null ? null : reasonOf(why) })
   }
 
   #updateWrite(id: string, now: Partial<WriteRow>): void {

@@ -11,6 +11,7 @@ import type { Role } from '../../broker/raft/quorum.ts'
 import type { Cluster, SimulatedNode } from '../../simulation/cluster.ts'
 import { endOnDisk } from './disk/disk-end.ts'
 import { bytesOf } from '../../simulation/checks/history.ts'
+import { causeOf } from './leader-change.ts'
 import { type GroupChange, type LogKind, type MemberChange, rowsIn } from './record-rows.ts'
 import {
   METADATA,
@@ -56,7 +57,7 @@ export class Observer {
   readonly #clientIds = new Map<string, string>()
   /** The deadline of each node's current election round. */
   readonly #rounds = new Map<number, number>()
-  #image: unknown
+  #image: MetadataImage | undefined
 
   constructor(cluster: Cluster, tableStore: TableStore, nodes: readonly number[]) {
     this.#cluster = cluster
@@ -102,12 +103,15 @@ export class Observer {
   #observeMetadata(): void {
     const image = this.#cluster.metadata
     if (image === undefined || image === this.#image) return
+    const previous = this.#image
     this.#image = image
     const gone = new Set(this.#tableStore.view.partitions.keys())
     for (const { name: topic, partitions } of image.topicsByName.values()) {
       for (const partition of partitions) {
         const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
-        const how = partition.leaderRecoveryState !== 0 && { isUnclean: true as const }
+        const before = previous?.topicsByName.get(topic)?.partitions[index]
+        const cause = before && before.leader !== leader && causeOf(before, partition, image)
+        const how = cause && { cause }
         const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
         this.#tableStore.set('partitions', `${topic}-${index}`, row)
         gone.delete(`${topic}-${index}`)

@@ -1,9 +1,11 @@
 // Tracks how one group processes the records of one topic. Kafka knows only the committed offset,
 // so it cannot tell which records were processed twice or skipped.
 import type { ConsumedRecord } from '../../client/consume.ts'
+import { matchesWrite } from './loss.ts'
+import { textOf } from './record-rows.ts'
 import type { TableStore, WorkRow } from './tables.ts'
 
-const UNTOUCHED: WorkRow = { times: 0, heldBy: null, isOvertaken: false }
+const UNTOUCHED = { times: 0, heldBy: null, isOvertaken: false }
 
 export class ProcessingTracker {
   readonly #tableStore: TableStore
@@ -17,19 +19,25 @@ export class ProcessingTracker {
   }
 
   hold(record: ConsumedRecord, consumer: string): void {
-    const place = this.#recordIdOf(record)
-    const row = this.#tableStore.get('work', place) ?? UNTOUCHED
-    this.#tableStore.set('work', place, { ...row, heldBy: consumer })
+    const row = this.#rowOf(record)
+    this.#tableStore.set('work', this.#recordIdOf(record), { ...row, heldBy: consumer })
   }
 
   finish(record: ConsumedRecord, consumer: string): void {
-    const place = this.#recordIdOf(record)
-    const { times, heldBy, isOvertaken } = this.#tableStore.get('work', place) ?? UNTOUCHED
-    this.#tableStore.set('work', place, {
+    const { times, heldBy, isOvertaken, ...identity } = this.#rowOf(record)
+    this.#tableStore.set('work', this.#recordIdOf(record), {
+      ...identity,
       times: times + 1,
       heldBy: heldBy === consumer ? null : heldBy,
       isOvertaken: times === 0 ? this.#isOutOfOrder(record) : isOvertaken,
     })
+  }
+
+  #rowOf(record: ConsumedRecord): WorkRow {
+    const { key, value, timestamp } = record
+    const fresh = { ...UNTOUCHED, key: textOf(key), value: textOf(value), timestamp }
+    const known = this.#tableStore.get('work', this.#recordIdOf(record))
+    return known !== undefined && matchesWrite(known, fresh) ? known : fresh
   }
 
   #isOutOfOrder(record: ConsumedRecord): boolean {

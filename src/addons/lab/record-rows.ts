@@ -87,7 +87,7 @@ const TEXTS: Record<LogKind, (record: DecodedRecord) => RecordText> = {
   groups: groupText,
 }
 
-function textOf(bytes: Uint8Array | null): string | null {
+export function textOf(bytes: Uint8Array | null): string | null {
   return bytes === null ? null : displayText(bytes)
 }
 

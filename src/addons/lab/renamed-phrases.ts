@@ -279,7 +279,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'The transaction {1} is committed: its records count',
+    'Transaction {1} is committed. read_committed consumers get its records once the last stable offset has passed them',
+  ],
+  [
     'Transaction {1} is committed, so read_committed consumers can read its records',
+    'Transaction {1} is committed. read_committed consumers get its records once the last stable offset has passed them',
   ],
   [
     'The transaction {1} is aborted: its records do not count',
@@ -363,7 +367,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     '{1}, and nobody else was in sync: {2} has no leader',
+    '{1}, and no in-sync or eligible replica is available, so {2} has no leader',
+  ],
+  [
     '{1}, and no other replica was in sync, so {2} has no leader',
+    '{1}, and no in-sync or eligible replica is available, so {2} has no leader',
   ],
   [
     '{1}, so the controller makes node {2} the leader of {3}, in epoch {4}',
@@ -376,7 +384,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ['Node {1} is in sync with {2} again', 'Node {1} rejoined the ISR of {2}'],
   [
     'No replica in sync is running, and unclean.leader.election.enable is set',
+    'No in-sync or eligible replica is available and unclean leader election is allowed',
+  ],
+  [
     'No in-sync replica is running and unclean.leader.election.enable is true',
+    'No in-sync or eligible replica is available and unclean leader election is allowed',
   ],
   ['A replica that was in sync is back', 'An in-sync replica is back'],
   ['Node {1} is stopping', 'Node {1} is shutting down'],
@@ -460,7 +472,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'The number of a record in its partition. Once the record is replicated, its number is never used again.',
+    'The position of a record in its partition. An offset is reused only if its record is lost, as in an unclean leader election.',
+  ],
+  [
     'The position of a record in its partition. Once a record is replicated, its offset is never reused.',
+    'The position of a record in its partition. An offset is reused only if its record is lost, as in an unclean leader election.',
   ],
   [
     'One file of a log. Retention deletes whole segments, the oldest first.',
@@ -481,7 +497,11 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
   ],
   [
     'Every replica in sync has the records before it. Consumers see nothing beyond it.',
+    'Consumers can read only the records before this offset. It advances when all in-sync replicas have a record, but not while the ISR is smaller than min.insync.replicas.',
+  ],
+  [
     'The offset up to which all in-sync replicas have replicated the log. Consumers can read only the records before it.',
+    'Consumers can read only the records before this offset. It advances when all in-sync replicas have a record, but not while the ISR is smaller than min.insync.replicas.',
   ],
   ['log end', 'log end offset'],
   [

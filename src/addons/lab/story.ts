@@ -1,5 +1,6 @@
 // Narrates events for the learner, such as leader changes and their causes, replicated records and
 // lost records.
+import { isAborted } from './aborted.ts'
 import { type Action, describeAction } from './acts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
@@ -24,6 +25,7 @@ import {
   type View,
   type WriteRow,
   isInternal,
+  isRejected,
   METADATA,
   UNREACHED,
 } from './tables.ts'
@@ -144,12 +146,10 @@ const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
   clients: ({ before, after }: Rows<'clients'>, view: View, report: Report): void => {
     if (before !== undefined && after !== undefined) narrateClient([before, after], view, report)
   },
-  work: ({ key, before, after }: Rows<'work'>, view: View, report: Report): void => {
+  work: ({ key, before, after }: Rows<'work'>, _view: View, report: Report): void => {
     if (after === undefined || after.times <= (before?.times ?? 0)) return
-    const [group = '', name = '', offset = ''] = key.split('/')
-    const record = view.records.get(`${view.partitions.get(name)?.leader}/${name}/${offset}`)
-    if (record === undefined) return
-    const what = valueOf(record)
+    const [group] = key.split('/')
+    const what = valueOf(after)
     if (after.times > 1)
       report(t`Duplicate: group ${group} has now processed ${what} ${after.times} times`, 'bad')
     else if (after.isOvertaken) {
@@ -166,9 +166,12 @@ function narrateWrite(before: WriteRow | undefined, after: WriteRow, report: Rep
   const what = valueOf(after)
   const why = translated(after.error ?? '')
   // The error is retriable, so the write is still pending.
-  if (after.state === 'sending' && after.error !== null && after.error !== before?.error) {
-    if (after.error === UNREACHED)
+  const isNew = after.error !== before?.error || after.isQueued !== before.isQueued
+  if (after.state === 'sending' && after.error !== null && isNew) {
+    if (after.isQueued) report(t`The producer has not delivered ${what} yet, and keeps trying`)
+    else if (after.error === UNREACHED)
       report(t`The producer got no response for ${what} and is retrying`)
+    else if (!isRejected(after)) report(t`The producer got ${why} for ${what} and is retrying`)
     else report(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
   }
   if (after.state === before?.state) return
@@ -196,7 +199,7 @@ function narrateClient(
   if (after.kind === 'producer' && state !== before.state) {
     if (state === 'committed')
       report(
-        t`Transaction ${name} is committed, so read_committed consumers can read its records`,
+        t`Transaction ${name} is committed. read_committed consumers get its records once the last stable offset has passed them`,
         'good',
       )
     if (state === 'aborted')
@@ -207,7 +210,7 @@ function narrateClient(
   if (settings === undefined) return
   if (isAlive(before) && !isAlive(after)) narrateSkipped(name, view, report)
   if ((after.overruns ?? 0) > (before.overruns ?? 0)) {
-    const ms = settings.pollIntervalMs
+    const ms = after.exceededMs
     report(
       t`${name} did not poll within max.poll.interval.ms (${ms} ms), so it left its group`,
       'bad',
@@ -224,7 +227,9 @@ function narrateClient(
   for (const [partition, next] of Object.entries(after.reads)) {
     if (partition in before.reads) continue
     const committed = view.offsets.get(`${settings.group}/${partition}`)
-    if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
+    if (committed !== undefined && committed !== next) {
+      report(t`${name} starts reading ${partition} at offset ${next}`)
+    } else if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
       report(
         t`${name} resets its position in ${partition} because the committed offset is no longer in the log`,
         'bad',
@@ -288,33 +293,40 @@ function narrateNode(
     report(t`Node ${id} was elected controller by a majority in term ${term}`, 'good', true)
   }
   if (after.role === 'resigned' && after.state === 'running') {
-    report(t`Node ${id} lost contact with the majority and resigned as controller`, 'bad', true)
+    if (after.diskIsFull) report(t`Node ${id} resigned as controller`, 'bad', true)
+    else
+      report(t`Node ${id} lost contact with the majority and resigned as controller`, 'bad', true)
   }
 }
 
 /** Narrates a pre-vote or an election that has timed out. `round` is the node just before that. */
 function narrateFailedRound(id: string, round: NodeRow, view: View, report: Report): void {
   const [got, all] = [round.votes?.granted.length ?? 1, view.nodes.size]
-  const isRejected = (round.votes?.rejected.length ?? 0) > 0
+  const rejecters = (round.votes?.rejected ?? []).map((one) => view.nodes.get(String(one))!)
   const isFirst = (round.failedVotes ?? 0) === 0
   if (round.role === 'candidate') {
-    // A candidate has already won the pre-vote, so a node that rejects it has voted for another.
-    report(
-      isRejected
-        ? t`Node ${id} got ${got} of ${all} votes. The vote was split, so this election has no winner`
-        : t`Node ${id} got ${got} of ${all} votes, because no other node responded`,
-    )
+    const voters = [...view.nodes.values()].filter(({ epoch }) => epoch === round.epoch)
+    const choices = voters.map(({ votedFor }) => votedFor).filter((one) => one >= 0)
+    const isSplit = choices.length > 1 && new Set(choices).size === choices.length
+    if (rejecters.length === 0)
+      report(t`Node ${id} got ${got} of ${all} votes, because no other node responded`)
+    else if (isSplit && voters.every(({ leader }) => leader < 0))
+      report(
+        t`Node ${id} got ${got} of ${all} votes. The vote was split, so this election has no winner`,
+      )
+    else report(t`Node ${id} got ${got} of ${all} votes`)
   } else if (controllerOf(view) === undefined) {
     report(
       t`Node ${id} got ${got} of ${all} pre-votes. Without a majority, no metadata can be committed`,
       'bad',
       isFirst,
     )
-  } else if (isFirst) {
+  } else if (isFirst && rejecters.every(({ leader }) => leader >= 0)) {
     // The cluster keeps working, so narrate only the node's first failed round.
-    const text = isRejected
-      ? t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because the other nodes already follow a controller`
-      : t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because no other node responded`
+    const text =
+      rejecters.length > 0
+        ? t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because the other nodes already follow a controller`
+        : t`Node ${id} got ${got} of ${all} pre-votes. It starts no election, because no other node responded`
     report(text, 'bad', true)
   }
 }
@@ -328,8 +340,15 @@ function narratePartition(
   const { leader, epoch } = after
   if (leader !== before.leader) {
     const why = reasonOf(before.leader, after, view)
-    if (leader < 0)
-      report(t`${why}, and no other replica was in sync, so ${name} has no leader`, 'bad', true)
+    if (why === undefined && leader < 0) report(t`${name} has no leader`, 'bad', true)
+    else if (why === undefined)
+      report(t`Node ${leader} is now the leader of ${name} (leader epoch ${epoch})`, 'good', true)
+    else if (leader < 0)
+      report(
+        t`${why}, and no in-sync or eligible replica is available, so ${name} has no leader`,
+        'bad',
+        true,
+      )
     else {
       const text = t`${why}, so the controller elected node ${leader} as the leader of ${name} (leader epoch ${epoch})`
       report(text, 'good', true)
@@ -339,7 +358,9 @@ function narratePartition(
     // A partition without a leader takes no writes, and the message above has explained why.
     if (leader < 0 || after.inSync.includes(node)) continue
     report(
-      t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`,
+      isUnderMinIsr(after, view)
+        ? t`Node ${node} was removed from the ISR of ${name}. The ISR is smaller than min.insync.replicas, so the high watermark stops`
+        : t`Node ${node} was removed from the ISR of ${name}, so writes no longer wait for it`,
       'bad',
     )
   }
@@ -348,25 +369,30 @@ function narratePartition(
   }
 }
 
-/**
- * Returns the reason for a leader change. `leader` is the previous leader, or -1 if there was none.
- */
-function reasonOf(leader: number, after: PartitionRow, view: View): string {
-  if (after.isUnclean === true) {
-    return t`No in-sync replica is running and unclean.leader.election.enable is true`
+function isUnderMinIsr({ topic, inSync, replicas }: PartitionRow, { settings }: View): boolean {
+  const min = settings.get(`${topic} min.insync.replicas`) ?? settings.get('* min.insync.replicas')
+  return inSync.length < Math.min(Number(min ?? 1), replicas.length)
+}
+
+/** Returns the reason for a leader change, if it is known. `former` is the previous leader. */
+function reasonOf(former: number, { cause, leader }: PartitionRow, view: View): string | undefined {
+  if (cause === undefined) return undefined
+  const { state, diskIsFull } = view.nodes.get(String(former)) ?? {}
+  if (cause === 'fenced' || cause === 'shutdown') {
+    if (state === 'down' || state === 'failed') return t`Node ${former} is down`
+    if (state === 'starting') return t`Node ${former} is restarting`
   }
-  const state = view.nodes.get(String(leader))?.state
-  if (state === undefined) return t`An in-sync replica is back`
-  if (state === 'stopping') return t`Node ${leader} is shutting down`
-  const isCut = [...view.cuts.keys()].some((link) => link.split('>').includes(String(leader)))
-  if (state === 'running' && !isCut) {
-    const isPreferred = after.leader === after.replicas[0]
-    const back = t`Node ${after.leader} is the preferred leader and is in sync again`
-    return isPreferred ? back : t`Node ${leader} gave up leadership`
-  }
-  if (state === 'running' || state === 'paused') return t`Node ${leader} missed its heartbeats`
-  if (state === 'starting') return t`Node ${leader} is restarting`
-  return t`Node ${leader} is down`
+  return {
+    fenced: t`Node ${former} missed its heartbeats`,
+    shutdown: t`Node ${former} is shutting down`,
+    // A broker that was fenced and unfenced in one commit also looks as if it had resigned.
+    resigned: diskIsFull ? t`Node ${former} gave up leadership` : undefined,
+    preferred: t`Node ${leader} is the preferred leader and is in sync again`,
+    'in sync': t`An in-sync replica is back`,
+    eligible: t`The ISR is empty and node ${leader} is an eligible leader replica`,
+    'last known': t`No replica is in sync or eligible, and node ${leader} was the last known leader`,
+    unclean: t`No in-sync or eligible replica is available and unclean leader election is allowed`,
+  }[cause]
 }
 
 function narrateLog(
@@ -387,7 +413,8 @@ function narrateLog(
   if (last?.marker !== null) return
   // Skip the steady producer's records, which would flood the narration.
   if (![...view.writes.values()].some((write) => matchesWrite(write, last))) return
-  const count = view.partitions.get(name)?.inSync.length ?? 0
+  if (view.partitions.get(name)?.epoch !== after.epoch) return
+  const count = view.partitions.get(name)!.inSync.length
   const what = valueOf(last)
   if (count === 1)
     report(t`${what} counts as replicated because the leader is the only in-sync replica`, 'good')
@@ -457,7 +484,14 @@ function narrateRemovedRecord(
   if (isSame) return
   const what = valueOf(before)
   if (after === undefined && Number(offset) < log.end) {
-    if (before.value === null) return report(t`Compaction on node ${node} removed ${what}`)
+    if (isAborted(view, `${node}/${name}`, Number(offset), before))
+      return report(
+        t`Compaction on node ${node} removed ${what} because its transaction was aborted`,
+      )
+    let next = Number(offset) + 1
+    while (next < log.end && view.records.get(`${node}/${name}/${next}`)?.key !== before.key) next++
+    if (before.key === null || next === log.end)
+      return report(t`Compaction on node ${node} removed ${what}`)
     return report(
       t`Compaction on node ${node} removed ${what} because a newer record has the same key`,
     )

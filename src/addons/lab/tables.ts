@@ -2,6 +2,7 @@
 // are reversible, so the history needs no snapshots.
 import type { Action, PollSettings } from './acts.ts'
 import { phrase } from './language.ts'
+import type { LeaderChangeCause } from './leader-change.ts'
 
 /** The name of the metadata log in the tables. */
 export const METADATA = '__cluster_metadata-0'
@@ -38,8 +39,8 @@ export interface PartitionRow {
   readonly epoch: number
   readonly replicas: readonly number[]
   readonly inSync: readonly number[]
-  /** Set after an unclean leader election, until the leader reports that it has recovered. */
-  readonly isUnclean?: true
+  /** Set if the latest metadata update changed the leader, and shows why. */
+  readonly cause?: LeaderChangeCause
 }
 
 /** One replica of a partition on one node. */
@@ -126,14 +127,19 @@ export interface ClientRow {
   readonly diedReading?: boolean
   /** How often the consumer left its group because it exceeded max.poll.interval.ms. */
   readonly overruns?: number
+  /** The value of max.poll.interval.ms during the latest of these polls. */
+  readonly exceededMs?: number
   /** How many of the consumer's commits the coordinator rejected with UNKNOWN_MEMBER_ID. */
   readonly refusedCommits?: number
   /** For the steady producer, its settings and the number of acknowledged records. */
   readonly flow?: Extract<Action, { readonly do: 'flow' }> & { readonly written: number }
 }
 
+/** An offset does not identify a record, because a log that loses records reuses their offsets. */
+export type RecordIdentity = Pick<RecordRow, 'key' | 'value' | 'timestamp'>
+
 /** How one group has processed one record. */
-export interface WorkRow {
+export interface WorkRow extends RecordIdentity {
   /** How many times the record was processed. */
   readonly times: number
   /**
@@ -165,16 +171,23 @@ export interface WriteRow {
   readonly acks: string
   /** With acks=0, `acknowledged` means only that the record was sent. */
   readonly state: 'sending' | 'acknowledged' | 'failed'
-  /** Distinguishes records with the same value. It is absent for transactional writes. */
-  readonly timestamp?: number
+  /** Distinguishes records with the same value. */
+  readonly timestamp: number
   readonly partition: number
   readonly offset: number
   /** Why the write has not succeeded. While the state is `sending`, the producer retries. */
   readonly error: string | null
+  /** Whether `error` is that of an earlier request, which did not contain this record. */
+  readonly isQueued?: boolean
 }
 
-/** The `error` of a write that could not reach the leader or was redirected to another broker. */
+/** The `error` of a write that got no response. */
 export const UNREACHED = phrase('the producer cannot reach the leader')
+
+/** Returns false for a bare error code, which only redirects or delays the write. */
+export function isRejected({ error }: WriteRow): boolean {
+  return error !== null && error !== UNREACHED && !/^[A-Z_]+$/.test(error)
+}
 
 export interface Message {
   readonly id: number

@@ -15,7 +15,7 @@ export const TERMS = {
   batch:
     'A group of records that are sent and stored together, which is much faster than handling them one by one.',
   offset:
-    'The position of a record in its partition. Once a record is replicated, its offset is never reused.',
+    'The position of a record in its partition. An offset is reused only if its record is lost, as in an unclean leader election.',
   segment: 'One of the files that make up a log. Retention deletes whole segments, oldest first.',
   'active segment':
     'The segment that new records are appended to. It is never compacted. If retention deletes it, the broker starts a new segment.',
@@ -24,14 +24,15 @@ export const TERMS = {
   'last stable offset':
     'The offset at which the oldest open transaction starts. Consumers with read_committed do not read past it.',
   'high watermark':
-    'The offset up to which all in-sync replicas have replicated the log. Consumers can ' +
-    'read only the records before it.',
+    'Consumers can read only the records before this offset. It advances when all in-sync replicas have a record, but not while the ISR is smaller than min.insync.replicas.',
   'log end offset': 'The offset that the next record written to the partition will get.',
   leader: 'The broker that accepts the writes for a partition. The followers replicate its log.',
   replica: 'A copy of a partition on one broker.',
   'in-sync replica':
     'A replica that is caught up with the leader. It has every committed record, so it can become the next leader.',
   ISR: 'The set of in-sync replicas of a partition: the leader and the followers that are caught up with it.',
+  'eligible leader replica':
+    'A replica that left the ISR when the high watermark was stopped by min.insync.replicas. It has every committed record, so it can be elected if the ISR is empty. It loses this status if it restarts after a crash.',
   'leader epoch':
     'A number that increases whenever a partition gets a new leader. Brokers use it to detect outdated leaders.',
   'consumer group':

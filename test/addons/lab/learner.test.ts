@@ -7,10 +7,10 @@ import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { playSteps } from '../../../src/addons/lab/script.ts'
-import { momentsOf } from '../../../src/addons/lab/story.ts'
 import { seedsOf } from '../../support/seeds.ts'
-import { learn, Learner } from './learner.ts'
+import { learn, Learner, playFreely } from './learner.ts'
 import { lessonFiles } from './lesson-files.ts'
+import { StoryChecker } from './story-checker.ts'
 
 const LESSONS = lessonFiles().map(([, text]) => readLesson(text))
 
@@ -21,6 +21,14 @@ test.each(seedsOf(1, 2))(
   { timeout: 120_000 },
   async (seed) => {
     await expect(learn(LESSONS[(seed >> 1) % LESSONS.length]!, seed)).resolves.toBeInstanceOf(Array)
+  },
+)
+
+test.each(seedsOf(1, 8))(
+  'the story of free play with seed %i is true',
+  { timeout: 120_000 },
+  async (seed) => {
+    await expect(playFreely(seed)).resolves.not.toEqual([])
   },
 )
 
@@ -113,7 +121,8 @@ describe('in free play', () => {
       topics: [{ name: 'orders', partitions: 1, replicas: 3 }],
     })
     const story: string[] = []
-    const hear = (event) => story.push(...momentsOf(event, lab.view).map(({ text }) => text))
+    const checker = new StoryChecker(lab)
+    const hear = (event) => story.push(...checker.check(event))
     for (const line of lines) {
       hear(await lab.act(actOf(line, lab.view)!))
       const end = lab.now + pauseMs
@@ -197,7 +206,7 @@ describe('in free play', () => {
       3000,
     )
     expect(story.findLast((text) => text.includes('the leader of teas-0'))).toMatch(
-      /^No in-sync replica is running and unclean/,
+      /^No in-sync or eligible replica is available and unclean/,
     )
   })
 

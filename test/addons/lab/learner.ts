@@ -1,6 +1,6 @@
 // Simulates a learner without a browser. In each step of a lesson, the learner may make a mistake
 // or experiment, wait, and then press "Show me". If that does not complete the step, the learner
-// restarts it. The run must never crash, and the lab's messages must stay readable.
+// restarts it. The run must never crash, and the lab's messages must be readable and true.
 import assert from 'node:assert'
 import { randomBelow, randomOf } from '../../../base/random.ts'
 import type { Action } from '../../../src/addons/lab/acts.ts'
@@ -8,14 +8,15 @@ import { holds } from '../../../src/addons/lab/conditions.ts'
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { Lab, NODES } from '../../../src/addons/lab/lab.ts'
-import type { Lesson, Step } from '../../../src/addons/lab/lesson.ts'
+import { type Lesson, readLesson, type Step } from '../../../src/addons/lab/lesson.ts'
 import { playSteps, StepNeverDone } from '../../../src/addons/lab/script.ts'
-import { momentsOf } from '../../../src/addons/lab/story.ts'
+import { StoryChecker } from './story-checker.ts'
 import { anyAct, oneOf, slipOf } from './slips.ts'
 
 /** Some pauses are fractional, because actions in the page do not happen on whole milliseconds. */
 const PAUSES_MS = [0, 30.1, 400.7, 416.3, 2000, 2016.7, 9033.4]
 const MAX_WILD_ACTS = 6
+const FREE_ACTS = 14
 
 export class Learner {
   /** For each restarted step, why it could not be completed and the actions that led there. */
@@ -23,6 +24,7 @@ export class Learner {
   /** The actions since the current cluster started. */
   done: string[] = []
   lab!: Lab
+  checker!: StoryChecker
   readonly #lesson: Lesson
 
   constructor(lesson: Lesson) {
@@ -31,6 +33,7 @@ export class Learner {
 
   async startAt(step: number): Promise<void> {
     this.lab = await Lab.start(this.#lesson.setup)
+    this.checker = new StoryChecker(this.lab)
     this.done = [`start at step ${step + 1}`]
     await playSteps(this.lab, this.#lesson.steps.slice(0, step), this.#hear)
   }
@@ -79,7 +82,7 @@ export class Learner {
   }
 
   readonly #hear = (event: LabEvent): void => {
-    for (const { text } of momentsOf(event, this.lab.view)) {
+    for (const text of this.checker.check(event)) {
       assert.doesNotMatch(text, /undefined|NaN|null|\[object|node -1/i)
     }
   }
@@ -112,4 +115,34 @@ export async function learn(lesson: Lesson, seed: number): Promise<string[]> {
     throw new Error([`seed ${seed}: ${String(cause)}`, ...learner.done].join('\n  '), { cause })
   }
   return learner.startOvers
+}
+
+/** Returns a learner in a cluster without a lesson. `setup` continues the line `topic: orders, `. */
+export async function freeLearner(setup: string, seed = 1): Promise<Learner> {
+  const learner = new Learner(readLesson(`# Free\nseed: ${seed}\ntopic: orders, ${setup}\n## Play`))
+  await learner.startAt(0)
+  return learner
+}
+
+/** Writes and acts at random. Nodes return soon, which causes more elections than a lesson has. */
+export async function playFreely(seed: number): Promise<string[]> {
+  const random = randomOf(seed, 'free play')
+  const [replicas, min] = oneOf(random, [
+    [2, 1],
+    [2, 2],
+    [3, 1],
+    [3, 2],
+    [3, 3],
+  ])
+  const setup = `1 partition, ${replicas} replicas, min.insync.replicas=${min}, unclean.leader.election.enable=${seed % 3 === 0}`
+  const learner = await freeLearner(setup, seed)
+  const { view } = learner.lab
+  for (let i = 0; i < FREE_ACTS; i++) {
+    const acks = oneOf(random, ['0', '1', 'all'])
+    const node = oneOf(random, NODES)
+    const line = oneOf(random, [`write "r${i}" with acks=${acks}`, `start node ${node}`])
+    await learner.act(actOf(line, view)!, oneOf(random, [0, 400]))
+    await learner.act(anyAct(view, random), oneOf(random, [30, 400, 1500, 3000]))
+  }
+  return learner.checker.story
 }

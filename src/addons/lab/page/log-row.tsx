@@ -61,7 +61,7 @@ export function LogView(props: LogProps) {
       mishap={
         isMetadata && isSuperseded(view, node, offset)
           ? t`diverged`
-          : problemLabelOf(view, groups, `${name}/${offset}`)
+          : problemLabelOf(view, groups, `${name}/${offset}`, view.records.get(`${key}/${offset}`))
       }
       signs={offset < from ? [] : signs.filter((sign) => Math.min(sign.offset, to - 1) === offset)}
       isSelected={selected === `${key}/${offset}`}

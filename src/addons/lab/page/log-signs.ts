@@ -3,7 +3,8 @@
 import { processingStatusOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { type LabelPosition, placeLabels } from '../sign-layout.ts'
-import type { View } from '../tables.ts'
+import { matchesWrite } from '../loss.ts'
+import type { View, RecordRow } from '../tables.ts'
 
 export interface Sign {
   readonly kind: 'reads' | 'committed'
@@ -66,10 +67,11 @@ export function problemLabelOf(
   view: View,
   groups: readonly string[],
   place: string,
+  record: RecordRow | undefined,
 ): string | undefined {
   const rows = groups.flatMap((group) => {
     const row = view.work.get(`${group}/${place}`)
-    return row === undefined
+    return row === undefined || (record !== undefined && !matchesWrite(row, record))
       ? []
       : [{ ...row, fate: processingStatusOf(view, `${group}/${place}`, row) }]
   })
