@@ -229,8 +229,15 @@ export class TransactionalProducer {
   }
 
   #newProducer(): Producer {
+    const onRetriableError = (error: Error | null): void => {
+      this.#options.onRetriableError?.(error)
+      if (!hasCode(error, errors.NOT_ENOUGH_REPLICAS)) return
+      // A cluster that has lost its data responds like this until a lookup creates a coordinator.
+      this.#coordinator.invalidate()
+      this.#coordinator.find().catch(() => undefined)
+    }
     return new Producer(
-      { ...this.#options, client: this.#client, acks: -1 },
+      { ...this.#options, client: this.#client, acks: -1, onRetriableError },
       {
         transactionalId: this.#options.transactionalId,
         produceVersion: VERSIONS[this.#protocol].produce,
