@@ -119,6 +119,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/net',
     'src/client',
     'src/security',
+    'src/broker/controller/topic-name.ts',
     'src/addons/registry/bundled-formats.ts',
   ],
   'src/addons/mqtt': ['base', 'protocol', 'src/net', 'src/client'],

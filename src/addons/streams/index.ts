@@ -19,6 +19,7 @@ export type {
   Window,
   Windowed,
 } from './record.ts'
+export type { StepCounts } from './record-counts.ts'
 export { type Serde, Serdes } from './serdes.ts'
 export { type SchemaSerde, schemaSerde, type SchemaSerdeOptions } from './schema-serde.ts'
 export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './windows.ts'

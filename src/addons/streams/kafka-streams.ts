@@ -22,6 +22,7 @@ import { tcpNetwork } from '../../net/tcp-network.ts'
 import { invalid, kindOf } from './arguments.ts'
 import { CacheBudget } from './cache-budget.ts'
 import { StreamsError } from './errors.ts'
+import { globalRowFilter } from './global-rows.ts'
 import {
   addressOf,
   checkOptions,
@@ -30,6 +31,7 @@ import {
   optionWarnings,
 } from './options.ts'
 import type { DropReason } from './processor.ts'
+import { RecordCounts, type StepCounts } from './record-counts.ts'
 import { diagnosisOf } from './runtime/diagnosis.ts'
 import { DropWarnings } from './runtime/drop-warnings.ts'
 import { addPermissionHint, needsAssignment, retryOnRetriableError } from './runtime/failures.ts'
@@ -139,6 +141,9 @@ export class KafkaStreams {
   readonly #codecs = new Codecs()
   readonly #stopped = new AbortController()
   readonly #globalStores = new Map<string, StateStore>()
+  readonly #globalDropped: Partial<Record<DropReason, number>> = {}
+  readonly #globalReloads = new Set<Promise<void>>()
+  readonly #counts: RecordCounts
   readonly #names: Names
   readonly #warnings: Warnings
   readonly #monitor: StallMonitor
@@ -172,11 +177,13 @@ export class KafkaStreams {
       options.warn ? options.warn(message) : process.emitWarning(message, 'SamsaWarning'),
     )
     this.#monitor = new StallMonitor(this.#clock, this.#warnings)
+    this.#counts = new RecordCounts(topology)
     this.#dropWarnings = new DropWarnings({
+      counts: this.#counts,
       clock: this.#clock,
       warnings: this.#warnings,
       names: this.#names,
-      newestInputs: () => this.#running?.worker.tasks().map((task) => task.newestInput()) ?? [],
+      newestInputs: () => this.#running?.worker.tasks().map(({ task }) => task.newestInput()) ?? [],
     })
     this.#conflicts = new TopologyConflicts({
       applicationId: options.applicationId,
@@ -345,13 +352,18 @@ export class KafkaStreams {
    * instance.
    */
   dropped(): Partial<Record<DropReason, number>> {
-    const sums: Partial<Record<DropReason, number>> = {}
+    const sums = { ...this.#globalDropped }
     for (const { task } of this.#running?.worker.tasks() ?? []) {
       for (const [reason, count] of Object.entries(task.dropped) as [DropReason, number][]) {
         sums[reason] = (sums[reason] ?? 0) + count
       }
     }
     return sums
+  }
+
+  /** Returns how many records each step has received and passed on since this instance started. */
+  recordCounts(): StepCounts[] {
+    return this.#counts.list()
   }
 
   async #connect(): Promise<Client> {
@@ -402,10 +414,8 @@ export class KafkaStreams {
     const watch = await this.#retryDuringStartup(() => TopicWatch.open(client, watched))
     const replicas = await this.#openState(client)
     // Joining the group reports the same errors, and retries them.
-    await warnOfNewStores(
-      { clock, warnings: this.#warnings, names, planner },
-      { client, topology, groupId },
-    ).catch(() => undefined)
+    const checked = { clock, warnings: this.#warnings, names, planner, topology }
+    await warnOfNewStores(checked, client, groupId).catch(() => undefined)
     await this.#followGlobalTables(client, replicas)
     this.#stopped.signal.throwIfAborted()
     const running = this.#createRuntime(client, { planner, replicas, watch })
@@ -528,6 +538,7 @@ export class KafkaStreams {
       monitor,
       warnings: this.#warnings,
       drops: this.#dropWarnings,
+      counts: this.#counts,
       standbyTasks: group.standbyTasks,
       clock: this.#clock,
       globalStores: this.#globalStores,
@@ -573,6 +584,7 @@ export class KafkaStreams {
     }
     const timeoutMs = Math.min(POLL_MS, Math.max(1, worker.nextWork() - this.#clock.now()))
     const polled = await consumer.poll({ ...POLL_LIMITS, timeoutMs, signal })
+    if (this.#globalReloads.size > 0) await Promise.allSettled(this.#globalReloads)
     if (this.#stopped.signal.aborted) return
     await worker.work(polled, (ms) =>
       consumer.pollBacklog({ ...POLL_LIMITS, timeoutMs: ms, signal }),
@@ -621,20 +633,29 @@ export class KafkaStreams {
   }
 
   async #followGlobalTables(client: Client, replicas: Replicas): Promise<void> {
+    const { unreadableRecords: unreadable = 'fail' } = this.#options
+    const reports = { counts: this.#counts, dropped: this.#globalDropped, warnings: this.#warnings }
     for (const { source, store: builder } of this.#topology.globalTables) {
       this.#monitor.begin(waits.restoreWait(source.topics))
       const id = `global ${builder.name}`
-      const extent = await this.#retryDuringStartup(() =>
-        fetchTopicOffsets(client, source.topics[0]!, null),
-      )
-      const replica = replicas.take(builder.name, null, extent)
+      const [topic, codecs] = [source.topics[0]!, this.#codecs]
+      const replica = await this.#retryDuringStartup(async () => {
+        const extent = await fetchTopicOffsets(client, topic, null)
+        await replicas.take(builder.name, null, extent).verify({ client, codecs }, topic)
+        return replicas.take(builder.name, null, extent)
+      })
       const store = replica.build(builder)
       this.#globalStores.set(store.name, store)
       const updates: GlobalUpdates = {
-        codecs: this.#codecs,
+        codecs,
         signal: this.#stopped.signal,
         metadataMaxAgeMs: this.#metadataMaxAgeMs(),
-        kept: { store, replica },
+        kept: { store, replica, accepts: globalRowFilter(source, { ...reports, unreadable }) },
+        pauseDuring: (reload) => {
+          this.#globalReloads.add(reload)
+          return reload.finally(() => this.#globalReloads.delete(reload))
+        },
+        warn: (message) => this.#warn(message, null),
         prepare: this.#prepare,
         fail: (error) => this.#fail(error),
         onRetriableError: (error) =>
@@ -645,7 +666,7 @@ export class KafkaStreams {
       // Use separate connections. Responses arrive in order, so a fetch that waits for records
       // would block other requests.
       const own = client.fork()
-      await this.#retryDuringStartup(() => follow(own, source.topics[0]!, updates))
+      await this.#retryDuringStartup(() => follow(own, topic, updates))
     }
   }
 

@@ -4,6 +4,7 @@
 import type { ForwardedRecord, RecordMetadata, StreamRecord } from './record.ts'
 import type { DeferredRow } from './deferred-joins.ts'
 import type { RowUpdate, TableCache } from './record-cache.ts'
+import type { CountLookup } from './record-counts.ts'
 import type { StateStore, StoreBuilder } from './state/state-store.ts'
 
 /** 'stream-time' advances with the timestamps of the records, 'wall-clock-time' with the clock. */
@@ -111,6 +112,8 @@ export interface OperatorContext<KOut = unknown, VOut = unknown> extends Process
   readonly reportLate: (store: string, timestamp: number, streamTime: number) => void
   /** Like `drop`, for a record without a key or a value. A missing key also causes a warning. */
   dropIncomplete(key: unknown, reason?: DropReason, cause?: KeylessCause): void
+  /** Declares that this node looks up keys in `other`. Both sides pass the same `join`. */
+  watchJoin(join: object, other: StoreBuilder): CountLookup
   /** Returns a record that waits for one of these source nodes, because of its later timestamp. */
   laterInput(sources: ReadonlySet<string>): TimedInput | null
   /** Reports that the current record found a table empty, although `row` is in its topic. */

@@ -33,6 +33,7 @@ import type { CacheBudget } from './cache-budget.ts'
 import { isMissing, wrongType } from './callback-results.ts'
 import { DeferredJoins } from './deferred-joins.ts'
 import { RecordCache, type UpdateSource } from './record-cache.ts'
+import type { RecordCounts } from './record-counts.ts'
 import {
   type DecodeStep,
   type QueuedRecord,
@@ -102,6 +103,7 @@ export interface TaskOptions {
   /** Default: the task has its own queues. */
   readonly asyncQueues?: SharedQueues
   readonly drops?: DropListener
+  readonly counts: RecordCounts
   /** Default: false. */
   readonly isExactlyOnce?: boolean
   readonly globalStores: ReadonlyMap<string, StateStore>
@@ -218,6 +220,14 @@ export class Task {
     }
   }
 
+  /** Takes the `newestInput` of an earlier run. */
+  restoreStreamTime({ topic, offset, timestamp }: TimedInput): void {
+    if (timestamp <= this.#streamTime) return
+    this.#streamTime = timestamp
+    this.#newestTopic = topic
+    this.#newestOffset = offset
+  }
+
   /** Returns the record queue of a topic, or undefined if the task does not read it. */
   queueOf(topic: string): RecordQueue | undefined {
     const known = this.#inputs.find(({ queue }) => queue.topic === topic)
@@ -240,12 +250,6 @@ export class Task {
       if (node.kind === 'sink') this.#receivers.set(node.name, this.#sink(node))
       if (node.kind === 'processor') this.#receivers.set(node.name, this.#processor(node))
     }
-  }
-
-  add(raw: RawRecord): void {
-    const queue = this.queueOf(raw.topic)
-    if (queue === undefined) throw new Error(`task ${this.id} does not read ${raw.topic}`)
-    queue.add([raw])
   }
 
   /** Processes the queued record with the lowest timestamp. Returns false if there is none. */
@@ -367,6 +371,7 @@ export class Task {
   /** Aborts pending asynchronous calls, and discards the record cache. */
   close(): void {
     this.#cache?.clear()
+    this.#options.counts.release(this.stores)
     this.#asyncQueues.close()
   }
 
@@ -426,6 +431,8 @@ export class Task {
    */
   #forwarder(from: string, depth: number): (record: AnyRecord, childName?: string) => void {
     const names = this.#options.topology.childrenOf(from)
+    const { steps } = this.#options.counts
+    const [counter, childCounters] = [steps.get(from)!, names.map((name) => steps.get(name)!)]
     const children = names.map((name): Receive => {
       const [receive, to] = [this.#receivers.get(name)!, this.#depths.get(name)!]
       if (to === depth) return receive
@@ -439,10 +446,12 @@ export class Task {
           `${from} called forward() after it had returned: processors must be synchronous`,
         )
       }
+      counter.out++
       // As in Kafka Streams, a failure ends only the call of the node that threw. Its parent may
       // have more results to forward, and its siblings still get this record.
       for (let i = 0; i < children.length; i++) {
         if (childName !== undefined && childName !== names[i]) continue
+        childCounters[i]!.in++
         try {
           children[i]!(record)
         } catch (error) {
@@ -453,7 +462,7 @@ export class Task {
   }
 
   #processor(node: ProcessorNode): Receive {
-    const { now, after, topology } = this.#options
+    const { now, after, topology, counts } = this.#options
     const depth = this.#depths.get(node.name)!
     const forward = this.#forwarder(node.name, node.waits === true ? depth + 1 : depth)
     const context: OperatorContext = {
@@ -484,6 +493,7 @@ export class Task {
       currentSystemTimeMs: now,
       recordMetadata: () => this.#currentInput(),
       ...this.#dropReports(node.name),
+      watchJoin: (join, other) => counts.watchJoin(node.name, join, context.getStateStore(other)),
       reportFailure: (error) => this.#reportFailure(error),
       ignoreFailure: (error) => this.#throwUnlessTolerated(error),
       emitHeldResult: (held, emit) => this.#runNested({ ...this.#recordContext!, held }, emit),
@@ -589,6 +599,7 @@ export class Task {
   #sink(node: SinkNode): Receive {
     const { topic, keySuffixBytes = 0 } = node
     const [keys, values] = [binarySerdeOf(node.key), binarySerdeOf(node.value)]
+    const counter = this.#options.counts.steps.get(node.name)!
     return ({ key, value, timestamp, headers }) => {
       const target = typeof topic === 'string' ? topic : topic(key, value, this.#currentInput())
       if (typeof target !== 'string')
@@ -602,11 +613,14 @@ export class Task {
         timestamp,
         headers,
       })
+      counter.out++
     }
   }
 
   #reject(raw: RawRecord, cause: unknown, step: DecodeStep): void {
     if (isFatal(cause)) throw cause
+    for (const { name } of this.queueOf(raw.topic)!.sources)
+      this.#options.counts.steps.get(name)!.in++
     const { unreadable: policy, send, sendDeadLetter = send } = this.#options
     const error = unreadableError(raw, cause, step)
     if (policy === 'fail') throw error

@@ -1,9 +1,13 @@
 // TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
+import { Warnings } from '../../../base/warnings.ts'
 import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
+import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import { requirePolicies } from './arguments.ts'
 import { isMissing, pairOf, wrongType } from './callback-results.ts'
+import { messageOf } from './errors.ts'
 import type { ErrorPolicy } from './failure-policy.ts'
+import { globalRowFilter } from './global-rows.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
 import { keyValueReader, sessionReader, windowReader } from './state/readers.ts'
 import type { ReadOnlySessionStore } from './state/session-store.ts'
@@ -11,10 +15,12 @@ import type { StateStore } from './state/state-store.ts'
 import type { ReadOnlyWindowStore } from './state/window-store.ts'
 import type { Cancellable, DropReason } from './processor.ts'
 import type { Headers, StreamRecord } from './record.ts'
+import { RecordCounts, type StepCounts } from './record-counts.ts'
 import type { RawRecord } from './record-queue.ts'
+import { checkedTimestamp, checkHeaders } from './runtime/outbox.ts'
 import type { Serde } from './serdes.ts'
 import { type OutgoingRecord, Task } from './task.ts'
-import type { Topology } from './topology.ts'
+import type { GlobalTable, Topology } from './topology.ts'
 
 /** Options of TopologyTestDriver. */
 export interface TopologyTestDriverOptions {
@@ -87,7 +93,9 @@ type SentRecord = Omit<RawRecord, 'partition' | 'offset'>
  */
 export class TopologyTestDriver {
   readonly #task: Task
-  readonly #topology: Topology
+  readonly #counts: RecordCounts
+  readonly #warnings = new Warnings((message) => process.emitWarning(message, 'SamsaWarning'))
+  readonly #globalTables: readonly (GlobalTable & { accepts: (row: RawRecord) => boolean })[]
   readonly #globalStores = new Map<string, StateStore>()
   readonly #sent: SentRecord[] = []
   readonly #outputs = new Map<string, SentRecord[]>()
@@ -99,7 +107,8 @@ export class TopologyTestDriver {
 
   constructor(topology: Topology, options: TopologyTestDriverOptions = {}) {
     requirePolicies(options)
-    this.#topology = topology
+    const counts = (this.#counts = new RecordCounts(topology))
+    const { unreadableRecords: unreadable = 'fail' } = options
     this.#now = options.initialWallClockTimeMs ?? 0
     const log = () => undefined
     for (const { store } of topology.globalTables) {
@@ -111,12 +120,20 @@ export class TopologyTestDriver {
       partition: 0,
       now: () => this.#now,
       after: (ms, run) => this.#setTimer(ms, run),
-      send: (record) => this.#sent.push(withBytes(record)),
+      send: (record) => this.#send(record),
+      counts,
       log,
       globalStores: this.#globalStores,
-      unreadable: options.unreadableRecords ?? 'fail',
+      unreadable,
       failed: options.failedRecords ?? 'fail',
     })
+    const rows = { unreadable, counts, dropped: this.#task.dropped, warnings: this.#warnings }
+    this.#globalTables = topology.globalTables.map((table) => {
+      return { ...table, accepts: globalRowFilter(table.source, rows) }
+    })
+    for (const { name } of topology.stores()) this.#checkName('changelog', `${name}-changelog`)
+    for (const { topics } of [topology.whole(), ...topology.globalTables.map((one) => one.source)])
+      for (const topic of topics) this.#checkName('input', topic)
     this.#task.start()
     this.#processUntilIdle()
   }
@@ -178,20 +195,8 @@ export class TopologyTestDriver {
 
   /** Sends a record as raw bytes, for example to test a record that a serde cannot deserialize. */
   pipeBytes(topic: string, record: Omit<RawRecord, 'topic' | 'partition' | 'offset'>): void {
-    const offset = this.#endOffsets.get(topic) ?? 0
-    this.#endOffsets.set(topic, offset + 1)
-    const raw = { ...record, topic, partition: 0, offset }
-    const global = this.#topology.globalTables.find(({ source }) => source.topics.includes(topic))
-    if (global !== undefined) {
-      const store = this.#globalStores.get(global.store.name)!
-      if (raw.key === null) this.#task.dropped['null-key-or-value']++
-      else store.restore(raw.key, raw.value, raw.timestamp)
-      return
-    }
-    if (this.#task.queueOf(topic) === undefined) {
+    if (!this.#append({ ...record, topic }))
       throw new Error(`the topology does not read topic ${topic}`)
-    }
-    this.#task.add(raw)
     this.#processUntilIdle()
   }
 
@@ -235,6 +240,11 @@ export class TopologyTestDriver {
     return this.#task.dropped
   }
 
+  /** Returns how many records each step has received and passed on. */
+  recordCounts(): StepCounts[] {
+    return this.#counts.list()
+  }
+
   #store(name: string): StateStore | undefined {
     return this.#task.stores.get(name) ?? this.#globalStores.get(name)
   }
@@ -256,18 +266,42 @@ export class TopologyTestDriver {
       const queue = this.#outputs.get(topic)
       if (queue === undefined) this.#outputs.set(topic, [record])
       else queue.push(record)
-      if (this.#task.queueOf(topic) === undefined) continue
-      const offset = this.#endOffsets.get(topic) ?? 0
-      this.#endOffsets.set(topic, offset + 1)
-      this.#task.add({ ...record, partition: 0, offset })
+      this.#append(record)
     }
   }
-}
 
-function withBytes({ topic, key, value, timestamp, headers }: OutgoingRecord): SentRecord {
-  const bytes = {
-    key: key === null ? null : bytesOf(key),
-    value: value === null ? null : bytesOf(value),
+  /** Passes a record to all readers of its topic. Returns false if there are none. */
+  #append(record: SentRecord): boolean {
+    const { topic, key, value, timestamp } = record
+    const raw = { ...record, partition: 0, offset: this.#endOffsets.get(topic) ?? 0 }
+    this.#endOffsets.set(topic, raw.offset + 1)
+    const tables = this.#globalTables.filter(({ source }) => source.topics.includes(topic))
+    for (const { store, accepts } of tables)
+      if (accepts(raw)) this.#globalStores.get(store.name)!.restore(key!, value, timestamp)
+    const queue = this.#task.queueOf(topic)
+    queue?.add([raw])
+    return queue !== undefined || tables.length > 0
   }
-  return { topic, ...bytes, timestamp, headers }
+
+  #send({ topic, key, value, timestamp, headers }: OutgoingRecord): void {
+    this.#checkName('output', topic)
+    try {
+      checkedTimestamp(topic, timestamp)
+      checkHeaders(topic, headers)
+    } catch (error) {
+      this.#warnOfFailure(`record ${topic}`, messageOf(error))
+    }
+    const bytes = (one: typeof key) => (one === null ? null : bytesOf(one))
+    this.#sent.push({ topic, key: bytes(key), value: bytes(value), timestamp, headers })
+  }
+
+  #checkName(kind: string, topic: string): void {
+    const problem = invalidTopicName(topic)
+    if (problem !== undefined) this.#warnOfFailure(kind, `Invalid ${kind} topic: ${problem}`)
+  }
+
+  /** Does not throw, because earlier releases of the driver accepted such topologies. */
+  #warnOfFailure(cause: string, problem: string): void {
+    this.#warnings.raise(cause, `This topology would fail on a broker. ${problem}`)
+  }
 }

@@ -11,6 +11,7 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { CacheBudget } from '../../../src/addons/streams/cache-budget.ts'
 import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
+import { RecordCounts } from '../../../src/addons/streams/record-counts.ts'
 import { Task, type TaskOptions } from '../../../src/addons/streams/task.ts'
 import { topologies } from './topologies.ts'
 
@@ -76,6 +77,7 @@ export function cachingTask(topology: Topology, maxBytes: number, more: Partial<
     topology.globalTables.map(({ source, store }) => [source.topics[0], store.build(context)]),
   )
   const task: Task = new Task({
+    counts: new RecordCounts(topology),
     topology,
     part: topology.whole(),
     partition: 0,
@@ -88,7 +90,7 @@ export function cachingTask(topology: Topology, maxBytes: number, more: Partial<
       }
       const record = { ...rest, ...bytes, partition: 0, offset: 0 }
       if (task.queueOf(record.topic) === undefined) sent.push(record)
-      else task.add(record)
+      else task.queueOf(record.topic).add([record])
     },
     log: () => undefined,
     globalStores: new Map(Array.from(globals.values(), (store) => [store.name, store])),
@@ -119,7 +121,7 @@ export function cachingTask(topology: Topology, maxBytes: number, more: Partial<
       )
       if (keyBytes !== null) globals.get(topic)?.restore(keyBytes, valueBytes, timestamp)
       if (task.queueOf(topic) === undefined) return
-      task.add({
+      const raw = {
         topic,
         partition: 0,
         offset: offset++,
@@ -127,7 +129,8 @@ export function cachingTask(topology: Topology, maxBytes: number, more: Partial<
         value: valueBytes,
         timestamp,
         headers,
-      })
+      }
+      task.queueOf(raw.topic).add([raw])
       work()
     },
     advance(ms: number) {

@@ -5,6 +5,7 @@ import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { bytesOf } from '../../../protocol/records/binary.ts'
 import type { RawRecord } from '../../../src/addons/streams/record-queue.ts'
 import { type ErrorPolicy, StreamsBuilder } from '../../../src/addons/streams/index.ts'
+import { RecordCounts } from '../../../src/addons/streams/record-counts.ts'
 import { Task } from '../../../src/addons/streams/task.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleSize } from '../../support/sample.ts'
@@ -32,6 +33,7 @@ function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail
   let lane = ''
   const decode = (bytes) => bytes && Buffer.from(bytesOf(bytes)).toString()
   const task = new Task({
+    counts: new RecordCounts(topology),
     topology,
     part: topology.whole(),
     partition: 0,
@@ -52,7 +54,7 @@ function delayed(kind: 'join' | 'leftJoin' = 'join', failed: ErrorPolicy = 'fail
   task.start()
   const process = (raw: RawRecord) => {
     lane = decode(raw.key)
-    task.add(raw)
+    task.queueOf(raw.topic).add([raw])
     task.process()
   }
   const send = (topic: string, key: string, value: string | null) => {

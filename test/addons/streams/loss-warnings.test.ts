@@ -147,7 +147,10 @@ test('a store that a new operator has renamed is reported with the name that res
     as: /no longer used: ([\w-]+)/.exec(messages[0])[1],
   })
   expect(messages).toEqual(
-    matching(/no state in KSTREAM-AGGREGATE-STATE-STORE-0+3.* records of in/),
+    matching(
+      /no state in KSTREAM-AGGREGATE-STATE-STORE-0+3.* records of in/,
+      /STORE-0+2 has missed records of in/,
+    ),
   )
   expect(await values('out')).toEqual(['1', '1', '2'])
 })

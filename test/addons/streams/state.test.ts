@@ -53,6 +53,8 @@ function watchFetches(kafka, topicId) {
     kafka
       .requests('Fetch')
       .slice(before.size)
+      // The check of the last saved record reads uncommitted, unlike a restore.
+      .filter(({ body }) => body.isolationLevel === 1)
       .flatMap(({ body }) => body.topics.filter((one) => one.topicId === topicId))
       .flatMap(({ partitions }) => partitions.map(({ fetchOffset }) => fetchOffset))
 }

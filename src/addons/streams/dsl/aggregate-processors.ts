@@ -122,7 +122,8 @@ export function aggregateWindows<K, V, VR>(
       time.ms = Math.max(time.ms, record.timestamp)
       const attempt = windowUpdater(context)
       const isLate = (containing[0]?.end ?? Infinity) <= time.ms - windows.graceMs
-      if (isLate) context.reportLate(store.name, record.timestamp, time.ms)
+      if (isLate || (containing[0]?.start ?? Infinity) < expired)
+        context.reportLate(store.name, record.timestamp, Math.max(time.ms, expired))
       for (const window of containing) {
         if (window.end <= time.ms - windows.graceMs || window.start < expired) context.drop('late')
         else attempt(() => update(record, window))
@@ -155,9 +156,9 @@ export function aggregateSessions<K, V, VR>(
         aggregate = merge(key, aggregate, sum, i > 0)
         window = mergeWindows(window, session.window)
       }
-      const isLate = window.end < time.ms - graceMs - gapMs
-      if (isLate) context.reportLate(store.name, timestamp, time.ms)
-      if (isLate || window.end < expired) return context.drop('late')
+      const isLate = window.end < Math.max(time.ms - graceMs - gapMs, expired)
+      if (isLate) context.reportLate(store.name, timestamp, Math.max(time.ms, expired))
+      if (isLate) return context.drop('late')
       const id = codec.idOf(key)
       const update = (of: Window, after: Stored | null, change: Change<VR>) => {
         const before = cache !== null || flags.sendsOldValues ? kept.read(id, of) : null

@@ -208,6 +208,7 @@ function receive<KO, VO>(
   return (context) => {
     const subscriptions = context.getStateStore(store)
     const get = tolerantGetter(context, others)
+    const count = context.watchJoin(store, others.stores()[0]!)
     return (record) => {
       const { key, value: subscription } = record
       const { instruction, rowKey, partition, hash } = subscription
@@ -218,6 +219,7 @@ function receive<KO, VO>(
       }
       if (instruction === 'leave') return
       const found = key === null ? null : get(key)
+      count(key, found !== null)
       if (instruction === (found === null ? 'answer-if-found' : 'answer-if-missing')) return
       const other = leaves ? null : (found?.value ?? null)
       const timestamp = Math.max(record.timestamp, found?.timestamp ?? 0)
@@ -232,10 +234,12 @@ function notify<KO, VO>(
 ): OperatorSupplier<KO, Change<VO>, Uint8Array, PartitionedResponse<VO>> {
   return (context) => {
     const subscriptions = context.getStateStore(store)
+    const count = context.watchJoin(store, store)
     return (record) => {
       const other = record.value.newValue
       const prefix = packFields([foreign.serialize(record.key)])
       for (const [, { rowKey, hash, partition }] of subscriptions.prefixScan(prefix)) {
+        if (other !== null) count(record.key, true)
         context.forward({ ...record, key: rowKey, value: { hash, other, partition } })
       }
     }

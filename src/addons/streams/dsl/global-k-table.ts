@@ -12,23 +12,23 @@ import type { ValueGetter } from './table-view.ts'
  * StreamsBuilder.globalTable().
  */
 export class GlobalKTable<K, V> {
-  readonly #store: StoreBuilder<KeyValueStore<K, V>>
+  /** Internal: used by joins. */
+  readonly store: StoreBuilder<KeyValueStore<K, V>>
 
   /** Internal: use StreamsBuilder.globalTable(). */
   constructor(store: StoreBuilder<KeyValueStore<K, V>>) {
-    this.#store = store
+    this.store = store
   }
 
   getter(context: ProcessorContext): ValueGetter<K, V> {
-    const store = context.getStateStore(this.#store)
+    const store = context.getStateStore(this.store)
     return (key) => store.getWithTimestamp(key)
   }
 }
 
 /**
- * Wraps a serde of a global table. The table's store holds the topic's bytes without validating
- * them, so a row that cannot be deserialized is bad input. The error therefore names the topic
- * instead of the store.
+ * Wraps a serde of a global table. With unreadableRecords 'fail', the store also holds the rows
+ * that cannot be deserialized. They are bad input, so the error names the topic and not the store.
  */
 export function globalSerde<T>(topic: string, serde: Serde<T>): Serde<T> {
   return {

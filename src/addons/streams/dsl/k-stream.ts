@@ -417,7 +417,8 @@ export class KStream<K, V> {
         'source' in table ? table.source.view.getter(context, 'latest') : table.getter(context)
       const missed =
         'source' in table ? earlyJoinCheck(context, table.source.stage.sources, stores) : null
-      const join = { select, joiner, isLeft, missed }
+      const count = context.watchJoin(how, 'source' in table ? stores[0]! : table.store)
+      const join = { select, joiner, isLeft, missed, count }
       return joinRecords(context, get as ValueGetter<unknown, unknown>, join)
     }
     graph.process(name, supplier, [from.name], stores)

@@ -105,8 +105,8 @@ export function aggregateSliding<K, V, VR>(
       if (isMissing(key) || isMissing(value)) return context.dropIncomplete(key)
       time.ms = Math.max(time.ms, timestamp)
       // The window that ends at the record is the first to close.
-      const isLate = Math.max(timestamp, sizeMs) < time.ms - graceMs
-      if (isLate) context.reportLate(store.name, timestamp, time.ms)
+      const isLate = Math.max(timestamp, sizeMs) < Math.max(time.ms - graceMs, expired + sizeMs)
+      if (isLate) context.reportLate(store.name, timestamp, Math.max(time.ms, expired + sizeMs))
       if (timestamp + sizeMs < time.ms - graceMs) return context.drop('late')
       updateWindows(movesOf(record))
     }

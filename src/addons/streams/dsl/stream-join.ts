@@ -129,6 +129,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
     const theirs = context.getStateStore(stores[opposite])
     const unmatched = parts.unmatched && context.getStateStore(parts.unmatched)
     const time = context.observedTime(stores.left.name)
+    const count = context.watchJoin(parts, stores[opposite])
     const send = (record: StreamRecord<K, unknown>, stored: Stored | null, timestamp: number) => {
       const { key, value, headers } = record
       try {
@@ -159,6 +160,7 @@ function sideOf<K>(parts: Parts<K>, side: 'left' | 'right'): OperatorSupplier<K,
         unmatched?.take({ side: opposite, key, timestamp: at })
         send(record, stored, Math.max(timestamp, at))
       }
+      count(key, isMatched)
       if (isMatched || needsPartner) return
       if (to < time.ms) send(record, null, timestamp)
       else unmatched!.add({ side, key, timestamp }, value)

@@ -2,6 +2,7 @@
 import { isMissing } from '../callback-results.ts'
 import type { OperatorContext } from '../processor.ts'
 import { type StreamRecord, withValue } from '../record.ts'
+import type { CountLookup } from '../record-counts.ts'
 import type { StateStore, StoreBuilder } from '../state/state-store.ts'
 import type { ValueGetter } from './table-view.ts'
 
@@ -12,6 +13,7 @@ export function joinRecords<K, V>(
     select: (key: K, value: V) => unknown
     joiner: (value: V, other: unknown, key: K) => unknown
     isLeft: boolean
+    count: CountLookup
     /** Called for a key that the table lacks. Null for a global table. */
     missed: (() => void) | null
   },
@@ -20,11 +22,12 @@ export function joinRecords<K, V>(
     const { key, value } = record
     const of = isMissing(value) ? null : (how.select(key, value) ?? null)
     if (isMissing(value)) return context.drop('null-key-or-value')
+    const other = of === null ? null : (get(of)?.value ?? null)
+    how.count(of, other !== null)
     if (of === null && !how.isLeft) {
       // The selector of a global table returns null on purpose, to skip a record.
       return how.missed === null ? context.drop('null-key-or-value') : context.dropIncomplete(key)
     }
-    const other = of === null ? null : (get(of)?.value ?? null)
     if (other === null && of !== null) how.missed?.()
     if (other === null && !how.isLeft) return
     context.forward(withValue(record, how.joiner(value, other, key)))

@@ -158,12 +158,16 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
         const emitOneSide = immediate(context)
         if (!context.isDeferred(join)) return emitOneSide
         const keys = keySerdeOf()
+        const other = side === 'left' ? this.#right : this.#left
+        const count = context.watchJoin(this, other.stores()[0]!)
         return (record) => {
           const id = binaryString(keys.serialize(record.key))
           context.defer<Row>({ join, id }, (earlier) => {
             const { oldValue } = (earlier?.[side] ?? record).value as Change<A>
             const combined = { ...record, value: { newValue: record.value.newValue, oldValue } }
             const { left, right } = { ...earlier, [side]: combined } as Row
+            if (left && right)
+              count(record.key, left.value.newValue !== null && right.value.newValue !== null)
             const emit = () =>
               left && right ? this.#emitBothSides(context, left, right) : emitOneSide(combined)
             return { left, right, isComplete: left !== undefined && right !== undefined, emit }
@@ -204,10 +208,12 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
   ): Side<K, A, VR> {
     return (context) => {
       const get = tolerantGetter(context, other)
+      const count = context.watchJoin(this, other.stores()[0]!)
       return (record) => {
         const { key, value: change } = record
         if (key === null) return context.drop('null-key-or-value')
         const found = get(key)
+        count(key, found !== null)
         if (found === null && (needsOther || isEmpty(change))) return
         const theirs = found?.value ?? null
         const joined = mapChange(context, change, (mine) => join(mine, theirs), this.#needs)

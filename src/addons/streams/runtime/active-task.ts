@@ -19,7 +19,7 @@ import {
 import type { TimedInput } from '../processor.ts'
 import type { RecordQueue } from '../record-queue.ts'
 import type { Task } from '../task.ts'
-import { isFutureTime } from './drop-warnings.ts'
+import type { Outbox } from './outbox.ts'
 import { ADDITIONAL_RETENTION_MS, type Names, type PlannedTask } from './plan.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
@@ -71,8 +71,12 @@ interface CommittedTimes {
   readonly times: readonly (readonly [string, number])[]
   /** Set if the events were so old that retention may delete their open windows. */
   readonly isOld?: true
-  /** The record that has moved stream time into the future, for the warning about late records. */
+  /** The record that has set the task's stream time. */
+  readonly newest?: TimedInput
+  /** Earlier releases wrote this instead of `newest`, and only for a time in the future. */
   readonly future?: TimedInput
+  /** The checksums of the names of the topology's stores. */
+  readonly stores?: readonly number[]
 }
 
 /**
@@ -108,8 +112,8 @@ export class ActiveTask {
   readonly #options: ActiveTaskOptions
   /** The end offset of each changelog, as of the restore or of this instance's last write. */
   readonly #changelogEnds = new Map<string, number>()
-  /** The `future` of the committed offsets. */
-  #committedFuture: TimedInput | undefined
+  /** The offset of the last record that this task has written to each changelog. */
+  readonly #lastWritten = new Map<string, number>()
 
   constructor(options: ActiveTaskOptions) {
     this.#options = options
@@ -169,6 +173,24 @@ export class ActiveTask {
       this.#options.stateWarnings.restored(store, found)
     }
     task.start()
+    for (const commit of committed.values()) await this.#checkCommit(commit)
+  }
+
+  /** Warns if a committed offset does not belong to the restored state. */
+  async #checkCommit({ topic, partition, offset, metadata }: TopicPartitionOffset): Promise<void> {
+    const { client, stateWarnings } = this.#options
+    const { stores } = timesOf(metadata)
+    if (stores !== undefined && offset > 0) stateWarnings.committedWith(topic, stores)
+    // Tools commit no metadata. Nor did earlier releases, unless the task had windows.
+    if (metadata || (offset > 0 && this.task.observedTimes.size === 0)) return
+    if (offset < (await endOf(client, { topic, partition }))) stateWarnings.rewound(topic, offset)
+  }
+
+  /** Returns false if a changelog has lost records that its store contains. */
+  async verifyStores(): Promise<boolean> {
+    for (const [name, replica] of this.#options.replicas)
+      if (!(await replica.verify(this.#options, this.#changelog(name).topic))) return false
+    return true
   }
 
   /**
@@ -219,27 +241,19 @@ export class ActiveTask {
     return new Map(found.map((one) => [one.topic, one]))
   }
 
-  /**
-   * Returns the observed stream times of the task's operators, encoded as offset commit metadata.
-   * Returns an empty string if there are none or they exceed MAX_METADATA_BYTES.
-   */
-  #observedTimes(): string {
+  /** Returns as much of the metadata for an offset commit as fits into MAX_METADATA_BYTES. */
+  #metadata(): string {
     const times = Array.from(this.task.observedTimes, ([name, { ms }]) => [name, ms])
     const now = this.#options.client.clock.now()
-    const newest = this.newestInput()
-    const future = isFutureTime(newest.timestamp, now) ? newest : undefined
-    if (times.length === 0 && future === undefined) return ''
+    const [newest, stores] = [this.task.newestInput(), this.#options.stateWarnings.storeIds]
     // An operator after a filter can be idle for days while the task's input is current.
     const eventTime = Math.max(this.#streamTime() ?? now, newest.timestamp)
     const isOld = eventTime < now - ADDITIONAL_RETENTION_MS || undefined
-    const text = JSON.stringify({ times, isOld, future })
-    return Buffer.byteLength(text) > MAX_METADATA_BYTES ? '' : text
-  }
-
-  /** Returns the input with the highest timestamp. One with a future time survives a restart. */
-  newestInput(): TimedInput {
-    const [own, earlier = own] = [this.task.newestInput(), this.#committedFuture]
-    return earlier.timestamp > own.timestamp ? earlier : own
+    for (const more of [{ newest, stores }, {}]) {
+      const text = JSON.stringify({ times, isOld, ...more })
+      if (Buffer.byteLength(text) <= MAX_METADATA_BYTES) return text
+    }
+    return JSON.stringify({ times: [], newest })
   }
 
   /** Returns the highest time that an operator has observed, or null if none keeps a time. */
@@ -251,8 +265,8 @@ export class ActiveTask {
   /** Restores the observed times from offset metadata. */
   #observe(metadata: string | undefined): void {
     const { observedTimes } = this.task
-    const { times, future } = timesOf(metadata)
-    if (future && future.timestamp > this.newestInput().timestamp) this.#committedFuture = future
+    const { times, future, newest = future } = timesOf(metadata)
+    if (newest !== undefined) this.task.restoreStreamTime(newest)
     for (const [name, ms] of times) {
       observedTimes.set(name, { ms: Math.max(ms, observedTimes.get(name)?.ms ?? 0) })
     }
@@ -262,6 +276,7 @@ export class ActiveTask {
   wrote(changes: readonly RecordBuffer[], markers: number): void {
     for (const buffer of changes) {
       this.#changelogEnds.set(buffer.topic, buffer.endOffset(this.partition) + markers)
+      this.#lastWritten.set(buffer.topic, buffer.endOffset(this.partition) - 1)
     }
   }
 
@@ -269,9 +284,11 @@ export class ActiveTask {
    * Marks the stores as consistent with their changelogs. Called when all changes have been
    * written.
    */
-  settle(): void {
+  settle(outbox: Outbox): void {
     for (const [name, replica] of this.#options.replicas) {
-      replica.advance(this.partition, this.#changelogEnds.get(this.#changelog(name).topic)!)
+      const { topic } = this.#changelog(name)
+      const last = { ...outbox.changelog(name).last, offset: this.#lastWritten.get(topic) ?? -1 }
+      replica.advance(this.partition, this.#changelogEnds.get(topic)!, last)
     }
   }
 
@@ -395,7 +412,7 @@ export class ActiveTask {
     const moved = all.filter(([, position]) => nextToProcess(position) > position.committed)
     const { partition } = this
     return (evenIfUnchanged && moved.length === 0 ? all : moved).map(([topic, position]) => {
-      return { topic, partition, offset: nextToProcess(position), metadata: this.#observedTimes() }
+      return { topic, partition, offset: nextToProcess(position), metadata: this.#metadata() }
     })
   }
 

@@ -1,10 +1,12 @@
 // Warns about input that gives no result, once for each cause. The warning about late records waits
 // for the end of a backlog, so that its count shows the size of the loss.
+import { inspect } from 'node:util'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import { describeRecord, describeTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { KeylessCause, TimedInput } from '../processor.ts'
 import type { RecordMetadata } from '../record.ts'
+import type { RecordCounts } from '../record-counts.ts'
 import type { DropListener } from '../task.ts'
 import type { Names } from './plan.ts'
 
@@ -15,14 +17,12 @@ const CLOCK_SKEW_MS = 1000
 /** As seconds, this range covers the years 2001 to 2286. As milliseconds, it is in 1970. */
 const MIN_EPOCH_SECONDS = 1e9
 const MAX_EPOCH_SECONDS = 1e10
+/** A few records without a match are normal. */
+const MIN_UNMATCHED = 100
 
 export const FUTURE_TIME_REMEDY =
   "Correct the producer's clock, or make the timestamp extractor replace such times, or throw so " +
   'that unreadableRecords applies'
-
-export function isFutureTime(timestamp: number, now: number): boolean {
-  return timestamp > now + CLOCK_SKEW_MS
-}
 
 interface LateRecords {
   count: number
@@ -36,6 +36,7 @@ export interface DropWarningsOptions {
   readonly clock: Clock
   readonly warnings: Warnings
   readonly names: Names
+  readonly counts: RecordCounts
   /** Returns the record with the highest timestamp of each task. */
   readonly newestInputs: () => readonly TimedInput[]
 }
@@ -58,7 +59,7 @@ export class DropWarnings implements DropListener {
     input: () => RecordMetadata | null,
   ): void {
     const { clock, warnings } = this.#options
-    const isFuture = isFutureTime(streamTime, clock.now())
+    const isFuture = streamTime > clock.now() + CLOCK_SKEW_MS
     const cause = `${isFuture ? 'future' : 'late'} ${store}`
     if (warnings.has(cause)) return
     let late = this.#lateRecords.get(cause)
@@ -84,6 +85,21 @@ export class DropWarnings implements DropListener {
       `Stream time is in the future, because ${record ? this.#describe(record) : 'an earlier record'} ` +
       `has the timestamp ${describeTime(streamTime)}. ${FUTURE_TIME_REMEDY}`
     )
+  }
+
+  /** Called when no task has input left. */
+  caughtUp(): void {
+    this.reportLate()
+    const { counts, warnings } = this.#options
+    for (const [name, step] of counts.steps) {
+      const keys = step.out === 0 && step.in >= MIN_UNMATCHED ? counts.unmatched(name) : undefined
+      if (keys?.otherKey === undefined || warnings.has(`unmatched ${name}`)) continue
+      this.#warnOnce(
+        `unmatched ${name}`,
+        `The join ${name} has matched none of ${step.in} records. One had the key ${inspect(keys.key)}, ` +
+          `and the other side has ${inspect(keys.otherKey)}. See recordCounts() for all steps`,
+      )
+    }
   }
 
   /** Reports the late records that were counted so far. */

@@ -114,7 +114,7 @@ export class Outbox {
   }
 
   /** Returns the writer for the changelog of a store. Its methods throw StreamsError. */
-  changelog(store: string): ChangelogWriter {
+  changelog(store: string): ChangelogBuffer {
     let changelog = this.#changelogs.get(store)
     if (changelog === undefined)
       this.#changelogs.set(store, (changelog = new ChangelogBuffer(this, store)))
@@ -166,6 +166,8 @@ export class Outbox {
 const NO_HEADERS: Headers = []
 
 class ChangelogBuffer implements ChangelogWriter {
+  /** The most recent change. */
+  readonly last: { key: string; value: Binary | null } = { key: '', value: null }
   readonly #outbox: Outbox
   readonly #store: string
   /** Null if the store has not changed since the last `take`. */
@@ -185,6 +187,8 @@ class ChangelogBuffer implements ChangelogWriter {
     const { partition } = this.#outbox.options
     const record = { partition, key, value, timestamp, headers: NO_HEADERS }
     this.#outbox.addTo(this.#ensureTarget(), record, this.#outbox.changeTag())
+    this.last.key = key
+    this.last.value = value
     if (timestamp < this.#checkedBefore && value !== null) this.#checkOldTimestamp(timestamp)
   }
 
@@ -219,7 +223,7 @@ function hasRecords({ isEmpty }: RecordBuffer): boolean {
 /**
  * Returns a timestamp as an integer. It comes from the user's code, which may be plain JavaScript.
  */
-function checkedTimestamp(topic: string, given: number): number {
+export function checkedTimestamp(topic: string, given: number): number {
   const timestamp = Math.trunc(given) || 0
   if (Number.isSafeInteger(timestamp)) return timestamp
   throw invalid(
@@ -227,7 +231,7 @@ function checkedTimestamp(topic: string, given: number): number {
   )
 }
 
-function checkHeaders(topic: string, headers: Headers): void {
+export function checkHeaders(topic: string, headers: Headers): void {
   for (const header of headers) {
     const isBytes = header.value === null || ArrayBuffer.isView(header.value)
     if (typeof header.key === 'string' && isBytes) continue

@@ -4,8 +4,15 @@
 // from the changelog is never saved or reused.
 import { isError } from '../../../../base/built-in-types.ts'
 import type { Clock } from '../../../../base/clock.ts'
+import type { Codecs } from '../../../../protocol/records/index.ts'
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
-import { type Client, EARLIEST, LATEST, listOffsets } from '../../../client/index.ts'
+import { type Client, consume, EARLIEST, LATEST, listOffsets } from '../../../client/index.ts'
+import {
+  type LogMark,
+  type MarkedRecord,
+  markOf,
+  wasEmptied,
+} from '../../../client/topic-tracker.ts'
 import { StreamsError } from '../errors.ts'
 import { type Disk, DiskEntries, removeEntries } from '../state/disk/disk-entries.ts'
 import { PageCache } from '../state/disk/page.ts'
@@ -64,6 +71,8 @@ export class Replica {
   readonly offsets: Map<number, number>
   /** True if the state was created empty when its changelog had already lost its first records. */
   isPartial = false
+  readonly #marks: Map<number, LogMark>
+  #wasEmptied = false
   readonly #entries: Entries
   readonly #disk: DiskEntries | null
   readonly #clock: Clock
@@ -91,6 +100,7 @@ export class Replica {
     this.#allBufferedBytes = allBufferedBytes
     this.#entries = disk ?? new MemoryEntries()
     this.offsets = new Map(disk?.place?.offsets)
+    this.#marks = new Map(disk?.place?.marks)
     this.#disk = disk
     this.#clock = clock
     this.#topicId = disk?.place?.topicId ?? topicId
@@ -127,6 +137,32 @@ export class Replica {
     return this.#state === 'foreign' ? new MemoryEntries() : this.#entries
   }
 
+  /** Returns false if the topic has lost the applied records. The next `take` then starts anew. */
+  async verify(
+    { client, codecs }: { client: Client; codecs: Codecs },
+    topic: string,
+  ): Promise<boolean> {
+    for (const [partition, mark] of this.#marks) {
+      const [partitions, from] = [[partition], new Map([[partition, mark.offset]])]
+      const ends = await listOffsets(client, topic, partitions, LATEST)
+      const options = { codecs, partitions, from, maxBytes: 1, reset: () => 'earliest' as const }
+      let found: MarkedRecord | undefined
+      for await (const records of consume(client, topic, options))
+        if ((found = records.find(({ offset }) => offset >= mark.offset))) break
+      this.#wasEmptied ||= wasEmptied(mark, ends.get(partition)!, found)
+    }
+    return !this.#wasEmptied
+  }
+
+  /** Removes all entries and positions, for a store that stays in use. */
+  clear(): void {
+    for (const key of Array.from(this.#entries.range('', null), ([id]) => id))
+      this.#entries.set(key, null)
+    this.offsets.clear()
+    this.#marks.clear()
+    this.#wasEmptied = false
+  }
+
   /** Returns the reason why restoring cannot resume from this state, or null if it can. */
   reasonNotResumable({ topicId, starts, ends }: TopicOffsets): string | null {
     if (topicId !== this.#topicId) return 'its topic was recreated'
@@ -139,7 +175,7 @@ export class Replica {
       const isOld = this.#clock.now() - this.#readAt > TOMBSTONE_MS
       if (isOld && offset < end) return 'it is more than a day behind'
     }
-    return null
+    return this.#wasEmptied ? 'its topic was emptied or truncated' : null
   }
 
   /** Marks the state as ahead of the changelog. Called before a task changes it. */
@@ -151,7 +187,8 @@ export class Replica {
    * Marks the entries as reflecting all changelog records before `offset`. Does nothing if the
    * offset is NaN, which means unknown.
    */
-  advance(partition: number, offset: number): void {
+  advance(partition: number, offset: number, last?: MarkedRecord): void {
+    if (last !== undefined && last.offset >= 0) this.#marks.set(partition, markOf(last))
     if (this.#state === 'foreign' || Number.isNaN(offset)) return
     if (this.#state === 'ahead' || offset !== this.offsets.get(partition)) this.#state = 'unsaved'
     this.#unsavedRecords += offset - (this.offsets.get(partition) ?? offset)
@@ -177,7 +214,8 @@ export class Replica {
 
   save(): void {
     if (this.#state !== 'unsaved') return
-    this.#disk?.save({ topicId: this.#topicId, offsets: [...this.offsets], savedAt: this.#readAt })
+    const [offsets, marks] = [[...this.offsets], [...this.#marks]]
+    this.#disk?.save({ topicId: this.#topicId, offsets, marks, savedAt: this.#readAt })
     this.#state = 'saved'
     this.#unsavedRecords = 0
     this.#savedAt = this.#clock.monotonic()

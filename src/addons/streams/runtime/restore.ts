@@ -3,6 +3,7 @@ import { isError } from '../../../../base/built-in-types.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
+import type { InputRecord } from '../record-queue.ts'
 import type { Serialized, StateStore } from '../state/state-store.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
@@ -19,6 +20,8 @@ export interface Changelog {
 export interface LocalStore {
   readonly store: StateStore
   readonly replica: Replica
+  /** Selects the records to store. Default: all. */
+  readonly accepts?: (record: InputRecord) => boolean
 }
 
 /**
@@ -54,13 +57,13 @@ export async function restore(
  * offset `next`. Resolves when the on-disk store can accept more writes.
  */
 export function apply(
-  { store, replica }: LocalStore,
-  records: readonly (Serialized & { readonly timestamp: number })[],
+  { store, replica, accepts }: LocalStore,
+  records: readonly InputRecord[],
   partition: number,
   next: number,
 ): Promise<void> {
   try {
-    for (const { key, value, timestamp } of records) {
+    for (const { key, value, timestamp } of accepts ? records.filter(accepts) : records) {
       if (key !== null) store.restore(key, value, timestamp)
     }
   } catch (error) {
@@ -70,7 +73,7 @@ export function apply(
     const hint = 'if you changed the kind of the store, give it another name'
     throw new StreamsError('CHANGELOG', `${what}; ${hint}`, error)
   }
-  replica.advance(partition, next)
+  replica.advance(partition, next, records.at(-1))
   return replica.drained()
 }
 
@@ -103,6 +106,9 @@ export interface GlobalUpdates {
   readonly metadataMaxAgeMs: number
   readonly kept: LocalStore
   readonly prepare: Prepare
+  /** Delays the processing of further input until `reload` has settled. */
+  pauseDuring(reload: Promise<void>): Promise<void>
+  warn(message: string): void
   /** Called when the store fails, which stops the updates. */
   fail(error: unknown): void
   /** Called with the error when reading stalls, and with null when it resumes. */
@@ -114,7 +120,7 @@ export interface GlobalUpdates {
  * the initial load is complete.
  */
 export async function follow(client: Client, topic: string, to: GlobalUpdates): Promise<void> {
-  const { store, replica } = to.kept
+  const [{ codecs }, { store, replica }] = [to, to.kept]
   const positions = new Map(replica.offsets)
   await prepareExistingEntries(to.prepare, store, topic)
   let isStalled = false
@@ -122,19 +128,21 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
     isStalled = error !== null
     to.onRetriableError(error)
   }
+  let isOutOfRange = false
+  let round: AbortController | undefined
+  const reset = () => {
+    isOutOfRange = true
+    round?.abort()
+    return 'earliest' as const
+  }
   const read = async (follow: boolean, signal: AbortSignal) => {
     const from = new Map(positions)
-    const reset = () => 'earliest' as const
-    const options = {
-      codecs: to.codecs,
-      signal,
-      follow,
-      from,
-      reset,
-      committed: true,
-      ...(follow && { onRetriableError }),
-    }
-    for await (const records of consume(client, topic, options)) {
+    const options = { codecs, signal, follow, from, reset, committed: true }
+    for await (const records of consume(
+      client,
+      topic,
+      follow ? { ...options, onRetriableError } : options,
+    )) {
       await to.prepare(store.serdes, records, topic)
       for (const partition of new Set(records.map((record) => record.partition))) {
         if (to.signal.aborted) return
@@ -144,18 +152,29 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
       }
     }
   }
+  const reload = async () => {
+    if (!(await replica.verify({ client, codecs }, topic))) {
+      to.warn(`Reloading global table ${store.name}, because ${topic} was emptied or truncated`)
+      replica.clear()
+    }
+    positions.clear()
+    await addNew(client, topic, positions)
+    isOutOfRange = false
+    await read(false, to.signal)
+  }
   await addNew(client, topic, positions)
   await read(false, to.signal)
   const forever = async () => {
     while (!to.signal.aborted) {
-      const round = new AbortController()
-      const end = () => round.abort()
+      round = new AbortController()
+      const end = () => round!.abort()
       const alarm = client.clock.at(client.clock.monotonic() + to.metadataMaxAgeMs, end)
       to.signal.addEventListener('abort', end)
       try {
+        if (isOutOfRange) await to.pauseDuring(reload())
         if (isStalled) await read(false, to.signal).then(() => onRetriableError(null))
         await read(true, round.signal)
-        await addNew(client, topic, positions)
+        if (!isOutOfRange) await addNew(client, topic, positions)
       } catch (error) {
         if (to.signal.aborted) return
         if (error instanceof StreamsError) return to.fail(error)

@@ -131,6 +131,8 @@ export class Standbys {
       const extent = await fetchTopicOffsets(client, topic, partition)
       if (!this.#changelogs.includes(one)) continue
       replicas.requireKind(builder, partition, extent)
+      await replicas.take(builder.name, partition, extent).verify(this.#options, topic)
+      if (!this.#changelogs.includes(one)) continue
       const replica = replicas.take(builder.name, partition, extent)
       one.kept = { replica, store: replica.build(builder) }
       one.end = extent.ends.get(partition)!

@@ -2,6 +2,7 @@
 // applies retention.ms to those, so it deletes the open windows of old events.
 import type { Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
+import { crc32c } from '../../../../protocol/records/crc32c.ts'
 import { type Client, committedOffsets } from '../../../client/index.ts'
 import { describeRecord, describeTime } from '../failure-policy.ts'
 import type { RecordMetadata } from '../record.ts'
@@ -16,6 +17,7 @@ export interface StateWarningsOptions {
   readonly warnings: Warnings
   readonly names: Names
   readonly planner: Planner
+  readonly topology: Topology
 }
 
 /** A restore from a changelog whose first records were deleted. */
@@ -30,8 +32,9 @@ export interface PartialRestore {
   readonly hasWindows: boolean
 }
 
-/** Checks the window and session stores of one task. */
+/** Checks the stores of one task, and those that its input reaches. */
 export class StateWarnings {
+  readonly storeIds: readonly number[]
   readonly #options: StateWarningsOptions
   readonly #partition: number
   /** By store: a change before this event time may belong to a window that was lost. */
@@ -40,6 +43,36 @@ export class StateWarnings {
   constructor(options: StateWarningsOptions, partition: number) {
     this.#options = options
     this.#partition = partition
+    this.storeIds = options.topology.stores().map(({ name }) => idOf(name))
+  }
+
+  /** Takes the `storeIds` of the topology that has last processed an input topic. */
+  committedWith(topic: string, storeIds: readonly number[]): void {
+    const missed = this.#keptStoresOf(topic).filter((name) => !storeIds.includes(idOf(name)))
+    if (missed.length === 0) return
+    this.#options.warnings.raise(
+      `missed ${topic}`,
+      `The state in ${listOf(missed)} has missed records of ${topic}, which a topology with other ` +
+        "stores has processed. Adding or removing an operator renames stores without the option 'as'. " +
+        'To process the input again, use a new applicationId',
+    )
+  }
+
+  rewound(topic: string, offset: number): void {
+    const kept = this.#keptStoresOf(topic)
+    if (kept.length === 0) return
+    this.#options.warnings.raise(
+      `rewound ${topic}`,
+      `The offset of ${topic}-${this.#partition} was reset to ${offset}, but these stores keep their ` +
+        `state: ${listOf(kept)}. Repeated records count twice, or are too late for their windows. ` +
+        'To recompute the results, use a new applicationId',
+    )
+  }
+
+  #keptStoresOf(topic: string): string[] {
+    const { names, planner, topology } = this.#options
+    const fed = topology.stores().filter((store) => isFedBy(this.#options, store, topic))
+    return fed.map(({ name }) => name).filter((name) => !planner.hasCreated(names.changelog(name)))
   }
 
   restored({ name, retentionMs }: StoreBuilder, restore: PartialRestore): void {
@@ -93,6 +126,16 @@ export class StateWarnings {
   }
 }
 
+function idOf(store: string): number {
+  return crc32c(Buffer.from(store), 0, store.length)
+}
+
+function isFedBy({ topology, names }: StateWarningsOptions, store: StoreBuilder, topic: string) {
+  const writer = topology.whole().nodes.find((node) => topology.mayUse(node.name, store.name))!
+  const ancestors = topology.ancestorsOf(writer.name)
+  return topology.sources().some((one) => ancestors.has(one.name) && names.isRead(one, topic))
+}
+
 function remedyFor(changelog: string): string {
   return (
     'To keep such state, raise retention.ms above the age of the events, for example ' +
@@ -105,20 +148,17 @@ function remedyFor(changelog: string): string {
  * has already processed their input. Rejects with KafkaError, PeerError or ClientError.
  */
 export async function warnOfNewStores(
-  { warnings, names, planner }: StateWarningsOptions,
-  { client, topology, groupId }: { client: Client; topology: Topology; groupId: string },
+  options: StateWarningsOptions,
+  client: Client,
+  groupId: string,
 ): Promise<void> {
+  const { warnings, names, planner, topology } = options
   const created = topology.stores().filter(({ name }) => planner.hasCreated(names.changelog(name)))
   if (created.length === 0) return
   const processed = [...(await committedOffsets(client, groupId))]
     .filter(([, offsets]) => [...offsets.values()].some((offset) => offset > 0))
     .map(([topic]) => topic)
-  const inputsOf = ({ name }: StoreBuilder): string[] => {
-    const writer = topology.whole().nodes.find((node) => topology.mayUse(node.name, name))!
-    const ancestors = topology.ancestorsOf(writer.name)
-    const sources = topology.sources().filter((source) => ancestors.has(source.name))
-    return processed.filter((topic) => sources.some((source) => names.isRead(source, topic)))
-  }
+  const inputsOf = (store: StoreBuilder) => processed.filter((one) => isFedBy(options, store, one))
   const empty = created.filter((store) => inputsOf(store).length > 0)
   if (empty.length === 0) return
   const unused = (await client.metadata(null)).topics

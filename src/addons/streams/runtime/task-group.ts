@@ -286,7 +286,7 @@ export class TaskGroup {
     for (const { active, outbox, offsets: committed } of parts) {
       active.committed(committed)
       // A timer in the user's code may have written to a store in the meantime.
-      if (outbox.bytes === 0 && !outbox.isClosed) active.settle()
+      if (outbox.bytes === 0 && !outbox.isClosed) active.settle(outbox)
     }
     for (const { active } of tasks) await active.drained()
   }

@@ -16,6 +16,7 @@ import {
 } from '../../../client/index.ts'
 import { deadLetterTime, type ErrorPolicy } from '../failure-policy.ts'
 import type { CacheBudget } from '../cache-budget.ts'
+import type { RecordCounts } from '../record-counts.ts'
 import { MemoryEntries } from '../state/entries.ts'
 import type { StateStore } from '../state/state-store.ts'
 import { Task } from '../task.ts'
@@ -61,6 +62,7 @@ export interface WorkerOptions {
   readonly monitor: StallMonitor
   readonly warnings: Warnings
   readonly drops: DropWarnings
+  readonly counts: RecordCounts
   /** Returns the standby tasks that the group has assigned to this instance. */
   readonly standbyTasks: () => readonly string[]
   /** Retries an operation on retriable errors. */
@@ -243,7 +245,8 @@ export class Worker {
       await Promise.all(groups.filter((group) => !failures.has(group)).map(attempt))
     }
     for (let polled = first; ;) {
-      await this.#distribute(polled)
+      // The next `open` rebuilds the stores, and seeks back to these records.
+      if (!(await this.#distribute(polled))) return this.close()
       const isLast = polled.length === 0 || !consumer.hasBacklog()
       // Requests are sent at the end of a tick. Let the next Fetch go out before processing starts.
       if (!isLast) await client.yieldToEventLoop()
@@ -262,7 +265,7 @@ export class Worker {
     if (errors.length > 0) throw errors.find(isFinal) ?? errors[0]
     this.#round++
     for (const group of groups) group.endRound(this.#round)
-    if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.reportLate()
+    if (!this.tasks().some((task) => task.hasInput())) this.#options.drops.caughtUp()
     await this.#purge()
   }
 
@@ -272,17 +275,19 @@ export class Worker {
     return bytes >= FLUSH_BYTES
   }
 
-  async #distribute(polled: readonly PolledPartition[]): Promise<void> {
+  /** Queues the records. Returns false instead if a changelog was emptied. */
+  async #distribute(polled: readonly PolledPartition[]): Promise<boolean> {
     const { monitor, persist, watch } = this.#options
     if (polled.some((one) => this.#taskOf(one)?.active.isContinuedBy(one) === false)) {
       const wait = requestWait(
         'to check the internal topics',
         polled.map(({ topic }) => topic),
       )
-      await monitor.during(
-        wait,
-        persist(() => watch.check()),
-      )
+      const verify = async () => {
+        await watch.check()
+        return Promise.all(this.tasks().map((task) => task.verifyStores()))
+      }
+      if ((await monitor.during(wait, persist(verify))).includes(false)) return false
     }
     for (const one of polled) {
       const task = this.#taskOf(one)
@@ -290,6 +295,7 @@ export class Worker {
       if (task?.isVerified === true) this.#receive(task.active, one)
     }
     for (const { active } of this.#tasks.values()) active.updateEnds()
+    return true
   }
 
   #receive(task: ActiveTask, polled: PolledPartition): void {
@@ -361,7 +367,9 @@ export class Worker {
         const { name } = builder
         const extent = await fetchTopicOffsets(client, names.changelog(name), planned.partition)
         this.#options.replicas.requireKind(builder, planned.partition, extent)
-        const replica = this.#options.replicas.take(name, planned.partition, extent)
+        const take = () => this.#options.replicas.take(name, planned.partition, extent)
+        await take().verify(this.#options, names.changelog(name))
+        const replica = take()
         replica.serve(builder)
         replicas.set(name, replica)
       }
@@ -416,11 +424,10 @@ export class Worker {
     { outbox, group }: Pick<OpenTask, 'outbox' | 'group'>,
     replicas: ReadonlyMap<string, Replica>,
   ): Task {
-    const { topology, clock, cache, isExactlyOnce, globalStores, unreadable, failed } =
-      this.#options
+    const { clock } = this.#options
     const { part, partition } = planned
     return new Task({
-      topology,
+      ...this.#options,
       part,
       partition,
       now: () => clock.now(),
@@ -434,13 +441,7 @@ export class Worker {
         outbox.changelog(store).put(binaryString(key), value, timestamp),
       changelog: (store) => outbox.changelog(store),
       asyncQueues: group.asyncQueues,
-      drops: this.#options.drops,
-      cache,
-      isExactlyOnce,
       entries: (store) => replicas.get(store)?.entries() ?? new MemoryEntries(),
-      globalStores,
-      unreadable,
-      failed,
     })
   }
 

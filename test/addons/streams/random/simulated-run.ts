@@ -5,6 +5,7 @@ import { binaryString } from '../../../../protocol/records/binary.ts'
 import { CacheBudget } from '../../../../src/addons/streams/cache-budget.ts'
 import { Outbox } from '../../../../src/addons/streams/runtime/outbox.ts'
 import { atLeastOnce } from '../../../../src/addons/streams/runtime/output-writers.ts'
+import { RecordCounts } from '../../../../src/addons/streams/record-counts.ts'
 import { Task } from '../../../../src/addons/streams/task.ts'
 import { RecordBuffer } from '../../../../src/client/record-buffer.ts'
 import type { Scenario } from './scenario.ts'
@@ -36,6 +37,7 @@ export async function simulate(
       changing: () => undefined,
     })
     const task = new Task({
+      counts: new RecordCounts(topology),
       topology,
       part,
       partition: 0,
@@ -96,7 +98,7 @@ export async function simulate(
     const offsets = part.topics.map((topic: string, i: number) => {
       const from = committed.offsets[i]
       const records = logOf(topic).slice(from, from + randomBelow(random, 20))
-      for (const record of records) task.add(record)
+      for (const record of records) task.queueOf(record.topic).add([record])
       return from + records.length
     })
     while (task.process())

@@ -11,6 +11,7 @@ import { crc32c } from '../../../../../protocol/records/crc32c.ts'
 import type { FileHandle, FileSystem } from '../../../../../storage/fs/fs.ts'
 import { join, nameOf } from '../../../../../storage/fs/path.ts'
 import { readFile, removeFile, replaceFile } from '../../../../../storage/fs/whole-file.ts'
+import type { LogMark } from '../../../../client/topic-tracker.ts'
 import { StreamsError } from '../../errors.ts'
 import { type Entries, MemoryEntries } from '../entries.ts'
 import { NO_ROW } from '../entry-table.ts'
@@ -32,6 +33,8 @@ export interface ChangelogPosition {
   readonly topicId: string
   /** Pairs of a partition and the next offset to read. */
   readonly offsets: readonly (readonly [number, number])[]
+  /** Pairs of a partition and its last applied record. Earlier releases did not save them. */
+  readonly marks?: readonly (readonly [number, LogMark])[]
   /** The wall-clock time at which the offsets were last known to be current. */
   readonly savedAt: number
 }

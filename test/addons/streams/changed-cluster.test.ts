@@ -1,0 +1,151 @@
+// Tests that state is rebuilt or reported when its log, its offsets or the topology have changed.
+import { describe, expect, test, vi } from 'vitest'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { StreamsBuilder, TimeWindows } from '../../../src/addons/streams/index.ts'
+import { Consumer } from '../../../src/client/index.ts'
+import { scratchDirectory } from '../../support/samsa-process.ts'
+import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { virtualStage } from './virtual-stage.ts'
+
+function limiting() {
+  const builder = new StreamsBuilder()
+  const limits = builder.globalTable('limits', text)
+  builder
+    .stream('in', text)
+    .leftJoin(limits, String, (_value, limit) => limit ?? 'null')
+    .to('out', text)
+  return builder
+}
+
+function concatenating() {
+  const builder = new StreamsBuilder()
+  builder
+    .stream('in', text)
+    .groupByKey()
+    .reduce((all, one) => all + one)
+    .toStream()
+    .to('out', text)
+  return builder
+}
+
+describe('after a reset', () => {
+  test('a saved global table is rebuilt, although its topic has the same offsets', async () => {
+    const { kafka, run, results } = await stage({ in: 1, limits: 1, out: 1 })
+    const stateDir = scratchDirectory()
+    for (const value of ['100', '50']) {
+      await kafka.reset()
+      await kafka.produce('limits', { key: 'k', value, timestamp: 1 })
+      await kafka.produce('in', { key: 'k', value: '70' })
+      const streams = await run(limiting(), { stateDir })
+      expect(await results(1)).toEqual([`k=${value}`])
+      await streams.close()
+    }
+  })
+
+  test.each(['memory', 'disk'])('a running global table (%s) loses its old rows', async (kind) => {
+    const { kafka, run, results } = await stage({ in: 1, limits: 1, out: 1 })
+    await kafka.produce('limits', { key: 'k', value: '100' })
+    const warn = vi.fn()
+    await run(limiting(), { warn, ...(kind === 'disk' && { stateDir: scratchDirectory() }) })
+    await kafka.reset()
+    await vi.waitUntil(() => /limits was emptied/.test(warn.mock.calls.join()), PATIENT.timeoutMs)
+    await kafka.produce('in', { key: 'k', value: '70' })
+    expect(await results(1)).toEqual(['k=null'])
+  })
+
+  test.each(GUARANTEES)(
+    'a running store follows its changelog (%s)',
+    async (processingGuarantee) => {
+      const { kafka, run, results } = await stage({ in: 1, out: 1 })
+      await run(concatenating(), { processingGuarantee })
+      await kafka.declareCurrentTopics()
+      for (const value of 'abc') {
+        await kafka.produce('in', { key: 'k', value })
+        expect(await results(1)).toEqual([`k=${value}`])
+        await kafka.waitForNoLag('app', PATIENT)
+        await kafka.reset()
+      }
+    },
+  )
+
+  test('a saved store is rebuilt if another instance has filled its changelog again', async () => {
+    const { kafka, run, results } = await stage({ in: 1, out: 1 })
+    const add = async (value: string, count: number, options = {}) => {
+      await kafka.produce('in', { key: 'k', value })
+      const streams = await run(concatenating(), options)
+      return results(count).finally(() => streams.close())
+    }
+    const stateDir = scratchDirectory()
+    await add('a', 1, { stateDir })
+    await kafka.declareCurrentTopics()
+    await kafka.reset()
+    await add('b', 1)
+    expect(await add('c', 2, { stateDir })).toEqual(['k=b', 'k=bc'])
+  })
+})
+
+test('an exactly-once application continues on a broker that has lost its data', async () => {
+  const first = await stage({ in: 1, out: 1 })
+  const builder = new StreamsBuilder()
+  builder.stream('in', text).to('out')
+  const streams = await first.run(builder, { processingGuarantee: 'exactly_once_v2' })
+  await first.kafka.produce('in', { key: 'k', value: 'old' })
+  await first.kafka.waitForNoLag('app', PATIENT)
+  const port = Number(first.kafka.bootstrapServers.split(':')[1])
+  await first.kafka.stop()
+  const { kafka, results } = await stage({ in: 1, out: 1 }, { port })
+  await kafka.produce('in', { key: 'k', value: 'new' })
+  expect(await results(1)).toEqual(['k=new'])
+  await streams.close()
+})
+
+test.each(['groupByKey', 'groupBy'])(
+  'warns if an undone edit revives a store (%s)',
+  async (how) => {
+    const { send, run, close, messages } = await virtualStage({ in: 1 })
+    for (const isEdited of [false, true, false]) {
+      messages.length = 0
+      await send('in', ['a'])
+      await run((builder) => {
+        const input = builder.stream('in', text)
+        const stream = isEdited ? input.peek(String) : input
+        return (how === 'groupBy' ? stream.groupBy(String, text) : stream.groupByKey()).count()
+      })
+      await close()
+    }
+    expect(messages).toEqual([expect.stringMatching(/STATE-STORE-\d+ has missed records of in/)])
+  },
+)
+
+test.each(GUARANTEES)(
+  'warns if offsets were reset under a store (%s)',
+  async (processingGuarantee) => {
+    const { send, run, close, messages, now, admin, pass } = await virtualStage({ in: 1 })
+    const windows = TimeWindows.ofSizeWithNoGrace(10_000)
+    const counting = (builder) =>
+      builder.stream('in', text).groupByKey().windowedBy(windows).count({ as: 'n' })
+    for (const age of [60_000, 59_000, 0]) await send('in', ['a'], { timestamp: now() - age })
+    await run(counting, { processingGuarantee })
+    await close()
+    const tool = new Consumer({ client: admin, groupId: 'app', codecs: new Codecs() })
+    await pass(tool.commit([{ topic: 'in', partition: 0, offset: 1 }]))
+    await pass(tool.close())
+    await run(counting, { processingGuarantee })
+    expect(messages[0]).toMatch(/in-0 was reset to 1, but these stores keep their state: n\./)
+    expect(/1 record arrived too late/.test(messages.join())).toBe(
+      processingGuarantee === 'at_least_once',
+    )
+  },
+)
+
+test('stream time survives a restart', async () => {
+  const { send, run, close, now } = await virtualStage({ in: 1 })
+  const [start, seen] = [now(), []]
+  const watching = (context) => () => void seen.push(context.currentStreamTimeMs())
+  for (const timestamp of [start, start - 49_000]) {
+    await send('in', ['a'], { timestamp })
+    await run((builder) => builder.stream('in', text).process(watching))
+    await close()
+  }
+  expect(seen).toEqual([start, start])
+})
