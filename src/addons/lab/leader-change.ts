@@ -11,13 +11,16 @@ type Election = 'in sync' | 'eligible' | 'last known' | 'unclean'
 export function causeOf(
   before: PartitionImage,
   { leader, isr, partitionEpoch }: PartitionImage,
-  { brokers }: MetadataImage,
+  [previous, { brokers }]: readonly [MetadataImage, MetadataImage],
 ): LeaderChangeCause | undefined {
   if (partitionEpoch !== before.partitionEpoch + 1) return undefined
   if (leader >= 0 && !before.isr.includes(leader)) {
     const { eligibleLeaderReplicas: eligible, lastKnownElr } = before
     if (eligible.includes(leader)) return 'eligible'
-    return eligible.length === 0 && lastKnownElr.includes(leader) ? 'last known' : 'unclean'
+    // A broker that registers after a crash stops being eligible in this very change.
+    const isGone = (id: number): boolean =>
+      brokers.get(id)?.epoch !== previous.brokers.get(id)?.epoch
+    return eligible.every(isGone) && lastKnownElr.includes(leader) ? 'last known' : 'unclean'
   }
   if (before.leader < 0) return 'in sync'
   if (brokers.get(before.leader)?.inControlledShutdown) return 'shutdown'

@@ -110,7 +110,8 @@ export class Observer {
       for (const partition of partitions) {
         const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
         const before = previous?.topicsByName.get(topic)?.partitions[index]
-        const cause = before && before.leader !== leader && causeOf(before, partition, image)
+        const cause =
+          before && before.leader !== leader && causeOf(before, partition, [previous!, image])
         const how = cause && { cause }
         const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
         this.#tableStore.set('partitions', `${topic}-${index}`, row)

@@ -496,6 +496,10 @@ function narrateRemovedRecord(
       t`Compaction on node ${node} removed ${what} because a newer record has the same key`,
     )
   }
+  // The producer may have sent the record again, to the new leader.
+  const prefix = `${view.partitions.get(name)?.leader}/${name}/`
+  if ([...view.records].some(([at, one]) => at.startsWith(prefix) && matchesWrite(before, one)))
+    return report(t`Node ${node} truncated ${what} from its log. The leader has another copy`)
   const acknowledgedWrite = [...view.writes.values()].find(
     (write) => write.state === 'acknowledged' && write.acks !== '0' && matchesWrite(write, before),
   )

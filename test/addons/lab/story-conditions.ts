@@ -42,7 +42,11 @@ const ELECTIONS: Condition[] = [
     /node (\d) was the last known leader.* of (\S+) \(/,
     (run, id, name) => {
       const { isr, eligibleLeaderReplicas, lastKnownElr } = before(run, name)
-      return isr.length + eligibleLeaderReplicas.length === 0 && lastKnownElr[0] === id
+      const isRestarting = (one) =>
+        run.node(one)?.state !== 'running' && brokerOf(run, one).epoch > run.imageBefore.offset
+      return (
+        isr.length === 0 && eligibleLeaderReplicas.every(isRestarting) && lastKnownElr[0] === id
+      )
     },
   ],
   [

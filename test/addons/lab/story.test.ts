@@ -20,6 +20,12 @@ test.each([
     says: 'node 2 is an eligible leader replica',
   },
   {
+    about: 'the last known leader after a crash of the eligible replica',
+    setup: '2 replicas, min.insync.replicas=2',
+    does: 'kill node 1; clean; kill node 2; start node 2; clean; clean; clean; start node 1; clean',
+    says: 'node 2 was the last known leader',
+  },
+  {
     about: 'a preferred election despite a cut link',
     setup: '3 replicas\nbroker: leader.imbalance.check.interval.seconds=10',
     does: 'stop node 1; clean; start node 1; cut 2 to 3; clean; clean',
