@@ -9,6 +9,7 @@ import {
   TOO_DEEP_TO_STORE,
 } from '../../base/json-nesting.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
+import { isBytes } from '../../base/built-in-types.ts'
 
 /** A key or value that was decoded with a schema. */
 export interface DecodedField {
@@ -36,18 +37,33 @@ export interface PrintableRecord {
 export function formatRecordJson(record: PrintableRecord): string {
   const { topic, partition, offset, timestamp, headers, decoded } = record
   const field = (name: 'key' | 'value') =>
-    decoded?.[name]?.json ?? JSON.stringify(jsonOf(record[name]))
+    decoded?.[name]?.json ?? JSON.stringify(jsonBytes(record[name]))
   const position = JSON.stringify({ topic, partition, offset, timestamp }).slice(1, -1)
   const rest = JSON.stringify({
-    headers: headers.map((header) => [header.key, jsonOf(header.value)]),
+    headers: headers.map((header) => [header.key, jsonBytes(header.value)]),
     keySchema: decoded?.key?.schema,
     valueSchema: decoded?.value?.schema,
   }).slice(1)
   return `{${position}${position && ','}"key":${field('key')},"value":${field('value')},${rest}`
 }
 
+/**
+ * Serializes a value as one line of JSON. Bigints and non-finite numbers become strings, and bytes
+ * are converted with jsonBytes.
+ */
+export function json(value: unknown): string {
+  return JSON.stringify(value, function (this: Record<string, unknown>, key: string) {
+    // Read the original value, because toJSON has already converted a Buffer in the second
+    // argument.
+    const one = this[key]
+    if (typeof one === 'bigint') return one.toString()
+    if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
+    return isBytes(one) ? jsonBytes(one) : one
+  })
+}
+
 /** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
-function jsonOf(bytes: Uint8Array | null): string | { base64: string } | null {
+export function jsonBytes(bytes: Uint8Array | null): string | { base64: string } | null {
   if (bytes === null) return null
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const text = buffer.toString('utf8')

@@ -2,7 +2,15 @@
 // only valid until the next read. Schemas that are not cached are collected during one pass and
 // fetched before the next.
 import { bufferOf } from '../../../base/buffer-view.ts'
+import { ownValue } from '../../../base/own-value.ts'
 import { decodeHeaders, RecordCursor } from '../../../protocol/records/index.ts'
+import {
+  COORDINATOR_TABLES,
+  decodeCoordinatorContent,
+} from '../../../protocol/state/coordinator-content.ts'
+import type { CoordinatorRecords } from '../../../protocol/state/coordinator-record.ts'
+import { MalformedFrame } from '../../../protocol/wire/reader.ts'
+import { json } from '../../client/record-json.ts'
 import { RegistryError } from '../registry/serde/index.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../registry/serde/wire.ts'
 import type { Decoded, Decoders } from './contract.ts'
@@ -45,6 +53,8 @@ export class RecordDecoder {
   readonly #isEnabled: boolean
   /** The codec for each part. A part without one is decoded through the registry. */
   readonly #codecs: { readonly [Name in Part]: Codec | undefined }
+  /** The record types of a coordinator's topic, which needs no registry. */
+  readonly #table: CoordinatorRecords | undefined
   /** The subjects that select the context of a schema ID. */
   readonly #subjects: Readonly<Record<Part, string>>
   /** Every schema that has been requested, with the error message if the request failed. */
@@ -63,6 +73,7 @@ export class RecordDecoder {
     this.#schemas = schemas
     this.#subjects = byPart((part) => `${topic}-${part}`)
     this.#isEnabled = decoders !== undefined
+    this.#table = decoders && ownValue(COORDINATOR_TABLES, topic)
     this.#codecs = { key: key && schemas.codec(key), value: value && schemas.codec(value) }
   }
 
@@ -78,11 +89,8 @@ export class RecordDecoder {
     }
   }
 
-  record({ key, value, headers }: Parts): DecodedParts {
-    return {
-      key: this.#decodePart('key', key, headers),
-      value: this.#decodePart('value', value, headers),
-    }
+  record(parts: Parts): DecodedParts {
+    return byPart((part) => this.#decodePart(part, parts))
   }
 
   /**
@@ -90,8 +98,9 @@ export class RecordDecoder {
    */
   at(cursor: RecordCursor): DecodedAt {
     const headers = cursor.headerCount === 0 ? [] : decodeHeaders(cursor)
+    const parts = { key: bytesAt(cursor, 'key'), value: bytesAt(cursor, 'value'), headers }
     const found: { [Name in Part]?: Decoded | undefined } = {}
-    return (part) => (found[part] ??= this.#decodePart(part, bytesAt(cursor, part), headers))
+    return (part) => (found[part] ??= this.#decodePart(part, parts))
   }
 
   /**
@@ -99,8 +108,8 @@ export class RecordDecoder {
    * original buffer may be reused in the meantime. Returns undefined if no record needs decoding.
    */
   prepare(records: Uint8Array, count: number): Promise<Uint8Array> | undefined {
-    let isDecoded = this.#codecs.key !== undefined || this.#codecs.value !== undefined
-    if (this.#isEnabled && this.#schemas.records !== undefined) {
+    let isDecoded = (this.#codecs.key ?? this.#codecs.value ?? this.#table) !== undefined
+    if (this.#isEnabled && this.#table === undefined && this.#schemas.records !== undefined) {
       const hasHeaders = bufferOf(records).includes(IN_HEADER_NAMES)
       const cursor = new RecordCursor().at(records, 0, records.length, count)
       while (cursor.next()) {
@@ -120,13 +129,15 @@ export class RecordDecoder {
     return this.#fetch().then(() => copy)
   }
 
-  #decodePart(part: Part, bytes: Uint8Array | null, headers: Headers): Decoded | undefined {
+  #decodePart(part: Part, parts: Parts): Decoded | undefined {
+    const { [part]: bytes, headers } = parts
     if (bytes === null || !this.#isEnabled) return undefined
     const codec = this.#codecs[part]
     if (codec !== undefined) {
       const { format, isJson } = codec
       return tryDecode(() => ({ format, isJson, text: codec.decode(bytes) }))
     }
+    if (this.#table !== undefined) return tryDecode(() => decodeInternal(this.#table!, part, parts))
     const header = schemaHeader(headers, part)
     const key = schemaKeyOf(bytes, header)
     if (key === undefined) return undefined
@@ -207,6 +218,12 @@ export class RecordDecoder {
   }
 }
 
+function decodeInternal(table: CoordinatorRecords, part: Part, parts: Parts): Decoded {
+  const { name, key, value } = decodeCoordinatorContent(table, parts)
+  if (key === undefined) return { problem: `Cannot decode a record with ${name}.` }
+  return { format: name, isJson: true, text: json(part === 'key' ? key : value) }
+}
+
 function byPart<Value>(create: (part: Part) => Value): Readonly<Record<Part, Value>> {
   return { key: create('key'), value: create('value') }
 }
@@ -215,7 +232,7 @@ function tryDecode(decode: () => Decoded | undefined): Decoded | undefined {
   try {
     return decode()
   } catch (error) {
-    if (isSchemaError(error)) return { problem: error.message }
+    if (isSchemaError(error) || error instanceof MalformedFrame) return { problem: error.message }
     throw error
   }
 }

@@ -2,47 +2,19 @@
 // and cluster metadata. Records of other topics are opaque.
 import { ownValue } from '../../../base/own-value.ts'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import {
-  ConsumerProtocolAssignment,
-  ConsumerProtocolSubscription,
-} from '../../../protocol/state/blobs.ts'
 import * as control from '../../../protocol/state/control.ts'
 import {
-  type CoordinatorRecords,
-  decodeRecord,
-} from '../../../protocol/state/coordinator-record.ts'
+  COORDINATOR_TABLES,
+  decodeCoordinatorContent,
+  type DecodedContent,
+} from '../../../protocol/state/coordinator-content.ts'
 import { decodeMetadata } from '../../../protocol/state/metadata-record.ts'
-import {
-  groupRecords,
-  metadataRecords,
-  shareRecords,
-  txnRecords,
-} from '../../../protocol/state/index.ts'
+import { metadataRecords } from '../../../protocol/state/index.ts'
 import { CONTROL_TYPES } from '../../../protocol/records/control.ts'
 import { decode } from '../../../protocol/schema/codec.ts'
 import type { Message } from '../../../protocol/schema/message.ts'
-import { decodeForward } from '../../../protocol/state/prefixed.ts'
 import { int16At, int32At } from '../../../protocol/records/int.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
-
-/** A decoded record and the name of its type. */
-export interface DecodedContent {
-  readonly name: string
-  /** The schema version, if the type has one. */
-  readonly version?: number
-  readonly key?: unknown
-  /**
-   * The decoded value, or null for a tombstone. For a record that cannot be decoded, this is the
-   * raw value or the error message.
-   */
-  readonly value: unknown
-}
-
-const TABLES: Readonly<Record<string, CoordinatorRecords>> = {
-  __consumer_offsets: groupRecords,
-  __transaction_state: txnRecords,
-  __share_group_state: shareRecords,
-}
 
 export const METADATA_TOPIC = '__cluster_metadata'
 
@@ -55,7 +27,7 @@ export function decodeContent(
   record: DecodedRecord,
 ): DecodedContent | undefined {
   if (topic === undefined) return undefined
-  const table = ownValue(TABLES, topic)
+  const table = ownValue(COORDINATOR_TABLES, topic)
   if (table === undefined && topic !== METADATA_TOPIC) return undefined
   try {
     return table === undefined
@@ -97,44 +69,4 @@ const CONTROL_MESSAGES: ReadonlyMap<number, Message> = new Map<number, Message>(
 function decodeMetadataContent({ value }: DecodedRecord): DecodedContent {
   if (value === null) return { name: 'no value', value: null }
   return decodeMetadata(metadataRecords, value)
-}
-
-function decodeCoordinatorContent(
-  table: CoordinatorRecords,
-  { key, value }: DecodedRecord,
-): DecodedContent {
-  if (key === null) return { name: 'no key', value }
-  const decoded = decodeRecord(table, key, value)
-  if (!('key' in decoded)) return { name: `unknown type ${decoded.type}`, value }
-  const { name, version } = decoded
-  const content = name === 'GroupMetadata' ? withMembers(decoded.value) : decoded.value
-  return { name, version, key: decoded.key, value: content }
-}
-
-interface Member {
-  readonly subscription: Uint8Array
-  readonly assignment: Uint8Array
-}
-
-/** Also decodes the subscriptions and assignments of the members of a classic consumer group. */
-function withMembers(value: unknown): unknown {
-  const group = value as { protocolType: string; members: readonly Member[] } | null
-  if (group === null || group.protocolType !== 'consumer') return group
-  return {
-    ...group,
-    members: group.members.map((member) => ({
-      ...member,
-      subscription: tryDecodeMessage(ConsumerProtocolSubscription, member.subscription),
-      assignment: tryDecodeMessage(ConsumerProtocolAssignment, member.assignment),
-    })),
-  }
-}
-
-function tryDecodeMessage(message: Message, bytes: Uint8Array): unknown {
-  try {
-    return bytes.length === 0 ? null : decodeForward(message, bytes)
-  } catch (error) {
-    if (!(error instanceof MalformedFrame)) throw error
-    return bytes
-  }
 }

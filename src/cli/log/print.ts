@@ -1,8 +1,9 @@
 // Output helpers for `samsa log`. Lines are written in chunks, so that a log of any size needs
 // little memory. Bytes are shown as text if possible, and JSON output preserves 64-bit numbers.
-import { isBytes } from '../../../base/built-in-types.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
+
+export { json, jsonBytes } from '../../client/record-json.ts'
 
 const CHUNK_CHARACTERS = 64 * 1024
 const MAX_TEXT_LENGTH = 200
@@ -63,29 +64,6 @@ export function displayBytes(bytes: Uint8Array | null): string {
   const shown = isText ? JSON.stringify(text) : `0x${buffer.toString('hex')}`
   if (shown.length <= MAX_TEXT_LENGTH) return shown
   return `${shown.slice(0, MAX_TEXT_LENGTH)}... (${bytes.length} bytes)`
-}
-
-/** Returns the bytes as text if they are valid UTF-8, and as { base64 } otherwise. */
-export function jsonBytes(bytes: Uint8Array | null): string | { base64: string } | null {
-  if (bytes === null) return null
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const text = buffer.toString('utf8')
-  return Buffer.from(text).equals(buffer) ? text : { base64: buffer.toString('base64') }
-}
-
-/**
- * Serializes a value as one line of JSON. Bigints and non-finite numbers become strings, and bytes
- * are converted with jsonBytes.
- */
-export function json(value: unknown): string {
-  return JSON.stringify(value, function (this: Record<string, unknown>, key: string) {
-    // Read the original value, because toJSON has already converted a Buffer in the second
-    // argument.
-    const one = this[key]
-    if (typeof one === 'bigint') return one.toString()
-    if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
-    return isBytes(one) ? jsonBytes(one) : one
-  })
 }
 
 export function rangeOf(first: number, last: number): string {

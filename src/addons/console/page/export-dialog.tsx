@@ -12,12 +12,13 @@ import { parseRecordsParams } from './records-params.ts'
 
 interface ExportProps {
   readonly topic: string
+  readonly isInternal: boolean
   readonly query: URLSearchParams
   readonly decoders: Decoders
   readonly onClose: () => void
 }
 
-export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
+export function ExportDialog({ topic, isInternal, query, decoders, onClose }: ExportProps) {
   const [format, setFormat] = useState<TransferFormat>('jsonl')
   const [isNarrow, setIsNarrow] = useState(true)
   const { query: request, text, kind } = parseRecordsParams(topic, query)
@@ -25,7 +26,8 @@ export function ExportDialog({ topic, query, decoders, onClose }: ExportProps) {
   const requested = new URLSearchParams({ topic, format })
   const [isDecoded, setIsDecoded] = useState(false)
   const kept = usePolled('decoders', 0, (signal) => callApi('keepDecoders', decoders, signal))
-  const canDecode = Boolean(useContext(ClusterContext)?.registry ?? decoders.key ?? decoders.value)
+  const registry = useContext(ClusterContext)?.registry
+  const canDecode = isInternal || Boolean(registry ?? decoders.key ?? decoders.value)
   if (canDecode && kept.response !== undefined) requested.set('decoders', kept.response.id)
   if (isDecoded) requested.set('decoded', 'yes')
   const limits: string[] = []

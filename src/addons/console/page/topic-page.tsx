@@ -144,7 +144,7 @@ interface TopicDialogsProps {
 }
 
 function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: TopicDialogsProps) {
-  const partitions = facts?.partitions.length ?? 1
+  const [partitions, isInternal] = [facts?.partitions.length ?? 1, facts?.isInternal === true]
   switch (dialog?.what) {
     case undefined:
       return null
@@ -153,7 +153,7 @@ function TopicDialogs({ topic, facts, query, decoders, doing: dialog, done }: To
       return <ProduceDialog {...{ topic, partitions, decoders }} {...like} onClose={done} />
     }
     case 'export':
-      return <ExportDialog topic={topic} query={query} decoders={decoders} onClose={done} />
+      return <ExportDialog {...{ topic, isInternal, query, decoders }} onClose={done} />
     case 'import':
       return facts === undefined ? null : <ImportDialog topic={facts} onClose={done} />
     case 'grow':
