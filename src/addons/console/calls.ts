@@ -119,7 +119,8 @@ async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
     client.metadata([]),
     session.reports({ about: 'refused' }),
   ])
-  const { bootstrap, version, firstRecord, isReadOnly, registry } = session.options
+  const { bootstrap, version, firstRecord, isReadOnly, registry, shownRegistryUrl } =
+    session.options
   return {
     clusterId: clusterId ?? '',
     address: addressOf(bootstrap),
@@ -128,7 +129,7 @@ async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
     isReadOnly,
     brokers: brokers.map(({ nodeId: id, host, port }) => ({ id, address: `${host}:${port}` })),
     controllerId,
-    registry: registry === undefined ? null : withoutCredentials(registry.url),
+    registry: registry === undefined ? null : withoutCredentials(shownRegistryUrl ?? registry.url),
     refused: reports?.reduce((sum, { count }) => sum + count, 0) ?? null,
   }
 }

@@ -30,6 +30,7 @@ export interface ConsoleOptions {
   readonly fs: FileSystem
   readonly startSearch: StartSearch
   readonly registry?: RegistryOptions | undefined
+  readonly shownRegistryUrl?: string | undefined
   /** Samsa's version. */
   readonly version: string
   /**

@@ -27,6 +27,7 @@ import {
   type SocketMessage,
   type IdleConsole,
   PAGE_TOKEN,
+  REGISTRY_ACCESS,
 } from '../process/console-process.ts'
 import { clustersOf, type NamedCluster, registryOf, isConsoleKey } from './clusters.ts'
 import { listenOnFreePort } from '../process/free-port.ts'
@@ -99,8 +100,9 @@ export async function runConsole(
   const queryNodes = isHanded ? queryParent() : undefined
   const shown = new Map<string, ConsoleOptions>()
   for (const cluster of clusters) {
-    const own = await optionsOf(context, cluster, clusters.length === 1)
-    shown.set(cluster.name, { ...own, queryNodes })
+    const registry = (isHanded && context.environment[REGISTRY_ACCESS]) || cluster.registry
+    const own = await optionsOf(context, { ...cluster, registry }, clusters.length === 1)
+    shown.set(cluster.name, { ...own, queryNodes, shownRegistryUrl: cluster.registry })
   }
   const console = new ConsoleServer(shown, path.join(builtFiles(), 'pages/console'))
   const token = isHanded ? context.environment[PAGE_TOKEN] : undefined

@@ -21,6 +21,8 @@ export interface ConsolePortOptions {
   readonly queryNodes: QueryNodes
   /** The URL of the brokers' schema registry. */
   readonly registry?: string | undefined
+  /** The URL, with credentials, that the console calls instead if the registry is secured. */
+  readonly registryAccess?: string | undefined
   /** The console's password. Without it, the console requires none. */
   readonly token?: string
 }

@@ -11,6 +11,8 @@ export const IPC_SOCKETS_VARIABLE = 'CONSOLE_GETS_SOCKETS'
 
 /** The environment variable in which the parent process passes the console's password. */
 export const PAGE_TOKEN = 'CONSOLE_TOKEN'
+/** The variable for `registryAccess`, because other users can read a command line. */
+export const REGISTRY_ACCESS = 'CONSOLE_REGISTRY'
 
 /** The IPC message that accompanies a socket. */
 export const CONNECTION = 'connection'
@@ -34,9 +36,10 @@ export function startConsole(options: ConsolePortOptions, ended: () => void): Co
   const { bootstrap, queryNodes, token, registry } = options
   const words = ['console', '-b', bootstrap]
   if (registry !== undefined) words.push('--schema-registry', registry)
+  const secrets = { [PAGE_TOKEN]: token, [REGISTRY_ACCESS]: options.registryAccess }
   const child = spawn(process.execPath, [...process.execArgv, process.argv[1]!, ...words], {
     stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
-    env: { ...process.env, [IPC_SOCKETS_VARIABLE]: '1', [PAGE_TOKEN]: token },
+    env: { ...process.env, [IPC_SOCKETS_VARIABLE]: '1', ...secrets },
   })
   let given = 0
   const end = (): void => {

@@ -332,12 +332,12 @@ async function reportOf(
  * Opens the console's port, if the broker has a console. This costs only a socket, because the
  * console is loaded on the first visit.
  */
-export function consoleOf(
+export async function consoleOf(
   { context, config, log, token }: PortEnvironment,
   options: ConsoleFlags,
   broker: RunningBroker,
-  registry: string | undefined,
-): Promise<ConsolePort | undefined> | undefined {
+  registry: OtherPorts['registry'],
+): Promise<ConsolePort | undefined> {
   if (!hasConsole(context, config, options)) return undefined
   const { listeners } = broker
   const open = config.listeners.filter(({ protocol, isController }) => {
@@ -355,7 +355,8 @@ export function consoleOf(
   }
   return openConsole(context, options, {
     addresses: [found],
-    ...(registry !== undefined && { registry }),
+    registry: registry?.url,
+    registryAccess: options['no-console'] ? undefined : await registry?.openForConsole(),
     queryNodes: async (query) => {
       const report = await reportOf(broker, query)
       return report === undefined ? [] : [report]
@@ -433,7 +434,7 @@ function announce(
     log.info('Ready', {
       listeners,
       ...ports,
-      schemaRegistryUrl: registry,
+      schemaRegistryUrl: registry?.url,
       restProxyUrl: proxy,
       token: password,
       nodeId,
@@ -448,7 +449,7 @@ function announce(
     `\n${nameAndVersion()} is ready after ${took} ms.\n` +
       `  listening  ${addresses.join(', ')}\n` +
       (mqtt === undefined ? '' : `  MQTT       ${formatHost(mqtt.host)}:${mqtt.port}\n`) +
-      (registry === undefined ? '' : `  schemas    ${registry}\n`) +
+      (registry === undefined ? '' : `  schemas    ${registry.url}\n`) +
       (proxy === undefined ? '' : `  REST       ${proxy}\n`) +
       (control === undefined ? '' : `  control    http://localhost:${control.port}\n`) +
       (console === undefined ? '' : `  console    http://localhost:${console}\n`) +
@@ -479,7 +480,7 @@ function detailsOf(
     nodeId: broker.nodeId,
     clusterId: broker.clusterId,
     mqttAddress: mqtt && `${formatHost(mqtt.host)}:${mqtt.port}`,
-    schemaRegistryUrl: registry,
+    schemaRegistryUrl: registry?.url,
     restProxyUrl: proxy,
     controlUrl: control && `http://localhost:${control.port}`,
     consoleUrl: consolePort === undefined ? undefined : `http://localhost:${consolePort}`,

@@ -92,9 +92,8 @@ export class OtherPorts {
     return this.#control?.address
   }
 
-  /** The URL of the schema registry. */
-  get registry(): string | undefined {
-    return this.#registry?.url
+  get registry(): RegistryEndpoint | undefined {
+    return this.#registry
   }
 
   /** The URL of the REST proxy. */

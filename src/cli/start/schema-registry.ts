@@ -4,6 +4,8 @@ import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Listener } from '../../config/listeners.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Address } from '../../net/network.ts'
+import type { RestGuard } from '../../net/rest/port.ts'
+import { PasswordLogin } from '../../security/password-login.ts'
 import type { Registry } from '../../addons/registry/registry.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import {
@@ -22,6 +24,8 @@ export interface RegistryEndpoint {
   readonly url: string
   /** Starts serving requests, including queued ones. `listener` is the broker's client listener. */
   serve(listener: Address): StartedRegistry
+  /** Call it after `serve`. Returns undefined if the console can use `url`. */
+  openForConsole(): Promise<string | undefined>
   stop(): Promise<void>
 }
 
@@ -51,15 +55,14 @@ export async function takeRegistryPort(
   const scheme = guard.tls === undefined ? 'http' : 'https'
   const address = { host: addOnHost(config, listener), port: number }
   const ownName = network.hostName
-  const port = await takePort(
-    { network, clock: context.clock, log, address, guard, ownName },
-    OPTION,
-  )
+  const options = { network, clock: context.clock, log, address, guard, ownName }
+  const port = await takePort(options, OPTION)
   const bound = { host: address.host, port: port.listening.address.port }
   const url = localUrl(scheme, bound)
   let registry: Registry | undefined
+  let forConsole: typeof port | undefined
   const stop = async (): Promise<void> => {
-    await port.close()
+    await Promise.all([port.close(), forConsole?.close()])
     await registry?.close()
   }
   return {
@@ -93,8 +96,24 @@ export async function takeRegistryPort(
       const save = started.save.bind(started)
       return { url, port: bound.port, serve, accept, reset: () => started.reset(), save, stop }
     },
+    async openForConsole() {
+      if (listener.protocol === 'PLAINTEXT') return undefined
+      const secret = Buffer.from(context.random.bytes(16)).toString('hex')
+      forConsole = await takePort({ ...options, ...consoleAccess(secret, environment) }, OPTION)
+      forConsole.serve(registry!.serve.bind(registry))
+      return `http://console:${secret}@127.0.0.1:${forConsole.listening.address.port}`
+    },
     stop,
   }
+}
+
+/** The console has no Kafka user and no certificate, so it reads through a port of its own. */
+function consoleAccess(secret: string, { context }: AddOnEnvironment) {
+  const users = { plain: new Map([['console', secret]]), scram: new Map() }
+  const login = new PasswordLogin(users, context.random)
+  const identify: RestGuard['identify'] = ({ username = '', password = '' }) =>
+    login.isValidPassword(username, password) ? { mayWrite: () => false } : undefined
+  return { address: { host: '127.0.0.1', port: 0 }, guard: { tls: undefined, identify } }
 }
 
 /**

@@ -4,8 +4,7 @@ import type { BrokerConfig } from '../../../config/load.ts'
 import type { Address } from '../../../net/network.ts'
 import { Telemetry } from '../../../telemetry/telemetry.ts'
 import { portNumber } from '../configuration.ts'
-import type { QueryNodes } from '../../process/ipc-queries.ts'
-import type { ConsolePort } from '../../process/console-port.ts'
+import type { ConsolePort, ConsolePortOptions } from '../../process/console-port.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketIpv6 } from '../hints.ts'
 import { CLUSTER_NODE_VARIABLE } from '../../process/process-life.ts'
@@ -24,19 +23,14 @@ export interface ConsoleFlags {
   readonly 'no-console': boolean
 }
 
-export interface ConsoleTarget {
+export interface ConsoleTarget extends Omit<ConsolePortOptions, 'port' | 'bootstrap'> {
   /** The addresses of the brokers' client listeners. */
   readonly addresses: readonly Address[]
-  readonly queryNodes: QueryNodes
   /**
    * The host to listen on. `samsa start` passes '' (all interfaces) in a container, whose loopback
    * cannot be reached from outside.
    */
   readonly host: string
-  /** The URL of the brokers' schema registry. */
-  readonly registry?: string | undefined
-  /** The console's password. */
-  readonly token?: string
 }
 
 /**
