@@ -3,7 +3,7 @@ import { consume, type Client, type OutgoingRecord } from '../../client/index.ts
 import type { ClusterSession } from './cluster-session.ts'
 import type { CopyLine, ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'
 import { encodeRecords } from './encoding.ts'
-import { partitionsOf } from './leaders.ts'
+import { partitionsByLeader, partitionsOf } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
 import { bytesOf } from './previews.ts'
 import { writeInOrder } from './write-in-order.ts'
@@ -50,8 +50,8 @@ export function toOutgoingRecord({
 }
 
 /**
- * Copies the records that a read_committed consumer can currently read from topic `from`, keeping
- * their partition numbers (modulo the target's partition count).
+ * Copies the records that a read_committed consumer can currently read from topic `from`. They keep
+ * their partitions, unless the partition counts differ: keys are then hashed as producers do.
  */
 export async function* copyRecords(
   session: ClusterSession,
@@ -61,10 +61,12 @@ export async function* copyRecords(
   const { codecs } = session
   yield* session.stream(async function* (client: Client): AsyncGenerator<CopyLine> {
     const { partitions } = await client.topic(to)
+    const isSameCount = (await partitionsByLeader(client, from, null)).count === partitions.length
     let copied = 0
     for await (const records of consume(client, from, { codecs, committed: true, signal })) {
       const kept = records.map(({ key, value, headers, timestamp, partition }) => {
-        return { key, value, headers, timestamp, partition: partition % partitions.length }
+        const place = (isSameCount || key === null) && { partition: partition % partitions.length }
+        return { key, value, headers, timestamp, ...place }
       })
       const { left, failure } = await writeInOrder(client, to, kept)
       copied += kept.length - left.length

@@ -14,7 +14,7 @@ interface ContentProps {
    * bytes.
    */
   readonly decoded?: Decoded | undefined
-  readonly onFind: (path: string, json: string) => void
+  readonly onFind?: (path: string, json: string) => void
 }
 
 type Form = 'JSON' | 'Text' | 'Hex'
@@ -62,7 +62,7 @@ export function ContentView({ title, path, content, decoded, onFind }: ContentPr
         <p class="faint">{decoded.format}</p>
       )}
       {form === 'JSON' && json !== undefined ? (
-        <JsonTree json={json} path={path} onFind={onFind} />
+        <JsonTree json={json} path={path} {...(onFind && { onFind })} />
       ) : form === 'Text' && isText ? (
         <LongText text={text} />
       ) : (

@@ -172,6 +172,7 @@ interface PartProps {
 }
 
 function Key({ form, set, partitions }: PartProps & { readonly partitions: number }) {
+  const hasLineKeys = form.isLines && !form.isTombstone && form.lineKeys?.some(Boolean)
   const keyHint = useHint(form.key)
   return (
     <div class="beside">
@@ -180,7 +181,7 @@ function Key({ form, set, partitions }: PartProps & { readonly partitions: numbe
         <input
           class="field mono"
           value={form.key.text}
-          placeholder={keyHint ?? 'none'}
+          placeholder={keyHint ?? (hasLineKeys ? 'generated for each sample' : 'none')}
           spellcheck={false}
           onInput={(event) => set({ key: { text: event.currentTarget.value } })}
         />
@@ -248,6 +249,10 @@ function Sample({ form, set, formats }: PartProps & { readonly formats: TopicFor
     const { key, value } = await callApi('sample', { topic: formats.topic, encoders })
     const text = form.isLines ? [...linesOf(form.value), value].join('\n') : indentJson(value)
     set({ value: { text }, isTombstone: false, ...(key !== null && { key: { text: key } }) })
+    if (key === null || !form.isLines) return
+    const earlier = draftsOf({ ...form, isTombstone: false, key: { text: form.key.text } })
+    const keys = linesOf(form.value).map((_, i) => earlier[i]!.key)
+    set({ key: EMPTY.key, lineKeys: [...keys, { text: key }] })
   })
   if (encoders.value.as !== 'registry' && !isSchemaFile(encoders.value)) return null
   return (

@@ -38,6 +38,8 @@ export interface RecordForm {
   readonly isTombstone: boolean
   /** If true, each line of the value becomes a separate record. */
   readonly isLines: boolean
+  /** The key of each line, after samples were generated. It applies while `key` is blank. */
+  readonly lineKeys?: readonly Content[]
   /** The encoders that were chosen explicitly. See `encoderOf` for the defaults. */
   readonly encoders?: Encoders
 }
@@ -90,6 +92,14 @@ export function formOf(
 /** Applies an edit. A resent record's partition is kept only as long as its key is unchanged. */
 export function applyEdit(form: RecordForm, changes: Partial<RecordForm>): RecordForm {
   const next = { ...form, ...changes }
+  if (form.lineKeys !== undefined && changes.lineKeys === undefined) {
+    // A key follows its line when lines are moved, and stays when the line is edited in place.
+    const before = linesOf(form.value)
+    next.lineKeys = linesOf(next.value).map((line, i, { length }) => {
+      const at = before[i] === line ? i : before.indexOf(line)
+      return form.lineKeys![at < 0 && length === before.length ? i : at] ?? null
+    })
+  }
   if (form.isPartitionKept !== true) return next
   if (next.partition !== form.partition) return { ...next, isPartitionKept: false }
   return next.key === form.key ? next : { ...next, partition: '', isPartitionKept: false }
@@ -190,7 +200,8 @@ export function draftsOf(form: RecordForm): RecordDraft[] {
   }
   if (isTombstone) return [{ ...shared, value: null }]
   if (!isLines || isHidden(value)) return [{ ...shared, value: contentOf(value) }]
-  return linesOf(value).map((text) => ({ ...shared, value: { text } }))
+  const keyOf = (line: number): Content => shared.key ?? form.lineKeys?.[line] ?? null
+  return linesOf(value).map((text, i) => ({ ...shared, key: keyOf(i), value: { text } }))
 }
 
 export function linesOf({ text }: Entry): string[] {

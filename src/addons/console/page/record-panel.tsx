@@ -109,7 +109,10 @@ function Contents({
         decoded={record.decoded?.key}
         onFind={onFind}
       />
-      <Headers headers={record.headers} onFind={onFind} />
+      {/* Expressions see a header as a string, so its fields cannot be searched. */}
+      {record.headers.map(([name, content], i) => (
+        <ContentView key={`${i} ${name}`} title={`Header ${name}`} path="" content={content} />
+      ))}
     </>
   )
 }
@@ -140,28 +143,6 @@ function RelatedSearches({ record }: { readonly record: FullRecord }) {
 
 function textOf(content: Content | Decoded | undefined): string {
   return content && 'text' in content ? content.text : ''
-}
-
-interface HeadersProps {
-  readonly headers: FullRecord['headers']
-  readonly onFind: PanelProps['onFind']
-}
-
-function Headers({ headers, onFind }: HeadersProps) {
-  if (headers.length === 0) return null
-  return (
-    <>
-      {headers.map(([name, content], i) => (
-        <ContentView
-          key={`${i} ${name}`}
-          title={`Header ${name}`}
-          path={`headers[${JSON.stringify(name)}]`}
-          content={content}
-          onFind={onFind}
-        />
-      ))}
-    </>
-  )
 }
 
 export const MARKS = {
