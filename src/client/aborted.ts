@@ -13,6 +13,21 @@ export interface AbortedTransaction {
 }
 
 /**
+ * Null is a visible record outside a transaction. At or after the last stable offset, such a record
+ * is 'waiting', and a transactional one is 'undecided'.
+ */
+export type TransactionOutcome = 'committed' | 'aborted' | 'undecided' | 'waiting' | null
+
+/** Returns what a batch is to read_committed consumers. */
+export function outcomeOf(
+  { isTransactional, baseOffset }: Pick<BatchView, 'isTransactional' | 'baseOffset'>,
+  fetched: { readonly isUndecided: boolean; readonly isAborted: (offset: number) => boolean },
+): TransactionOutcome {
+  if (!isTransactional) return fetched.isUndecided ? 'waiting' : null
+  return fetched.isUndecided ? 'undecided' : fetched.isAborted(baseOffset) ? 'aborted' : 'committed'
+}
+
+/**
  * Returns a function that checks whether an offset in the fetched `bytes` belongs to an aborted
  * transaction.
  */

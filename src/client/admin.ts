@@ -176,9 +176,10 @@ export function sendToGroupCoordinator<Response>(
 
 /**
  * How a cluster-wide listing handles a broker that is down or is still loading its coordinators.
- * 'whole' retries for the request timeout, and 'partial' omits the entries of those brokers.
+ * 'whole' retries for the request timeout, and 'partial' omits the entries of those brokers. A
+ * set works like 'partial', and receives the node ids of those brokers.
  */
-export type Completeness = 'whole' | 'partial'
+export type Completeness = 'whole' | 'partial' | Set<number>
 
 /** A group from a ListGroups response, with the node id of its coordinator. */
 export type ListedGroup = ResponseOf<typeof ListGroups>['groups'][number] & {
@@ -227,6 +228,8 @@ function sendToAllNodes<Response extends { readonly errorCode: number }>(
       : send(node).catch(() => undefined))
     if (completeness === 'whole' && response!.errorCode !== errors.NONE)
       throw new KafkaError(response!.errorCode, what)
+    if (typeof completeness === 'object' && response?.errorCode !== errors.NONE)
+      completeness.add(node)
     return response === undefined ? [] : [{ node, response }]
   }
   const attempt = async () => {

@@ -1,5 +1,5 @@
 // The entry point of Samsa's internal Kafka client, which the commands and add-ons use.
-export { createAbortedFilter } from './aborted.ts'
+export { createAbortedFilter, outcomeOf } from './aborted.ts'
 export { Coordinator, coordinatorOf } from './admin.ts'
 export type { Assignor } from './assignor.ts'
 export { Client, connectClient } from './client.ts'

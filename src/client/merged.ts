@@ -4,7 +4,7 @@
 // reading backwards fetches small windows of offsets.
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs, DecodedRecord } from '../../protocol/records/index.ts'
-import { createAbortedFilter } from './aborted.ts'
+import { createAbortedFilter, outcomeOf, type TransactionOutcome } from './aborted.ts'
 import type { Client } from './client.ts'
 import { decodedParts } from './completed-fetch.ts'
 import { fetchBatches } from './fetch-batches.ts'
@@ -17,19 +17,12 @@ import {
   backwardSortTimestamp,
 } from './merge-times.ts'
 
-/**
- * The outcome of a record's transaction. 'undecided' means that read_committed consumers cannot see
- * the record yet.
- */
-type TransactionOutcome = 'committed' | 'aborted' | 'undecided'
-
 /** A record with its partition and the producer information from its batch. */
 export interface PlacedRecord extends DecodedRecord {
   readonly partition: number
   /** The producer id, or -1 if the producer is not idempotent. */
   readonly producerId: number
-  /** The outcome of the record's transaction, or null if the record is not transactional. */
-  readonly transaction: TransactionOutcome | null
+  readonly transaction: TransactionOutcome
 }
 
 export interface MergeOptions<Row> {
@@ -268,11 +261,9 @@ async function take<Row>(
   let isEmpty = true
   for (const { batch, records, hasMore: goesOn } of decodedParts(bytes, options.codecs)) {
     isEmpty = false
-    const { producerId, isTransactional, nextOffset } = batch
+    const { producerId, nextOffset } = batch
     if (!batch.isControl) first ??= firstOffsetToKeep(window, batch.baseOffset, options)
-    const decided = isAborted(batch.baseOffset) ? 'aborted' : 'committed'
-    const outcome: TransactionOutcome = isUndecided ? 'undecided' : decided
-    const transaction = isTransactional ? outcome : null
+    const transaction = outcomeOf(batch, { isUndecided, isAborted })
     const facts = { partition: cursor.partition, producerId }
     for (const record of records) {
       const { offset, timestamp } = record

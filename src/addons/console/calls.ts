@@ -14,11 +14,12 @@ import {
   missingCoordinators,
 } from './groups.ts'
 import { parseImport } from './import.ts'
-import { describeNodes } from './nodes.ts'
+import { liveMetadata } from './leaders.ts'
+import { describeNodes, quorumOf } from './nodes.ts'
 import { describeOverview } from './overview.ts'
 import { copyRecords, produceRecords, writeRecords } from './produce.ts'
 import { generateSample } from './sample.ts'
-import { streamLiveRecords, transactionOutcomes, recordsPage, readFullRecord } from './records.ts'
+import * as records from './records.ts'
 import { deleteIdleGroup, planReset, previewReset, reset } from './reset.ts'
 import { searchAll } from './search-all.ts'
 import { search } from './search.ts'
@@ -65,10 +66,11 @@ export const calls: CallTable = {
   deleteTopic,
   emptyTopic,
   copyRecords,
-  records: recordsPage,
-  record: readFullRecord,
-  outcomes: transactionOutcomes,
-  live: streamLiveRecords,
+  records: records.recordsPage,
+  record: records.readFullRecord,
+  hasRecords: records.hasRecords,
+  outcomes: records.transactionOutcomes,
+  live: records.streamLiveRecords,
   search,
   searchAll,
   flow: describeFlow,
@@ -115,8 +117,9 @@ export const calls: CallTable = {
 
 async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
   const client = await session.client()
-  const [{ clusterId, brokers, controllerId }, reports] = await Promise.all([
-    client.metadata([]),
+  const [{ clusterId, brokers, controllerId, silent }, quorum, reports] = await Promise.all([
+    liveMetadata(client, []),
+    quorumOf(client),
     session.reports({ about: 'refused' }),
   ])
   const { bootstrap, version, firstRecord, isReadOnly, registry, shownRegistryUrl } =
@@ -129,6 +132,8 @@ async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
     isReadOnly,
     brokers: brokers.map(({ nodeId: id, host, port }) => ({ id, address: `${host}:${port}` })),
     controllerId,
+    silent,
+    isQuorumLost: quorum === 'lost',
     registry: registry === undefined ? null : withoutCredentials(shownRegistryUrl ?? registry.url),
     refused: reports?.reduce((sum, { count }) => sum + count, 0) ?? null,
   }

@@ -127,6 +127,7 @@ export class ClusterSession {
       bootstrap,
       clientId: CONSOLE_CLIENT_ID,
       requestTimeoutMs: REQUEST_TIMEOUT_MS,
+      setupTimeoutMs: REQUEST_TIMEOUT_MS / 3,
     })
   }
 }

@@ -68,6 +68,7 @@ export interface Calls extends ImportCalls, FlowCalls, TimelineCalls {
   readonly copyRecords: { request: { from: string; to: string }; line: CopyLine }
   readonly records: { request: RecordsRequest; response: RecordsPage }
   readonly record: { request: RecordLocation & WithDecoders; response: FullRecord }
+  readonly hasRecords: { request: { records: readonly RecordLocation[] }; response: boolean }
   readonly outcomes: { request: OutcomesRequest; response: readonly TransactionOutcome[] }
   readonly live: { request: LiveRequest; line: LiveLine }
   readonly search: { request: SearchRequest; line: SearchLine }
@@ -175,6 +176,9 @@ export interface ClusterInfo {
   readonly isReadOnly: boolean
   readonly brokers: readonly { readonly id: number; readonly address: string }[]
   readonly controllerId: number
+  /** The IDs of those `brokers` that did not respond. */
+  readonly silent: readonly number[]
+  readonly isQuorumLost: boolean
   /** The URL of the cluster's schema registry, without credentials. */
   readonly registry: string | null
   /**
@@ -223,6 +227,8 @@ export interface PartitionInfo {
   readonly start: number
   readonly lastStable: number
   readonly end: number
+  /** Set if no leader reported the offsets, which are then 0. */
+  readonly isUnknown?: true
   readonly bytes: number | null
 }
 

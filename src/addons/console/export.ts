@@ -5,7 +5,7 @@ import {
   nextBatch,
   RecordCursor,
 } from '../../../protocol/records/index.ts'
-import { EARLIEST, LATEST, listOffsets } from '../../client/index.ts'
+import { EARLIEST, LATEST, listOffsets, outcomeOf } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { Content, Decoded, Decoders, SearchRequest, FullRecord } from './contract.ts'
 import { RecordDecoder } from './decoding.ts'
@@ -80,7 +80,7 @@ interface Reading {
 
 async function recordsIn(
   { codecs }: ClusterSession,
-  { bytes, partition, from, to, isAborted }: BatchChunk,
+  { bytes, partition, from, to, ...fetched }: BatchChunk,
   { matcher, decoding, isDecoded }: Reading,
 ): Promise<FullRecord[]> {
   const found: FullRecord[] = []
@@ -88,7 +88,7 @@ async function recordsIn(
   const cursor = new RecordCursor()
   for (let at = 0; at < bytes.length; at += nextBatch(bytes, at, bytes.length)) {
     batch.at(bytes, at)
-    if (batch.isControl || isAborted(batch.baseOffset)) continue
+    if (batch.isControl || (outcomeOf(batch, fetched) ?? 'committed') !== 'committed') continue
     const borrowed = recordsOf(batch, codecs)
     const prepared = decoding.prepare(borrowed, batch.recordCount)
     const records = prepared === undefined ? borrowed : await prepared

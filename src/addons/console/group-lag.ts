@@ -13,6 +13,7 @@ import type { ClusterSession } from './cluster-session.ts'
 import type { GroupLag, GroupOffset, BlockingTransaction } from './contract.ts'
 import type { GroupPosition, GroupPositions } from './group-positions.ts'
 import { findBlockingTransactions } from './blocking-transactions.ts'
+import { liveMetadata } from './leaders.ts'
 
 /** The metadata and offsets that the leaders report for a set of topics. */
 export interface Logs {
@@ -30,7 +31,7 @@ export interface Logs {
 
 export async function logsOf(session: ClusterSession, names: readonly string[]): Promise<Logs> {
   const client = await session.client()
-  const topics = names.length === 0 ? [] : (await client.metadata([...new Set(names)])).topics
+  const topics = names.length === 0 ? [] : (await liveMetadata(client, [...new Set(names)])).topics
   const [starts, ends] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LATEST),

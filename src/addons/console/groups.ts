@@ -1,5 +1,5 @@
 // Lists and describes groups of all types: their members, assignments and lag.
-import { listGroups } from '../../client/admin.ts'
+import { listGroups, listTransactions } from '../../client/admin.ts'
 import { type Client, type DescribedMember, groupTypeOf } from '../../client/index.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ClusterSession } from './cluster-session.ts'
@@ -22,8 +22,9 @@ export interface ListedGroup extends GroupEntry {
   readonly node: number
 }
 
-export async function listedGroups(client: Client): Promise<ListedGroup[]> {
-  return (await listGroups(client, 'partial'))
+/** Adds the brokers that did not list their groups to `failed`. */
+export async function listedGroups(client: Client, failed?: Set<number>): Promise<ListedGroup[]> {
+  return (await listGroups(client, failed ?? 'partial'))
     .map(({ groupId, groupType, groupState, protocolType, node }) => ({
       group: groupId,
       type: groupTypeOf(groupType),
@@ -49,9 +50,10 @@ async function statusesOf(session: ClusterSession): Promise<Map<string, GroupSta
 
 /** Finds a group by name. Rejects with ConsoleError if no broker lists it. */
 export async function requireGroup(client: Client, group: string): Promise<ListedGroup> {
-  const found = (await listedGroups(client)).find((each) => each.group === group)
+  const failed = new Set<number>()
+  const found = (await listedGroups(client, failed)).find((each) => each.group === group)
   if (found !== undefined) return found
-  if ((await coordinatorsDown(client, 'groups')) > 0) {
+  if (failed.size > 0 || (await coordinatorsDown(client, 'groups')) > 0) {
     throw new ConsoleError(
       `Group ${group} was not found on any running broker. Its coordinator may be down.`,
       503,
@@ -68,7 +70,9 @@ export async function missingCoordinators(
   session: ClusterSession,
   { of }: { readonly of: 'groups' | 'transactions' },
 ): Promise<number> {
-  return coordinatorsDown(await session.client(), of)
+  const [client, failed] = [await session.client(), new Set<number>()]
+  await (of === 'groups' ? listGroups(client, failed) : listTransactions(client, 'open', failed))
+  return Math.max(failed.size, await coordinatorsDown(client, of))
 }
 
 /**

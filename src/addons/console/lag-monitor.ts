@@ -13,6 +13,7 @@ import {
 import { describeGroups } from './group-members.ts'
 import { fetchPositions, type GroupPositions } from './group-positions.ts'
 import { type ListedGroup, listedGroups } from './groups.ts'
+import { coordinatorsDown } from './leaders.ts'
 
 /** Twice the default commit interval of Kafka Streams, so that a healthy group is not reported. */
 const STALLED_AFTER_MS = 60_000
@@ -67,7 +68,9 @@ export class LagMonitor {
   /** Takes a sample. Calls must not overlap. */
   async sample(): Promise<LagSample> {
     const client = await this.#session.client()
-    const groupListings = await listedGroups(client)
+    const failed = new Set<number>()
+    const groupListings = await listedGroups(client, failed)
+    const isPartial = failed.size > 0 || (await coordinatorsDown(client, 'groups')) > 0
     const found = await fetchPositions(client, groupListings)
     const topics = [...found.values()].flatMap((positions) => Array.from(positions.keys()))
     const logs = await logsOf(this.#session, topics)
@@ -85,10 +88,10 @@ export class LagMonitor {
     const groups = Array.from(lags, ([{ group, state }, own]) => {
       return { group, state, ...totalOf(own.flatMap(({ rows }) => rows)) }
     })
-    const total = {
-      lag: groups.reduce((sum, { lag }) => sum + (lag ?? 0), 0),
-      unknownLags: groups.reduce((sum, { unknownLags }) => sum + unknownLags, 0),
-    }
+    const known = groups.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+    const unknownLags = groups.reduce((sum, group) => sum + group.unknownLags, 0)
+    const lag = known === 0 && (isPartial || unknownLags > 0) ? null : known
+    const total = { lag, unknownLags, ...(isPartial && { isPartial }) }
     return { groups, total, stalled: await this.#findStalledGroups(this.#stuckPartitions(lags)) }
   }
 

@@ -4,6 +4,22 @@ import { errors } from '../../../protocol/errors.ts'
 import { type Client, KafkaError, type TopicMetadata } from '../../client/index.ts'
 import { ConsoleError } from './errors.ts'
 
+/**
+ * Returns metadata in which brokers that cannot be reached lead nothing, and lists them in `silent`.
+ * Without a quorum, nobody removes them. For named topics, only their leaders are checked.
+ */
+export async function liveMetadata(client: Client, names: readonly string[] | null) {
+  const metadata = await client.metadata(names)
+  const leaders = metadata.topics.flatMap(({ partitions }) => partitions.map((one) => one.leaderId))
+  const nodes = [...new Set(names?.length ? leaders : metadata.brokers.map((one) => one.nodeId))]
+  const links = await Promise.allSettled(nodes.map(async (node) => node < 0 || client.link(node)))
+  const silent = nodes.filter((_, i) => links[i]!.status === 'rejected').toSorted((a, b) => a - b)
+  const checked = (one: TopicMetadata['partitions'][number]) =>
+    silent.includes(one.leaderId) ? { ...one, leaderId: -1 } : one
+  const topics = metadata.topics.map((one) => ({ ...one, partitions: one.partitions.map(checked) }))
+  return { ...metadata, topics, silent }
+}
+
 interface ReadablePartitions {
   readonly partitions: number[]
   /** The partitions that have no leader. */
@@ -19,7 +35,12 @@ export async function readablePartitions(
   topic: string,
   wanted: readonly number[] | null,
 ): Promise<ReadablePartitions> {
-  const { count, led } = await partitionsByLeader(client, topic, wanted)
+  const { count, led } = await partitionsByLeader(
+    client,
+    topic,
+    wanted,
+    liveMetadata(client, [topic]),
+  )
   const all = wanted ?? Array.from({ length: count }, (_, each) => each)
   const isLed = new Set(led)
   const partitions = all.filter((each) => isLed.has(each))
@@ -35,9 +56,10 @@ export async function partitionsByLeader(
   client: Client,
   topic: string,
   wanted: readonly number[] | null,
-): Promise<{ readonly count: number; readonly led: number[] }> {
   // This also refreshes the metadata that the client uses for the following requests.
-  const found = (await client.metadata([topic])).topics[0]!
+  metadata = client.metadata([topic]),
+): Promise<{ readonly count: number; readonly led: number[] }> {
+  const found = (await metadata).topics[0]!
   if (found.errorCode !== errors.NONE) throw new KafkaError(found.errorCode, `topic ${topic}`)
   validatePartitions(topic, found, wanted)
   const led = found.partitions.filter(({ leaderId }) => leaderId >= 0)
@@ -53,11 +75,10 @@ export async function partitionsOf(
 }
 
 export function noLeaderError(topic: string, partitions: readonly number[]): ConsoleError {
-  const [what, its] =
-    partitions.length === 1
-      ? [`Partition ${partitions[0]} of ${topic} has`, 'its']
-      : [`${partitions.length} partitions of ${topic} have`, 'their']
-  return new ConsoleError(`${what} no leader: no running broker has ${its} records.`, 503)
+  const { length, 0: first } = partitions
+  const what =
+    length === 1 ? `Partition ${first} of ${topic} has` : `${length} partitions of ${topic} have`
+  return new ConsoleError(`${what} no leader that responds.`, 503)
 }
 
 /**
@@ -94,6 +115,6 @@ export async function coordinatorsDown(
   client: Client,
   of: keyof typeof COORDINATOR_TOPICS,
 ): Promise<number> {
-  const { topics } = await client.metadata([COORDINATOR_TOPICS[of]])
+  const { topics } = await liveMetadata(client, [COORDINATOR_TOPICS[of]])
   return topics[0]?.partitions.filter(({ leaderId }) => leaderId < 0).length ?? 0
 }

@@ -1,6 +1,7 @@
 // Describes the cluster's nodes: their leader and replica counts, their size, and the state of the
 // controller quorum.
 import { maxOf } from '../../../base/arrays.ts'
+import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
@@ -9,6 +10,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { NodeInfo, NodesInfo, QuorumInfo } from './contract.ts'
+import { liveMetadata } from './leaders.ts'
 
 /** The first version of DescribeCluster that can list fenced brokers. */
 const FIRST_WITH_FENCED_BROKERS = 2
@@ -17,7 +19,7 @@ export async function describeNodes(session: ClusterSession): Promise<NodesInfo>
   const client = await session.client()
   const [{ brokers }, { topics }, quorum, reports = []] = await Promise.all([
     describeBrokers(client),
-    client.metadata(null),
+    liveMetadata(client, null),
     quorumOf(client),
     session.reports({ about: 'programs' }),
   ])
@@ -37,7 +39,8 @@ export async function describeNodes(session: ClusterSession): Promise<NodesInfo>
       bytes: isFenced ? null : await bytesOn(client, id),
     })),
   )
-  return { nodes: nodes.toSorted((one, other) => one.id - other.id), quorum }
+  nodes.sort((one, other) => one.id - other.id)
+  return { nodes, quorum: quorum === 'lost' ? null : quorum }
 }
 
 /** Includes fenced brokers if the cluster can list them, which needs Apache Kafka 4.0. */
@@ -65,13 +68,48 @@ const METADATA_LOG = {
   topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
 }
 
+const QUORUM_TIMEOUT = { timeoutMs: 3000 }
+const QUORUM_REUSE_MS = 1000
+/** Brokers log every request that they deny. */
+const DENIED_REUSE_MS = 300_000
+const NO_CONTROLLER = new Set<unknown>([errors.REQUEST_TIMED_OUT, errors.NOT_LEADER_OR_FOLLOWER])
+
+type Quorum = QuorumInfo | 'lost' | null
+
+const probes = new WeakMap<Client, { own: Client; until: number; result: Promise<Quorum> }>()
+
 /**
- * Returns null if the quorum cannot be described, for example because the cluster uses ZooKeeper or
- * this user is not authorized.
+ * Returns 'lost' if a broker responds but no active controller does. Returns null if the quorum
+ * cannot be described, for example with ZooKeeper or if this user is not authorized.
  */
-async function quorumOf(client: Client): Promise<QuorumInfo | null> {
-  const response = await client.send(DescribeQuorum, METADATA_LOG).catch(() => undefined)
+export function quorumOf(client: Client): Promise<Quorum> {
+  const known = probes.get(client)
+  if (known !== undefined && client.clock.monotonic() < known.until) return known.result
+  // A broker holds the request until it finds a controller, which would block a shared connection.
+  const own = known?.own ?? client.fork()
+  const result = requestQuorum(own)
+    .catch(() => null)
+    .then((found) => {
+      const reuseMs = found === 'denied' ? DENIED_REUSE_MS : QUORUM_REUSE_MS
+      probes.get(client)!.until = client.clock.monotonic() + reuseMs
+      return found === 'denied' ? null : found
+    })
+  probes.set(client, { own, until: Infinity, result })
+  return result
+}
+
+async function requestQuorum(client: Client): Promise<Quorum | 'denied'> {
+  // A broker that hangs must not be mistaken for a lost quorum.
+  await client.send(Metadata, { topics: [] }, QUORUM_TIMEOUT)
+  const response = await client
+    .send(DescribeQuorum, METADATA_LOG, QUORUM_TIMEOUT)
+    .catch(({ code }: { code?: string }) =>
+      code === 'REQUEST_TIMED_OUT' ? ('lost' as const) : null,
+    )
+  if (response === 'lost') return response
+  if (response?.errorCode === errors.CLUSTER_AUTHORIZATION_FAILED) return 'denied'
   const found = response?.topics[0]?.partitions[0]
+  if (NO_CONTROLLER.has((found ?? response)?.errorCode)) return 'lost'
   if (found === undefined || found.errorCode !== errors.NONE) return null
   const { leaderId: leader, leaderEpoch: epoch, highWatermark, currentVoters, observers } = found
   const all = [...currentVoters, ...observers]

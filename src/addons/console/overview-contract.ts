@@ -9,7 +9,7 @@ export interface Overview {
   /** The numbers of topics and partitions, excluding internal topics. */
   readonly topics: number
   readonly partitions: number
-  /** Null if the groups could not be checked. */
+  /** Null if some groups could not be checked. */
   readonly groups: number | null
   /**
    * Records produced per second. Null if there is no recent earlier sample, or if the end offsets
@@ -53,6 +53,8 @@ export interface GroupLag {
    * or no leader.
    */
   readonly unknownLags: number
+  /** Set on the total of all groups if a coordinator did not list its groups. */
+  readonly isPartial?: true
   /** Set when an open transaction keeps the group from reading to the end of a partition. */
   readonly isHeld?: true
 }

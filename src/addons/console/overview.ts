@@ -13,6 +13,8 @@ import {
   partitionProblems,
   transactionProblems,
 } from './problems.ts'
+import { liveMetadata } from './leaders.ts'
+import { quorumOf } from './nodes.ts'
 
 const MIN_INTERVAL_MS = 2000
 const MAX_INTERVAL_MS = 30_000
@@ -70,8 +72,9 @@ class ClusterMonitor {
     const session = this.#session
     const { clock } = session.options
     const client = await session.client()
+    const quorum = await quorumOf(client)
     const startedAt = clock.monotonic()
-    const metadata = await client.metadata(null)
+    const metadata = await liveMetadata(client, null)
     const topics = metadata.topics.filter(({ name, isInternal }) => name !== null && !isInternal)
     const failures: string[] = []
     // One failed check must not hide the results of the others, especially while a broker is down.
@@ -86,6 +89,11 @@ class ClusterMonitor {
       session.reports({ about: 'clients' }).catch(failed('client errors')),
       session.reports({ about: 'problems' }).catch(failed('warnings')),
     ])
+    if (quorum === 'lost') failures.push('Could not check leaders and replicas without a quorum.')
+    if (lags?.total.isPartial)
+      failures.push('Could not check all groups: a coordinator is unavailable.')
+    const brokers = metadata.brokers.filter(({ nodeId }) => !metadata.silent.includes(nodeId))
+    const isOffline = topics.some(({ partitions }) => partitions.some((one) => one.leaderId < 0))
     const at = clock.now()
     const diagnosed = watched?.find((one) => 'problems' in one)
     // A broker that watches requests knows more than samples of offsets can show.
@@ -96,7 +104,8 @@ class ClusterMonitor {
           ...transactionProblems(transactions ?? [], at),
           ...clientProblems(reports ?? [], at),
         ]
-    const rate = rates?.reduce((sum, each) => sum + each.rate, 0) ?? null
+    const measured = rates?.reduce((sum, each) => sum + each.rate, 0) ?? null
+    const rate = isOffline && measured === 0 ? null : measured
     const recent = at - (this.#history.at(-1)?.at ?? at) > MAX_GAP_MS ? [] : this.#history
     this.#history = [...recent, { at, rate, lag: lags?.total.lag ?? null }].slice(-MAX_HISTORY)
     const pauseMs = PAUSE_FACTOR * (clock.monotonic() - startedAt)
@@ -104,16 +113,16 @@ class ClusterMonitor {
     this.#freshUntil = clock.monotonic() + intervalMs
     return {
       intervalMs,
-      brokers: metadata.brokers.length,
+      brokers: brokers.length,
       topics: topics.length,
       partitions: topics.reduce((sum, { partitions }) => sum + partitions.length, 0),
-      groups: lags?.groups.length ?? null,
+      groups: lags === undefined || lags.total.isPartial ? null : lags.groups.length,
       rate,
       lag: lags?.total ?? { lag: null, unknownLags: 0 },
       history: this.#history,
       busiestTopics: topItems(rates ?? [], (topic) => topic.rate),
       laggingGroups: topItems(lags?.groups ?? [], (group) => group.lag ?? 0),
-      ...limitProblems([...partitionProblems(metadata), ...ofApplications]),
+      ...limitProblems([...partitionProblems({ ...metadata, brokers }), ...ofApplications]),
       checksClients: session.options.queryNodes !== undefined,
       failures,
     }

@@ -1,6 +1,7 @@
 // Builds record previews for lists: the start of each key and value as text, or as hex if it is
 // binary. Previews are copies, so they do not keep a 10 MB record in memory.
 import { isUtf8 } from 'node:buffer'
+import { createHash } from 'node:crypto'
 import { bufferOf } from '../../../base/buffer-view.ts'
 import type { PlacedRecord } from '../../client/index.ts'
 import { looksBinary } from './binary-content.ts'
@@ -30,12 +31,21 @@ export function rowOf(record: PlacedRecord, decoding?: RecordDecoder): RecordRow
     key: decodedPreviewOf(key, decoded?.key),
     value: decodedPreviewOf(value, decoded?.value),
     headers: shownHeaders,
+    fingerprint: fingerprintOf(record),
     ...(headers.length > MAX_HEADERS ? { hasMoreHeaders: true } : {}),
     ...(producerId < 0 ? {} : { producerId }),
     ...(transaction === null
       ? {}
       : { transaction: transaction === 'undecided' ? 'open' : transaction }),
   }
+}
+
+/** Identifies a record. Offsets and topic IDs cannot, because a reset empties a log in place. */
+export function fingerprintOf({ timestamp, key, value, headers }: PlacedRecord): string {
+  const hash = createHash('sha256').update(`${timestamp}`)
+  for (const part of [key, value, ...headers.flatMap((one) => [one.key, one.value])])
+    hash.update(` ${part?.length} `).update(part ?? '')
+  return hash.digest('base64url').slice(0, 16)
 }
 
 function decodedPreviewOf(

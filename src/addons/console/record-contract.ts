@@ -16,7 +16,7 @@ export interface ContentPreview {
   readonly problem?: string
 }
 
-export type TransactionMark = 'committed' | 'aborted' | 'open' | 'waiting'
+type TransactionMark = 'committed' | 'aborted' | 'open' | 'waiting'
 
 export interface RecordRow {
   readonly partition: number
@@ -29,7 +29,8 @@ export interface RecordRow {
   readonly hasMoreHeaders?: true
   /** Only set for records of idempotent producers. */
   readonly producerId?: number
-  readonly transaction?: TransactionMark
+  readonly transaction?: TransactionMark | undefined
+  readonly fingerprint: string
 }
 
 export type Offsets = Readonly<Record<number, number>>
@@ -63,6 +64,8 @@ export interface RecordLocation {
   readonly topic: string
   readonly partition: number
   readonly offset: number
+  /** If set, the call fails unless the record at this offset still has this fingerprint. */
+  readonly fingerprint?: string | undefined
 }
 
 export type { Content, RecordDraft }
@@ -74,6 +77,7 @@ export interface FullRecord {
   readonly key: Content
   readonly value: Content
   readonly headers: readonly (readonly [name: string, value: Content])[]
+  readonly fingerprint?: string
   readonly decoded?: { readonly key?: Decoded | undefined; readonly value?: Decoded | undefined }
 }
 

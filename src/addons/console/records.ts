@@ -1,12 +1,11 @@
 // Reads records for the console: a page from any position, one complete record, or a live stream.
 // Pages merge all partitions by timestamp.
 import { maxOf, minOf } from '../../../base/arrays.ts'
-import { DescribeProducers } from '../../../protocol/api/61-describe-producers.ts'
 import {
   type Client,
   consume,
-  type ConsumedRecord,
   EARLIEST,
+  LAST_STABLE,
   LATEST,
   listOffsets,
   type PlacedRecord,
@@ -20,7 +19,6 @@ import type {
   OutcomesRequest,
   StartPosition,
   RecordLocation,
-  RecordRow,
   RecordsPage,
   RecordsRequest,
   TransactionOutcome,
@@ -30,7 +28,9 @@ import type {
 import { RecordDecoder } from './decoding.ts'
 import { readablePartitions } from './leaders.ts'
 import { ConsoleError } from './errors.ts'
-import { contentOf, rowOf } from './previews.ts'
+import { contentOf, fingerprintOf, rowOf } from './previews.ts'
+import { withOutcomes } from './transactions.ts'
+import { currentMarks } from './marks.ts'
 
 /**
  * The maximum page size. The web page asks for fewer rows, so this only limits direct API calls.
@@ -89,61 +89,53 @@ async function readStartOffsets(
   )
 }
 
-/**
- * Marks records as 'waiting' if their own transaction has ended but an earlier one is still open.
- */
-async function withOutcomes(
-  client: Client,
-  topic: string,
-  rows: readonly RecordRow[],
-): Promise<readonly RecordRow[]> {
-  const undecided = new Set(
-    rows.filter((row) => row.transaction === 'open').map((row) => row.partition),
-  )
-  if (undecided.size === 0) return rows
-  const found = await client.topic(topic)
-  const open = new Map<string, number>()
-  for (const { partitionIndex, leaderId } of found.partitions) {
-    if (!undecided.has(partitionIndex)) continue
-    const draft = { topics: [{ name: topic, partitionIndexes: [partitionIndex] }] }
-    const response = await client.send(DescribeProducers, draft, { to: leaderId })
-    for (const producer of response.topics[0]?.partitions[0]?.activeProducers ?? []) {
-      const { producerId, currentTxnStartOffset: start } = producer
-      if (start >= 0) open.set(`${partitionIndex} ${producerId}`, start)
-    }
-  }
-  return rows.map((row) => {
-    const start = open.get(`${row.partition} ${row.producerId}`)
-    const isWaiting = row.transaction === 'open' && (start === undefined || start > row.offset)
-    return isWaiting ? { ...row, transaction: 'waiting' } : row
-  })
-}
-
 export async function readFullRecord(
   session: ClusterSession,
-  { topic, partition, offset, decoders }: RecordLocation & WithDecoders,
+  { decoders, ...place }: RecordLocation & WithDecoders,
 ): Promise<FullRecord> {
+  const decoding = new RecordDecoder(session.schemas, place.topic, decoders)
+  return decoding.complete(() =>
+    readRecord(session, place, (record) => ({
+      ...toFullRecord(record),
+      ...(decoders && { decoded: decoding.record(record) }),
+    })),
+  )
+}
+
+/** Returns whether all these records can still be read, and have the same fingerprints. */
+export async function hasRecords(
+  session: ClusterSession,
+  { records }: { readonly records: readonly RecordLocation[] },
+): Promise<boolean> {
+  const reads = records.map((place) => readRecord(session, place, () => true).catch(() => false))
+  return (await Promise.all(reads)).every(Boolean)
+}
+
+/** Reads and converts one record. Rejects if the record is gone or has been replaced. */
+export async function readRecord<Row>(
+  session: ClusterSession,
+  { topic, partition, offset, fingerprint }: RecordLocation,
+  convert: (record: PlacedRecord) => Row,
+): Promise<Row> {
   const client = await session.client()
   await readablePartitions(client, topic, [partition])
-  const decoding = new RecordDecoder(session.schemas, topic, decoders)
-  const { rows } = await decoding.complete(() =>
-    readMerged(client, topic, {
-      codecs: session.codecs,
-      towards: 'newer',
-      from: new Map([[partition, offset]]),
-      until: new Map([[partition, offset + 1]]),
-      count: 1,
-      row: (record) => ({
-        ...toFullRecord(record),
-        ...(decoders && { decoded: decoding.record(record) }),
-      }),
-    }),
-  )
+  const { rows } = await readMerged(client, topic, {
+    codecs: session.codecs,
+    towards: 'newer',
+    from: new Map([[partition, offset]]),
+    until: new Map([[partition, offset + 1]]),
+    count: 1,
+    row: (record) => {
+      if (fingerprint === undefined || fingerprint === fingerprintOf(record)) return convert(record)
+      const why = 'The topic may have been recreated or reset.'
+      throw new ConsoleError(`${topic}-${partition} now has another record at ${offset}. ${why}`)
+    },
+  })
   const found = rows[0]
   if (found !== undefined) return found
   const why =
-    'Either retention or compaction deleted the record, or the offset was never used for a ' +
-    'data record (it may be a transaction marker).'
+    'Either the record was deleted, or the offset was never used for a data record (it may be a ' +
+    'transaction marker).'
   throw new ConsoleError(
     `There is no record at offset ${offset} of partition ${partition}. ${why}`,
     404,
@@ -159,6 +151,7 @@ export function toFullRecord(record: PlacedRecord): FullRecord {
     key: contentOf(key),
     value: contentOf(value),
     headers: headers.map((header) => [header.key, contentOf(header.value)]),
+    fingerprint: fingerprintOf(record),
   }
 }
 
@@ -217,19 +210,19 @@ export async function* streamLiveRecords(
       const decoding = new RecordDecoder(session.schemas, topic, decoders)
       const newest = records.slice(-MAX_LIVE_ROWS)
       const rows = await decoding.complete(() =>
-        newest.map((record) => rowOf({ ...record, transaction: outcomeOf(record) }, decoding)),
+        newest.map((record) => rowOf({ ...record, transaction: null }, decoding)),
       )
-      yield { rows, skipped: records.length - rows.length }
+      // The stream reads uncommitted data, so it does not learn the outcomes of transactions.
+      const stable = await listOffsets(await session.client(), topic, partitions, LAST_STABLE)
+      const unsure = newest.filter(
+        (one) => one.isTransactional || one.offset >= stable.get(one.partition)!,
+      )
+      const marked = await currentMarks(unsure, (of) =>
+        transactionOutcomes(session, { topic, ...of }),
+      )
+      yield { rows: rows.map(marked), skipped: records.length - rows.length }
     }
   })
-}
-
-/**
- * Treats every new transactional record as undecided, because its transaction is usually still
- * open.
- */
-function outcomeOf({ isTransactional }: ConsumedRecord): PlacedRecord['transaction'] {
-  return isTransactional ? 'undecided' : null
 }
 
 export function mapOf(offsets: Offsets): Map<number, number> {

@@ -5,6 +5,7 @@ import type { SearchAllLine, SearchAllRequest, TopicRow } from './contract.ts'
 import { matcherFor } from './matcher.ts'
 import { insertNewest, MAX_SEARCH_RESULTS } from './order.ts'
 import type { SearchJob } from './search.ts'
+import { liveMetadata } from './leaders.ts'
 
 /** Yields the progress. A topic that cannot be read is reported, and the search continues. */
 export async function* searchAll(
@@ -41,7 +42,7 @@ export async function* searchAll(
 
 /** Creates a job for each topic that has records, with the offsets that it has now. */
 async function planSearch(client: Client, { decoders, ...criteria }: SearchAllRequest) {
-  const topics = (await client.metadata(null)).topics.filter(({ isInternal }) => !isInternal)
+  const topics = (await liveMetadata(client, null)).topics.filter(({ isInternal }) => !isInternal)
   const [starts, ends] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LATEST),

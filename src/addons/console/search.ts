@@ -16,6 +16,7 @@ import {
   KafkaError,
   LATEST,
   listOffsets,
+  outcomeOf,
 } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { RecordRow, SearchLine, SearchRequest } from './contract.ts'
@@ -27,6 +28,7 @@ import { type BatchChunk, type Range, readNewestFirst } from './newest-first.ts'
 import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from './order.ts'
 import { Schemas } from './schemas.ts'
 import { rowOf } from './previews.ts'
+import { withOutcomes } from './transactions.ts'
 
 /** The input of a search. It is plain data, because it is sent to a worker thread. */
 export interface SearchJob extends Omit<SearchRequest, 'partitions'> {
@@ -77,7 +79,8 @@ export async function* runSearch(
   for (const job of 'jobs' in task ? task.jobs : [task]) {
     const finder = new SearchScanner(job, new RecordDecoder(schemas, job.topic, job.decoders))
     try {
-      yield* scanTopic(client, job, finder)
+      for await (const line of scanTopic(client, job, finder))
+        yield { ...line, rows: await withOutcomes(client, job.topic, line.rows) }
     } catch (error) {
       // A topic that is deleted, forbidden or corrupt must not hide the matches in the others.
       const isOfTopic =
@@ -189,18 +192,14 @@ class SearchScanner {
     }
   }
 
-  #addMatch(
-    batch: BatchView,
-    { partition, isAborted, isUndecided }: BatchChunk,
-    timestamp: number,
-  ): void {
+  #addMatch(batch: BatchView, piece: BatchChunk, timestamp: number): void {
+    const { partition } = piece
     const offset = batch.baseOffset + this.#cursor.offsetDelta
     const place = { partition, offset, timestamp }
     // For a common search term, most matches are older than all kept rows. They are only counted.
     const oldest = this.#matches.length < MAX_SEARCH_RESULTS ? undefined : this.#matches.at(-1)
     if (oldest !== undefined && newestFirst(oldest, place) <= 0) return
-    const outcome = isUndecided ? 'undecided' : isAborted(offset) ? 'aborted' : 'committed'
-    const transaction = batch.isTransactional ? outcome : null
+    const transaction = outcomeOf(batch, piece)
     const { producerId } = batch
     const row = rowOf(
       { ...decodeRecord(batch, this.#cursor), partition, producerId, transaction },

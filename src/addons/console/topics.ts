@@ -19,12 +19,12 @@ import {
 } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { NewTopic, TopicEntry, TopicInfo, TopicStatsResponse } from './contract.ts'
-import { readablePartitions, noLeaderError } from './leaders.ts'
+import { liveMetadata, readablePartitions, noLeaderError } from './leaders.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
 
 export async function listTopics(session: ClusterSession): Promise<TopicEntry[]> {
   const client = await session.client()
-  const { topics } = await client.metadata(null)
+  const { topics } = await liveMetadata(client, null)
   return topics
     .filter(({ name }) => name !== null)
     .map(({ name, partitions, isInternal }) => ({
@@ -46,7 +46,7 @@ export async function getTopicStats(
   { topics: names }: { readonly topics: readonly string[] },
 ): Promise<TopicStatsResponse> {
   const client = await session.client()
-  const { topics } = await client.metadata(names)
+  const { topics } = await liveMetadata(client, names)
   const [starts, ends, sizes, policies] = await Promise.all([
     topicOffsets(client, topics, EARLIEST),
     topicOffsets(client, topics, LATEST),
@@ -70,7 +70,7 @@ export async function getTopicStats(
 }
 
 function sumOf(offsets: ReadonlyMap<number, number> | undefined): number | null {
-  if (offsets === undefined) return null
+  if (offsets === undefined || offsets.size === 0) return null
   return [...offsets.values()].reduce((sum, each) => sum + each, 0)
 }
 
@@ -122,12 +122,14 @@ async function policiesOf(client: Client, names: readonly string[]): Promise<Map
   )
 }
 
+const UNKNOWN = { isUnknown: true, start: 0, lastStable: 0, end: 0 } as const
+
 export async function describeTopic(
   session: ClusterSession,
   { topic: name }: { readonly topic: string },
 ): Promise<TopicInfo> {
   const client = await session.client()
-  const { topics } = await client.metadata([name])
+  const { topics } = await liveMetadata(client, [name])
   const topic = topics[0]!
   if (topic.errorCode !== errors.NONE) throw new KafkaError(topic.errorCode, `Topic ${name}`)
   const [starts, stable, ends, sizes, described] = await Promise.all([
@@ -153,6 +155,7 @@ export async function describeTopic(
         start: starts.get(name)?.get(each.partitionIndex) ?? 0,
         lastStable: stable.get(name)?.get(each.partitionIndex) ?? 0,
         end: ends.get(name)?.get(each.partitionIndex) ?? 0,
+        ...([starts, ends].some((all) => !all.get(name)?.has(each.partitionIndex)) && UNKNOWN),
         bytes: sizes.get(name)?.get(each.partitionIndex) ?? null,
       }))
       .toSorted((one, other) => one.partition - other.partition),

@@ -9,7 +9,7 @@ import {
 } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
-import type { TransactionInfo } from './contract.ts'
+import type { RecordRow, TransactionInfo } from './contract.ts'
 import { ConsoleError, kafkaFailure } from './errors.ts'
 
 export async function openTransactions(session: ClusterSession): Promise<TransactionInfo[]> {
@@ -33,10 +33,26 @@ export async function openTransactions(session: ClusterSession): Promise<Transac
     .toSorted((one, other) => one.startedAt - other.startedAt)
 }
 
+/** Marks rows as 'waiting' if their own transaction has ended but an earlier one is still open. */
+export async function withOutcomes(
+  client: Client,
+  topic: string,
+  rows: readonly RecordRow[],
+): Promise<readonly RecordRow[]> {
+  const partitions = rows.filter((row) => row.transaction === 'open').map((row) => row.partition)
+  if (partitions.length === 0) return rows
+  const starts = await startOffsets(client, [{ topics: [{ topic, partitions }] }])
+  return rows.map((row) => {
+    const start = starts.get(`${topic} ${row.partition} ${row.producerId}`) ?? Infinity
+    const isWaiting = row.transaction === 'open' && start > row.offset
+    return isWaiting ? { ...row, transaction: 'waiting' } : row
+  })
+}
+
 /** Returns the first offset of each open transaction, keyed by topic, partition and producer ID. */
 async function startOffsets(
   client: Client,
-  open: readonly DescribedTransaction[],
+  open: readonly Pick<DescribedTransaction, 'topics'>[],
 ): Promise<ReadonlyMap<string, number>> {
   const starts = new Map<string, number>()
   const names = new Set(open.flatMap(({ topics }) => topics.map(({ topic }) => topic)))

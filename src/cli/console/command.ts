@@ -173,7 +173,8 @@ function firstRecord(program: string, bootstrap: readonly Address[], login?: str
  * Returns a function that queries the parent process, which is a broker or the cluster launcher.
  */
 function queryParent(): QueryNodes {
-  const requester = new IpcClient((message) => process.send?.(message))
+  // Without a callback, a query while the broker exits would crash this process.
+  const requester = new IpcClient((message) => process.send?.(message, () => undefined))
   process.on('message', (message) => requester.onMessage(message))
   return async (query) => ((await requester.query(query)) as Awaited<ReturnType<QueryNodes>>) ?? []
 }

@@ -135,9 +135,7 @@ test('a search reports the partitions that it could not read', async () => {
 
 test('reading a record from a leaderless partition fails with an explanation', async () => {
   const request = run(readFullRecord(around, { topic: 't', partition: 1, offset: 0 }))
-  await expect(request).rejects.toThrow(
-    'Partition 1 of t has no leader: no running broker has its records.',
-  )
+  await expect(request).rejects.toThrow('Partition 1 of t has no leader that responds.')
 })
 
 test('reports the broker as fenced', async () => {
@@ -198,5 +196,8 @@ test('the overview reports the broker and its offline partitions', async () => {
   const { problems, failures, lag } = await run(describeOverview(around))
   expect(problems).toContainEqual({ kind: 'brokerDown', node: 2 })
   expect(problems).toContainEqual({ kind: 'offline', topic: 't', partitions: 1 })
-  expect({ failures, lag }).toEqual({ failures: [], lag: { lag: 1, unknownLags: 1 } })
+  expect({ failures, lag }).toEqual({
+    failures: ['Could not check all groups: a coordinator is unavailable.'],
+    lag: { lag: 1, unknownLags: 1, isPartial: true },
+  })
 })

@@ -62,3 +62,16 @@ test('keeps a binary number out of its form field, although it is valid UTF-8', 
   expect(hintOf(form.headers[0].value)).toBe('Original content (8 B), sent unchanged')
   expect(draftsOf(form)[0].headers).toEqual([['offset', offset]])
 })
+
+test.each([
+  ['b\na', '', ['2', '1']],
+  ['b', '', ['2']],
+  ['a\nedited', '', ['1', '2']],
+  ['new\na\nb', '', [null, '1', '2']],
+  ['a\nb', 'typed', ['typed', 'typed']],
+])('samples keep their keys when the lines become %j with the key %j', (text, key, keys) => {
+  const lineKeys = [{ text: '1' }, { text: '2' }]
+  const form = { ...EMPTY, isLines: true, value: { text: 'a\nb' }, lineKeys }
+  const drafts = draftsOf(applyEdit(form, { value: { text }, key: { text: key } }))
+  expect(drafts.map((draft) => draft.key)).toEqual(keys.map((one) => one && { text: one }))
+})

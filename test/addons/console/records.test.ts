@@ -5,6 +5,8 @@ import { TxnProducer } from '../../support/txn-producer.ts'
 import { integerText } from '../../../src/addons/console/binary-content.ts'
 import { previewOf } from '../../../src/addons/console/previews.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
+import { exportRecords } from '../../../src/addons/console/export.ts'
+import { streamLiveRecords } from '../../../src/addons/console/records.ts'
 
 const NEWEST = { partitions: null, place: { at: 'newest' } } as const
 
@@ -115,12 +117,26 @@ test('shows the transaction outcome of each transactional record', async () => {
   await bench.produce('t', [record('plain')])
   const { rows } = await bench.sendRequest('records', { topic: 't', ...NEWEST, count: 10 })
   expect(rows.map((row) => [row.value.text, row.transaction])).toEqual([
-    ['plain', undefined],
+    ['plain', 'waiting'],
     ['waiting', 'waiting'],
     ['open', 'open'],
     ['aborted', 'aborted'],
     ['committed', 'committed'],
   ])
+  const all = { topic: 't', partitions: null }
+  const lines = await bench.lines('search', { ...all, expression: 'offset >= 0' })
+  expect(lines.flatMap((line) => line.rows).toReversed()).toEqual(rows)
+  const live = streamLiveRecords(
+    bench.around,
+    { topic: 't', from: { 0: 0 } },
+    new AbortController().signal,
+  )
+  await bench.run(live.next())
+  expect((await bench.run(live.next())).value.rows.toReversed()).toEqual(rows)
+  await bench.run(live.return(undefined))
+  const file = exportRecords(bench.around, { ...all, format: 'jsonl' })
+  expect(JSON.parse((await bench.run(file.next())).value).value).toBe('committed')
+  expect((await bench.run(file.next())).done).toBe(true)
   other.end(false)
   const offsets = rows.map(({ offset }) => offset).slice(1, 3)
   const settled = await bench.sendRequest('outcomes', { topic: 't', partition: 0, offsets })
@@ -229,4 +245,23 @@ test.each([
   ['000001', undefined],
 ])('the binary content %s is read as %s', (hex, text) => {
   expect(integerText(Buffer.from(hex, 'hex'))).toBe(text)
+})
+
+test('a copy hashes keys again only if the partition count differs', async () => {
+  const bench = await ConsoleHarness.start()
+  const keyed = ['anna', 'ben', 'clara', 'dan'].map((key) => record('v', { key: Buffer.from(key) }))
+  const placesIn = async (topic) => {
+    const { rows } = await bench.sendRequest('records', { topic, ...NEWEST, count: 10 })
+    return Object.fromEntries(rows.map(({ key, partition }) => [key!.text, partition]))
+  }
+  for (const [topic, count] of Object.entries({ t: 2, same: 2, wide: 6, direct: 6 }))
+    await bench.create(topic, count)
+  await bench.produce(
+    't',
+    keyed.map((one) => ({ ...one, partition: 1 })),
+  )
+  await bench.produce('direct', keyed)
+  for (const to of ['same', 'wide']) await bench.lines('copyRecords', { from: 't', to })
+  expect(await placesIn('same')).toEqual({ anna: 1, ben: 1, clara: 1, dan: 1 })
+  expect(await placesIn('wide')).toEqual(await placesIn('direct'))
 })

@@ -109,3 +109,24 @@ test('undoes only the last failure of a record that has failed in two frameworks
   await sendBack()
   expect((await copy()).headers).toEqual(earlier)
 })
+
+test('rejects a dead letter whose offset now has another record', async () => {
+  const harness = await ConsoleHarness.start()
+  const topic = 'dead'
+  const fill = async (text) => {
+    await harness.create(topic, 1)
+    const letter = { key: null, value: { text }, headers: STREAMS, partition: 0, timestamp: 5 }
+    await harness.sendRequest('produce', { topic, records: [letter] })
+    const place = { topic, partition: 0, offset: 0 }
+    return [{ ...place, fingerprint: (await harness.sendRequest('record', place)).fingerprint }]
+  }
+  await harness.create('orders', 2)
+  const old = await fill('anna')
+  await harness.sendRequest('deleteTopic', { topic })
+  const current = await fill('bert')
+  expect(await harness.sendRequest('hasRecords', { records: old })).toBe(false)
+  expect(await harness.sendRequest('hasRecords', { records: current })).toBe(true)
+  const send = (records) => harness.sendRequest('sendBack', { topic, to: 'orders', records })
+  await expect(send(old)).rejects.toThrow('dead-0 now has another record')
+  expect((await send(current)).written).toEqual([{ partition: 1, offset: 0, count: 1 }])
+})

@@ -2,6 +2,8 @@ import { expect, test } from 'vitest'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { ConsoleHarness } from './console-harness.ts'
+import { RecordDecoder } from '../../../src/addons/console/decoding.ts'
+import { Schemas } from '../../../src/addons/console/schemas.ts'
 
 test('lists an open transaction with the partitions that it blocks, and aborts it', async () => {
   const bench = await ConsoleHarness.start()
@@ -54,4 +56,33 @@ test('reports a group that is blocked by a long-running transaction', async () =
   ])
   await bench.sendRequest('abortTransaction', { transactionalId: 'payments' })
   expect(await held()).toEqual([])
+})
+
+test('decodes and searches offset commits and transaction states', async () => {
+  const bench = await ConsoleHarness.start()
+  await bench.create('t', 1)
+  const client = await bench.run(bench.around.client())
+  await bench.run(commitOffsets(client, 'billing', new Map([['t', new Map([[0, 7]])]])))
+  const producer = new TxnProducer(bench.broker.link(), 'payments')
+  producer.findCoordinator()
+  producer.init()
+  const find = async (topic, expression) => {
+    const lines = await bench.lines('search', { topic, partitions: null, expression, decoders: {} })
+    const rows = lines.flatMap((line) => line.rows)
+    return rows.map(({ key, value }) => [JSON.parse(key!.text), JSON.parse(value!.text)])
+  }
+  expect(await find('__consumer_offsets', 'value.offset == 7')).toMatchObject([
+    [{ group: 'billing', topic: 't', partition: 0 }, { offset: 7 }],
+  ])
+  expect(await find('__transaction_state', 'key.transactionalId == "payments"')).toMatchObject([
+    [{ transactionalId: 'payments' }, { transactionTimeoutMs: 60_000 }],
+  ])
+})
+
+test('reports a malformed record of an internal topic', () => {
+  const decoder = new RecordDecoder(new Schemas(undefined), '__consumer_offsets', {})
+  for (const key of [null, Buffer.from([0, 1, 9]), Buffer.from([99, 99])])
+    expect(decoder.record({ key, value: Buffer.from('x'), headers: [] }).value).toHaveProperty(
+      'problem',
+    )
 })

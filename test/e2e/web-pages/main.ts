@@ -9,6 +9,7 @@ import type { Cluster } from '../apache-kafka/cluster.ts'
 import { startSamsa } from '../apache-kafka/samsa.ts'
 import { ADMIN_CHECKS } from './admin-checks.ts'
 import { CHECKS } from './checks.ts'
+import { CHANGE_CHECKS } from './change-checks.ts'
 import { FLOW_CHECKS } from './flow-checks.ts'
 import { GROUP_CHECKS } from './group-checks.ts'
 import { OVERVIEW_CHECKS } from './overview-checks.ts'
@@ -45,6 +46,7 @@ const ALL = {
   ...SCHEMA_CHECKS,
   ...SUBJECT_CHECKS,
   ...OVERVIEW_CHECKS,
+  ...CHANGE_CHECKS,
 }
 const words = process.argv.slice(2)
 const texts = words.filter((word) => !(word in CLUSTERS))

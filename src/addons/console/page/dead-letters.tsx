@@ -1,6 +1,6 @@
 // Shows why a record is a dead letter, and sends dead letters back after a confirmation.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { FullRecord, RecordRow } from '../contract.ts'
+import type { FullRecord, RecordLocation, RecordRow } from '../contract.ts'
 import { type DeadLetter, deadLetterOf, MAX_SENT_BACK } from '../dead-letter.ts'
 import { callApi } from './api-client.ts'
 import { useCanChange } from './cluster.ts'
@@ -8,11 +8,7 @@ import { Dialog, Form, useAction } from './dialog.tsx'
 import { count, plural } from './format.ts'
 import { pathTo } from './routing.ts'
 
-interface DeadLetterRef {
-  readonly partition: number
-  readonly offset: number
-  readonly to: string
-}
+type DeadLetterRef = Omit<RecordLocation, 'topic'> & { readonly to: string }
 
 /** A live list renders the same rows many times. */
 const deadLettersByRow = new WeakMap<RecordRow, DeadLetter | undefined>()
@@ -38,7 +34,7 @@ export function DeadLetterCause({
   const letter = deadLetterOf(record.headers)
   if (letter === undefined) return null
   const { exception = 'Dead letter', message, stackTrace, origin } = letter
-  const { partition, offset } = record
+  const { partition, offset, fingerprint } = record
   return (
     <section class="dead-letter" aria-label="Failure">
       <h3>
@@ -60,7 +56,7 @@ export function DeadLetterCause({
       {origin === undefined ? null : (
         <SendBack
           topic={topic}
-          letters={[{ partition, offset, to: origin.topic }]}
+          letters={[{ partition, offset, fingerprint, to: origin.topic }]}
           label={`Send back to ${origin.topic}`}
         />
       )}
@@ -77,9 +73,11 @@ export function SendBackListed({
   readonly rows: readonly RecordRow[]
 }) {
   const deadLetters = rows.flatMap((row) => {
-    const { partition, offset, transaction = 'committed' } = row
+    const { partition, offset, fingerprint, transaction = 'committed' } = row
     const to = deadLetterInRow(row)?.origin?.topic
-    return to === undefined || transaction !== 'committed' ? [] : { partition, offset, to }
+    return to === undefined || transaction !== 'committed'
+      ? []
+      : { partition, offset, fingerprint, to }
   })
   return (
     <SendBack

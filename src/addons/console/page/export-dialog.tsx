@@ -61,7 +61,8 @@ export function ExportDialog({ topic, isInternal, query, decoders, onClose }: Ex
           ? 'If you import this file later, the records will contain the decoded text instead ' +
             'of the original bytes.'
           : 'The file contains the original bytes of each key and value, so importing it ' +
-            'restores them unchanged.'}
+            'restores them unchanged.'}{' '}
+        Records marked open, waiting or aborted are omitted.
       </p>
       <Failure error={kept.error} />
       <footer>

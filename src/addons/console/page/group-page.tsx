@@ -21,7 +21,7 @@ const POLL_INTERVAL_MS = 1000
 const MAX_SAMPLES = 300
 
 export function GroupPage({ group }: { readonly group: string }) {
-  const { response, error, reload } = usePolled('group', POLL_INTERVAL_MS, (signal) =>
+  const { response, last, error, reload } = usePolled('group', POLL_INTERVAL_MS, (signal) =>
     callApi('group', { group }, signal),
   )
   const [dialog, setDialog] = useState<'reset' | 'delete'>()
@@ -71,9 +71,7 @@ export function GroupPage({ group }: { readonly group: string }) {
           </>
         )}
       </div>
-      {dialog === 'reset' && response !== undefined ? (
-        <ResetDialog group={response} onClose={done} />
-      ) : null}
+      {dialog === 'reset' && last ? <ResetDialog group={last} onClose={done} /> : null}
       {dialog === 'delete' ? (
         <Confirm
           title={`Delete ${group}`}

@@ -10,7 +10,7 @@ import { count } from './format.ts'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
 import { HeldBadge, LagValue } from './lag-value.tsx'
-import { MissingCoordinators } from './missing-coordinators.tsx'
+import { useCoordinators } from './missing-coordinators.tsx'
 import { Rows } from './rows.tsx'
 import { type Order, orderIn, SortHead } from './sort-head.tsx'
 
@@ -25,6 +25,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
   const { response, error } = usePolled('groups', POLL_INTERVAL_MS, (signal) =>
     callApi('groups', {}, signal),
   )
+  const { isComplete, notice } = useCoordinators('groups')
   const [seen, setSeen] = useState<readonly [number, number]>([0, 40])
   const wanted = query.get('q') ?? ''
   const order = orderIn(query, SORTS)
@@ -42,11 +43,11 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
     <section class="page">
       <header class="bar">
         <h1>Groups</h1>
-        <span class="faint">{response === undefined ? '' : count(groups.length)}</span>
+        <span class="faint">{!response || !isComplete ? '' : count(groups.length)}</span>
         <FilterField query={query} by="name" />
       </header>
       <Failure error={error} />
-      <MissingCoordinators of="groups" />
+      {notice}
       <Rows
         label="Groups"
         kind="groups"
@@ -58,7 +59,7 @@ export function GroupsPage({ query }: { readonly query: URLSearchParams }) {
           return <GroupRow key={group.group} group={group} stats={stats.get(group.group)} />
         }}
       >
-        {response !== undefined && groups.length === 0 ? (
+        {response && isComplete && groups.length === 0 ? (
           <p class="empty">
             {wanted === ''
               ? 'No groups yet. A group is created when a consumer with a group.id subscribes ' +

@@ -4,7 +4,9 @@ import { errorMessageOf } from './api-client.ts'
 
 export interface Polled<Response> {
   readonly response: Response | undefined
-  /** The error message if the latest request failed. The previous response remains available. */
+  /** The last successful response, for dialogs and other state that must outlast an outage. */
+  readonly last: Response | undefined
+  /** The error message if the latest request failed. `response` is then undefined. */
   readonly error: string | undefined
   readonly reload: () => void
 }
@@ -50,7 +52,8 @@ export function usePolled<Response>(
   }, [key, intervalMs, reloads])
   const isCurrent = state.key === key
   return {
-    response: isCurrent ? state.response : undefined,
+    response: isCurrent && state.error === undefined ? state.response : undefined,
+    last: isCurrent ? state.response : undefined,
     error: isCurrent ? state.error : undefined,
     reload: () => setReloads((before) => before + 1),
   }

@@ -3,8 +3,9 @@
 import type { GroupLag } from '../contract.ts'
 import { briefCount, count, plural } from './format.ts'
 
-export function LagValue({ of: { lag, unknownLags } }: { readonly of: GroupLag }) {
+export function LagValue({ of: { lag, unknownLags, isPartial } }: { readonly of: GroupLag }) {
   if (lag === null) return <span title="Lag unknown">–</span>
+  if (isPartial) return <span title="Some groups are missing">≥ {briefCount(lag)}</span>
   if (unknownLags === 0) return <span title={count(lag)}>{briefCount(lag)}</span>
   const without = `excluding ${plural(unknownLags, 'partition')} with unknown lag`
   return <span title={`${count(lag)}, ${without}`}>≥ {briefCount(lag)}</span>

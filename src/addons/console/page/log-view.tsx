@@ -1,10 +1,11 @@
 // The Log tab. It draws each partition's log to scale, with its segments, last stable offset and
 // committed offsets, and updates as records are appended and deleted.
-import { useState } from 'preact/hooks'
+import { useContext, useState } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { GroupOfTopic, PartitionInfo, Segment, TopicInfo } from '../contract.ts'
 import { pathToGroup } from './routing.ts'
 import { callApi } from './api-client.ts'
+import { ClusterContext } from './cluster.ts'
 import { age, count, size } from './format.ts'
 import { usePolled } from './hooks.ts'
 
@@ -25,7 +26,7 @@ export function LogView({ topic, facts: known }: LogViewProps) {
     callApi('groupsOfTopic', { topic }, signal),
   )
   const facts = fresh.response ?? known
-  if (facts === undefined) return <p class="empty">Loading…</p>
+  if (facts === undefined) return fresh.error ? null : <p class="empty">Loading…</p>
   const cannotSee = segments.response?.partitions === null
   return (
     <div class="log scroll">
@@ -63,6 +64,7 @@ interface PartitionLogProps {
 
 function PartitionLog({ facts, segments, groups }: PartitionLogProps) {
   const { partition, leader, replicas, inSync, bytes } = facts
+  const silent = new Set(useContext(ClusterContext)?.silent)
   return (
     <article class="partition-log" aria-label={`Partition ${partition}`}>
       <header>
@@ -72,21 +74,20 @@ function PartitionLog({ facts, segments, groups }: PartitionLogProps) {
         {replicas.map((node) => (
           <span
             key={node}
-            class={`badge ${inSync.includes(node) ? 'good' : 'bad'}`}
-            title={inSync.includes(node) ? 'in sync' : 'out of sync'}
+            class={`badge ${inSync.includes(node) && !silent.has(node) ? 'good' : 'bad'}`}
+            title={
+              silent.has(node) ? 'no response' : inSync.includes(node) ? 'in sync' : 'out of sync'
+            }
           >
             node {node}
             {node === leader ? ' (leader)' : ''}
           </span>
         ))}
       </header>
-      {leader >= 0 ? (
+      {facts.isUnknown !== true ? (
         <Ruler facts={facts} segments={segments} groups={groups} />
       ) : (
-        <p class="faint">
-          This partition has no leader. Its log cannot be shown until a broker with a replica is
-          running.
-        </p>
+        <p class="faint">This partition has no leader that responds, so its offsets are unknown.</p>
       )}
     </article>
   )

@@ -25,6 +25,7 @@ function Console() {
   const current = useRoute()
   const view = viewAt(current.words[0])
   const cluster = usePolled('cluster', POLL_INTERVAL_MS, (signal) => callApi('cluster', {}, signal))
+  const banner = cluster.error ?? (cluster.last && outageOf(cluster.last))
   const [isFinding, setIsFinding] = useState(false)
   const [isHelping, setIsHelping] = useState(false)
   const [isLeading, setIsLeading] = useState(false)
@@ -62,20 +63,20 @@ function Console() {
     document.title = `${name ?? view.title} · ${CLUSTER ?? 'Samsa'}`
   }, [current])
   return (
-    <ClusterContext.Provider value={cluster.response}>
+    <ClusterContext.Provider value={cluster.last}>
       <div class="console" onClick={followLinks}>
         <Navigation
-          cluster={cluster.response}
+          cluster={cluster.last}
           path={view.path}
           find={() => setIsFinding(true)}
           help={() => setIsHelping(true)}
         />
         <main>
-          {cluster.error === undefined ? null : (
+          {banner ? (
             <p class="notice warn across" role="status">
-              {cluster.error}
+              {banner}
             </p>
-          )}
+          ) : null}
           <BannerContext.Provider value={cluster.error}>
             {view.show(current)}
           </BannerContext.Provider>
@@ -85,6 +86,13 @@ function Console() {
       </div>
     </ClusterContext.Provider>
   )
+}
+
+function outageOf({ brokers, silent, isQuorumLost }: ClusterInfo): string {
+  const quorum = isQuorumLost ? 'No quorum: leader elections and topic changes are blocked. ' : ''
+  const names = silent.map((id) => `broker ${id} (${brokers.find((b) => b.id === id)!.address})`)
+  if (names.length === 0) return quorum
+  return `${quorum}No response from ${names.join(' and ')}, so this page may be incomplete.`
 }
 
 interface NavigationProps {

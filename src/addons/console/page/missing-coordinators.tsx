@@ -4,15 +4,15 @@ import { usePolled } from './hooks.ts'
 
 const POLL_INTERVAL_MS = 5000
 
-export function MissingCoordinators({ of }: { readonly of: 'groups' | 'transactions' }) {
-  const { response = 0 } = usePolled(of, POLL_INTERVAL_MS, (signal) => {
+/** `isComplete` is false until it is known that no coordinator is missing. */
+export function useCoordinators(of: 'groups' | 'transactions') {
+  const { response } = usePolled(of, POLL_INTERVAL_MS, (signal) => {
     return callApi('missingCoordinators', { of }, signal)
   })
-  if (response === 0) return null
-  return (
+  const notice = (
     <p class="notice warn" role="status">
-      Some {of} may be missing from this list. Their coordinator is down, and no other broker has
-      their state.
+      Some {of} may be missing from this list, because a coordinator is unavailable.
     </p>
   )
+  return { isComplete: response === 0, notice: response ? notice : null }
 }

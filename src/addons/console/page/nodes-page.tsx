@@ -1,9 +1,11 @@
 // The Nodes page, with each node's leader and replica counts, its role in the controller quorum,
 // and a link to its settings.
+import { useContext } from 'preact/hooks'
 import { Term } from '../../ui/term.tsx'
 import type { NodeInfo, NodesInfo } from '../contract.ts'
 import { pathTo } from './routing.ts'
 import { callApi } from './api-client.ts'
+import { ClusterContext } from './cluster.ts'
 import { Failure } from './dialog.tsx'
 import { count, size } from './format.ts'
 import { usePolled } from './hooks.ts'
@@ -81,11 +83,12 @@ interface NodeProps {
 
 function Node({ node, quorum, most: max, isMixed }: NodeProps) {
   const { id, address, rack, isFenced, program, leads, replicas, bytes } = node
+  const isDown = useContext(ClusterContext)?.silent.includes(id) || isFenced
   return (
     <tr>
       <td>
         {id} {isMixed ? <span class="faint">{program} </span> : null}
-        {isFenced ? <span class="badge bad">down</span> : null}
+        {isDown ? <span class="badge bad">{isFenced ? 'down' : 'no response'}</span> : null}
       </td>
       <td class="mono wide-only">
         {address}
@@ -100,7 +103,7 @@ function Node({ node, quorum, most: max, isMixed }: NodeProps) {
       </td>
       <td class="number">{count(replicas)}</td>
       <td class="number wide-only">{bytes === null ? '–' : size(bytes)}</td>
-      <td class="number">{isFenced ? null : <a href={pathTo('nodes', `${id}`)}>Settings</a>}</td>
+      <td class="number">{isDown ? null : <a href={pathTo('nodes', `${id}`)}>Settings</a>}</td>
     </tr>
   )
 }

@@ -22,7 +22,7 @@ export function OverviewPage() {
       <header class="bar">
         <h1>Overview</h1>
         {response === undefined ? null : <Counts of={response} />}
-        {response?.checksClients === true && response.brokers === 1 ? (
+        {response?.checksClients && response.brokers === 1 && !response.problemCounts.brokerDown ? (
           <a class="button" href={pathTo('flow')}>
             See who writes and reads
           </a>
@@ -61,14 +61,14 @@ function Counts({ of: { brokers, topics, partitions, groups, intervalMs } }: Pro
 }
 
 function Throughput({ of }: Props) {
-  const total = of.rate
+  const [total, bound] = [of.rate, of.problemCounts.offline ? '≥ ' : '']
   return (
     <section class="metric" aria-label="Throughput">
       <h2>
         <Term name="throughput">Throughput</Term>
       </h2>
       <p class="figures">
-        <strong>{total === null ? '–' : briefCount(roundRate(total))}</strong>
+        <strong>{total === null ? '–' : bound + briefCount(roundRate(total))}</strong>
         <span class="faint">records produced per second</span>
       </p>
       <History of={of} name="Throughput" field="rate" />
@@ -77,7 +77,9 @@ function Throughput({ of }: Props) {
           {of.topics === 0
             ? 'This cluster has no topics yet.'
             : total === null
-              ? 'Waiting for the next sample…'
+              ? of.problemCounts.offline
+                ? 'The rate of offline partitions is unknown.'
+                : 'Waiting for the next sample…'
               : 'No records are being produced.'}
         </p>
       ) : (

@@ -39,7 +39,7 @@ export function RecordPanel(props: PanelProps) {
   const known = row === undefined ? undefined : fullRecordFrom(row)
   const place = { topic, partition, offset, decoders }
   const { response, error } = usePolled(
-    `${partition}:${offset}:${known !== undefined}:${JSON.stringify(decoders)}`,
+    `${partition}:${offset}:${row?.fingerprint}:${JSON.stringify(decoders)}`,
     0,
     (signal) => (known === undefined ? callApi('record', place, signal) : Promise.resolve(known)),
   )
@@ -161,9 +161,7 @@ export const MARKS = {
   },
   waiting: {
     sign: 'waiting',
-    text:
-      'This record’s transaction has ended, but consumers with read_committed are still ' +
-      'blocked by an earlier open transaction.',
+    text: 'Consumers with read_committed cannot see this record until an open transaction ends.',
   },
 } as const
 
@@ -183,7 +181,7 @@ function fullRecordFrom({
   if (parts.some((part) => (part?.format ?? part?.problem) !== undefined)) return undefined
   const headers = row.headers.map(({ name, value }) => [name, contentOf(value)] as const)
   const [key, value] = [contentOf(row.key), contentOf(row.value)]
-  return { partition, offset, timestamp, key, value, headers }
+  return { partition, offset, timestamp, key, value, headers, fingerprint: row.fingerprint }
 }
 
 function contentOf(shown: ContentPreview | null): Content {

@@ -1,14 +1,8 @@
 // The state of the record list: pages loaded in one direction, live records, or search results.
 // Only one query is active at a time, and a new query replaces all state.
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type {
-  Offsets,
-  StartPosition,
-  RecordRow,
-  SearchLine,
-  TransactionMark,
-  WithDecoders,
-} from '../contract.ts'
+import type { Offsets, StartPosition, RecordRow, SearchLine, WithDecoders } from '../contract.ts'
+import { currentMarks } from '../marks.ts'
 import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from '../order.ts'
 import { callApi, listen, errorMessageOf } from './api-client.ts'
 
@@ -48,11 +42,8 @@ const PAGE = 100
 const MAX_ROWS = 20_000
 const RETRY_MS = 1000
 const TRANSACTION_POLL_MS = 2000
-/**
- * The maximum number of records per partition whose transaction state is refreshed at once. The
- * newest come first.
- */
-const MAX_REFRESHED_RECORDS = 500
+/** The maximum number of records whose transaction state is refreshed at once, newest first. */
+const MAX_REFRESHED_RECORDS = 2000
 
 const INITIAL_STATE: RecordsState = {
   rows: [],
@@ -76,6 +67,7 @@ class RecordsLoader {
   readonly #query: RecordsQuery
   readonly #abort = new AbortController()
   readonly #onChange: (listState: RecordsState) => void
+  readonly #reload: () => void
   #listState = INITIAL_STATE
   #nextOffsets: Offsets | undefined
   #endOffsets: Offsets = {}
@@ -86,7 +78,8 @@ class RecordsLoader {
   /** Whether the list is scrolled to the top, so that new records are shown immediately. */
   isAtTop = true
 
-  constructor(query: RecordsQuery, show: (listState: RecordsState) => void) {
+  constructor(query: RecordsQuery, show: (listState: RecordsState) => void, reload: () => void) {
+    this.#reload = reload
     this.#query = query
     this.#onChange = show
   }
@@ -167,9 +160,9 @@ class RecordsLoader {
       } catch (error) {
         this.#fail(error)
       }
-      // The stream ends if, for example, the broker stops. Reconnecting also fetches the records
-      // that arrived in the meantime.
       await pause(RETRY_MS)
+      // After a failure, the offsets may belong to a log that no longer exists.
+      if (this.#listState.error !== undefined && !signal.aborted) return this.#reload()
     }
   }
 
@@ -201,19 +194,11 @@ class RecordsLoader {
       return transaction === 'open' || transaction === 'waiting'
     })
     const { topic } = this.#query
-    const found = new Map<string, TransactionMark>()
-    for (const partition of new Set(open.map((row) => row.partition))) {
-      const own = open.filter((row) => row.partition === partition).slice(0, MAX_REFRESHED_RECORDS)
-      const offsets = own.map(({ offset }) => offset)
-      const ended = await callApi('outcomes', { topic, partition, offsets }, signal)
-      for (const { offset, transaction } of ended) found.set(`${partition}:${offset}`, transaction)
-    }
-    if (found.size === 0 || signal.aborted) return
-    const rows = this.#listState.rows.map((row) => {
-      const transaction = found.get(`${row.partition}:${row.offset}`)
-      return transaction === undefined ? row : { ...row, transaction }
-    })
-    this.#setState({ ...this.#listState, rows })
+    if (open.length === 0) return
+    const marked = await currentMarks(open.slice(0, MAX_REFRESHED_RECORDS), (of) =>
+      callApi('outcomes', { topic, ...of }, signal),
+    )
+    this.#setState({ ...this.#listState, rows: this.#listState.rows.map(marked) })
   }
 
   #prependRows(fresh: readonly RecordRow[], skipped: number): void {
@@ -278,6 +263,8 @@ class RecordsLoader {
 }
 
 export interface Records extends RecordsState {
+  readonly reloads: number
+  readonly reload: () => void
   readonly more: () => void
   readonly release: () => void
   readonly stop: () => void
@@ -288,16 +275,20 @@ export interface Records extends RecordsState {
 export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: number): Records {
   const [listState, setListed] = useState(INITIAL_STATE)
   const loader = useRef<RecordsLoader>(undefined)
+  const [reloads, setReloads] = useState(0)
+  const reload = (): void => setReloads((before) => before + 1)
   const key = JSON.stringify(query)
   useEffect(() => {
-    const own = new RecordsLoader(query, setListed)
+    const own = new RecordsLoader(query, setListed, reload)
     loader.current = own
     void own.begin(isLive)
     return () => own.close()
-  }, [key, reloadCount])
+  }, [key, reloadCount, reloads])
   useEffect(() => loader.current?.setLive(isLive), [isLive])
   return {
     ...listState,
+    reloads,
+    reload,
     more: () => void loader.current?.more(),
     release: () => loader.current?.release(),
     stop: () => loader.current?.stop(),

@@ -1,7 +1,7 @@
 // The Records tab, which consists of the toolbar, the record list and the panel for the selected
 // record.
 import type { RefObject } from 'preact'
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useRef } from 'preact/hooks'
 import type { Decoders, RecordRow, ContentPreview, TopicInfo, FullRecord } from '../contract.ts'
 import { updateQuery } from './routing.ts'
 import { deadLetterInRow, SendBackListed } from './dead-letters.tsx'
@@ -9,9 +9,10 @@ import { DecoderButton } from './decoder-dialog.tsx'
 import { Failure } from './dialog.tsx'
 import { count, fullTime, partitionNames, plural, size, time, ZONE, ZONE_NAME } from './format.ts'
 import { useShortcuts } from './hooks.ts'
+import { useChange, useOutdated } from './outdated.ts'
 import { MARKS, RecordPanel } from './record-panel.tsx'
 import { RecordsBar } from './records-bar.tsx'
-import { type Records, type RecordsQuery, useRecords } from './records-state.ts'
+import { type Records, useRecords } from './records-state.ts'
 import { Rows, ROW_HEIGHT } from './rows.tsx'
 import { mayBeExpression } from '../../record-search/search-kind.ts'
 import { type RecordsParams, parseRecordsParams } from './records-params.ts'
@@ -20,6 +21,8 @@ import './records.css'
 interface RecordsViewProps {
   readonly topic: string
   readonly facts: TopicInfo | undefined
+  /** The reason why `facts` could not be loaded. */
+  readonly error: string | undefined
   readonly query: URLSearchParams
   /**
    * A counter that reloads the list when it changes. It is incremented when a dialog closes,
@@ -32,14 +35,9 @@ interface RecordsViewProps {
 }
 
 export function RecordsView(props: RecordsViewProps) {
-  const { topic, facts, query, reloadCount, produce, decoders, setDecoders } = props
+  const { topic, facts, query, produce, decoders, setDecoders } = props
   const params = parseRecordsParams(topic, query)
-  const records = useCurrentRecords(
-    { ...params.query, decoders },
-    params.isLive,
-    facts,
-    reloadCount,
-  )
+  const records = useCurrentRecords(params, props)
   const scroller = useRef<HTMLDivElement>(null)
   const { open } = params
   const { rows } = records
@@ -78,11 +76,16 @@ export function RecordsView(props: RecordsViewProps) {
       <Progress records={records} />
       <Failure error={records.error} />
       <LeaderlessNotice of={records} />
+      {records.skipped === 0 ? null : (
+        <p class="notice warn" role="status">
+          Live mode skipped {plural(records.skipped, 'record')} in a burst. Reload to list them.
+        </p>
+      )}
       <div class={`split ${open === undefined ? '' : 'open'}`}>
         <List records={records} at={at} params={params} {...{ scroller, show, produce }} />
         {open === undefined ? null : (
           <RecordPanel
-            key={`${open.partition}:${open.offset}`}
+            key={`${open.partition}:${open.offset}:${records.reloads}`}
             topic={topic}
             {...open}
             row={rows[at]}
@@ -97,29 +100,16 @@ export function RecordsView(props: RecordsViewProps) {
   )
 }
 
-/**
- * Returns the records for a query, and reloads them when a partition regains its leader or
- * partitions are added.
- */
-function useCurrentRecords(
-  query: RecordsQuery,
-  isLive: boolean,
-  facts: TopicInfo | undefined,
-  reloadCount: number,
-): Records {
-  const [returns, setReturns] = useState(0)
-  const records = useRecords(query, isLive, reloadCount + returns)
-  const isBack = records.leaderless.some((each) => (facts?.partitions[each]?.leader ?? -1) >= 0)
-  useEffect(() => {
-    if (isBack) setReturns(returns + 1)
-  }, [isBack])
-  // Reload when the partition count changes, because live mode follows only the partitions that
-  // existed when it started.
-  const counted = useRef<number>(undefined)
-  useEffect(() => {
-    if (counted.current !== undefined) setReturns((before) => before + 1)
-    counted.current = facts?.partitions.length
-  }, [facts?.partitions.length])
+/** Returns the records for the URL, and reloads them when the topic or its log has changed. */
+function useCurrentRecords({ query, isLive }: RecordsParams, props: RecordsViewProps): Records {
+  const { topic, facts, error, decoders, reloadCount } = props
+  const records = useRecords({ ...query, decoders }, isLive, reloadCount)
+  const readable = facts?.partitions.map(({ leader }) => leader >= 0)
+  useChange(error ?? (facts && [facts.id, readable]), records.reload)
+  const isBack = records.leaderless.some((partition) => readable?.[partition])
+  useChange(isBack, () => isBack && records.reload())
+  const newest = records.rows.at(query.place.at === 'newest' || query.search ? 0 : -1)
+  useOutdated(newest ? [{ ...newest, topic }] : [], records.reload)
   return records
 }
 
@@ -129,7 +119,7 @@ function LeaderlessNotice({ of: { leaderless, progress } }: { readonly of: Recor
   return (
     <p class="notice warn" role="status">
       {names} {one ? 'has' : 'have'} no leader. {one ? 'Its' : 'Their'} records cannot be{' '}
-      {progress === undefined ? 'shown' : 'searched'} until a broker with a replica is running.
+      {progress === undefined ? 'shown' : 'searched'} until a leader is available.
     </p>
   )
 }
@@ -320,7 +310,7 @@ interface FooterProps {
 
 function Footer({ records, params, produce }: FooterProps) {
   const isSearch = params.text !== ''
-  const { isLoading, isAll, rows, error, skipped } = records
+  const { isLoading, isAll, rows, error } = records
   if (isLoading) return <p class="empty">{isSearch ? 'Searching…' : 'Loading…'}</p>
   if (params.kind === 'expression' && error?.startsWith('Invalid expression') === true) {
     return (
@@ -332,14 +322,7 @@ function Footer({ records, params, produce }: FooterProps) {
     )
   }
   if (error !== undefined || !isAll) return null
-  if (rows.length > 0) {
-    const more =
-      skipped > 0
-        ? ` Live mode skipped ${plural(skipped, 'record')} during a burst. Reload the page to see ` +
-          'all records.'
-        : ''
-    return isSearch ? null : <p class="empty">No more records.{more}</p>
-  }
+  if (rows.length > 0) return isSearch ? null : <p class="empty">No more records.</p>
   if (isSearch) {
     return (
       <div class="empty">

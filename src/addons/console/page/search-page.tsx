@@ -8,6 +8,7 @@ import { Failure } from './dialog.tsx'
 import { flowOrder, graphOf, topicNodeId } from './flow/graph.ts'
 import { count, fullTime, plural, time, ZONE, ZONE_NAME } from './format.ts'
 import { useShortcuts, usePolled, useInputText } from './hooks.ts'
+import { useOutdated } from './outdated.ts'
 import { RecordPanel } from './record-panel.tsx'
 import { KeyAndValueCells, scrollTo } from './records-view.tsx'
 import { navigate, pathToSearch, updateQuery, withQuery } from './routing.ts'
@@ -28,6 +29,7 @@ export function SearchPage({ query }: { readonly query: URLSearchParams }) {
   const typedKind = typed === text ? kind : (lasting ?? kindOf(typed))
   const [repeats, setRepeats] = useState(0)
   const [search, stop] = useSearch(text, kind, repeats)
+  useOutdated(search.rows, () => setRepeats((before) => before + 1))
   const field = useRef<HTMLInputElement>(null)
   useShortcuts({ '/': () => field.current?.focus() })
   useEffect(() => {

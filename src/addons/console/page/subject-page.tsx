@@ -81,17 +81,11 @@ function versionIn(query: URLSearchParams, name: string): number | undefined {
   return /^\d+$/.test(text) ? Number(text) : undefined
 }
 
-/** Loads a version. A version does not change, so the request is repeated only after a failure. */
+/** Polls a version, because a reset of the registry reuses version numbers. */
 function useVersion(subject: string, version: number | undefined): Polled<VersionInfo | undefined> {
-  const polled: Polled<VersionInfo | undefined> = usePolled(
-    `${version}`,
-    POLL_INTERVAL_MS,
-    async (signal) => {
-      if (version === undefined) return undefined
-      return polled.response ?? (await callApi('subjectVersion', { subject, version }, signal))
-    },
+  return usePolled(`${version}`, POLL_INTERVAL_MS, async (signal) =>
+    version === undefined ? undefined : callApi('subjectVersion', { subject, version }, signal),
   )
-  return polled
 }
 
 interface VersionChoiceProps {
@@ -190,7 +184,7 @@ function References({ of: { references } }: { readonly of: VersionInfo }) {
 }
 
 function ReferencedBy({ subject, version }: VersionName) {
-  const { response, error } = usePolled(`${version}`, 0, (signal) =>
+  const { response, error } = usePolled(`${version}`, POLL_INTERVAL_MS, (signal) =>
     callApi('referrers', { subject, version }, signal),
   )
   const { versions, omitted = 0 } = response ?? {}

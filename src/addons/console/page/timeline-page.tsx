@@ -106,7 +106,7 @@ function NotRecording({ isLost }: { readonly isLost: boolean }) {
 function useTimeline() {
   const [intervalMs, setIntervalMs] = useState(PAUSED_POLL_INTERVAL_MS)
   const polled = usePolled('timeline', intervalMs, (signal) => callApi('timeline', {}, signal))
-  const info = polled.response && 'state' in polled.response ? polled.response : undefined
+  const info = polled.last && 'state' in polled.last ? polled.last : undefined
   const isRecording = info?.state === 'recording'
   useEffect(() => {
     setIntervalMs(isRecording ? POLL_INTERVAL_MS : PAUSED_POLL_INTERVAL_MS)

@@ -5,7 +5,7 @@ import { Failure } from './dialog.tsx'
 import { GroupState } from './group-state.tsx'
 import { usePolled } from './hooks.ts'
 import { HeldBadge, LagValue } from './lag-value.tsx'
-import { MissingCoordinators } from './missing-coordinators.tsx'
+import { useCoordinators } from './missing-coordinators.tsx'
 
 const POLL_INTERVAL_MS = 2000
 
@@ -13,19 +13,19 @@ export function TopicGroups({ topic }: { readonly topic: string }) {
   const { response, error } = usePolled('groups', POLL_INTERVAL_MS, (signal) =>
     callApi('groupsOfTopic', { topic }, signal),
   )
-  if (response?.length === 0) {
+  const { isComplete, notice } = useCoordinators('groups')
+  if (isComplete && response?.length === 0) {
     return (
       <div class="empty">
         <p>No group has committed an offset for this topic.</p>
         <p>Consumers without a group, such as this console, are not listed.</p>
-        <MissingCoordinators of="groups" />
       </div>
     )
   }
   return (
     <div class="scroll">
       <Failure error={error} />
-      <MissingCoordinators of="groups" />
+      {notice}
       <table>
         <thead>
           <tr>

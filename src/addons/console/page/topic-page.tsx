@@ -41,9 +41,8 @@ interface TopicPageProps {
 }
 
 export function TopicPage({ topic, tab, query }: TopicPageProps) {
-  const { response: facts, error } = usePolled('topic', POLL_INTERVAL_MS, (signal) =>
-    callApi('topic', { topic }, signal),
-  )
+  const polled = usePolled('topic', POLL_INTERVAL_MS, (stop) => callApi('topic', { topic }, stop))
+  const { response: facts, last, error } = polled
   const [dialog, setDialog] = useState<OpenDialog>()
   const [reloadCount, setTurn] = useState(0)
   const [decoders, setDecoders] = useDecoders(topic)
@@ -95,9 +94,11 @@ export function TopicPage({ topic, tab, query }: TopicPageProps) {
       ) : tab === 'settings' ? (
         <SettingsView of={{ topic }} query={query} />
       ) : (
-        <RecordsView {...{ topic, facts, query, reloadCount, produce, decoders, setDecoders }} />
+        <RecordsView
+          {...{ topic, facts, error, query, reloadCount, produce, decoders, setDecoders }}
+        />
       )}
-      <TopicDialogs {...{ topic, facts, query, decoders, doing: dialog, done }} />
+      <TopicDialogs {...{ topic, facts: last, query, decoders, doing: dialog, done }} />
     </section>
   )
 }
@@ -123,12 +124,13 @@ function Summary({ facts }: { readonly facts: TopicInfo | undefined }) {
   const { partitions, policy } = facts
   const records = partitions.reduce((sum, { start, end }) => sum + end - start, 0)
   const bytes = partitions.reduce((sum, each) => sum + (each.bytes ?? 0), 0)
-  const isPart = partitions.some(({ leader }) => leader < 0)
+  const isPart = partitions.some(({ isUnknown }) => isUnknown)
+  const known = `${isPart ? 'at least ' : ''}${briefCount(records)}`
   return (
-    <span class="faint summary" title={count(records)}>
-      {isPart ? 'at least ' : ''}
-      {briefCount(records)} {records === 1 ? 'record' : 'records'} ·{' '}
-      {plural(partitions.length, 'partition')} · {size(bytes)}
+    <span class="faint summary" title={isPart ? undefined : count(records)}>
+      {isPart && records === 0 ? 'unknown number of' : known} {records === 1 ? 'record' : 'records'}{' '}
+      · {plural(partitions.length, 'partition')}
+      {partitions.some((each) => each.bytes === null) ? '' : ` · ${size(bytes)}`}
       {policy === 'delete' ? '' : ` · ${policy}`}
     </span>
   )

@@ -37,7 +37,7 @@ export function useStats(topics: readonly TopicEntry[], seen: readonly string[])
         policy: found.policies[i] ?? null,
         ends,
         at: found.at,
-        rate: perSecond === undefined ? before?.rate : Math.max(0, perSecond),
+        rate: perSecond === undefined ? undefined : Math.max(0, perSecond),
       })
     }
     known.current = next

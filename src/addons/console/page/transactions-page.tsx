@@ -8,7 +8,7 @@ import { useCanChange } from './cluster.ts'
 import { Confirm, Failure } from './dialog.tsx'
 import { age, count, fullTime } from './format.ts'
 import { usePolled } from './hooks.ts'
-import { MissingCoordinators } from './missing-coordinators.tsx'
+import { useCoordinators } from './missing-coordinators.tsx'
 
 const POLL_INTERVAL_MS = 2000
 
@@ -16,18 +16,21 @@ export function TransactionsPage() {
   const { response, error, reload } = usePolled('transactions', POLL_INTERVAL_MS, (signal) =>
     callApi('transactions', {}, signal),
   )
+  const { isComplete, notice } = useCoordinators('transactions')
   const [aborted, setAborted] = useState<string>()
   const canChange = useCanChange()
   return (
     <section class="page">
       <header class="bar">
         <h1>Transactions</h1>
-        <span class="faint">{response === undefined ? '' : `${count(response.length)} open`}</span>
+        <span class="faint">
+          {!response || !isComplete ? '' : `${count(response.length)} open`}
+        </span>
       </header>
       <Failure error={error} />
-      <MissingCoordinators of="transactions" />
+      {notice}
       <div class="scroll">
-        {response?.length === 0 ? (
+        {isComplete && response?.length === 0 ? (
           <div class="empty">
             <p>No open transactions.</p>
             <p>
