@@ -220,6 +220,7 @@ export class Application {
     this.#options.changed({
       state: isOut ? this.#state : isWorking ? 'working' : this.#member.state,
       reads,
+      committed: this.#member.committed,
       seen: this.#seen,
       settings: this.#settings,
       overruns: this.#overruns,

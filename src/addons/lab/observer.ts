@@ -111,7 +111,7 @@ export class Observer {
         const { index, leader, leaderEpoch: epoch, replicas, isr: inSync } = partition
         const before = previous?.topicsByName.get(topic)?.partitions[index]
         const cause =
-          before && before.leader !== leader && causeOf(before, partition, [previous!, image])
+          before && before.leader !== leader && causeOf(before, partition, [previous, image])
         const how = cause && { cause }
         const row: PartitionRow = { topic, index, leader, epoch, replicas, inSync, ...how }
         this.#tableStore.set('partitions', `${topic}-${index}`, row)

@@ -171,6 +171,8 @@ function narrateWrite(before: WriteRow | undefined, after: WriteRow, report: Rep
     if (after.isQueued) report(t`The producer has not delivered ${what} yet, and keeps trying`)
     else if (after.error === UNREACHED)
       report(t`The producer got no response for ${what} and is retrying`)
+    else if (why === 'LEADER_NOT_AVAILABLE')
+      report(t`The producer knows no leader for ${what} and is retrying`)
     else if (!isRejected(after)) report(t`The producer got ${why} for ${what} and is retrying`)
     else report(t`${what} was rejected: ${why}. The producer is retrying`, 'bad', true)
   }
@@ -226,7 +228,7 @@ function narrateClient(
   }
   for (const [partition, next] of Object.entries(after.reads)) {
     if (partition in before.reads) continue
-    const committed = view.offsets.get(`${settings.group}/${partition}`)
+    const committed = after.committed?.[partition]
     if (committed !== undefined && committed !== next) {
       report(t`${name} starts reading ${partition} at offset ${next}`)
     } else if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {

@@ -117,6 +117,8 @@ export interface ClientRow {
   readonly protocol?: 'consumer'
   /** The consumer's position in each assigned partition. */
   readonly reads: Readonly<Record<string, number>>
+  /** The committed offsets that the coordinator reported for the latest assignment. */
+  readonly committed?: Readonly<Record<string, number | undefined>> | undefined
   /** The most recent values that the consumer has processed, oldest first. */
   readonly seen: readonly string[]
   /** For a stream application, the value of each key. */

@@ -14,6 +14,7 @@ const REASONS: Readonly<Record<string, string>> = {
 export function reasonOf(error: Error, isRetried = false): string {
   if (!(error instanceof KafkaError))
     return isRetried || isRetriableError(error) ? UNREACHED : error.message
+  if (error.code === 'NETWORK_EXCEPTION') return UNREACHED
   const known = REASONS[error.code]
   if (known !== undefined) return `${known} (${error.code})`
   return isRetried ? error.code : error.message

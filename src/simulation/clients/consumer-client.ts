@@ -70,6 +70,8 @@ export interface ConsumerOptions {
 export interface ConsumerState {
   readonly state: 'joining' | 'reading' | 'working' | 'left'
   readonly reads: Readonly<Record<string, number>>
+  /** The committed offsets that the coordinator reported for the latest assignment. */
+  readonly committed?: Readonly<Record<string, number | undefined>> | undefined
   readonly seen: readonly string[]
 }
 
@@ -190,8 +192,11 @@ export class LabConsumer {
     const reads: Record<string, number> = {}
     for (const one of all) reads[formatTopicPartition(one)] = await consumer.position(one)
     await work?.begin?.(all.map(({ partition }) => partition))
+    const committed = Object.fromEntries(
+      all.map((one) => [formatTopicPartition(one), known?.get(one.partition)]),
+    )
     // Another rebalance may have started in the meantime.
-    if (consumer.isSettled()) this.#updateState({ state: 'reading', reads })
+    if (consumer.isSettled()) this.#updateState({ state: 'reading', reads, committed })
   }
 
   async #poll(): Promise<void> {

@@ -120,6 +120,20 @@ const REPLICATION: Condition[] = [
 
 const PRODUCERS: Condition[] = [
   [
+    /^The producer knows no leader for (.+) and is/,
+    (run, what) =>
+      writesOf(run, what).some(({ topic }) => {
+        const { length } = run.lab.cluster.metadata.topicsByName.get(topic).partitions
+        return run.messages
+          .filter(({ api, isRequest }) => api === 'Metadata' && !isRequest)
+          .flatMap(({ id }) => run.lab.decode(id)?.body.topics ?? [])
+          .some(
+            ({ name, partitions }) =>
+              name === topic && partitions.filter(({ leaderId }) => leaderId >= 0).length < length,
+          )
+      }),
+  ],
+  [
     /^The producer (?:got no response for|gave up on) (.+) (?:and is|without)/,
     (run, what) => writesOf(run, what).some((write) => produceErrors(run, write).length === 0),
   ],
