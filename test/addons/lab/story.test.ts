@@ -85,3 +85,20 @@ test.each([
     expect(learner.checker.story.filter((text) => never && text.includes(never))).toEqual([])
   },
 )
+
+test('the checker rejects invented reasons', { timeout: 120_000 }, async () => {
+  const learner = await freeLearner('1 partition, 3 replicas')
+  for (const line of ['write "a"', 'add a consumer to r'])
+    await learner.act(actOf(line, learner.lab.view)!, 3000)
+  const elected = 'so the controller elected node 2 as the leader of orders-0 (leader epoch 1)'
+  for (const text of [
+    `Node 1 gave up leadership, ${elected}`,
+    `Node 2 is the preferred leader and is in sync again, ${elected}`,
+    'Compaction on node 1 removed “a” because its transaction was aborted',
+    'Writing “a” failed: its transaction has already failed',
+    'consumer-1 resets its position in orders-0 because the committed offset is no longer in the log',
+  ]) {
+    expect(() => learner.checker.assertTrue(text)).toThrow(/^False/)
+  }
+  expect(() => learner.checker.assertTrue('A new sentence, so it is unchecked')).toThrow(/^No cond/)
+})
