@@ -593,6 +593,17 @@ export const STAGES: readonly Stage[] = [
     fullNeeds: [...JAVA, 'go'],
   },
   {
+    name: 'pipelines',
+    covers: 'compares 500 MQTT pipelines on the port, the bridge and the streams test driver',
+    command:
+      'node --import ./test/support/load-source.mjs test/e2e/mqtt-pipelines/main.ts --seed $SEED',
+    short:
+      'node --import ./test/support/load-source.mjs test/e2e/mqtt-pipelines/main.ts --seed $SEED --seeds 20',
+    sources: ['src/addons/mqtt/', 'src/addons/streams/', 'src/testing/reset/'],
+    needs: ['mosquitto'],
+    skipsBuild: true,
+  },
+  {
     name: 'faulty-setups',
     covers: 'starts Apache Kafka with the security set-ups about which Samsa warns',
     command: tsx('test/e2e/faulty-setups/main.ts'),
