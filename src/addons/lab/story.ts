@@ -450,10 +450,9 @@ function narratePowerLoss(
 }
 
 function hasCopy(write: WriteRow, view: View): boolean {
-  return [...view.nodes.keys()].some((id) => {
-    const record = view.records.get(`${id}/${write.topic}-${write.partition}/${write.offset}`)
-    return record !== undefined && matchesWrite(write, record)
-  })
+  // A retry may have written the record at a second offset.
+  const name = `/${write.topic}-${write.partition}/`
+  return [...view.records].some(([at, record]) => at.includes(name) && matchesWrite(write, record))
 }
 
 /** Narrates records that the previous leader acknowledged but the new leader never received. */
