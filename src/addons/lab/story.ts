@@ -416,7 +416,10 @@ function narrateLog(
   // Skip the steady producer's records, which would flood the narration.
   if (![...view.writes.values()].some((write) => matchesWrite(write, last))) return
   if (view.partitions.get(name)?.epoch !== after.epoch) return
-  const count = view.partitions.get(name)!.inSync.length
+  const { inSync } = view.partitions.get(name)!
+  // A follower stays in the ISR for a while after it has lost records.
+  if (!inSync.every((id) => view.records.has(`${id}/${name}/${after.highWatermark - 1}`))) return
+  const count = inSync.length
   const what = valueOf(last)
   if (count === 1)
     report(t`${what} counts as replicated because the leader is the only in-sync replica`, 'good')

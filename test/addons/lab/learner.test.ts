@@ -24,7 +24,8 @@ test.each(seedsOf(1, 2))(
   },
 )
 
-test.each(seedsOf(1, 8))(
+// With the last seed, an in-sync follower loses a record to a torn write.
+test.each([...seedsOf(1, 8), 630_197])(
   'the story of free play with seed %i is true',
   { timeout: 120_000 },
   async (seed) => {
