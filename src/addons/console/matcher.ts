@@ -11,6 +11,7 @@ import {
 import type { DecodedAt } from './decoding.ts'
 
 export interface Matcher extends Pick<RecordMatcher, 'mayHave' | 'unknown'> {
+  doubts(): string[]
   /** Returns whether the cursor's current record matches. */
   matches(cursor: RecordCursor, batch: BatchView, partition: number, decoded?: DecodedAt): boolean
 }
@@ -21,6 +22,7 @@ export function matcherFor(criteria: SearchCriteria): Matcher {
   return {
     mayHave: (records) => matcher.mayHave(records),
     unknown: () => matcher.unknown(),
+    doubts: () => matcher.doubts?.() ?? [],
     matches: (cursor, batch, partition, decodedAt) =>
       matcher.matches(new CursorRecord(cursor, batch, partition), (part) => {
         const decoded = decodedAt?.(part)

@@ -132,6 +132,8 @@ export interface SearchLine {
   readonly isDone: boolean
   /** Fields that the expression uses but that no record had. */
   readonly unknown: readonly string[]
+  /** Sentences that count the records that could not be parsed or had another type. */
+  readonly doubts?: readonly string[]
   /** Partitions that were not searched because they have no leader. */
   readonly leaderless: readonly number[]
   /** In a search of several topics, the error that ended the search of this topic. */
@@ -155,6 +157,7 @@ export interface SearchAllLine extends Pick<SearchLine, 'found' | 'done' | 'tota
   readonly rows: readonly TopicRow[]
   readonly topics: number
   readonly failures: readonly { readonly topic: string; readonly reason: string }[]
+  readonly doubts?: SearchAllLine['failures']
 }
 
 export interface ProduceRequest {

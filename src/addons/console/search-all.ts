@@ -35,6 +35,7 @@ export async function* searchAll(
       total,
       topics,
       failures: line.failure === undefined ? [] : [{ topic, reason: line.failure }],
+      doubts: (line.isDone && line.doubts?.map((reason) => ({ topic, reason }))) || [],
       isDone: finished.jobs === jobs.length,
     }
   }

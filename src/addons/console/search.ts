@@ -170,6 +170,7 @@ class SearchScanner {
       total: this.#total,
       isDone,
       unknown: isDone ? this.#matcher.unknown() : [],
+      doubts: this.#matcher.doubts(),
       leaderless: this.#leaderless,
     }
   }

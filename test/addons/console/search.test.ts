@@ -67,6 +67,7 @@ test('an expression finds matching records, and reports fields that no record ha
   expect(await found(bench, { expression: 'value.amout > 1' })).toMatchObject({
     found: 0,
     unknown: ['value.amout'],
+    doubts: ['1 record had a value that could not be parsed as a JSON object.'],
   })
   expect((await found(bench, { expression: 'value === null' })).found).toBe(1)
   await expect(found(bench, { expression: 'amount > 1' })).rejects.toThrow('try value.amount')

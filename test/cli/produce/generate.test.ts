@@ -62,7 +62,15 @@ test('keeps to the rate, and catches up on at most one second after a stall', as
   context.addFile('/a.proto', FILES['/a.proto'])
   const writers = await schemaWriters(context, { 'value-schema': '/a.proto' }, 't')
   const fixed = { key: new Map(), value: new Map() }
-  const generation = { count: 6, rate: 2, randomSeed: 1, startMs: undefined, keyField: 'id', fixed }
+  const generation = {
+    count: 6,
+    rate: 2,
+    randomSeed: 1,
+    startMs: undefined,
+    keyField: 'id',
+    fixed,
+    keysFrom: [],
+  }
   const sent = []
   for await (const batch of generatedRecords(context, generation, writers)) {
     sent.push(`${batch.length} at ${now}`)

@@ -276,7 +276,7 @@ function oneLine(text: string): string {
 function Progress({ records }: { readonly records: Records }) {
   const { progress, stop, isAll } = records
   if (progress === undefined) return null
-  const { done, total, found, isDone, unknown } = progress
+  const { done, total, found, isDone, unknown, doubts } = progress
   const part = total === 0 ? 1 : done / total
   const isOver = isDone || isAll
   const kept = records.rows.length
@@ -295,6 +295,7 @@ function Progress({ records }: { readonly records: Records }) {
           Stop
         </button>
       )}
+      {doubts?.length ? <span class="warned">{doubts.join(' ')}</span> : null}
       {isDone && found === 0 && unknown.length > 0 ? (
         <span class="warned">No record has the field {unknown.join(' or ')}.</span>
       ) : null}

@@ -120,7 +120,7 @@ function useSearch(text: string, kind: Kind, repeats: number): readonly [Search,
     const requested = { [kind]: text, zone: ZONE, decoders: storedDecoders() }
     listen('searchAll', requested, controller.signal, (line) => {
       insertNewest(kept, line.rows, MAX_SEARCH_RESULTS)
-      failures = failures.concat(line.failures)
+      failures = line.failures.concat(failures, line.doubts ?? [])
       setSearch({ ...line, rows: kept.toReversed(), failures, isRunning: !line.isDone })
     }).then(
       () => end({}),
