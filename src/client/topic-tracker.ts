@@ -25,8 +25,8 @@ export interface MarkedRecord {
 export type LogMark = Omit<MarkedRecord, 'key' | 'value'> & { readonly checksums: string }
 
 export function markOf({ offset, timestamp, key, value }: MarkedRecord): LogMark {
-  const checksums = [key, value].map((one) => one && crc32c(bytesOf(one), 0, one.length)).join()
-  return { offset, timestamp, checksums }
+  const sums = [key, value].map((one) => (one === null ? '' : crc32c(bytesOf(one), 0, one.length)))
+  return { offset, timestamp, checksums: sums.join() }
 }
 
 /**

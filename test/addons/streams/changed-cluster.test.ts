@@ -149,3 +149,17 @@ test('stream time survives a restart', async () => {
   }
   expect(seen).toEqual([start, start])
 })
+
+test.each([
+  { key: '', value: 'a' },
+  { key: 'k', value: '' },
+])('a store whose last change is %j is reused after a restart', async ({ key, value }) => {
+  const { kafka, run, results } = await stage({ in: 1, out: 1 })
+  const options = { stateDir: scratchDirectory(), warn: vi.fn() }
+  for (const count of [1, 2]) {
+    await kafka.produce('in', { key, value })
+    const streams = await run(concatenating(), options)
+    await results(count).finally(() => streams.close())
+  }
+  expect(options.warn.mock.calls.join()).not.toContain('cannot be reused')
+})
