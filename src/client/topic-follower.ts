@@ -20,6 +20,8 @@ export interface TopicFollowerOptions {
    * Called with the records of one partition. The next call is made after its promise settles.
    */
   readonly take: (from: TopicPartition, records: readonly DecodedRecord[]) => Promise<void> | void
+  /** Called between reads. A position also passes deleted records and transaction markers. */
+  readonly reached?: (positionOf: (partition: TopicPartition) => number) => void
   /** Called when a topic has been deleted or recreated. The follower stops reading that topic. */
   readonly gone: (topic: string) => void
   /** Called once for each failure that persists. The follower keeps retrying. */
@@ -107,7 +109,9 @@ export class TopicFollower {
   }
 
   async #run(): Promise<void> {
-    const { take, onRetriableError } = this.#options
+    const { take, reached, onRetriableError } = this.#options
+    const positionOf = (one: TopicPartition): number =>
+      this.#fetcher.has(one) ? (this.#fetcher.position(one)?.offset ?? -1) : -1
     while (!this.#isClosed) {
       const polled = this.#fetcher.step()
       const sets = polled.map(({ topic }) => this.#topics.get(topic))
@@ -120,6 +124,7 @@ export class TopicFollower {
           onRetriableError?.(asError(error))
         }
       }
+      reached?.(positionOf)
       await this.#fetcher.ready()
     }
   }

@@ -53,12 +53,15 @@ export class Destinations {
   /**
    * Returns the headers that apply to a record's delivery. Stream processors copy the headers of
    * their input, so a record whose MQTT topic is routed only to other Kafka topics is a derived
-   * one.
+   * one. Routes after the first match count too, because they may have applied before an edit.
    */
   deliveryHeaders(kafkaTopic: string, headers: readonly RecordHeader[]): readonly RecordHeader[] {
     const mqttTopic = headerText(headers, TOPIC_HEADER)
     if (mqttTopic === undefined || mqttTopic.length > MAX_TEXT_BYTES) return headers
-    const isDerived = this.of(mqttTopic).every(({ route, topic }) => route && topic !== kafkaTopic)
+    if (this.of(mqttTopic).some(({ route, topic }) => !route || topic === kafkaTopic))
+      return headers
+    const matches = this.#routes.flatMap((route) => findRoutes([route], mqttTopic))
+    const isDerived = matches.every((one) => this.#find(mqttTopic, one, []).topic !== kafkaTopic)
     return isDerived ? withoutDelivery(headers) : headers
   }
 

@@ -92,6 +92,10 @@ export class Feed {
       codecs: new Codecs(),
       onRetriableError: options.onRetriableError,
       take: (partition, records) => this.#onRecords(partition, records),
+      reached: (positionOf) => {
+        for (const [one] of this.#rereads)
+          if (positionOf(one) >= one.next) this.#rereads.delete(one)
+      },
       gone: (topic) => {
         options.metadataClient.invalidateTopic(topic)
         // The next refresh finds out whether the topic was deleted.
@@ -344,7 +348,6 @@ export class Feed {
     const offer = createRecordFanout(this.#options, source)
     const from = this.#rereads.has(source) ? source.next : 0
     for (const record of records) {
-      if (record.offset + 1 >= from) this.#rereads.delete(source)
       if (record.offset < from) continue
       if (this.#fullSubscribers.size > 0)
         await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))

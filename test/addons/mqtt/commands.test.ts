@@ -351,3 +351,16 @@ test('warns once that subscribers get only the field of a payload', async () => 
   await on.pass(2000)
   expect(on.said).toEqual([expect.stringContaining('subscribers of v/a get only this field')])
 })
+
+test('a session keeps its queued messages if a new route takes over their topic', async () => {
+  const on = await start(['v/# => all'])
+  const device = await on.device().connect('kept', { clean: false })
+  await device.subscribe('v/#')
+  device.link.destroy(null)
+  await on.write('all', ['a queued'], { 'mqtt.topic': 'v/a/obd' })
+  await on.pass(2000)
+  await on.restart(on.port, 'stop', undefined, ['v/+/obd => obd', 'v/# => all'])
+  const resumed = await on.device().connect('kept', { clean: false })
+  await on.pass(2000)
+  expect(resumed.messages).toEqual(['v/a/obd queued'])
+})

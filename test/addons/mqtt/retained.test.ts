@@ -1,7 +1,8 @@
 // Retained messages on Samsa's own port agree with what live subscribers get.
 import { describe, expect, test } from 'vitest'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { createTopics, deleteTopics } from '../../../src/client/admin.ts'
-import { produce } from '../../../src/client/index.ts'
+import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
 import type { On } from './statements.ts'
@@ -209,3 +210,34 @@ test.each(['typo/{key} <= limits retain', 'temp/{key} <= limits'])(
     expect(on.said.join().includes('was removed')).toBe(before.endsWith('retain'))
   },
 )
+
+test('a new route does not delay the start if the earlier records were deleted', async () => {
+  const on = await start(['typo/{key} <= limits retain'])
+  await on.write('limits', ['hall 1'])
+  await on.pass(2000)
+  const { partitions } = await passing(on.bench, on.client.topic('limits'))
+  const topics = [{ name: 'limits', partitions: partitions.map((one) => ({ ...one, offset: -1 })) }]
+  await passing(on.bench, on.client.send(DeleteRecords, { topics, timeoutMs: 1000 }))
+  expect(await on.values('limits')).toEqual([])
+  const before = on.bench.clock.monotonic()
+  await on.restart(on.port, 'stop', undefined, ['temp/{key} <= limits retain'])
+  expect(on.bench.clock.monotonic() - before).toBeLessThan(2000)
+})
+
+test('a new route finishes its reread at a transaction marker', async () => {
+  const on = await start(['temp/{key} <= limits'])
+  await on.write('limits', ['hall 1'])
+  const opening = TransactionalProducer.open({ client: on.client, transactionalId: 'tx' })
+  const producer = await passing(on.bench, opening)
+  producer.send('limits', { ...recordsFrom(['hall 2'])[0]!, timestamp: on.bench.clock.now() })
+  await passing(on.bench, producer.commit())
+  await on.pass(1000)
+  await (await on.device().connect('kept', { clean: false })).subscribe('temp/+')
+  await on.pass(2000)
+  const retaining = ['temp/{key} <= limits retain']
+  const port = await on.restart(on.port, 'stop', undefined, retaining)
+  expect(await served(on, 'temp/+')).toEqual(['temp/hall 2'])
+  const before = on.bench.clock.monotonic()
+  await on.restart(port, 'stop', undefined, retaining)
+  expect(on.bench.clock.monotonic() - before).toBeLessThan(2000)
+})
