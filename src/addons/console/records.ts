@@ -213,7 +213,8 @@ export async function* streamLiveRecords(
         newest.map((record) => rowOf({ ...record, transaction: null }, decoding)),
       )
       // The stream reads uncommitted data, so it does not learn the outcomes of transactions.
-      const stable = await listOffsets(await session.client(), topic, partitions, LAST_STABLE)
+      const active = [...new Set(newest.map((one) => one.partition))]
+      const stable = await listOffsets(await session.client(), topic, active, LAST_STABLE)
       const unsure = newest.filter(
         (one) => one.isTransactional || one.offset >= stable.get(one.partition)!,
       )

@@ -201,3 +201,16 @@ test('the overview reports the broker and its offline partitions', async () => {
     lag: { lag: 1, unknownLags: 1, isPartial: true },
   })
 })
+
+test('the live view keeps streaming if another partition loses its leader', async () => {
+  bench.boot(2)
+  await bench.pass(5000)
+  const wish = { topic: 't', from: { 0: 1, 1: 0 } }
+  const live = streamLiveRecords(around, wish, new AbortController().signal)
+  const next = async () => (await run(live.next())).value.rows.map(({ value }) => value.text)
+  expect([await next(), await next()]).toEqual([[], ['of 1']])
+  await bench.kill(2)
+  await run(produce(await around.client(), 't', [record('later', { partition: 0 })]))
+  expect(await next()).toEqual(['later'])
+  await run(live.return(undefined))
+})
