@@ -159,7 +159,7 @@ class Compiler {
       case 'UnaryExpression':
         return orUndefined(this.#unary(node, part(node.argument)))
       case 'BinaryExpression':
-        return orUndefined(this.#binary(node, part(node.left), part(node.right)))
+        return orUndefined(this.#binary(node, locals))
       case 'LogicalExpression':
         return logical(node.operator, part(node.left), part(node.right))
       case 'ConditionalExpression': {
@@ -267,8 +267,9 @@ class Compiler {
     return this.#fail(start, `the operator ${operator} is not supported in a search`)
   }
 
-  #binary(node: SyntaxNode, one: Evaluate, other: Evaluate): Evaluate {
+  #binary(node: SyntaxNode, locals: readonly string[]): Evaluate {
     const { operator, left, right, start, end } = node
+    const [one, other] = [this.compile(left, locals), this.compile(right, locals)]
     if (/^\d{4}-\d\d?-\d\d?$/.test(this.#text.slice(start, end)))
       this.#fail(start, "put a date in quotes, as in '2026-12-24'")
     const mismatch = this.#mismatchOf(node)
@@ -284,7 +285,7 @@ class Compiler {
     if (!(operator in COMPARISONS))
       this.#fail(left.end, `the operator ${operator} is not supported in a search`)
     const given = left.name === 'time' ? right : right.name === 'time' ? left : undefined
-    if (typeof given?.value === 'string' && /^\d\d?[:./]/.test(given.value))
+    if (given && !locals.includes('time') && /^['"]\d\d?[:./]/.test(given.raw ?? ''))
       this.#fail(given.start, "a time must start with the date, as in '2026-12-24T18:00'")
     const compare = comparison(operator, this.#timeOf, mismatch)
     return (scope) => compare(one(scope), other(scope))

@@ -58,7 +58,7 @@ export function timeDifference(
   if (first === undefined || second === undefined) {
     // The start of a date, such as '2026-12', has the right order as text.
     const rest = first === undefined ? one : other
-    const isOtherText = typeof rest === 'string' && !/^\d{4}(-\d\d)?$/.test(rest)
+    const isOtherText = typeof rest === 'string' && !/^(\d{4}(-\d\d)?)?$/.test(rest)
     if (isOtherText && typeof (first ? one : second && other) === 'string') mismatch()
     return undefined
   }

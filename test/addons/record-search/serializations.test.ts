@@ -117,3 +117,12 @@ test('rejects a date without quotes, and a text that is too long to compile', ()
   for (const text of ['ab', 'é😀é', '",'].map((part) => ''.padEnd(4000, part)))
     expect(recordMatcher({ text }).matches(recordOf(text))).toBe(true)
 })
+
+test.each(["value.slots.some((time) => time > '18:00')", "value.at != ''"])(
+  'a valid comparison has no error or doubt: %s',
+  (expression) => {
+    const matcher = recordMatcher({ expression })
+    expect(matcher.matches(recordOf('{"slots":["19:00"],"at":"2026-12-24T18:00:00Z"}'))).toBe(true)
+    expect(matcher.doubts!()).toEqual([])
+  },
+)
