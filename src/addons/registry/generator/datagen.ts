@@ -78,6 +78,8 @@ function numbersOf(hint: Json, type: AvroType) {
   const isNumeric = decimal !== undefined || /int|long|float|double|string/.test(type.kind)
   const one = 10n ** BigInt(scale)
   const unitsOf = (value: Json | undefined): bigint | undefined => {
+    const count = typeof value === 'string' ? time?.parse(value) : undefined
+    if (count !== undefined) return BigInt(count)
     if (!(value instanceof JsonNumber) || !isNumeric) return undefined
     if (value.isWrittenAsInteger) return BigInt(value.text) * one
     const units = Math.round(Number(value.text) * 10 ** scale)

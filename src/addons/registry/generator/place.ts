@@ -3,6 +3,8 @@ import { InvalidRecord, quoted, truncateText } from '../formats/errors.ts'
 import type { Json } from '../formats/json.ts'
 import { type Hint, hintOf, nameHintOf } from './hints.ts'
 
+const ADDRESS = /[Aa]ddress|ADDRESS|Location|(?<![a-zA-Z])(location|LOCATION)/
+
 /** A field that must be present. Its value is generated unless it has `readings`. */
 export interface FixedField {
   /** The possible meanings of the user's text, such as 7 and "7". The first valid one is used. */
@@ -78,7 +80,7 @@ export class Place {
   field(name: string, typeName = ''): Place {
     let hint = this.#hint(name, hintOf)
     if (hint === 'name') hint = this.#hint(`${this.#fieldName} ${typeName} `, nameHintOf)
-    else if (/^state$/i.test(name) && /address|location/i.test(this.#fieldName + typeName))
+    else if (/^state$/i.test(name) && ADDRESS.test(`${this.#fieldName} ${typeName}`))
       hint = 'region'
     // In a list of pairs, the key is a label rather than an ID.
     else if (name === 'key' && this.isRepeated) hint = 'word'

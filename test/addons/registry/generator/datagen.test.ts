@@ -62,3 +62,14 @@ test('reads a name together with its earlier words and its record', () => {
     expect(value.address.state).toMatch(/^[A-Z]/)
   }
 })
+
+test('a released value stays if it is a time within the range', () => {
+  const times = (hints) =>
+    values('AVRO', recordOf({ at: hinted('long', hints, { logicalType: 'timestamp-millis' }) }))
+  expect(times({ range: { min: 0, max: 4e12 } })).toEqual(times({}))
+})
+
+test.each(['Allocation', 'Relocation'])('a released value stays for the state of %s', (name) => {
+  const fields = { state: 'string' }
+  expect(values('AVRO', recordOf(fields, name))).toEqual(values('AVRO', recordOf(fields)))
+})
