@@ -189,6 +189,7 @@ const IDLE_MS = 10 * 60_000
 function serveIpcConnections(server: Server): Promise<void> {
   let taken = 0
   let open = 0
+  const sockets = new Set<Socket>()
   let idle: NodeJS.Timeout | undefined
   const report = (): void => {
     const message: IdleConsole = { taken }
@@ -204,12 +205,17 @@ function serveIpcConnections(server: Server): Promise<void> {
     }
     // The browser closed the connection before it arrived here.
     if (socket === undefined) return closed()
-    socket.once('close', closed)
+    sockets.add(socket)
+    socket.once('close', closed).once('close', () => sockets.delete(socket))
     server.emit('connection', socket)
     socket.resume()
   })
   return new Promise((resolve) => {
-    process.once('disconnect', resolve)
+    process.once('disconnect', () => {
+      // A server that never listened does not close them, so open pages would keep this process alive.
+      for (const socket of sockets) socket.destroy()
+      resolve()
+    })
     // Ignore Ctrl-C, which reaches every process of the terminal. The broker ends this process when
     // it stops.
     process.on('SIGINT', () => undefined)
