@@ -42,7 +42,7 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
 }
 
 const DATE =
-  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d)(:\d\d)?(:\d\d)?(?:[.,](\d+))? ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d)(:\d\d)?(:\d\d)?:?(?:[.,](\d+))? ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i
 
 /**
  * Subtracts two dates, or returns undefined if an operand is neither ISO 8601 nor epoch
@@ -63,7 +63,8 @@ export function timeDifference(
     return undefined
   }
   // Outside the years 1973 to 5138, a number probably counts seconds or microseconds.
-  if ([one, other].some((ms) => typeof ms === 'number' && (ms < 1e11 || ms >= 1e14))) mismatch()
+  if ([one, other].some((ms) => typeof ms === 'number' && ms !== 0 && (ms < 1e11 || ms >= 1e14)))
+    mismatch()
   if (first.hasZone !== second.hasZone) {
     const zoned = first.hasZone ? first : second
     zoned.ms = timeOfIso(timeOf(zoned.ms).replace(/[+-]\d\d:\d\d$/, 'Z'))
@@ -76,6 +77,8 @@ function parseTime(value: unknown): { ms: number; nanos: number; hasZone: boolea
   const parts = typeof value === 'string' && value[4] === '-' && DATE.exec(value)
   if (!parts) return undefined
   const [, date, hour = '00', minute = ':00', second = ':00', fraction = '', zone] = parts
+  // JavaScript reads February 30 as a day in March.
+  if (/-(02-3|(0[469]|11)-31)/.test(date!)) return undefined
   const digits = fraction.padEnd(9, '0')
   const offset = zone?.length === 3 ? `${zone}:00` : (zone ?? 'Z')
   const ms = timeOfIso(`${date}T${hour}${minute}${second}.${digits.slice(0, 3)}${offset}`)

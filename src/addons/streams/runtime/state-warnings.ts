@@ -64,7 +64,7 @@ export class StateWarnings {
     this.#options.warnings.raise(
       `rewound ${topic}`,
       `The offset of ${topic}-${this.#partition} was reset to ${offset}, but these stores keep their ` +
-        `state: ${listOf(kept)}. Repeated records count twice, or are too late for their windows. ` +
+        `state: ${listOf(kept)}. Any repeated record counts twice, or is too late for its window. ` +
         'To recompute the results, use a new applicationId',
     )
   }
