@@ -172,6 +172,8 @@ class Compiler {
       }
       case 'ArrowFunctionExpression':
         return this.#arrow(node, locals)
+      case 'NewExpression':
+        return this.#fail(node.start, "new is not supported; write a date as '2026-12-24'")
       case 'AssignmentExpression':
         return this.#fail(node.left.end, 'use == to compare values')
       default:
@@ -184,9 +186,9 @@ class Compiler {
   }
 
   /** Returns a function that notes that the current record does not suit a node. */
-  #mismatchOf({ start, end }: SyntaxNode, what?: string): () => void {
+  #mismatchOf({ start, end }: SyntaxNode, what?: string): (advice?: string) => void {
     const doubt = what ?? `another type than ${this.#text.slice(start, end)} needs`
-    return () => void (this.doubt ??= doubt)
+    return (advice = '') => void (this.doubt ??= doubt + advice)
   }
 
   #name({ name, start }: SyntaxNode, locals: readonly string[]): Evaluate {

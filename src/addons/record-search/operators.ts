@@ -27,7 +27,11 @@ export const ARITHMETIC: Operators = {
 }
 
 /** Returns a comparison, which calls `mismatch` if the operands' types make it meaningless. */
-export function comparison(operator: string, timeOf: TimeFormat, mismatch: () => void) {
+export function comparison(
+  operator: string,
+  timeOf: TimeFormat,
+  mismatch: (advice?: string) => void,
+) {
   const compare = COMPARISONS[operator] as (one: unknown, other: unknown) => boolean
   const [isOrder, isStrict] = [/[<>]/.test(operator), operator.length === 3]
   return (one: unknown, other: unknown): boolean => {

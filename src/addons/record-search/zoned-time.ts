@@ -41,30 +41,32 @@ function formatOf(timeZone: string): Intl.DateTimeFormat {
   }
 }
 
+const DATE_ADVICE = ". A date must be like '2026-12-24 18:00', or in epoch milliseconds"
 const DATE =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d)(:\d\d)?(:\d\d)?:?(?:[.,](\d+))? ?(Z|[+-]\d\d(?::?\d\d)?)?)?$/i
 
 /**
- * Subtracts two dates, or returns undefined if an operand is neither ISO 8601 nor epoch
- * milliseconds. A date without a time zone is in the zone of `timeOf`.
+ * Subtracts two dates in ISO 8601 or epoch milliseconds. Returns NaN for a date and other text, and
+ * undefined for other operands. A date without a time zone is in the zone of `timeOf`.
  */
 export function timeDifference(
   one: unknown,
   other: unknown,
   timeOf: TimeFormat,
-  mismatch: () => void,
+  mismatch: (advice: string) => void,
 ): number | undefined {
   const [first, second] = [parseTime(one), parseTime(other)]
   if (first === undefined || second === undefined) {
     // The start of a date, such as '2026-12', has the right order as text.
     const rest = first === undefined ? one : other
     const isOtherText = typeof rest === 'string' && !/^(\d{4}(-\d\d)?)?$/.test(rest)
-    if (isOtherText && typeof (first ? one : second && other) === 'string') mismatch()
-    return undefined
+    if (!isOtherText || typeof (first ? one : second && other) !== 'string') return undefined
+    mismatch(DATE_ADVICE)
+    return NaN
   }
   // Outside the years 1973 to 5138, a number probably counts seconds or microseconds.
   if ([one, other].some((ms) => typeof ms === 'number' && ms !== 0 && (ms < 1e11 || ms >= 1e14)))
-    mismatch()
+    mismatch(DATE_ADVICE)
   if (first.hasZone !== second.hasZone) {
     const zoned = first.hasZone ? first : second
     zoned.ms = timeOfIso(timeOf(zoned.ms).replace(/[+-]\d\d:\d\d$/, 'Z'))

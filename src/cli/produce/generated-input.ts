@@ -4,7 +4,7 @@ import { printableLines } from '../../../base/printable.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { TopicKeys } from '../../addons/record-files/topic-keys.ts'
 import { type Client, consume } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
 import { recordReader, type SchemaWriters } from '../shared/record-schemas.ts'
@@ -27,6 +27,8 @@ export async function readKeys(
 ): Promise<Keys> {
   const found: Keys = new Map()
   for (const { name, value: topic } of keysFrom) {
+    if (!(await client.metadata(null)).topics.some((one) => one.name === topic))
+      throw usageFailure(`--keys-from names the topic '${topic}', which does not exist.`)
     const reader = await recordReader(context, { 'schema-registry': registry }, true)
     const keys = new TopicKeys(topic, (message) => {
       throw new StartFailure(message, EXIT_FAILURE)

@@ -38,6 +38,7 @@ test.each([
   ['time >= "2025-12-21" && time < "2025-12-22"', true],
   ['time > "2025-12-21 19:"', false],
   ['"2026-02-30" == "2026-03-02"', false],
+  ['time > "1h" || time < "Sun Aug 31"', false],
   ['offset % 2 == 1 && partition == 2', true],
   ['value.amount > 100 ? offset > 40 : false', true],
   ['`${key}!` == "customer-7!"', true],

@@ -102,7 +102,9 @@ test.each([
 ])('counts the records whose type does not suit %s', (expression) => {
   const matcher = recordMatcher({ expression })
   for (let i = 0; i < 2; i++) matcher.matches(recordOf('{"name":"Sam","seconds":1767614400}'))
-  expect(matcher.doubts!()).toEqual([`2 records had another type than ${expression} needs.`])
+  expect(matcher.doubts!()).toEqual([
+    expect.stringContaining(`2 records had another type than ${expression} needs.`),
+  ])
 })
 
 test('counts the records that cannot be parsed, even if others match', () => {

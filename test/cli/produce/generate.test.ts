@@ -126,7 +126,8 @@ test('--keys-from fills a field with the current keys of another topic', async (
   const { out } = await run(consume, 'visits @ --from-beginning')
   expect(new Set(out.match(/(?<="city":")\w+/g))).toEqual(new Set(['Rome', '7']))
   await expect(run(produce, `${line}visits`)).rejects.toThrow('has no records with a key')
-  await expect(run(produce, `${line}cities --set city=a`)).rejects.toThrow('Cannot set both')
+  await expect(run(produce, `${line}cities --set city=a`)).rejects.toThrow('is set twice')
+  await expect(run(produce, `${line}citys`)).rejects.toThrow("'citys', which does not exist")
 })
 
 test.each([

@@ -169,6 +169,7 @@ function fixedTree(
   const paths = [...fixed.keys(), ...keys.keys()]
   for (const [index, path] of paths.entries()) {
     const inner = paths.find((other, at) => at !== index && `${other}.`.startsWith(`${path}.`))
+    if (inner === path) throw new GenerationError(`${quoted(path)} is set twice. Remove one.`)
     if (inner !== undefined)
       throw new GenerationError(`Cannot set both ${quoted(path)} and ${quoted(inner)}. Remove one.`)
     const readings = fixed.has(path) && readingsOf(fixed.get(path)!, false)

@@ -463,11 +463,10 @@ function tableOf(operator: string, how: readonly unknown[]): object {
   if (!isObject || !('source' in table || 'getter' in table)) {
     throw invalid(`${operator} expects a table or a stream, but got ${kindOf(table)}`)
   }
-  const [count, form] = 'source' in table ? [2, 'joiner'] : [3, 'select, joiner']
+  const [count, kind, form] =
+    'source' in table ? [2, 'KTable', 'joiner'] : [3, 'GlobalKTable', 'select, joiner']
   if (how.length === count) return table
-  throw invalid(
-    `${operator} with a ${table.constructor.name} expects the arguments (table, ${form})`,
-  )
+  throw invalid(`${operator} with a ${kind} expects the arguments (table, ${form})`)
 }
 
 /** Returns the stage after an operator that may have changed both keys and values. */
