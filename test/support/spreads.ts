@@ -25,7 +25,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/addons/lab/page/player.ts': 2,
   'src/simulation/simulated-quorum.ts': 1,
   'src/simulation/simulation.ts': 1,
-  'src/addons/mqtt/properties.ts': 1,
+  'src/addons/mqtt/protocol/properties.ts': 1,
   'src/addons/registry/serde/registry-client.ts': 1,
   'src/addons/streams/dsl/k-table.ts': 1,
   'src/testing/control-port/control-routes.ts': 1,

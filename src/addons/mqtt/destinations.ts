@@ -12,7 +12,7 @@ import {
   type Route,
   type RouteMatch,
 } from './routes.ts'
-import { MAX_TEXT_BYTES } from './topic-filter.ts'
+import { MAX_TEXT_BYTES } from './protocol/topic-filter.ts'
 
 /** The dead-letter reason for a message that matches no route. */
 export const NO_ROUTE = 'no route matches the MQTT topic'

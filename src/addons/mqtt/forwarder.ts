@@ -9,7 +9,7 @@ import { type Destination, Destinations, NO_ROUTE, readPayload } from './destina
 import { headerText, PUBLISHER_HEADER, RETAINED, TOPIC_HEADER } from './headers.ts'
 import { HEADER_WEIGHT, weightOf, withQos } from './headers.ts'
 import { MAX_FORWARDED_BYTES, MAX_WAITING_BYTES } from './limits.ts'
-import type { FinishRetain, RecordPosition, RetainedMessage } from './retained.ts'
+import type { FinishRetain, RecordPosition, RetainedMessage } from './port/retained.ts'
 import type { Route } from './routes.ts'
 import { causeOf } from './stall-causes.ts'
 import type { Stalls } from './stalls.ts'

@@ -3,9 +3,14 @@
 // properties.
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
-import { NO_PROPERTIES, type Properties } from './properties.ts'
-import type { Qos } from './publish.ts'
-import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
+import { NO_PROPERTIES, type Properties } from './protocol/properties.ts'
+import type { Qos } from './protocol/publish.ts'
+import {
+  hasControlCharacter,
+  invalidTopicName,
+  MAX_TEXT_BYTES,
+  textOf,
+} from './protocol/topic-filter.ts'
 
 /** Holds the MQTT topic of every record that was published over MQTT. */
 export const TOPIC_HEADER = 'mqtt.topic'

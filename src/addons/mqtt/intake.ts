@@ -5,9 +5,9 @@ import type { RecordHeader } from '../../../protocol/records/index.ts'
 import type { Forwarder, MqttMessage } from './forwarder.ts'
 import { headersOf } from './headers.ts'
 import { MAX_WAITING_MESSAGES } from './limits.ts'
-import type { PacketLink } from './packet-link.ts'
-import type { Publish } from './publish.ts'
-import { REASONS } from './reasons.ts'
+import type { PacketLink } from './protocol/packet-link.ts'
+import type { Publish } from './protocol/publish.ts'
+import { REASONS } from './protocol/reasons.ts'
 
 interface PendingMessage {
   readonly messageId: number

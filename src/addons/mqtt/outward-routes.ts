@@ -7,7 +7,12 @@
 // contain '/', except in the last level, where it may expand to several levels.
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import { hasControlCharacter, invalidTopicName, MAX_TEXT_BYTES, textOf } from './topic-filter.ts'
+import {
+  hasControlCharacter,
+  invalidTopicName,
+  MAX_TEXT_BYTES,
+  textOf,
+} from './protocol/topic-filter.ts'
 
 /** A placeholder in the MQTT topic, which is filled from each record. */
 interface Placeholder {

@@ -1,7 +1,7 @@
 // Finds routes that are valid but probably not what their author meant.
 import type { OutwardRoute } from './outward-routes.ts'
 import { type AnyRoute, inboundRoutes, type Route } from './routes.ts'
-import { covers, wildcardsOf } from './topic-filter.ts'
+import { covers, wildcardsOf } from './protocol/topic-filter.ts'
 
 /** Levels that are wildcards in shells, AMQP or NATS, but plain text in MQTT. */
 const FOREIGN_WILDCARD = /^(\*+|>)$/

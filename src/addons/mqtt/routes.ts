@@ -8,7 +8,12 @@
 import { joinShortened } from '../../../base/number-text.ts'
 import { type Fail, type OutwardRoute, parseOutwardRoute, wordsOf } from './outward-routes.ts'
 import { RETAINED_TOPIC } from './own-topics.ts'
-import { invalidSubscription, matchTopic, wildcardsOf, withoutShare } from './topic-filter.ts'
+import {
+  invalidSubscription,
+  matchTopic,
+  wildcardsOf,
+  withoutShare,
+} from './protocol/topic-filter.ts'
 
 /**
  * One part of a template: literal text, the 1-based number of a wildcard, or 0 for the whole MQTT

@@ -2,7 +2,7 @@
 // rules of one listener, and the broker's ACLs, quotas and connection limits.
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
-import type { Guard } from '../../addons/mqtt/guard.ts'
+import type { Guard } from '../../addons/mqtt/port/guard.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { KafkaError } from '../../client/index.ts'
 import { staticLayers } from '../../config/layers.ts'

@@ -1,6 +1,6 @@
 // The fixture's handle on its running brokers. No public declaration may name this type, because
 // that would pull half of the broker into the package's type declarations.
-import type { RunningMqttPort } from '../../addons/mqtt/port.ts'
+import type { RunningMqttPort } from '../../addons/mqtt/port/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../../broker/assembly/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
+import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Listening } from '../../../src/net/network.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'

@@ -1,6 +1,6 @@
 // Restarts the bridge with other routes, while its session keeps the earlier subscriptions.
 import { expect, test } from 'vitest'
-import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
+import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseRoute } from '../../../src/addons/mqtt/routes.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'

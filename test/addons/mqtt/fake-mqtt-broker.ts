@@ -1,9 +1,9 @@
 // A minimal MQTT broker for one client. It keeps unacknowledged messages and resends them when the
 // client reconnects, as a real broker does for a persistent session.
 import type { Clock } from '../../../base/clock.ts'
-import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
-import type { Packet } from '../../../src/addons/mqtt/packets.ts'
-import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
+import { PacketLink } from '../../../src/addons/mqtt/protocol/packet-link.ts'
+import type { Packet } from '../../../src/addons/mqtt/protocol/packets.ts'
+import { matchTopic } from '../../../src/addons/mqtt/protocol/topic-filter.ts'
 import type { Network } from '../../../src/net/network.ts'
 import { format } from './test-device.ts'
 

@@ -1,7 +1,7 @@
 // Runs a bridge on virtual time, with the mistakes and faults that an operator can cause.
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
+import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import { createTopics, deleteTopics } from '../../../src/client/admin.ts'
 import { produce } from '../../../src/client/index.ts'

@@ -1,6 +1,6 @@
 // Tests the memory limit that the inboxes of all subscribers share.
 import { expect, test } from 'vitest'
-import { Inbox } from '../../../src/addons/mqtt/inbox.ts'
+import { Inbox } from '../../../src/addons/mqtt/port/inbox.ts'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 

@@ -1,6 +1,6 @@
 // The length, packet identifier and text rules of every packet type, in MQTT 3.1.1 and 5.
 import { expect, test } from 'vitest'
-import { loadPacketFormat } from '../../../src/addons/mqtt/packets.ts'
+import { loadPacketFormat } from '../../../src/addons/mqtt/protocol/packets.ts'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import { packet, text } from './statements.ts'

@@ -1,6 +1,6 @@
 // Tests messages that resemble a copy of the previous message, but are not one.
 import { expect, test } from 'vitest'
-import { MessageCopies, subscriptionIdOf } from '../../../src/addons/mqtt/message-copies.ts'
+import { MessageCopies, subscriptionIdOf } from '../../../src/addons/mqtt/bridge/message-copies.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 
 async function receiverOf(...filters) {

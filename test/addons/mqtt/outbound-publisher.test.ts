@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import { deleteTopics, increasePartitions } from '../../../src/client/admin.ts'
 import { committedOffsets, produce } from '../../../src/client/index.ts'
-import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
+import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf, until } from '../../support/broker-client.ts'

@@ -1,7 +1,7 @@
 // Runs the built-in MQTT port with a broker, on an in-memory network and file system.
 import { seededRandom } from '../../../base/random.ts'
-import type { Guard } from '../../../src/addons/mqtt/guard.ts'
-import { openMqttPort, type RunningMqttPort } from '../../../src/addons/mqtt/port.ts'
+import type { Guard } from '../../../src/addons/mqtt/port/guard.ts'
+import { openMqttPort, type RunningMqttPort } from '../../../src/addons/mqtt/port/port.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import { type Client, produce } from '../../../src/client/index.ts'
 import type { Network, Socket } from '../../../src/net/network.ts'

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
-import { loadPacketFormat, PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
+import { loadPacketFormat, PacketSplitter } from '../../../src/addons/mqtt/protocol/packets.ts'
 
 const format = loadPacketFormat()
 

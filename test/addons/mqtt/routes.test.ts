@@ -9,7 +9,7 @@ import {
   parseRoute,
   parseRouteFile,
 } from '../../../src/addons/mqtt/routes.ts'
-import { covers, matchTopic, overlap } from '../../../src/addons/mqtt/topic-filter.ts'
+import { covers, matchTopic, overlap } from '../../../src/addons/mqtt/protocol/topic-filter.ts'
 
 function match(filter: string, topic: string) {
   return matchTopic(filter.split('/'), topic.split('/'))

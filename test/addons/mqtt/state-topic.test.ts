@@ -1,7 +1,7 @@
 // Tests the topic in which the port stores sessions.
 import { expect, test } from 'vitest'
 import { Producer } from '../../../src/client/index.ts'
-import { StateTopic } from '../../../src/addons/mqtt/state-topic.ts'
+import { StateTopic } from '../../../src/addons/mqtt/port/state-topic.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../../support/broker-client.ts'
 

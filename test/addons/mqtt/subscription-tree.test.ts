@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
-import { SubscriptionTree } from '../../../src/addons/mqtt/subscription-tree.ts'
-import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
+import { SubscriptionTree } from '../../../src/addons/mqtt/port/subscription-tree.ts'
+import { matchTopic } from '../../../src/addons/mqtt/protocol/topic-filter.ts'
 
 test('the tree finds the same subscribers as matching every filter', () => {
   const random = seededRandom(11)

@@ -1,7 +1,7 @@
 // An MQTT client for tests, which sends packets and records the packets that it receives.
 import { generate, type ISubscription, parser } from 'mqtt-packet'
-import { PacketLink } from '../../../src/addons/mqtt/packet-link.ts'
-import type { IConnectPacket, Packet } from '../../../src/addons/mqtt/packets.ts'
+import { PacketLink } from '../../../src/addons/mqtt/protocol/packet-link.ts'
+import type { IConnectPacket, Packet } from '../../../src/addons/mqtt/protocol/packets.ts'
 import type { BrokerHarness } from '../../support/broker-harness.ts'
 import { until } from '../../support/broker-client.ts'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import * as fc from 'fast-check'
 import { test } from 'vitest'
-import { matchTopic } from '../../../src/addons/mqtt/topic-filter.ts'
-import { TopicMap } from '../../../src/addons/mqtt/topic-map.ts'
+import { matchTopic } from '../../../src/addons/mqtt/protocol/topic-filter.ts'
+import { TopicMap } from '../../../src/addons/mqtt/port/topic-map.ts'
 
 const levels = (...names) => fc.array(fc.constantFrom(...names), { minLength: 1, maxLength: 3 })
 

@@ -2,8 +2,8 @@
 // following RFC 6455.
 import { expect, test } from 'vitest'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
-import { startBridge } from '../../../src/addons/mqtt/bridge.ts'
-import { PacketSplitter } from '../../../src/addons/mqtt/packets.ts'
+import { startBridge } from '../../../src/addons/mqtt/bridge/bridge.ts'
+import { PacketSplitter } from '../../../src/addons/mqtt/protocol/packets.ts'
 import { parseAnyRoute } from '../../../src/addons/mqtt/routes.ts'
 import type { Socket } from '../../../src/net/network.ts'
 import { passing, until } from '../../support/broker-client.ts'

@@ -1,0 +1,77 @@
+// Reports the state of the bridge's connection to its MQTT broker, with the routes that it affects.
+import type { Address } from '../../../net/network.ts'
+import type { LogCallback } from '../kafka-side.ts'
+import { type AnyRoute, inputsOf, inboundRoutes, outboundRoutes } from '../routes.ts'
+import type { Stalls } from '../stalls.ts'
+
+export interface ConnectionLogOptions {
+  readonly address: Address
+  readonly clientId: string
+  readonly routes: readonly AnyRoute[]
+  readonly stalls: Stalls
+  readonly log: LogCallback
+}
+
+export class ConnectionLog {
+  readonly #options: ConnectionLogOptions
+  readonly #broker: string
+  readonly #inputs: string
+
+  constructor(options: ConnectionLogOptions) {
+    this.#options = options
+    this.#broker = `MQTT broker at ${options.address.host}:${options.address.port}`
+    this.#inputs = inputsOf(options.routes)
+  }
+
+  connected(version: string): void {
+    const { stalls, log } = this.#options
+    stalls.resolve('connection')
+    log('info', `Connected to the ${this.#broker}`, { version })
+  }
+
+  unreachable(reason: string): void {
+    this.#options.stalls.warn(
+      'connection',
+      reason,
+      `Cannot reach the ${this.#broker}, retrying: ${reason}. Check that broker and its address. ` +
+        `Meanwhile, ${this.#inputs} are not forwarded`,
+    )
+  }
+
+  responding(): void {
+    this.#options.stalls.resolve('connection', `The ${this.#broker} is responding again`)
+  }
+
+  idConflict(reason: string): void {
+    const { stalls, clientId } = this.#options
+    stalls.warn(
+      'client id',
+      '',
+      `The ${this.#broker} keeps disconnecting the bridge: ${reason}; another client may also be ` +
+        `using the client id ${clientId}, and taking ${this.#inputs}. Give each bridge its own ` +
+        '--client-id',
+    )
+  }
+
+  stable(): void {
+    this.#options.stalls.resolve(
+      'client id',
+      `The connection to the ${this.#broker} is stable again`,
+    )
+  }
+
+  sessionLost(): void {
+    const { routes, clientId, log } = this.#options
+    const inbound = inboundRoutes(routes)
+    const lost =
+      inbound.length > 0 ? [`with it ${inputsOf(inbound)} since the last connection`] : []
+    const retaining = outboundRoutes(routes).filter(({ retain }) => retain)
+    if (retaining.length > 0) lost.push(`probably ${inputsOf(retaining)} that it had retained`)
+    if (lost.length === 0) return
+    log(
+      'warn',
+      `The ${this.#broker} has lost the session of ${clientId}, and ${lost.join(', and ')}. ` +
+        'Enable persistence on that broker, and let no other client use this client id',
+    )
+  }
+}

@@ -1,0 +1,406 @@
+// Publishes Kafka records to the bridge's remote MQTT broker. Reads the topics of the outbound
+// (`<=`) routes and publishes their committed records in order, with QoS 1. An offset is committed
+// once the broker has acknowledged all records before it. The MQTT connection is managed by the
+// caller.
+import type { Alarm } from '../../../../base/clock.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { Codecs } from '../../../../protocol/records/index.ts'
+import { Notifier } from '../../../client/notifier.ts'
+import { asError } from '../../../client/errors.ts'
+import {
+  type Client,
+  type ConsumedRecord,
+  Consumer,
+  type PolledPartition,
+} from '../../../client/index.ts'
+import type { TopicPartition, TopicPartitionOffset } from '../../../client/index.ts'
+import { formatTopicPartition } from '../../../client/topic-partition.ts'
+import { PoisonMessageDetector, QUIET_MS } from './poison-message-detector.ts'
+import type { Forwarder } from '../forwarder.ts'
+import {
+  withReducedExpiry,
+  bytesOf,
+  headerText,
+  isExpired,
+  propertiesOf,
+  TOPIC_HEADER,
+} from '../headers.ts'
+import type { LogCallback } from '../kafka-side.ts'
+import { MAX_OUTFLOW_BYTES, MAX_QUEUED_MESSAGES } from '../limits.ts'
+import { type OutwardRoute, topicOfRecord } from '../outward-routes.ts'
+import type { PacketLink } from '../protocol/packet-link.ts'
+import type { UserProperty } from '../protocol/properties.ts'
+import { ReadProgress } from './read-progress.ts'
+import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import { SendWindow } from '../protocol/send-window.ts'
+import type { Cause } from '../stall-causes.ts'
+import type { Activity, Stalls, Wait } from '../stalls.ts'
+import type { RouteCounts } from '../route-counts.ts'
+
+export interface OutboundPublisherOptions {
+  readonly client: Client
+  /** The consumer group whose committed offsets record how far the topics have been published. */
+  readonly groupId: string
+  readonly routes: readonly OutwardRoute[]
+  readonly forwarder: Forwarder
+  readonly stalls: Stalls
+  readonly counts: RouteCounts
+  /**
+   * Returns the user property that lets the bridge recognize its own message, if the message could
+   * be delivered back to it.
+   */
+  readonly markOf: (topic: string) => UserProperty | undefined
+  readonly log: LogCallback
+}
+
+/** A record that is being published through one route. */
+interface Outgoing {
+  readonly route: OutwardRoute
+  readonly record: ConsumedRecord
+  /** The MQTT topic, or an empty string if the route cannot build one. */
+  readonly topic: string
+  /** The wait for the acknowledgement, from the first attempt. */
+  wait?: Wait
+}
+
+const POLL_MS = 200
+const COMMIT_MS = 200
+/**
+ * Unchanged offsets are committed again at this interval, because Kafka expires offsets that are
+ * not committed for a week.
+ */
+const RECOMMIT_MS = 60_000
+/** New topics and partitions are found within this time. */
+const REFRESH_INTERVAL_MS = 1000
+const EMPTY = Buffer.alloc(0)
+const UNACKNOWLEDGED: Cause = {
+  key: 'unacknowledged',
+  text: 'The MQTT broker has not acknowledged the message. Check its log and its limits',
+}
+
+export class OutboundPublisher {
+  /** The number of messages that the MQTT broker has acknowledged. */
+  sentCount = 0
+  readonly #options: OutboundPublisherOptions
+  readonly #consumer: Consumer
+  readonly #topics: readonly string[]
+  readonly #progress: ReadProgress
+  readonly #notifier: Notifier
+  /**
+   * Records that were read but are not yet acknowledged or dead-lettered, in the order of reading.
+   */
+  readonly #pending = new Set<Outgoing>()
+  #pendingBytes = 0
+  readonly #unsent: Outgoing[] = []
+  readonly #window = new SendWindow<Outgoing>()
+  /** The offset after the last record read, by partition name. */
+  readonly #readOffsets = new Map<string, TopicPartitionOffset>()
+  /** Distinguishes equal offsets before and after a topic was emptied. */
+  #readCount = 0
+  #committed = { text: '[0]', at: 0 }
+  #link: PacketLink | null = null
+  readonly #poisonDetector = new PoisonMessageDetector<Outgoing>()
+  /** The timer that keeps a new connection idle before a suspected poison message is sent. */
+  #quietTimer: Alarm | undefined
+  #sentAt = 0
+  #commitWait: Wait | undefined
+  #isStopping = false
+
+  /** Starts reading from Kafka immediately. */
+  constructor(options: OutboundPublisherOptions) {
+    this.#options = options
+    const { client, groupId, routes, stalls, log } = options
+    this.#notifier = new Notifier(client.clock)
+    const reading = { onlyCommitted: true, reset: () => 'earliest' as const, codecs: new Codecs() }
+    // The consumer does not join the group. Only one bridge uses the client ID, and a restart after
+    // a crash should not wait for the old member's session to time out.
+    const consumer = (this.#consumer = new Consumer({ client, groupId, ...reading }))
+    const topics = (this.#topics = [...new Set(routes.map((one) => one.kafkaTopic))])
+    this.#progress = new ReadProgress({
+      ...options,
+      topics,
+      consumer,
+      warn: log.bind(null, 'warn'),
+    })
+    void this.#runUntilStopped('read', REFRESH_INTERVAL_MS, () => this.#assign())
+    void this.#runUntilStopped('read', 0, () => this.#read())
+    void this.#runUntilStopped('read', REFRESH_INTERVAL_MS, () =>
+      this.#progress.check(this.#hasRoom()),
+    )
+    void this.#runUntilStopped('commit', COMMIT_MS, async () => {
+      this.#commitWait ??= stalls.begin('commit', groupId)
+      await this.#commit()
+      stalls.end(this.#commitWait)
+      this.#commitWait = undefined
+    })
+  }
+
+  /**
+   * Starts publishing on a new connection. Unacknowledged messages are resent first [MQTT-4.4.0-1].
+   */
+  connect(link: PacketLink): void {
+    const { clock } = this.#options.client
+    const use = (windowSize: number): void => {
+      this.#link = link
+      this.#window.reopen(windowSize)
+      this.#sendUnsent()
+    }
+    if (this.#poisonDetector.isOnTrial())
+      this.#quietTimer = clock.at(clock.monotonic() + QUIET_MS, () => use(1))
+    else use(link.receiveMaximum)
+  }
+
+  hasUnacknowledged(): boolean {
+    return this.#window.items.size > 0
+  }
+
+  disconnect(): void {
+    this.#quietTimer?.cancel()
+    const [oldest] = this.#link === null || this.#isStopping ? [] : this.#window.items
+    const ageMs = this.#options.client.clock.monotonic() - this.#sentAt
+    if (oldest !== undefined && this.#poisonDetector.isCausedBy(oldest[1], ageMs)) {
+      this.#window.remove(oldest[0])
+      this.#sendToDeadLetterTopic(
+        oldest[1],
+        'the MQTT broker closes the connection whenever it receives this message',
+      )
+    }
+    this.#link = null
+    this.#notifier.notify()
+  }
+
+  acknowledged(messageId: number, reasonCode = 0, reasonString?: string): void {
+    const outgoing = this.#window.remove(messageId)
+    if (outgoing === undefined) return
+    if (isFailure(reasonCode)) {
+      this.#sendToDeadLetterTopic(
+        outgoing,
+        `the MQTT broker rejected the message: ${reasonText(reasonCode, reasonString)}`,
+      )
+    } else {
+      this.sentCount++
+      const count = this.#options.counts.of(outgoing.route)
+      count.out++
+      count.last = { topic: outgoing.topic }
+      if (reasonCode === REASONS.NO_MATCHING_SUBSCRIBERS)
+        count.noSubscribers = (count.noSubscribers ?? 0) + 1
+      this.#finish(outgoing)
+    }
+    if (this.#link !== null && this.#window.items.size === 0) {
+      this.#poisonDetector.endTrial()
+      this.#window.reopen(this.#link.receiveMaximum)
+    }
+    this.#sendUnsent()
+  }
+
+  /**
+   * Stops publishing, waits for the outstanding acknowledgements and commits the offsets. Each of
+   * the two waits is limited to `timeoutMs`.
+   */
+  async stop(timeoutMs: number): Promise<void> {
+    const { clock } = this.#options.client
+    const deadline = clock.monotonic() + timeoutMs
+    this.#isStopping = true
+    while (this.#link && this.#window.items.size > 0 && clock.monotonic() < deadline) {
+      await this.#notifier.wait(deadline)
+    }
+    const late = new Notifier(clock)
+    const commit = this.#commit().catch((error: unknown) =>
+      this.#options.log(
+        'warn',
+        `Cannot commit, so the next start will repeat messages: ${asError(error).message}`,
+      ),
+    )
+    await Promise.race([commit, late.wait(clock.monotonic() + timeoutMs)])
+    late.notify()
+    await this.#consumer.close()
+  }
+
+  /** Runs `step` repeatedly until the publisher stops. Never rejects. */
+  async #runUntilStopped(
+    activity: Activity,
+    pauseMs: number,
+    step: () => Promise<void> | void,
+  ): Promise<void> {
+    const { client, stalls } = this.#options
+    while (!this.#isStopping) {
+      try {
+        await step()
+        if (pauseMs > 0) await client.sleep(pauseMs)
+      } catch (error) {
+        stalls.retrying(activity, asError(error))
+        await client.sleep(REFRESH_INTERVAL_MS)
+      }
+    }
+  }
+
+  async #assign(): Promise<void> {
+    const { topics } = await this.#options.client.metadata(this.#topics)
+    for (const topic of topics) this.#progress.described(topic)
+    const assigned = this.#consumer.assignment()
+    const partitions = topics.flatMap(({ name, errorCode, partitions }): TopicPartition[] => {
+      const topic = name!
+      if (errorCode === errors.UNKNOWN_TOPIC_OR_PARTITION) return []
+      if (errorCode !== errors.NONE) return assigned.filter((one) => one.topic === topic)
+      return partitions.map(({ partitionIndex }) => ({ topic, partition: partitionIndex }))
+    })
+    const known = new Set(assigned.map(formatTopicPartition))
+    const added = partitions.filter((one) => !known.has(formatTopicPartition(one)))
+    // Retention may have deleted records after these offsets while the bridge was stopped.
+    const committed = added.length === 0 ? [] : await this.#consumer.committed(added)
+    for (const offset of committed) this.#progress.resumeAt(offset)
+    const names = new Set(partitions.map(formatTopicPartition))
+    for (const name of this.#readOffsets.keys())
+      if (!names.has(name)) this.#readOffsets.delete(name)
+    this.#consumer.assign(partitions)
+    const resumed = new Set(committed.map(formatTopicPartition))
+    void this.#progress.findStarts(added.filter((one) => !resumed.has(formatTopicPartition(one))))
+  }
+
+  async #read(): Promise<void> {
+    const { clock } = this.#options.client
+    if (!this.#hasRoom()) return this.#notifier.wait(clock.monotonic() + POLL_MS)
+    const limits = { maxRecords: MAX_QUEUED_MESSAGES / 2, maxBytes: MAX_OUTFLOW_BYTES / 2 }
+    const all = await this.#consumer
+      .poll({ timeoutMs: POLL_MS, ...limits })
+      .catch((error: unknown) => {
+        this.#progress.pollFailed()
+        throw error
+      })
+    for (const polled of all) {
+      this.#progress.polled(polled)
+      this.#enqueueRecords(polled)
+    }
+    this.#sendUnsent()
+  }
+
+  #hasRoom(): boolean {
+    return (
+      this.#pending.size <= MAX_QUEUED_MESSAGES / 2 && this.#pendingBytes <= MAX_OUTFLOW_BYTES / 2
+    )
+  }
+
+  #enqueueRecords({ topic: kafkaTopic, partition, records, nextOffset }: PolledPartition): void {
+    const routes = this.#options.routes.filter((route) => route.kafkaTopic === kafkaTopic)
+    for (const record of records) {
+      for (const route of routes) {
+        this.#options.counts.of(route).in++
+        const topic = topicOfRecord(route, record)
+        if (typeof topic === 'string' && this.#wasPublishedTo(topic, record, kafkaTopic)) continue
+        const outgoing = { route, record, topic: typeof topic === 'string' ? topic : '' }
+        this.#pending.add(outgoing)
+        this.#pendingBytes += sizeOf(record)
+        if (typeof topic === 'string') this.#unsent.push(outgoing)
+        else this.#sendToDeadLetterTopic(outgoing, topic.reason)
+      }
+    }
+    this.#readCount += records.length
+    const reached = { topic: kafkaTopic, partition, offset: nextOffset }
+    this.#readOffsets.set(formatTopicPartition(reached), reached)
+  }
+
+  /**
+   * Returns true if the record was originally published to this same MQTT topic, whose subscribers
+   * have therefore already received it.
+   */
+  #wasPublishedTo(topic: string, { headers }: ConsumedRecord, kafkaTopic: string): boolean {
+    if (headerText(headers, TOPIC_HEADER) !== topic) return false
+    return this.#options.forwarder.topicsOf(topic).includes(kafkaTopic)
+  }
+
+  #sendUnsent(): void {
+    if (this.#link === null || this.#isStopping) return
+    this.#window.resend((outgoing, messageId) => this.#send(outgoing, messageId, true))
+    let count = 0
+    while (count < this.#unsent.length && this.#window.hasRoom()) {
+      const outgoing = this.#unsent[count++]!
+      this.#send(outgoing, this.#window.add(outgoing), false)
+    }
+    if (count > 0) this.#unsent.splice(0, count)
+  }
+
+  #send(outgoing: Outgoing, messageId: number, dup: boolean): void {
+    const { route, record, topic } = outgoing
+    const { client, markOf, stalls, forwarder, counts, log } = this.#options
+    const { buffer, byteOffset, length } = record.value ?? EMPTY
+    const payload = Buffer.from(buffer, byteOffset, length)
+    const headers = forwarder.destinations.deliveryHeaders(route.kafkaTopic, record.headers)
+    const properties = propertiesOf(headers)
+    const ageMs = client.clock.now() - record.timestamp
+    if (isExpired(properties, ageMs)) {
+      const count = counts.of(route)
+      count.expired = (count.expired ?? 0) + 1
+      const skipped = `Route '${route.text}' skipped ${positionText(outgoing)}`
+      if (count.expired === 1) log('warn', `${skipped}, because its mqtt.message-expiry has passed`)
+      this.#window.remove(messageId)
+      return this.#finish(outgoing)
+    }
+    let ofFive = withReducedExpiry(properties, ageMs)
+    const mark = markOf(topic)
+    if (mark !== undefined) ofFive = { ...ofFive, user: [...(ofFive.user ?? []), mark] }
+    const { retain } = route
+    outgoing.wait ??= stalls.begin(
+      'publish',
+      route.kafkaTopic,
+      positionText(outgoing),
+      UNACKNOWLEDGED,
+    )
+    this.#sentAt = client.clock.monotonic()
+    if (this.#link!.publish({ topic, payload, qos: 1, retain, dup, messageId, ofFive })) return
+    this.#window.remove(messageId)
+    this.#sendToDeadLetterTopic(
+      outgoing,
+      "the message exceeds the MQTT broker's maximum packet size",
+    )
+  }
+
+  #sendToDeadLetterTopic(outgoing: Outgoing, reason: string): void {
+    const { route, record } = outgoing
+    this.#options.stalls.end(outgoing.wait, false)
+    const letter = { kafkaTopic: route.kafkaTopic, place: positionText(outgoing), record }
+    this.#options.forwarder.deadLetterRecord(letter, reason, () => this.#finish(outgoing))
+  }
+
+  #finish(outgoing: Outgoing): void {
+    this.#options.stalls.end(outgoing.wait)
+    this.#pending.delete(outgoing)
+    this.#pendingBytes -= sizeOf(outgoing.record)
+    if (this.#hasRoom() || this.#isStopping) this.#notifier.notify()
+  }
+
+  async #commit(): Promise<void> {
+    const now = this.#options.client.clock.monotonic()
+    const places = new Map(this.#readOffsets)
+    for (const { route, record } of this.#pending) {
+      const place = { topic: route.kafkaTopic, partition: record.partition, offset: record.offset }
+      const name = formatTopicPartition(place)
+      if (place.offset < (places.get(name)?.offset ?? 0)) places.set(name, place)
+    }
+    const isOld = now - this.#committed.at >= RECOMMIT_MS
+    if (isOld) await this.#addIdleOffsets(places)
+    const text = JSON.stringify([this.#readCount, ...places.values()])
+    if (text === this.#committed.text && !isOld) return
+    await this.#consumer.commit(Array.from(places.values(), (one) => this.#progress.named(one)))
+    this.#committed = { text, at: isOld ? now : this.#committed.at }
+  }
+
+  /**
+   * Adds the committed offsets of the partitions from which no record has been read since startup.
+   */
+  async #addIdleOffsets(places: Map<string, TopicPartitionOffset>): Promise<void> {
+    const silent = this.#consumer
+      .assignment()
+      .filter((one) => !places.has(formatTopicPartition(one)))
+    if (silent.length === 0) return
+    for (const one of await this.#consumer.committed(silent))
+      places.set(formatTopicPartition(one), one)
+  }
+}
+
+function positionText({ route, record }: Outgoing): string {
+  return `${route.kafkaTopic}-${record.partition} at offset ${record.offset}`
+}
+
+function sizeOf({ key, value, headers }: ConsumedRecord): number {
+  return (key?.length ?? 0) + (value?.length ?? 0) + bytesOf(headers)
+}

@@ -1,0 +1,490 @@
+// The bridge's client connection to a remote MQTT broker. Subscribes to the filters of the routes,
+// forwards the incoming messages and reconnects indefinitely. It uses a persistent session (Clean
+// Session = 0), so the broker queues messages while the bridge is disconnected.
+import { isError } from '../../../../base/built-in-types.ts'
+import type { Alarm, Clock } from '../../../../base/clock.ts'
+import { Backoff } from '../../../../base/retry.ts'
+import type { Address, Network } from '../../../net/network.ts'
+import type { ConnectionLog } from './connection-log.ts'
+import type { EchoFilter } from './echo-filter.ts'
+import type { Forwarder } from '../forwarder.ts'
+import { Intake } from '../intake.ts'
+import type { LogCallback } from '../kafka-side.ts'
+import { MAX_TOPIC_ALIASES } from '../limits.ts'
+import { MessageCopies, subscriptionIdOf } from './message-copies.ts'
+import { OldSubscriptions } from './old-subscriptions.ts'
+import type { OutboundPublisher } from './outbound-publisher.ts'
+import { PacketLink } from '../protocol/packet-link.ts'
+import type { PacketFormat, ReceivedPacket } from '../protocol/packets.ts'
+import { NEVER_EXPIRES, type Properties } from '../protocol/properties.ts'
+import type { Publish, Version } from '../protocol/publish.ts'
+import { isFailure, REASONS, reasonText } from '../protocol/reasons.ts'
+import { RetainedRepeats } from './retained-repeats.ts'
+import { isShared } from '../protocol/topic-filter.ts'
+import { VersionChoice } from './version-choice.ts'
+import { WebSocketClient, type WebSocketClientOptions } from '../protocol/web-socket.ts'
+
+export interface RemoteBrokerOptions {
+  readonly network: Network
+  readonly clock: Clock
+  readonly format: PacketFormat
+  readonly address: Address
+  /** The WebSocket settings. If omitted, MQTT runs directly over the socket. */
+  readonly webSocket?: WebSocketClientOptions | undefined
+  /** Added to the reason if the broker may have rejected the TLS handshake. */
+  readonly certificateAdvice?: string | undefined
+  readonly clientId: string
+  readonly username?: string
+  readonly password?: string
+  readonly filters: readonly string[]
+  /** The filters that need the retained messages even if the session has them already. */
+  readonly emptyFilters?: readonly string[]
+  readonly version?: Version | undefined
+  readonly echoFilter: EchoFilter
+  /** True if any outbound route publishes retained messages. */
+  readonly retains: boolean
+  readonly forwarder: Forwarder
+  readonly outbound?: OutboundPublisher | undefined
+  readonly logLine: LogCallback
+  readonly log: ConnectionLog
+  /** Called once if the broker rejects the bridge for a reason that retrying cannot fix. */
+  readonly failed: (message: string) => void
+}
+
+/**
+ * Accept any packet size that MQTT allows. Messages that are too large for Kafka become dead
+ * letters.
+ */
+const MAX_PACKET_BYTES = 256 * 1024 * 1024
+const KEEPALIVE_SECONDS = 30
+const CONNECT_TIMEOUT_MS = 12_000
+/** A silent broker is reported after one or two of these intervals. */
+const PING_MS = 4000
+const NO_RESPONSE = 'the broker is not responding'
+const RECONNECT = { initialMs: 100, maxMs: 5000 }
+/**
+ * Two clients with the same ID disconnect each other each time they connect. This many short-lived
+ * connections in a row are treated as such a conflict.
+ */
+const ID_CONFLICT_CONNECTIONS = 5
+const SHORT_CONNECTION_MS = 2 * RECONNECT.maxMs
+/**
+ * How many unacknowledged messages the broker may send. Messages that are in flight when a
+ * connection breaks may be delivered twice.
+ */
+const RECEIVE_MAXIMUM = 1000
+/** Values of the Retain Handling option of MQTT 5. */
+const ALL_RETAINED = 0
+const RETAINED_IF_NEW = 1
+const NO_RETAINED = 2
+const ENDED_BY_PEER = /alert|closed the connection|disconnected|ECONNRESET|EPIPE/
+const VERSION_NAMES = { 4: '3.1.1', 5: '5' } as const
+/** The CONNACK codes for an unsupported protocol version in MQTT 3.1.1 and MQTT 5. */
+const UNKNOWN_VERSION: readonly number[] = [1, REASONS.UNSUPPORTED_PROTOCOL_VERSION]
+
+/** The CONNACK codes for which retrying does not help, with their messages. */
+const REJECTION_REASONS: Readonly<Record<number, string>> = {
+  2: 'the client id is not valid',
+  4: 'the user name or password is wrong',
+  5: 'this client is not authorized to connect',
+  [REASONS.CLIENT_IDENTIFIER_NOT_VALID]: 'the client id is not valid',
+  [REASONS.BAD_USER_NAME_OR_PASSWORD]: 'the user name or password is wrong',
+  [REASONS.NOT_AUTHORIZED]: 'this client is not authorized to connect',
+  [REASONS.BANNED]: 'this client is banned',
+  [REASONS.BAD_AUTHENTICATION_METHOD]: 'the broker requires a different authentication method',
+}
+
+/** Mosquitto, among others, responds to a wrong password with "not authorized". */
+const CREDENTIAL_CODES: readonly number[] = [
+  4,
+  5,
+  REASONS.BAD_USER_NAME_OR_PASSWORD,
+  REASONS.NOT_AUTHORIZED,
+]
+
+function credentialAdvice({ username, password }: RemoteBrokerOptions): string {
+  const how =
+    'Pass the user with samsa mqtt --connect mqtt://USER@HOST, and the password in the environment ' +
+    'variable MQTT_PASSWORD. A password in the URL takes precedence.'
+  if (username === undefined) return `No user name or password was sent. ${how}`
+  if (!password) return `No password was sent for user '${username}'. ${how}`
+  return `Check the password and the permissions of user '${username}'. ${how}`
+}
+
+interface Closing {
+  readonly done: () => void
+  /** True until a message arrives that is not a copy of the last accepted one. */
+  expectsCopies: boolean
+}
+
+export class RemoteBroker {
+  readonly #options: RemoteBrokerOptions
+  /**
+   * In the state 'awaiting CONNACK', CONNECT has been sent. In the state 'subscribing', CONNACK has
+   * been received.
+   */
+  #state: 'connecting' | 'awaiting CONNACK' | 'subscribing' | 'connected' | 'waiting' | 'closed' =
+    'waiting'
+  #link: PacketLink | null = null
+  #intake: Intake | null = null
+  #alarm: Alarm | null = null
+  readonly #backoff: Backoff
+  /** Monotonic time of the last CONNACK. */
+  #acceptedAt = 0
+  #shortConnections = 0
+  #hasSubscribed = false
+  #pendingPings = 0
+  #closing: Closing | undefined
+  #keepAliveSeconds = KEEPALIVE_SECONDS
+  /** The filters that await their SUBACK, by packet identifier. */
+  #pendingFilters = new Map<number, string>()
+  /** Whether the broker supports Subscription Identifiers. */
+  #hasIds = false
+  /** Whether an earlier run of the bridge has created the session. */
+  #isSessionInherited = false
+  /** Whether this run has had all filters confirmed in the current session. */
+  #isSessionSubscribed = false
+  #retainedRepeats: RetainedRepeats
+  #oldSubscriptions!: OldSubscriptions
+  #copies!: MessageCopies
+  readonly #versionChoice: VersionChoice
+
+  constructor(options: RemoteBrokerOptions) {
+    this.#options = options
+    this.#backoff = new Backoff(options.clock, RECONNECT)
+    this.#retainedRepeats = new RetainedRepeats(options.filters)
+    this.#versionChoice = new VersionChoice(options.version)
+    this.#connect()
+  }
+
+  /**
+   * Stops reading, and disconnects once the received messages are acknowledged or `timeoutMs` has
+   * passed.
+   */
+  close(timeoutMs: number): Promise<void> {
+    const { clock } = this.#options
+    this.#alarm?.cancel()
+    return new Promise((resolve) => {
+      const finish = (): void => {
+        if (this.#state === 'connected') this.#link!.send({ cmd: 'disconnect', reasonCode: 0 })
+        this.#state = 'closed'
+        this.#alarm?.cancel()
+        this.#link?.end()
+        resolve()
+      }
+      if (this.#state !== 'connected') finish()
+      else {
+        const late = clock.at(clock.monotonic() + timeoutMs, finish)
+        this.#intake!.drain(() =>
+          this.#confirmAcknowledgements(() => {
+            late.cancel()
+            finish()
+          }),
+        )
+      }
+    })
+  }
+
+  /**
+   * Waits for a PINGRESP, which shows that the broker has read all acknowledgements. Closing a
+   * socket with unread data resets the connection, and the broker would resend those messages.
+   */
+  #confirmAcknowledgements(done: () => void): void {
+    this.#closing = { done, expectsCopies: true }
+    this.#ping()
+    this.#link!.release()
+    this.#link!.resume()
+  }
+
+  /** Leaves messages for the next run, except for copies, which that run could not recognize. */
+  #takeWhileClosing(packet: Publish, closing: Closing): void {
+    closing.expectsCopies &&= this.#copies.classify(packet) === 'copy'
+    if (!closing.expectsCopies || packet.qos === 0) return
+    this.#link!.acknowledge(packet.messageId, packet.qos)
+    this.#ping()
+  }
+
+  #ping(): void {
+    this.#pendingPings++
+    this.#link!.send({ cmd: 'pingreq' })
+  }
+
+  /**
+   * Called for a message that matches no route. Unsubscribes from the filters of removed routes
+   * that may have delivered it.
+   */
+  unrouted(topic: string): void {
+    if (this.#state !== 'closed') this.#oldSubscriptions.end(topic)
+  }
+
+  #connect(): void {
+    const { network, clock, format, address, forwarder, webSocket, filters, logLine } =
+      this.#options
+    this.#state = 'connecting'
+    const link = new PacketLink({
+      clock,
+      format,
+      maxPacketBytes: MAX_PACKET_BYTES,
+      received: (packet) => this.#onPacket(packet),
+      closed: (reason) =>
+        this.#onConnectionLost(link, reason ?? 'the broker closed the connection'),
+    })
+    this.#link = link
+    this.#pendingPings = 0
+    this.#copies = new MessageCopies(filters, clock)
+    this.#oldSubscriptions = new OldSubscriptions({
+      clock,
+      link,
+      filters,
+      isBusy: () => forwarder.traffic().waiting > 0,
+      removed: (filter) => {
+        this.#copies.unsubscribed(filter)
+        logLine('info', `Unsubscribed from ${filter}, which no route needs`)
+      },
+    })
+    this.#intake = new Intake(link, forwarder)
+    this.#watchKeepAlive()
+    const opened = (): void => {
+      if (this.#state === 'connecting' && link === this.#link) this.#state = 'awaiting CONNACK'
+    }
+    const call = webSocket && new WebSocketClient(link, webSocket)
+    network.connect(address, call ?? link, (result) => {
+      if (isError(result)) link.closed(result)
+      else if (call !== undefined) call.begin(result, opened)
+      else {
+        opened()
+        link.attach(result)
+      }
+    })
+    if (this.#versionChoice.version === 5) link.useMqtt5()
+    const { clientId, username, password } = this.#options
+    link.send({
+      cmd: 'connect',
+      protocolId: 'MQTT',
+      protocolVersion: link.version,
+      clientId,
+      clean: false,
+      keepalive: KEEPALIVE_SECONDS,
+      properties: {
+        sessionExpiryInterval: NEVER_EXPIRES,
+        receiveMaximum: RECEIVE_MAXIMUM,
+        topicAliasMaximum: MAX_TOPIC_ALIASES,
+      },
+      ...(username === undefined ? {} : { username }),
+      ...(password === undefined ? {} : { password: Buffer.from(password) }),
+    })
+  }
+
+  #onPacket(packet: ReceivedPacket): void {
+    const { echoFilter, outbound } = this.#options
+    const link = this.#link!
+    switch (packet.cmd) {
+      case 'publish':
+        if (this.#closing !== undefined) this.#takeWhileClosing(packet, this.#closing)
+        else if (echoFilter.isEcho(packet, link.version)) this.#intake!.pass(packet)
+        else this.#onPublish(packet)
+        break
+      case 'puback':
+        outbound?.acknowledged(packet.messageId!, packet.reasonCode, packet.ofFive?.reasonString)
+        break
+      case 'connack':
+        this.#state = 'subscribing'
+        this.#acceptedAt = this.#options.clock.monotonic()
+        this.#onResponse(
+          packet.returnCode ?? packet.reasonCode ?? 0,
+          packet.sessionPresent,
+          packet.ofFive,
+        )
+        break
+      case 'pingresp':
+        if (--this.#pendingPings === 0) this.#closing?.done()
+        break
+      case 'unsuback':
+        this.#oldSubscriptions.responded(packet.granted)
+        break
+      case 'suback':
+        this.#onSubscribed(packet.messageId!, packet.granted as readonly number[])
+        break
+      case 'disconnect':
+        link.destroy(
+          'the broker sent DISCONNECT with ' +
+            reasonText(packet.reasonCode ?? 0, packet.ofFive?.reasonString),
+        )
+        break
+      default:
+    }
+  }
+
+  #onPublish(packet: Publish): void {
+    if (this.#link!.version === 4 && this.#retainedRepeats.isRepeat(packet))
+      return this.#intake!.pass(packet)
+    const kind = this.#copies.classify(packet)
+    if (kind === 'copy') this.#intake!.pass(packet)
+    else this.#intake!.take(packet)
+    if (!this.#isSessionInherited) return
+    if (!this.#hasIds) {
+      if (kind === 'repeat') this.#oldSubscriptions.repeated(packet.topic)
+    } else if (this.#copies.hasOldId(packet)) this.#oldSubscriptions.end(packet.topic)
+  }
+
+  #onResponse(code: number, sessionPresent: boolean, properties: Properties = {}): void {
+    const link = this.#link!
+    const rejection = REJECTION_REASONS[code]
+    if (UNKNOWN_VERSION.includes(code)) {
+      if (this.#versionChoice.rejected()) this.#reconnect()
+      else
+        this.#fail(
+          `rejected the connection: it does not support MQTT ${VERSION_NAMES[link.version]}.`,
+        )
+    } else if (rejection !== undefined) {
+      const advice = CREDENTIAL_CODES.includes(code) ? ` ${credentialAdvice(this.#options)}` : ''
+      this.#fail(`rejected the connection: ${rejection}.${advice}`)
+    } else if (code !== 0)
+      link.destroy(
+        `the broker rejected the connection with ${reasonText(code, properties.reasonString)}`,
+      )
+    else if (!this.#versionChoice.accepted()) this.#reconnect()
+    else this.#onAccepted(sessionPresent, properties)
+  }
+
+  /** Reconnects with another protocol version, without reporting a lost connection. */
+  #reconnect(): void {
+    this.#alarm?.cancel()
+    this.#link!.destroy(null)
+    this.#connect()
+  }
+
+  #onAccepted(sessionPresent: boolean, properties: Properties): void {
+    const { filters, outbound, retains } = this.#options
+    const link = this.#link!
+    if (link.version === 5) link.useMqtt5(properties)
+    this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
+    if (!this.#hasSubscribed) this.#isSessionInherited = sessionPresent
+    if (!sessionPresent) {
+      if (this.#isSessionSubscribed) this.#options.log.sessionLost()
+      this.#isSessionSubscribed = false
+      this.#retainedRepeats = new RetainedRepeats(filters)
+    }
+    this.#keepAliveSeconds = properties.serverKeepAliveSeconds || KEEPALIVE_SECONDS
+    if (outbound !== undefined && properties.maximumQos === 0)
+      this.#fail('does not support QoS 1, which routes with <= require.')
+    else if (retains && properties.retainAvailable === 0)
+      this.#fail("does not support retained messages. Remove 'retain' from the routes.")
+    else if (filters.length === 0) this.#onReady()
+    else this.#subscribe()
+  }
+
+  /**
+   * Subscribes on every connection. A session that is present may have lost its subscriptions in a
+   * crash of the broker, or to another client with the same ID. Each filter has its own packet,
+   * because a packet has only one Subscription Identifier.
+   */
+  #subscribe(): void {
+    const { filters, emptyFilters } = this.#options
+    if (this.#isSessionSubscribed) this.#retainedRepeats.renewed()
+    this.#copies.isSubscribed = this.#isSessionSubscribed
+    this.#pendingFilters = new Map(filters.map((filter, index) => [index + 1, filter]))
+    for (const [messageId, topic] of this.#pendingFilters) {
+      const atFirst = emptyFilters?.includes(topic) ? ALL_RETAINED : RETAINED_IF_NEW
+      const rh = this.#isSessionSubscribed ? NO_RETAINED : atFirst
+      // Without Retain As Published, the broker clears the flag of live messages.
+      const subscriptions = [{ topic, qos: 1 as const, nl: !isShared(topic), rap: true, rh }]
+      const properties = this.#hasIds ? { subscriptionIdentifier: subscriptionIdOf(topic) } : {}
+      this.#link!.send({ cmd: 'subscribe', messageId, subscriptions, properties })
+    }
+  }
+
+  #onSubscribed(messageId: number, [reasonCode = 0]: readonly number[]): void {
+    const filter = this.#pendingFilters.get(messageId)
+    if (!this.#pendingFilters.delete(messageId)) return
+    this.#copies.isSubscribed = true
+    if (isFailure(reasonCode)) this.#fail(`rejected the subscription to ${filter}.`)
+    else if (this.#pendingFilters.size === 0) this.#onReady()
+  }
+
+  #onReady(): void {
+    const { echoFilter, logLine, log, outbound } = this.#options
+    const link = this.#link!
+    for (const filter of this.#hasSubscribed || link.version === 5 ? [] : echoFilter.crossing) {
+      const why =
+        'the bridge also publishes there, and with MQTT 3.1.1 it cannot tell its own messages ' +
+        'from others'
+      logLine('warn', `Ignoring incoming messages on ${filter}: ${why}`)
+    }
+    this.#hasSubscribed = true
+    this.#isSessionSubscribed = true
+    this.#copies.isSubscribed = true
+    this.#oldSubscriptions.subscribed()
+    this.#state = 'connected'
+    this.#backoff.succeeded()
+    log.connected(VERSION_NAMES[link.version])
+    this.#watchKeepAlive()
+    outbound?.connect(link)
+  }
+
+  /**
+   * Sends PINGREQ regularly. Reports a broker that sends nothing, and later closes the connection,
+   * unless reading is paused. A SUBACK may take long, because it follows the queued messages.
+   */
+  #watchKeepAlive(silentMs = 0): void {
+    const { clock, log } = this.#options
+    const link = this.#link!
+    const halfKeepAliveMs = this.#keepAliveSeconds * 500
+    const isConnected = this.#state === 'connected'
+    const intervalMs = Math.min(PING_MS, halfKeepAliveMs)
+    const [received, wasPaused] = [link.receivedBytes, this.#intake!.isPaused()]
+    // A PINGRESP must not hide a missing SUBACK.
+    if (isConnected || wasPaused) this.#ping()
+    this.#alarm?.cancel()
+    this.#alarm = clock.at(clock.monotonic() + intervalMs, () => {
+      if (link.receivedBytes > received || wasPaused) {
+        if (silentMs > 0) log.responding()
+        if (clock.monotonic() - this.#acceptedAt >= SHORT_CONNECTION_MS) log.stable()
+        return this.#watchKeepAlive()
+      }
+      log.unreachable(NO_RESPONSE)
+      const limitMs = isConnected ? halfKeepAliveMs : CONNECT_TIMEOUT_MS
+      if (silentMs + intervalMs >= limitMs) link.destroy(NO_RESPONSE)
+      else this.#watchKeepAlive(silentMs + intervalMs)
+    })
+  }
+
+  #onConnectionLost(link: PacketLink, reason: string): void {
+    if (link !== this.#link) return
+    const { clock, outbound, log } = this.#options
+    // A disconnect with unacknowledged messages in flight does not count toward a client ID
+    // conflict. Its cause may be a poison message, which the outbound publisher detects.
+    const wasAccepted = this.#state === 'connected' || this.#state === 'subscribing'
+    const isShort = wasAccepted && clock.monotonic() - this.#acceptedAt < SHORT_CONNECTION_MS
+    if (!isShort) this.#shortConnections = 0
+    else if (outbound?.hasUnacknowledged() !== true) this.#shortConnections++
+    const hasIdConflict = this.#shortConnections >= ID_CONFLICT_CONNECTIONS
+    outbound?.disconnect()
+    if (this.#state === 'closed') return
+    if (this.#closing !== undefined) return this.#closing.done()
+    this.#alarm?.cancel()
+    const advice = this.#certificateAdvice(reason)
+    if (this.#state === 'awaiting CONNACK') this.#versionChoice.receivedNoResponse()
+    this.#state = 'waiting'
+    // OpenSSL's messages also have a thread ID, a source file and a line break.
+    const brief = /SSL routines:[^:]*:([^:]+)/.exec(reason)?.[1] ?? reason
+    if (hasIdConflict) log.idConflict(brief)
+    else log.unreachable(advice === undefined ? brief : `${brief}; ${advice}`)
+    const delay = hasIdConflict ? RECONNECT.maxMs : this.#backoff.failed()
+    this.#alarm = clock.at(clock.monotonic() + delay, () => this.#connect())
+  }
+
+  /** In TLS 1.3, the client's handshake succeeds before the server checks the certificate. */
+  #certificateAdvice(reason: string): string | undefined {
+    const isEarly = this.#state === 'connecting' || this.#state === 'awaiting CONNACK'
+    return isEarly && ENDED_BY_PEER.test(reason) ? this.#options.certificateAdvice : undefined
+  }
+
+  #fail(what: string): void {
+    const { host, port } = this.#options.address
+    this.#state = 'closed'
+    this.#alarm?.cancel()
+    this.#link!.end()
+    this.#options.failed(`The MQTT broker at ${host}:${port} ${what}`)
+  }
+}

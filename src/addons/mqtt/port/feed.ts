@@ -1,0 +1,385 @@
+// The live feed from Kafka to the subscribers of the MQTT port. Reads the committed records of the
+// subscribed topics, offers each record to the subscribers once, and tracks the position in each
+// partition.
+import { pushAll, replaceRange } from '../../../../base/arrays.ts'
+import type { Alarm, Clock } from '../../../../base/clock.ts'
+import { Backoff } from '../../../../base/retry.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import { Codecs, type DecodedRecord } from '../../../../protocol/records/index.ts'
+import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../../client/index.ts'
+import type { TopicMetadata, TopicPartition } from '../../../client/index.ts'
+import { headersOf, propertiesOf } from '../headers.ts'
+import type { FeedPartition, Subscriber } from './inbox.ts'
+import { type FanoutContext, createRecordFanout } from './offers.ts'
+import type { RetainedMessages } from './retained.ts'
+import type { MappedTopic } from './topic-mapper.ts'
+
+export interface FeedOptions extends FanoutContext {
+  readonly clock: Clock
+  readonly reading: Client
+  readonly metadataClient: Client
+  readonly retained: RetainedMessages
+  readonly warn: (line: string) => void
+  /** Called when reading from Kafka keeps failing. */
+  readonly onRetriableError?: (error: Error) => void
+}
+
+/** The feed's position in a topic: the next offset to offer in each partition. */
+export interface Progress {
+  readonly topicId: string
+  readonly offsets: Readonly<Record<number, number>>
+  /** The routes that have retained the records before these offsets. Missing up to 0.3.0. */
+  readonly routes?: readonly string[] | undefined
+}
+
+/** The state of a topic that the feed is reading or is about to read. */
+interface TopicState {
+  readonly topicId: string
+  readonly sources: Map<number, FeedPartition>
+  /**
+   * The partition count in the last metadata response. `sources` can have more entries, because
+   * they are created on demand.
+   */
+  partitionCount?: number
+  /**
+   * 'restored' means that the topic has been wanted since startup, so reading resumes from the
+   * saved positions (or from the beginning), and its current end offsets are not known yet.
+   */
+  state: 'restored' | 'waiting' | 'followed'
+}
+
+const REFRESH_INTERVAL_MS = 1000
+/** How the feed waits for the retained messages of outbound routes. */
+const RETAIN_WAIT = { initialMs: 1, maxMs: 20, timeoutMs: 5000 }
+
+export class Feed {
+  readonly #options: FeedOptions
+  readonly #follower: TopicFollower
+  /** Reports topic lookups that keep failing. They are repeated at a fixed interval. */
+  readonly #backoff: Backoff
+  /** Topics with a retaining route. They are read even if they have no subscribers. */
+  readonly #retainedTopics: ReadonlySet<string>
+  /**
+   * The topics being read, by name. Unsubscribing does not remove a topic from this map, unless the
+   * feed is left with no subscriptions and no retaining routes.
+   */
+  readonly #topics = new Map<string, TopicState>()
+  /**
+   * The topics that existed at the last refresh. Any other topic is new and is read from its
+   * beginning.
+   */
+  #knownTopics: ReadonlySet<string> | null = null
+  /** Filters that have not yet been matched against the known topics. */
+  #newFilters: string[] = []
+  /** The filters of the restored sessions. Cleared after the first refresh. */
+  #restoredFilters: readonly string[] = []
+  /** The topic refresh in progress. It resolves to false if Kafka did not respond. */
+  #refreshing: Promise<boolean> | null = null
+  #alarm: Alarm | null = null
+  readonly #fullSubscribers = new Set<Subscriber>()
+  /** The partitions that are read again from the beginning, with the new routes that need it. */
+  readonly #rereads = new Map<FeedPartition, readonly string[]>()
+  #roomWaiters: (() => void)[] = []
+  #isClosed = false
+  #isSuspended = false
+
+  constructor(options: FeedOptions) {
+    this.#options = options
+    this.#retainedTopics = options.topicMapper.retainedTopics()
+    this.#backoff = options.metadataClient.backoff(options.onRetriableError)
+    this.#follower = new TopicFollower({
+      client: options.reading,
+      codecs: new Codecs(),
+      onRetriableError: options.onRetriableError,
+      take: (partition, records) => this.#onRecords(partition, records),
+      reached: (positionOf) => {
+        for (const [one] of this.#rereads)
+          if (positionOf(one) >= one.next) this.#rereads.delete(one)
+      },
+      gone: (topic) => {
+        options.metadataClient.invalidateTopic(topic)
+        // The next refresh finds out whether the topic was deleted.
+        const reading = this.#topics.get(topic)
+        if (reading !== undefined) reading.state = 'waiting'
+      },
+    })
+  }
+
+  /** Restores the position in a topic from before the restart. Must be called before `start`. */
+  restore(topic: string, { topicId, offsets, routes }: Progress): void {
+    const current = this.#options.topicMapper.retainingRoutes(topic)
+    for (const route of routes?.filter((one) => !current.includes(one)) ?? []) {
+      const advice = 'Publish an empty retained message to clear each of them'
+      this.#options.warn(`Route '${route}' was removed, but its retained messages stay. ${advice}`)
+    }
+    const added = current.filter((route) => routes?.includes(route) === false)
+    this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
+    for (const [partition, next] of Object.entries(offsets)) {
+      const source = this.source({ topic, partition: Number(partition) })!
+      source.next = next
+      if (next > 0 && added.length > 0) this.#rereads.set(source, added)
+    }
+  }
+
+  /** Resumes reading for the restored subscriptions and for the retaining routes. */
+  start(): void {
+    this.#restoredFilters = [...this.#options.subscriptions.filters()]
+    void this.#refresh()
+  }
+
+  /** Resolves when the new routes with `retain` have read the earlier records. */
+  reread(): Promise<void> {
+    return this.#waitWhile(() => this.#rereads.size > 0)
+  }
+
+  /** Returns the state of a partition, or undefined if its topic is not being read. */
+  source({ topic, partition }: TopicPartition): FeedPartition | undefined {
+    const reading = this.#topics.get(topic)
+    if (reading === undefined) return undefined
+    let source = reading.sources.get(partition)
+    if (source === undefined) {
+      const liveFrom = reading.state === 'restored' ? Infinity : 0
+      source = { topic, partition, next: 0, liveFrom, isGone: false }
+      reading.sources.set(partition, source)
+    }
+    return source
+  }
+
+  /**
+   * Returns the position in each topic that has a retaining route. If `isForSessions` is true,
+   * includes all other topics being read as well.
+   */
+  progress(isForSessions: boolean): [string, Progress][] {
+    return [...this.#topics]
+      .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
+      .map(([topic, { topicId, sources }]) => {
+        const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
+        const unread = [...sources.values()].flatMap((one) => this.#rereads.get(one) ?? [])
+        const routes = this.#options.topicMapper.retainingRoutes(topic)
+        return [topic, { topicId, offsets, routes: routes.filter((one) => !unread.includes(one)) }]
+      })
+  }
+
+  /**
+   * Resolves once the feed reads every topic that these filters match, so that no later record is
+   * missed.
+   */
+  async subscribed(filters: readonly string[]): Promise<void> {
+    pushAll(this.#newFilters, filters)
+    // A refresh that has already started may not include the newest subscription.
+    await this.#refreshing
+    while (!(await this.#refresh()) && !this.#isClosed) {
+      await this.#options.metadataClient.sleep(REFRESH_INTERVAL_MS)
+    }
+  }
+
+  /** Called after messages are written to a topic. Triggers a refresh if the topic is new. */
+  written(topic: string): void {
+    if (this.#knownTopics === null || this.#knownTopics.has(topic)) return
+    void this.#refresh()
+  }
+
+  /** Records whether a subscriber is full. The feed pauses while any subscriber is full. */
+  fullness(subscriber: Subscriber, isFull: boolean): void {
+    if (isFull) this.#fullSubscribers.add(subscriber)
+    else this.#fullSubscribers.delete(subscriber)
+    if (this.#fullSubscribers.size === 0) for (const run of this.#roomWaiters.splice(0)) run()
+  }
+
+  /** Stops reading and forgets all positions, because a reset restarts the offsets at 0. */
+  async suspend(): Promise<void> {
+    this.#isSuspended = true
+    await this.subscribed([])
+  }
+
+  /**
+   * Continues at the end of each topic. Resolves when the routes with `retain` have read the
+   * existing records, such as those of a seed.
+   */
+  async resume(): Promise<void> {
+    this.#isSuspended = false
+    await this.subscribed([])
+    const sources = [...this.#topics.values()].flatMap((topic) => [...topic.sources.values()])
+    const isBehind = ({ next, liveFrom, isGone }: FeedPartition) => next < liveFrom && !isGone
+    await this.#waitWhile(() => sources.some(isBehind))
+  }
+
+  async #waitWhile(isBehind: () => boolean): Promise<void> {
+    const backoff = new Backoff(this.#options.clock, RETAIN_WAIT)
+    while (isBehind() && !this.#isClosed && (await backoff.wait()));
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#alarm?.cancel()
+    this.#follower.close()
+    for (const run of this.#roomWaiters.splice(0)) run()
+  }
+
+  #isIdle(): boolean {
+    if (this.#isSuspended) return true
+    return this.#options.subscriptions.isEmpty() && this.#retainedTopics.size === 0
+  }
+
+  /**
+   * Refreshes the topic list and matches it against the subscriptions. Concurrent callers share one
+   * refresh. Never rejects, and resolves with false if the metadata request failed.
+   */
+  #refresh(): Promise<boolean> {
+    // The field is cleared in a callback, because a refresh without subscribers finishes before its
+    // promise is assigned.
+    this.#refreshing ??= this.#refreshOnce().finally(() => (this.#refreshing = null))
+    return this.#refreshing
+  }
+
+  async #refreshOnce(): Promise<boolean> {
+    this.#alarm?.cancel()
+    const { metadataClient, clock } = this.#options
+    if (this.#isClosed) return true
+    if (this.#isIdle()) {
+      for (const topic of this.#topics.keys()) this.#dropTopic(topic)
+      this.#knownTopics = null
+      this.#restoredFilters = []
+      return true
+    }
+    const response = await metadataClient.metadata(null).catch((error: unknown) => {
+      if (!this.#isClosed) this.#backoff.failed(error)
+      return null
+    })
+    if (response !== null) await this.#followWanted(response.topics)
+    this.#scheduleRefresh(clock)
+    return response !== null
+  }
+
+  #scheduleRefresh(clock: Clock): void {
+    if (this.#isClosed) return
+    this.#alarm = clock.at(clock.monotonic() + REFRESH_INTERVAL_MS, () => void this.#refresh())
+  }
+
+  async #followWanted(all: readonly TopicMetadata[]): Promise<void> {
+    const { topicMapper, subscriptions } = this.#options
+    const topicNames = new Set(all.map(({ name }) => name))
+    for (const topic of this.#topics.keys()) if (!topicNames.has(topic)) this.#dropTopic(topic)
+    const topics = all.filter((one) => one.errorCode === errors.NONE && !one.isInternal)
+    const newFilters = this.#newFilters.splice(0)
+    const wanted = topics.filter((topic) => {
+      const name = topic.name!
+      const reading = this.#reconcileTopic(topic)
+      if (reading !== undefined) return reading.state !== 'followed'
+      return topicMapper.isWanted(
+        name,
+        this.#knownTopics === null ? subscriptions.filters() : newFilters,
+      )
+    })
+    this.#knownTopics = new Set(topics.map(({ name }) => name!))
+    this.#restoredFilters = []
+    const results = await Promise.allSettled(wanted.map((topic) => this.#follow(topic)))
+    const failure = results.find((result) => result.status === 'rejected')
+    if (failure === undefined) return void this.#backoff.succeeded()
+    // Keep the new filters so that the next refresh retries them.
+    replaceRange(this.#newFilters, 0, 0, newFilters)
+    if (!this.#isClosed) this.#backoff.failed(failure.reason)
+  }
+
+  /**
+   * Reconciles a topic's state with the cluster metadata and returns it, if the topic is being
+   * read. A newly created topic is read from its first record.
+   */
+  #reconcileTopic({ name, topicId, partitions }: TopicMetadata): TopicState | undefined {
+    const { topicMapper, subscriptions } = this.#options
+    const topic = name!
+    const isFirstRefresh = this.#knownTopics === null
+    const isWanted = (): boolean =>
+      this.#retainedTopics.has(topic) ||
+      topicMapper.isWanted(topic, isFirstRefresh ? this.#restoredFilters : subscriptions.filters())
+    const old = this.#topics.get(topic)
+    if (old?.topicId === topicId && (!isFirstRefresh || isWanted())) {
+      if (partitions.length !== old.partitionCount) this.#options.reading.invalidateTopic(topic)
+      old.partitionCount = partitions.length
+      this.#follower.addNewPartitions(topic, partitions.length)
+      for (const { partitionIndex: partition } of partitions) this.source({ topic, partition })
+      return old
+    }
+    if (old !== undefined) this.#dropTopic(topic)
+    else if (this.#knownTopics?.has(topic) === true) return undefined
+    if (!isWanted()) return undefined
+    const state = isFirstRefresh ? 'restored' : 'waiting'
+    this.#topics.set(topic, { topicId, sources: new Map(), state })
+    return this.#topics.get(topic)
+  }
+
+  /** Starts reading a topic. Rejects with KafkaError, PeerError or ClientError. */
+  async #follow({ name, topicId, partitions }: TopicMetadata): Promise<void> {
+    const topic = name!
+    const numbers = partitions.map(({ partitionIndex }) => partitionIndex)
+    const ends = await listOffsets(this.#options.metadataClient, topic, numbers, LAST_STABLE)
+    const known = this.#topics.get(topic)
+    const reading = known ?? { topicId, sources: new Map(), state: 'waiting' }
+    this.#topics.set(topic, reading)
+    const positions = new Map<number, number>()
+    for (const [partition, end] of ends) {
+      const source = this.source({ topic, partition })!
+      // If the log was truncated, new records reuse the lost offsets, so do not start after its
+      // end.
+      source.next = known === undefined ? end : Math.min(source.next, end)
+      source.liveFrom = Math.min(source.liveFrom, end)
+      positions.set(partition, this.#rereads.has(source) ? 0 : source.next)
+    }
+    reading.state = 'followed'
+    this.#follower.add(topic, positions)
+  }
+
+  #dropTopic(topic: string): void {
+    for (const source of this.#topics.get(topic)!.sources.values()) {
+      source.isGone = true
+      this.#rereads.delete(source)
+    }
+    this.#topics.delete(topic)
+    this.#follower.remove(topic)
+    this.#options.reading.invalidateTopic(topic)
+  }
+
+  async #onRecords(partition: TopicPartition, records: readonly DecodedRecord[]): Promise<void> {
+    const source = this.source(partition)
+    if (source === undefined) return
+    // Store the retained messages before offering the records, because after a restart the feed
+    // resumes after the last record that it offered.
+    if (this.#retainedTopics.has(source.topic)) await this.#retain(source, records)
+    const offer = createRecordFanout(this.#options, source)
+    const from = this.#rereads.has(source) ? source.next : 0
+    for (const record of records) {
+      if (record.offset < from) continue
+      if (this.#fullSubscribers.size > 0)
+        await new Promise<void>((resolve) => this.#roomWaiters.push(resolve))
+      if (this.#isClosed || source.isGone) return
+      offer(record)
+      source.next = record.offset + 1
+    }
+  }
+
+  /** Retains the last record for each MQTT topic of the routes that have the `retain` option. */
+  async #retain(source: FeedPartition, records: readonly DecodedRecord[]): Promise<void> {
+    const { topicMapper, retained, clock } = this.#options
+    const { topic: kafkaTopic, partition } = source
+    const mappedTopicsOf = topicMapper.of(kafkaTopic)
+    const last = new Map<string, MappedTopic & { record: DecodedRecord }>()
+    for (const record of records) {
+      const only = record.offset < source.next ? this.#rereads.get(source) : undefined
+      for (const mapped of mappedTopicsOf(record)) {
+        const { topic, route } = mapped
+        if (route?.retain && only?.includes(route.name) !== false)
+          last.set(topic, { ...mapped, record })
+      }
+    }
+    const kept = Array.from(last, ([topic, { record, qos, ...mapped }]) => {
+      const payload = Buffer.from(record.value ?? [])
+      const headers = headersOf(propertiesOf(mapped.headers))
+      const { timestamp, offset } = record
+      const writtenAt = Math.max(clock.now(), timestamp)
+      const position = { topic: kafkaTopic, partition, offset, writtenAt, source }
+      const message = { topic, payload, qos, headers, timestamp, kafkaTopic, position }
+      return new Promise<void>((resolve) => retained.keep(message, resolve))
+    })
+    await Promise.all(kept)
+  }
+}
