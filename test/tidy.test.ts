@@ -48,7 +48,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'LOW',
     'src/telemetry',
     'src/broker/controller',
-    'src/broker/handlers/observer.ts',
+    'src/broker/handlers/dispatch/observer.ts',
   ],
   'src/broker/findings': [
     'src/broker/consumers',
@@ -56,7 +56,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/telemetry',
     'src/client/partitioner.ts',
     'src/broker/controller',
-    'src/broker/handlers/observer.ts',
+    'src/broker/handlers/dispatch/observer.ts',
   ],
   'src/broker/flow': [
     'LOW',

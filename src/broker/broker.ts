@@ -35,13 +35,13 @@ import { transactionCoordinator } from './assembly/transactions.ts'
 import type { ConfigLayers } from '../config/layers.ts'
 import { METADATA_VERSION } from './controller/features.ts'
 import type { Metadata } from './controller/metadata.ts'
-import { RequestDispatcher } from './handlers/dispatch.ts'
+import { RequestDispatcher } from './handlers/dispatch/dispatch.ts'
 import {
   GROUP_METADATA_TOPIC,
   SHARE_GROUP_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
-} from './handlers/internal-topics.ts'
-import type { Node } from './handlers/node.ts'
+} from './handlers/metadata/internal-topics.ts'
+import type { Node } from './handlers/dispatch/node.ts'
 import type { ReplicationManager } from './partition/replication-manager.ts'
 
 export type { BrokerOptions, HostInterfaces } from './assembly/broker-options.ts'

@@ -1,6 +1,6 @@
 // Tracks the group membership of each instance, and calculates how far the broker's clock can
 // advance so that a dead instance's session expires while the others keep theirs.
-import type { ArrivedRequest } from '../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../broker/handlers/dispatch/interceptor.ts'
 import type { Instance } from './instance.ts'
 
 /** The broker's session timeout for the consumer and streams protocols. */

@@ -2,7 +2,7 @@
 // to intervene in their requests, and to wait for events. Verdicts follow from events alone, and
 // time limits only report a hang.
 import { printable } from '../../base/printable.ts'
-import type { ArrivedRequest, Intervention } from '../broker/handlers/interceptor.ts'
+import type { ArrivedRequest, Intervention } from '../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
 import { rejectPartitions } from '../testing/faults/topic-fields.ts'
 import { addressOf, type CheckBroker, listenerOf } from './check-broker.ts'

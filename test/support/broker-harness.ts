@@ -11,8 +11,8 @@ import {
   type RunningBroker,
   startBrokerOn,
 } from '../../src/broker/broker.ts'
-import type { Interceptor } from '../../src/broker/handlers/interceptor.ts'
-import type { RequestObserver } from '../../src/broker/handlers/observer.ts'
+import type { Interceptor } from '../../src/broker/handlers/dispatch/interceptor.ts'
+import type { RequestObserver } from '../../src/broker/handlers/dispatch/observer.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { memoryNetwork } from '../../src/net/memory-network.ts'
 import type { Network } from '../../src/net/network.ts'

@@ -7,8 +7,8 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
 import { RESOURCE_TOPIC, type TopicImage } from '../controller/image.ts'
-import { appendReplicated } from '../handlers/append-replicated.ts'
-import type { Node } from '../handlers/node.ts'
+import { appendReplicated } from '../handlers/replicas/append-replicated.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import {
   type DeadLetterTopic,
   deadLetterBatch,

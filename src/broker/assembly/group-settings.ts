@@ -7,7 +7,7 @@ import { topicConfig } from '../../config/topic.ts'
 import { type MetadataImage, RESOURCE_GROUP, RESOURCE_TOPIC } from '../controller/image.ts'
 import { knownAssignors } from '../coordinator/group/consumer/epoch.ts'
 import type { GroupCoordinatorConfig } from '../coordinator/group/settings.ts'
-import { GROUP_METADATA_TOPIC } from '../handlers/internal-topics.ts'
+import { GROUP_METADATA_TOPIC } from '../handlers/metadata/internal-topics.ts'
 
 type Image = Pick<MetadataImage, 'brokers' | 'config'>
 

@@ -4,8 +4,8 @@
 import type { BrokerConfig } from '../../config/load.ts'
 import { SET } from '../controller/configs.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
-import { INTERNAL_TOPICS, internalTopic } from '../handlers/internal-topics.ts'
-import type { Node } from '../handlers/node.ts'
+import { INTERNAL_TOPICS, internalTopic } from '../handlers/metadata/internal-topics.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 
 export interface RepairOptions {
   readonly config: BrokerConfig

@@ -11,7 +11,7 @@ import {
   unverifiedClaims,
 } from '../../config/kafka-problems.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
-import type { Node } from '../handlers/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import type { BrokerEnvironment } from './environment.ts'
 
 type Security = Awaited<ReturnType<NonNullable<BrokerEnvironment['security']>>>

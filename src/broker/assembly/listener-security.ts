@@ -46,7 +46,7 @@ import type { BrokerEnvironment } from './environment.ts'
 import { type TokenCredentials, tokenCredentials } from './token-credentials.ts'
 import { isWrittenForKafka } from '../../config/kafka-problems.ts'
 import type { CheckedListener } from '../../security/kafka-problems.ts'
-import type { Node } from '../handlers/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 
 export { listenerProblems, ownLogin } from '../../security/kafka-problems.ts'
 export { NodeCertificates } from './node-certificates.ts'

@@ -4,7 +4,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { isInternalTopic } from '../handlers/internal-topics.ts'
+import { isInternalTopic } from '../handlers/metadata/internal-topics.ts'
 import type { LogCleaner } from '../partition/log-cleaner.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'

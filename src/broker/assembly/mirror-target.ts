@@ -10,8 +10,8 @@ import type { TruncationScope } from '../../../storage/log/log.ts'
 import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
-import { isInternalTopic } from '../handlers/internal-topics.ts'
-import type { Node } from '../handlers/node.ts'
+import { isInternalTopic } from '../handlers/metadata/internal-topics.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import type { Partition } from '../partition/partition.ts'
 
 type TargetNode = Pick<Node, 'clock' | 'id' | 'metadata' | 'partitions' | 'retention' | 'scheduler'>

@@ -6,7 +6,7 @@ import type { X509Certificate } from 'node:crypto'
 import { controllerListener, interBrokerListener, isStandalone } from '../../config/inter-broker.ts'
 import { type ConfigLayers, type Overrides } from '../../config/layers.ts'
 import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
-import type { Certificates } from '../handlers/node.ts'
+import type { Certificates } from '../handlers/dispatch/node.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import {
   validityError,

@@ -4,7 +4,7 @@
 // zero.
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
-import type { Node } from '../handlers/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import type { Partition } from '../partition/partition.ts'
 import type { ReplicationManager } from '../partition/replication-manager.ts'
 import { lacksReplicas } from '../partition/settings.ts'

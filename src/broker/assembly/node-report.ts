@@ -1,6 +1,6 @@
 // Serves the console's queries for information about this node that the Kafka protocol does not
 // provide. The module is loaded on the first query.
-import type { Node } from '../handlers/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { Segment } from '../../../storage/segment/segment.ts'
 import type { Connection } from '../../net/connection.ts'

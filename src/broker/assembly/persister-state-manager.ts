@@ -16,9 +16,9 @@ import {
   type ShareExchange,
 } from '../coordinator/share/messages.ts'
 import { coordinatorKey, type SharePartition } from '../coordinator/share/share-partition.ts'
-import { createInternalTopic } from '../handlers/auto-create.ts'
-import { SHARE_GROUP_STATE_TOPIC } from '../handlers/internal-topics.ts'
-import type { Node, ShareStateClient } from '../handlers/node.ts'
+import { createInternalTopic } from '../handlers/metadata/auto-create.ts'
+import { SHARE_GROUP_STATE_TOPIC } from '../handlers/metadata/internal-topics.ts'
+import type { Node, ShareStateClient } from '../handlers/dispatch/node.ts'
 import type {
   PersisterError,
   ReadShareState,

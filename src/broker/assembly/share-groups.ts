@@ -1,5 +1,5 @@
 // Creates the components that deliver records from this broker's partitions to share groups.
-import type { Node } from '../handlers/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import { SharePartitionManager } from '../share/share-partition-manager.ts'
 import type { ShareRules } from '../share/share-partition.ts'
 import { ShareSessionCache } from '../share/share-sessions.ts'

@@ -7,9 +7,9 @@ import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import { TransactionMarkerChannelManager } from '../coordinator/txn/marker-channel-manager.ts'
 import type { TxnImage } from '../coordinator/txn/shard-state.ts'
-import { TRANSACTION_STATE_TOPIC } from '../handlers/internal-topics.ts'
-import type { Node } from '../handlers/node.ts'
-import { writeMarkers } from '../handlers/write-markers.ts'
+import { TRANSACTION_STATE_TOPIC } from '../handlers/metadata/internal-topics.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
+import { writeMarkers } from '../handlers/transactions/write-markers.ts'
 import { MarkerRequests } from './marker-requests.ts'
 
 export interface TransactionDeps {

@@ -7,7 +7,7 @@
 // WRITE, DELETE or ALTER implies DESCRIBE, and allowing ALTER_CONFIGS implies DESCRIBE_CONFIGS. A
 // DENY implies nothing. If no ACL matches the resource, allow.everyone.if.no.acl.found decides.
 //
-// Request handlers do not call this module directly. They use `src/broker/handlers/permissions.ts`,
+// Request handlers do not call this module directly. They use `src/broker/handlers/security/permissions.ts`,
 // which costs nothing if no authorizer is configured.
 import * as words from '../../../protocol/acls.ts'
 import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'

@@ -13,7 +13,7 @@ import type {
   LeniencyObserver,
   LeniencyWatch,
   WatchedBroker,
-} from '../handlers/observer.ts'
+} from '../handlers/dispatch/observer.ts'
 import { ignoredBy, type Subject } from './ignored.ts'
 import { UnreadyTopics } from './unready-topics.ts'
 

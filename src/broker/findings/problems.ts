@@ -16,7 +16,7 @@ import type { Timed } from '../../telemetry/recent-events.ts'
 import type { Rejection } from '../../telemetry/report.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { MetadataImage, TopicImage } from '../controller/image.ts'
-import type { Exchange } from '../handlers/observer.ts'
+import type { Exchange } from '../handlers/dispatch/observer.ts'
 import { ignoredBy } from './ignored.ts'
 import { isTypo, plainName } from './mistyped-topic.ts'
 

@@ -4,7 +4,7 @@
 import { subscribedTopics } from '../../../protocol/state/subscription.ts'
 import type { Connection } from '../../net/connection.ts'
 import { isKafkaGo } from '../../net/client-software.ts'
-import type { Exchange, JoinFields } from '../handlers/observer.ts'
+import type { Exchange, JoinFields } from '../handlers/dispatch/observer.ts'
 
 const MAX_TOPICS = 100
 const KAFKAJS_ASSIGNORS = ['RoundRobinAssigner', 'NestReplyPartitionAssigner']

@@ -33,12 +33,12 @@ import {
   admitWrites,
   TRANSIENT_COORDINATOR_ERRORS,
   type TxnWrite,
-} from './admit-writes.ts'
-import { copyOf } from './frame-copy.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { nodeEndpoint } from './endpoints.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import { authorize } from './permissions.ts'
+} from './transactions/admit-writes.ts'
+import { copyOf } from './dispatch/frame-copy.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
+import { nodeEndpoint } from './metadata/endpoints.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import { authorize } from './security/permissions.ts'
 
 type Request = RequestOf<typeof Produce>
 type Response = ResponseDraft<typeof Produce>

@@ -13,12 +13,17 @@ import type { ReadWaiter } from '../partition/purgatory.ts'
 import { hasDeletedRecords } from '../partition/replica-tracker.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import type { ReplicationQuotaManager } from '../quotas/replication-throttle.ts'
-import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
+import {
+  type Mutable,
+  handle,
+  type DeferredResponse,
+  type RequestContext,
+} from './dispatch/handler.ts'
 import { selectsByRack } from '../../config/load.ts'
-import { nodeEndpoint } from './endpoints.ts'
-import type { ServedRecords } from './observer.ts'
-import { nearestFollower } from './read-replica.ts'
-import { authorize, authorizeOnCluster } from './permissions.ts'
+import { nodeEndpoint } from './metadata/endpoints.ts'
+import type { ServedRecords } from './dispatch/observer.ts'
+import { nearestFollower } from './replicas/read-replica.ts'
+import { authorize, authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof Fetch>
 type Response = ResponseDraft<typeof Fetch>

@@ -13,8 +13,8 @@ import {
   offsetForTimestamp,
   type TimestampOffset,
 } from '../../../storage/log/time-search.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { splitTopics } from './permissions.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
+import { splitTopics } from './security/permissions.ts'
 
 type Request = RequestOf<typeof ListOffsets>
 type Response = ResponseDraft<typeof ListOffsets>

@@ -5,11 +5,16 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { PartitionImage, TopicImage } from '../controller/image.ts'
-import { autoCreate, type Rejections } from './auto-create.ts'
-import { liveEndpoints, liveIds } from './endpoints.ts'
-import { type Mutable, handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import type { TopicDraft } from './encoded-topic-cache.ts'
+import { autoCreate, type Rejections } from './metadata/auto-create.ts'
+import { liveEndpoints, liveIds } from './metadata/endpoints.ts'
+import {
+  type Mutable,
+  handle,
+  type DeferredResponse,
+  type RequestContext,
+} from './dispatch/handler.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import type { TopicDraft } from './metadata/encoded-topic-cache.ts'
 import {
   isAuthorized,
   isAuthorizedOnCluster,
@@ -17,7 +22,7 @@ import {
   authorizeOnCluster,
   operationsOn,
   splitTopics,
-} from './permissions.ts'
+} from './security/permissions.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { offlineReplicas } from '../controller/replica-directories.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'

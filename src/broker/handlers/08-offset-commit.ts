@@ -1,10 +1,10 @@
 // OffsetCommit: passes the offsets of existing partitions to the group coordinator.
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { mergeTopics, rejectTopic, classifyTopics } from './committed-topics.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { mergeTopics, rejectTopic, classifyTopics } from './groups/committed-topics.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 export const offsetCommit = handle(OffsetCommit, '2-10', (context, request) => {
   const { node, version } = context

@@ -12,9 +12,9 @@ import type {
 } from '../coordinator/group/messages.ts'
 import type { GroupCoordinatorService } from '../coordinator/group-coordinator-service.ts'
 import { gather } from '../../../base/gather.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { type Requester, authorize, splitTopics } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { type Requester, authorize, splitTopics } from './security/permissions.ts'
 
 type Request = RequestOf<typeof OffsetFetch>
 type Response = ResponseDraft<typeof OffsetFetch>

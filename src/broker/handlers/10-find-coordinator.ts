@@ -7,15 +7,15 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { partitionFor } from '../coordinator/partition-for.ts'
 import { coordinatorKey, parseCoordinatorKey } from '../coordinator/share/share-partition.ts'
-import { createInternalTopic } from './auto-create.ts'
-import { nodeEndpoint } from './endpoints.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { createInternalTopic } from './metadata/auto-create.ts'
+import { nodeEndpoint } from './metadata/endpoints.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
 import {
   GROUP_METADATA_TOPIC,
   SHARE_GROUP_STATE_TOPIC,
   TRANSACTION_STATE_TOPIC,
-} from './internal-topics.ts'
-import { authorize, authorizeOnCluster } from './permissions.ts'
+} from './metadata/internal-topics.ts'
+import { authorize, authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof FindCoordinator>
 type Response = ResponseDraft<typeof FindCoordinator>

@@ -4,9 +4,9 @@ import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { allowsSessionTimeout } from '../coordinator/group/settings.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 type Response = ResponseDraft<typeof JoinGroup>
 

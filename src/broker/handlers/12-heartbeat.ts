@@ -1,9 +1,9 @@
 // Heartbeat: keeps a member's session alive and tells the member whether its group is rebalancing.
 import { Heartbeat } from '../../../protocol/api/12-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 export const heartbeat = handle(Heartbeat, '0-4', (context, request) => {
   if (!authorize(context, 'READ', 'GROUP', request.groupId)) {

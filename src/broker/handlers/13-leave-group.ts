@@ -4,9 +4,9 @@ import { LeaveGroup } from '../../../protocol/api/13-leave-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { LeaveGroupResponse } from '../coordinator/group/messages.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 export const leaveGroup = handle(LeaveGroup, '0-5', (context, request) => {
   const { version, node } = context

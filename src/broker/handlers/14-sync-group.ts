@@ -4,9 +4,9 @@ import { SyncGroup } from '../../../protocol/api/14-sync-group.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { EMPTY_ASSIGNMENT } from '../coordinator/group/classic/classic-group.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 export const syncGroup = handle(SyncGroup, '0-5', (context, request) => {
   const { groupId, protocolType, protocolName } = request

@@ -3,9 +3,9 @@ import { DescribeGroups } from '../../../protocol/api/15-describe-groups.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { gather } from '../../../base/gather.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize, operationsOn } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize, operationsOn } from './security/permissions.ts'
 
 type Described = ResponseDraft<typeof DescribeGroups>['groups'][number]
 

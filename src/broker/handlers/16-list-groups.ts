@@ -1,10 +1,10 @@
 // ListGroups: lists the groups that this broker coordinates and the client is authorized to
 // describe.
 import { ListGroups } from '../../../protocol/api/16-list-groups.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { capOn } from './release-cap.ts'
-import { isAuthorized, isAuthorizedOnCluster } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { capOn } from './dispatch/release-cap.ts'
+import { isAuthorized, isAuthorizedOnCluster } from './security/permissions.ts'
 
 export const listGroups = handle(ListGroups, '0-5', (context, request) => {
   const later = context.defer()

@@ -2,8 +2,8 @@
 // then sends raw SASL tokens instead of SaslAuthenticate requests.
 import { SaslHandshake } from '../../../protocol/api/17-sasl-handshake.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { handle } from './handler.ts'
-import { failAuthentication } from './login.ts'
+import { handle } from './dispatch/handler.ts'
+import { failAuthentication } from './security/login.ts'
 
 export const saslHandshake = handle(SaslHandshake, '0-1', (context, { mechanism }) => {
   const { connection, version } = context

@@ -5,9 +5,9 @@ import { ApiVersions } from '../../../protocol/api/18-api-versions.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { KRAFT_VERSION } from '../controller/features.ts'
-import { withoutIdleTelemetry } from './client-subscription.ts'
-import { handle, type Handler, type RequestContext } from './handler.ts'
-import { capOn, type ReleaseCap } from './release-cap.ts'
+import { withoutIdleTelemetry } from './configs/client-subscription.ts'
+import { handle, type Handler, type RequestContext } from './dispatch/handler.ts'
+import { capOn, type ReleaseCap } from './dispatch/release-cap.ts'
 
 type Request = RequestOf<typeof ApiVersions>
 type Response = ResponseDraft<typeof ApiVersions>

@@ -4,8 +4,8 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import type { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
 
 type Request = RequestOf<typeof DeleteTopics>
 type Response = ResponseDraft<typeof DeleteTopics>

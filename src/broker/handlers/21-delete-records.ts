@@ -8,9 +8,9 @@ import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Partition } from '../partition/partition.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import { authorize } from './permissions.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import { authorize } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DeleteRecords>
 type Response = ResponseDraft<typeof DeleteRecords>

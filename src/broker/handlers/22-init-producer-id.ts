@@ -5,8 +5,12 @@ import { InitProducerId } from '../../../protocol/api/22-init-producer-id.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { type ProducerResponse, errorResponse } from '../coordinator/txn/messages.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isAuthorizedOnCluster, authorize, authorizeByResourceType } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import {
+  isAuthorizedOnCluster,
+  authorize,
+  authorizeByResourceType,
+} from './security/permissions.ts'
 
 type Request = RequestOf<typeof InitProducerId>
 type Response = ResponseDraft<typeof InitProducerId>

@@ -3,8 +3,8 @@
 import { OffsetForLeaderEpoch } from '../../../protocol/api/23-offset-for-leader-epoch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isAuthorizedOnCluster, splitTopics } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isAuthorizedOnCluster, splitTopics } from './security/permissions.ts'
 
 type Request = RequestOf<typeof OffsetForLeaderEpoch>
 type RequestedPartition = Request['topics'][number]['partitions'][number]

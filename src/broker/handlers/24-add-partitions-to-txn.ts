@@ -6,9 +6,9 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { MarkerOutcome } from '../coordinator/txn/marker-channel-manager.ts'
 import { gather } from '../../../base/gather.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import { authorize, authorizeOnCluster } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import { authorize, authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof AddPartitionsToTxn>
 type Response = ResponseDraft<typeof AddPartitionsToTxn>

@@ -2,9 +2,9 @@
 // transaction can commit offsets for the group.
 import { AddOffsetsToTxn } from '../../../protocol/api/25-add-offsets-to-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { GROUP_METADATA_TOPIC } from './metadata/internal-topics.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 /** The first version whose clients understand PRODUCER_FENCED. */
 const PRODUCER_FENCED_VERSION = 2

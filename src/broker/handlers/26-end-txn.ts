@@ -4,8 +4,8 @@
 import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { errorResponse } from '../coordinator/txn/messages.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 /** The first version whose clients understand PRODUCER_FENCED. */
 const PRODUCER_FENCED_VERSION = 2

@@ -5,9 +5,9 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { MarkerOutcome } from '../coordinator/txn/marker-channel-manager.ts'
 import { gather } from '../../../base/gather.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isAuthorizedOnCluster, authorizeOnCluster } from './permissions.ts'
-import { writeMarkers } from './write-markers.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isAuthorizedOnCluster, authorizeOnCluster } from './security/permissions.ts'
+import { writeMarkers } from './transactions/write-markers.ts'
 
 type Response = ResponseDraft<typeof WriteTxnMarkers>
 type Marker = RequestOf<typeof WriteTxnMarkers>['markers'][number]

@@ -5,12 +5,12 @@ import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { TxnOffsetCommitRequest } from '../coordinator/group/messages.ts'
-import { type Admission, admitWrites } from './admit-writes.ts'
-import { mergeTopics, rejectTopic, classifyTopics } from './committed-topics.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { GROUP_METADATA_TOPIC } from './internal-topics.ts'
-import { authorize } from './permissions.ts'
+import { type Admission, admitWrites } from './transactions/admit-writes.ts'
+import { mergeTopics, rejectTopic, classifyTopics } from './groups/committed-topics.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
+import { GROUP_METADATA_TOPIC } from './metadata/internal-topics.ts'
+import { authorize } from './security/permissions.ts'
 
 type Request = RequestOf<typeof TxnOffsetCommit>
 type Response = ResponseDraft<typeof TxnOffsetCommit>

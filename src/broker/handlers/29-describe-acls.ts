@@ -3,9 +3,9 @@ import { DescribeAcls } from '../../../protocol/api/29-describe-acls.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { describedAcls, matchingAcls } from '../controller/acls.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeAcls>
 type Response = ResponseDraft<typeof DescribeAcls>

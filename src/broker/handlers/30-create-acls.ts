@@ -2,9 +2,9 @@
 import type { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { closeOnUnknown, NO_AUTHORIZER } from './29-describe-acls.ts'
-import { sendToController, isHandledRemotely } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
-import type { DeferredResponse } from './handler.ts'
+import { sendToController, isHandledRemotely } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
+import type { DeferredResponse } from './dispatch/handler.ts'
 
 type Response = ResponseDraft<typeof CreateAcls>
 

@@ -22,9 +22,9 @@ import {
   RESOURCE_GROUP,
   RESOURCE_TOPIC,
 } from '../controller/image.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize, authorizeOnCluster } from './permissions.ts'
-import { serveInquiry } from './inquiry.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize, authorizeOnCluster } from './security/permissions.ts'
+import { serveInquiry } from './configs/inquiry.ts'
 
 type Request = RequestOf<typeof DescribeConfigs>
 type Resource = Request['resources'][number]

@@ -7,9 +7,9 @@ import { AlterReplicaLogDirs } from '../../../protocol/api/34-alter-replica-log-
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { hasFutureName } from '../../../storage/directory/removal.ts'
-import { handle, type RequestContext } from './handler.ts'
-import type { Node } from './node.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import type { Node } from './dispatch/node.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof AlterReplicaLogDirs>
 type Response = ResponseDraft<typeof AlterReplicaLogDirs>

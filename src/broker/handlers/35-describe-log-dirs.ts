@@ -9,8 +9,8 @@ import { EncodedItems } from '../../../protocol/wire/part.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { cordonsDirectories, metadataVersionOf } from '../controller/features.ts'
 import type { LogDirectory } from '../partition/log-directory.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeLogDirs>
 type Response = ResponseDraft<typeof DescribeLogDirs>

@@ -1,8 +1,8 @@
 // SaslAuthenticate: receives one SASL token from the client and responds with the broker's token.
 import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { handle } from './handler.ts'
-import { failAuthentication } from './login.ts'
+import { handle } from './dispatch/handler.ts'
+import { failAuthentication } from './security/login.ts'
 
 const NO_BYTES = new Uint8Array(0)
 

@@ -4,10 +4,10 @@ import type { CreateDelegationToken } from '../../../protocol/api/38-create-dele
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { requestedOwner, principalText } from '../controller/delegation-tokens.ts'
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
-import { authorize } from './permissions.ts'
-import { mayRequestTokens } from './token-requests.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
+import { authorize } from './security/permissions.ts'
+import { mayRequestTokens } from './security/token-requests.ts'
 
 type Response = ResponseDraft<typeof CreateDelegationToken>
 

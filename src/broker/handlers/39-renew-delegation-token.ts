@@ -1,8 +1,8 @@
 // RenewDelegationToken: asks the controller to extend a token's expiry time, up to its maximum
 // lifetime (KIP-48).
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
-import { mayRequestTokens, NOT_ALLOWED } from './token-requests.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
+import { mayRequestTokens, NOT_ALLOWED } from './security/token-requests.ts'
 
 export const renewDelegationToken = handleCall('renewDelegationToken', (context, request) => {
   if (!mayRequestTokens(context)) return NOT_ALLOWED

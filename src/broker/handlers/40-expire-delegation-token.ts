@@ -1,8 +1,8 @@
 // ExpireDelegationToken: asks the controller to change a token's expiry time or to expire it
 // immediately (KIP-48).
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
-import { mayRequestTokens, NOT_ALLOWED } from './token-requests.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
+import { mayRequestTokens, NOT_ALLOWED } from './security/token-requests.ts'
 
 export const expireDelegationToken = handleCall('expireDelegationToken', (context, request) => {
   if (!mayRequestTokens(context)) return NOT_ALLOWED

@@ -9,9 +9,9 @@ import {
   principalText,
   tokenHmac,
 } from '../controller/delegation-tokens.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize } from './permissions.ts'
-import { mayRequestTokens } from './token-requests.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
+import { mayRequestTokens } from './security/token-requests.ts'
 
 type Request = RequestOf<typeof DescribeDelegationToken>
 type Response = ResponseDraft<typeof DescribeDelegationToken>

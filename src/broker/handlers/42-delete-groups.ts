@@ -4,11 +4,11 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { gather } from '../../../base/gather.ts'
 import type { Caller } from '../coordinator/group/messages.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import type { Node } from './node.ts'
-import { authorize } from './permissions.ts'
-import { deleteStates, isSuccess } from './share-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import type { Node } from './dispatch/node.ts'
+import { authorize } from './security/permissions.ts'
+import { deleteStates, isSuccess } from './share/share-groups.ts'
 
 type Result = ResponseDraft<typeof DeleteGroups>['results'][number]
 

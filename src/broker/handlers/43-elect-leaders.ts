@@ -2,8 +2,8 @@
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS, type RequestTo } from '../controller/calls.ts'
 import { PREFERRED, UNCLEAN } from '../controller/elections.ts'
-import { sendToController, isHandledRemotely, mayCall } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
+import { sendToController, isHandledRemotely, mayCall } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
 import { CLUSTER_UNAUTHORIZED, type RequestError, TIMED_OUT } from '../controller/request-errors.ts'
 
 const { reject } = CALLS.electLeaders

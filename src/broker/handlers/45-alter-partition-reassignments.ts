@@ -1,8 +1,8 @@
 // AlterPartitionReassignments: asks the controller to move partitions to other brokers (KIP-455).
 import { errors } from '../../../protocol/errors.ts'
 import { CALLS } from '../controller/calls.ts'
-import { sendToController, isHandledRemotely, mayCall } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
+import { sendToController, isHandledRemotely, mayCall } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
 const SUCCESS = { errorCode: errors.NONE, errorMessage: '' }

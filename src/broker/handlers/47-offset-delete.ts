@@ -6,9 +6,9 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { OffsetDeleteResponse } from '../coordinator/group/messages.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { type Requester, authorize } from './permissions.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { type Requester, authorize } from './security/permissions.ts'
 
 type Topic = RequestOf<typeof OffsetDelete>['topics'][number]
 type TopicResults = OffsetDeleteResponse['topics'][number]

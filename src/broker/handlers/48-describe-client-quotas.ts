@@ -5,8 +5,8 @@ import { DescribeClientQuotas } from '../../../protocol/api/48-describe-client-q
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { ClientQuotaImage } from '../controller/image.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeClientQuotas>
 type Response = ResponseDraft<typeof DescribeClientQuotas>

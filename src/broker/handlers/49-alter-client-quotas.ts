@@ -4,10 +4,10 @@ import type { AlterClientQuotas } from '../../../protocol/api/49-alter-client-qu
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { literalAddress } from '../../net/java-address.ts'
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
-import type { RequestContext } from './handler.ts'
-import { isAuthorizedOnCluster } from './permissions.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
+import type { RequestContext } from './dispatch/handler.ts'
+import { isAuthorizedOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof AlterClientQuotas>
 type Entry = Request['entries'][number]

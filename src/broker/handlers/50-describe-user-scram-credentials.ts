@@ -2,8 +2,8 @@
 import { DescribeUserScramCredentials } from '../../../protocol/api/50-describe-user-scram-credentials.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeUserScramCredentials>
 type Response = ResponseDraft<typeof DescribeUserScramCredentials>

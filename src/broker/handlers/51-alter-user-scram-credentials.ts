@@ -1,6 +1,6 @@
 // AlterUserScramCredentials: asks the controller to set or delete SCRAM credentials (KIP-554).
-import { sendToController } from './send-to-controller.ts'
-import { handleCall } from './call-handlers.ts'
+import { sendToController } from './controller/send-to-controller.ts'
+import { handleCall } from './controller/call-handlers.ts'
 
 export const alterUserScramCredentials = handleCall(
   'alterUserScramCredentials',

@@ -1,9 +1,9 @@
 // Vote: a candidate in the metadata quorum requests this node's vote.
 import { Vote } from '../../../protocol/api/52-vote.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { adaptToVersion } from './quorum-response.ts'
-import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { adaptToVersion } from './controller/quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './security/permissions.ts'
 
 type Request = RequestOf<typeof Vote>
 type Response = ResponseDraft<typeof Vote>

@@ -1,9 +1,9 @@
 // BeginQuorumEpoch: a newly elected leader of the metadata quorum announces itself.
 import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { adaptToVersion } from './quorum-response.ts'
-import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { adaptToVersion } from './controller/quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './security/permissions.ts'
 
 type Request = RequestOf<typeof BeginQuorumEpoch>
 type Response = ResponseDraft<typeof BeginQuorumEpoch>

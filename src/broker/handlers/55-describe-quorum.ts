@@ -6,8 +6,8 @@ import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { QUORUM_CALLS } from '../controller/calls.ts'
 import type { DescribeQuorumResponse } from '../controller/describe-quorum.ts'
-import { requesterOf, mayCall } from './send-to-controller.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
+import { requesterOf, mayCall } from './controller/send-to-controller.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
 
 type Request = RequestOf<typeof DescribeQuorum>

@@ -16,9 +16,14 @@ import {
 } from '../controller/envelope.ts'
 import type { Connection } from '../../net/connection.ts'
 import type { RequestMeter } from '../quotas/request-meter.ts'
-import { handle, type Handler, type DeferredResponse, type RequestContext } from './handler.ts'
-import type { Node } from './node.ts'
-import { isNode } from './permissions.ts'
+import {
+  handle,
+  type Handler,
+  type DeferredResponse,
+  type RequestContext,
+} from './dispatch/handler.ts'
+import type { Node } from './dispatch/node.ts'
+import { isNode } from './security/permissions.ts'
 
 type Request = RequestOf<typeof Envelope>
 type Response = ResponseDraft<typeof Envelope>

@@ -2,9 +2,9 @@
 // from the log.
 import { FetchSnapshot } from '../../../protocol/api/59-fetch-snapshot.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { adaptToVersion } from './quorum-response.ts'
-import { isNode, CLUSTER_ACTION_DENIED } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { adaptToVersion } from './controller/quorum-response.ts'
+import { isNode, CLUSTER_ACTION_DENIED } from './security/permissions.ts'
 
 type Request = RequestOf<typeof FetchSnapshot>
 type Response = ResponseDraft<typeof FetchSnapshot>

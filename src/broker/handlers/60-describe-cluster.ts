@@ -5,10 +5,10 @@ import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { CLUSTER_NAME } from '../controller/authorizer.ts'
-import { respondingNode, controllerEndpoints, registeredEndpoints } from './endpoints.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { respondingNode, controllerEndpoints, registeredEndpoints } from './metadata/endpoints.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
-import { authorizeOnCluster, operationsOn } from './permissions.ts'
+import { authorizeOnCluster, operationsOn } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeCluster>
 type Response = ResponseDraft<typeof DescribeCluster>

@@ -4,8 +4,8 @@ import { DescribeProducers } from '../../../protocol/api/61-describe-producers.t
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeProducers>
 type Response = ResponseDraft<typeof DescribeProducers>

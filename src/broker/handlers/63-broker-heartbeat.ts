@@ -2,7 +2,7 @@
 // unfenced or to shut down.
 import { CALLS } from '../controller/calls.ts'
 import { TIMED_OUT } from '../controller/request-errors.ts'
-import { handleLocally, handleCall } from './call-handlers.ts'
+import { handleLocally, handleCall } from './controller/call-handlers.ts'
 
 export const brokerHeartbeat = handleCall('brokerHeartbeat', (context, request) =>
   context.connection.heartbeatFrom(request.brokerId)

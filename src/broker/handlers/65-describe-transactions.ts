@@ -4,8 +4,8 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import type { Transaction } from '../coordinator/txn/transaction.ts'
 import { gather } from '../../../base/gather.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 type Response = ResponseDraft<typeof DescribeTransactions>
 type Described = Response['transactionStates'][number]

@@ -11,8 +11,8 @@ import {
 } from '../coordinator/group/consumer/topic-pattern.ts'
 import type { ListedTransaction } from '../coordinator/txn/messages.ts'
 import { TRANSACTION_STATES } from '../coordinator/txn/transaction.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
 
 export const listTransactions = handle(ListTransactions, '0-2', (context, request) => {
   const known: readonly string[] = TRANSACTION_STATES

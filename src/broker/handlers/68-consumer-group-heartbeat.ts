@@ -3,10 +3,10 @@
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { checkHeartbeat } from '../coordinator/group/consumer/check-heartbeat.ts'
-import { servesConsumerGroups } from './consumer-groups.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { isAuthorized, authorize, splitTopics } from './permissions.ts'
+import { servesConsumerGroups } from './groups/consumer-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { isAuthorized, authorize, splitTopics } from './security/permissions.ts'
 
 export const consumerGroupHeartbeat = handle(ConsumerGroupHeartbeat, '0-1', (context, request) => {
   const { node, version } = context

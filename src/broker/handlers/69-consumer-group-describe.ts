@@ -3,10 +3,10 @@
 import { ConsumerGroupDescribe } from '../../../protocol/api/69-consumer-group-describe.ts'
 import type { DescribedConsumerGroup } from '../coordinator/group/messages.ts'
 import { blankDescription } from '../coordinator/group/modern/description.ts'
-import { servesConsumerGroups } from './consumer-groups.ts'
-import { describeOwnGroups } from './described-groups.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
+import { servesConsumerGroups } from './groups/consumer-groups.ts'
+import { describeOwnGroups } from './groups/described-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
 
 export const consumerGroupDescribe = handle(ConsumerGroupDescribe, '0-1', (context, request) => {
   const { node } = context

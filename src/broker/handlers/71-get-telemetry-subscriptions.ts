@@ -3,8 +3,8 @@
 import { randomUuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { GetTelemetrySubscriptions } from '../../../protocol/api/71-get-telemetry-subscriptions.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { subscriptionOf } from './client-subscription.ts'
-import { handle } from './handler.ts'
+import { subscriptionOf } from './configs/client-subscription.ts'
+import { handle } from './dispatch/handler.ts'
 
 /**
  * The IDs of zstd, lz4, gzip and snappy, in order of preference. The client uses the first that it

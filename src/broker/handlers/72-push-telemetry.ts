@@ -4,8 +4,8 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { PushTelemetry } from '../../../protocol/api/72-push-telemetry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { softwareOf } from '../../telemetry/telemetry.ts'
-import { subscriptionOf } from './client-subscription.ts'
-import { handle } from './handler.ts'
+import { subscriptionOf } from './configs/client-subscription.ts'
+import { handle } from './dispatch/handler.ts'
 
 const MAX_COMPRESSION_TYPE = 4
 

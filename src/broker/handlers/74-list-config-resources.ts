@@ -11,9 +11,9 @@ import {
   RESOURCE_GROUP,
   RESOURCE_TOPIC,
 } from '../controller/image.ts'
-import { registeredEndpoints } from './endpoints.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorizeOnCluster } from './permissions.ts'
+import { registeredEndpoints } from './metadata/endpoints.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof ListConfigResources>
 type Response = ResponseDraft<typeof ListConfigResources>

@@ -7,10 +7,10 @@ import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.
 import { invalidTopicName } from '../controller/topic-name.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../controller/image.ts'
 import { offlineReplicas } from '../controller/replica-directories.ts'
-import { liveIds } from './endpoints.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import { authorize, operationsOn } from './permissions.ts'
+import { liveIds } from './metadata/endpoints.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import { authorize, operationsOn } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeTopicPartitions>
 type Response = ResponseDraft<typeof DescribeTopicPartitions>

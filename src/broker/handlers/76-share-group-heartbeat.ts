@@ -3,10 +3,10 @@
 import { ShareGroupHeartbeat } from '../../../protocol/api/76-share-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { checkShareHeartbeat } from '../coordinator/group/share/check-heartbeat.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { authorize, splitTopics } from './permissions.ts'
-import { isMemberId, initializeStates, servesShareGroups } from './share-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize, splitTopics } from './security/permissions.ts'
+import { isMemberId, initializeStates, servesShareGroups } from './share/share-groups.ts'
 
 export const shareGroupHeartbeat = handle(ShareGroupHeartbeat, '1', (context, request) => {
   const { node } = context

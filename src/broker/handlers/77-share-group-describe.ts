@@ -2,10 +2,10 @@
 import { ShareGroupDescribe } from '../../../protocol/api/77-share-group-describe.ts'
 import type { DescribedShareGroup } from '../coordinator/group/share/messages.ts'
 import { blankDescription } from '../coordinator/group/modern/description.ts'
-import { describeOwnGroups } from './described-groups.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { servesShareGroups } from './share-groups.ts'
+import { describeOwnGroups } from './groups/described-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { servesShareGroups } from './share/share-groups.ts'
 
 export const shareGroupDescribe = handle(ShareGroupDescribe, '1', (context, request) => {
   const { node } = context

@@ -9,15 +9,15 @@ import {
   type SessionPartition,
   type ShareSession,
 } from '../share/share-sessions.ts'
-import { handle, type DeferredResponse, type RequestContext } from './handler.ts'
+import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
 import {
   type AcknowledgedPartition,
   acknowledgeRecords,
   rejectedShareCall,
-} from './share-acknowledgements.ts'
-import { DelayedShareFetch, type SharedPartition } from './share-read.ts'
-import { byTopic, leadersOf, lockDurationOf } from './share-responses.ts'
-import { waitForSession } from './share-session-wait.ts'
+} from './share/share-acknowledgements.ts'
+import { DelayedShareFetch, type SharedPartition } from './share/share-read.ts'
+import { byTopic, leadersOf, lockDurationOf } from './share/share-responses.ts'
+import { waitForSession } from './share/share-session-wait.ts'
 
 type Request = RequestOf<typeof ShareFetch>
 type Response = ResponseDraft<typeof ShareFetch>

@@ -3,13 +3,13 @@ import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { FINAL_EPOCH } from '../share/share-sessions.ts'
-import { handle, type RequestContext } from './handler.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
 import {
   type AcknowledgedPartition,
   acknowledgeRecords,
   rejectedShareCall,
-} from './share-acknowledgements.ts'
-import { byTopic, leadersOf, lockDurationOf } from './share-responses.ts'
+} from './share/share-acknowledgements.ts'
+import { byTopic, leadersOf, lockDurationOf } from './share/share-responses.ts'
 
 type Response = ResponseDraft<typeof ShareAcknowledge>
 

@@ -2,8 +2,8 @@
 import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isNode } from './permissions.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isNode } from './security/permissions.ts'
 
 type Request = RequestOf<typeof UpdateRaftVoter>
 type Response = ResponseDraft<typeof UpdateRaftVoter>

@@ -1,7 +1,7 @@
 // DeleteShareGroupState: deletes the state of share partitions when their group or its offsets are
 // deleted (KIP-932).
 import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-group-state.ts'
-import { handle } from './handler.ts'
-import { shareStateHandler } from './share-states.ts'
+import { handle } from './dispatch/handler.ts'
+import { shareStateHandler } from './share/share-states.ts'
 
 export const deleteShareGroupState = handle(DeleteShareGroupState, '0', shareStateHandler('delete'))

@@ -9,11 +9,11 @@ import type { StreamsHeartbeatRequest } from '../coordinator/group/messages.ts'
 import { type GroupError, groupError } from '../coordinator/group/modern/group-error.ts'
 import { checkHeartbeat } from '../coordinator/group/streams/check-heartbeat.ts'
 import { invalidTopology, requiredTopics } from '../coordinator/group/streams/topology.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { isInternalTopic } from './internal-topics.ts'
-import { authorize, splitTopics } from './permissions.ts'
-import { createStreamsTopics, servesStreamsGroups } from './streams-topics.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { isInternalTopic } from './metadata/internal-topics.ts'
+import { authorize, splitTopics } from './security/permissions.ts'
+import { createStreamsTopics, servesStreamsGroups } from './groups/streams-topics.ts'
 
 type Response = ResponseDraft<typeof StreamsGroupHeartbeat>
 

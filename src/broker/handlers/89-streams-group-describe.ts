@@ -3,10 +3,10 @@ import { StreamsGroupDescribe } from '../../../protocol/api/89-streams-group-des
 import { errors } from '../../../protocol/errors.ts'
 import type { DescribedStreamsGroup } from '../coordinator/group/messages.ts'
 import { emptyDescription } from '../coordinator/group/streams/describe.ts'
-import { describeOwnGroups } from './described-groups.ts'
-import { callerOf } from './group-caller.ts'
-import { handle } from './handler.ts'
-import { servesStreamsGroups } from './streams-topics.ts'
+import { describeOwnGroups } from './groups/described-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle } from './dispatch/handler.ts'
+import { servesStreamsGroups } from './groups/streams-topics.ts'
 
 /**
  * The status of a topology description that is not stored. Storing descriptions requires a broker

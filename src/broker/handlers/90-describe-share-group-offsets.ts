@@ -5,11 +5,11 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { latestOffset } from './latest-offset.ts'
-import { isAuthorized, authorize } from './permissions.ts'
-import { servesShareGroups } from './share-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { latestOffset } from './replicas/latest-offset.ts'
+import { isAuthorized, authorize } from './security/permissions.ts'
+import { servesShareGroups } from './share/share-groups.ts'
 
 type Response = ResponseDraft<typeof DescribeShareGroupOffsets>
 type Context = RequestContext<Response>

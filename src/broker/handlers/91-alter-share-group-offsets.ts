@@ -3,10 +3,10 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize, splitTopics } from './permissions.ts'
-import { isSuccess, initializeStates, servesShareGroups } from './share-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize, splitTopics } from './security/permissions.ts'
+import { isSuccess, initializeStates, servesShareGroups } from './share/share-groups.ts'
 
 type Response = ResponseDraft<typeof AlterShareGroupOffsets>
 type RequestedTopic = RequestOf<typeof AlterShareGroupOffsets>['topics'][number]

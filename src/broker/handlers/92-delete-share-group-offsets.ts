@@ -4,10 +4,10 @@ import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
-import { callerOf } from './group-caller.ts'
-import { handle, type RequestContext } from './handler.ts'
-import { authorize, splitTopics } from './permissions.ts'
-import { deleteStates, isSuccess, servesShareGroups } from './share-groups.ts'
+import { callerOf } from './groups/group-caller.ts'
+import { handle, type RequestContext } from './dispatch/handler.ts'
+import { authorize, splitTopics } from './security/permissions.ts'
+import { deleteStates, isSuccess, servesShareGroups } from './share/share-groups.ts'
 
 type Response = ResponseDraft<typeof DeleteShareGroupOffsets>
 

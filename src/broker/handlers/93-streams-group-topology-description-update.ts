@@ -3,9 +3,9 @@
 // never asks members for a description.
 import { StreamsGroupTopologyDescriptionUpdate } from '../../../protocol/api/93-streams-group-topology-description-update.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { handle } from './handler.ts'
-import { authorize } from './permissions.ts'
-import { servesStreamsGroups } from './streams-topics.ts'
+import { handle } from './dispatch/handler.ts'
+import { authorize } from './security/permissions.ts'
+import { servesStreamsGroups } from './groups/streams-topics.ts'
 
 export const streamsGroupTopologyDescriptionUpdate = handle(
   StreamsGroupTopologyDescriptionUpdate,

@@ -78,10 +78,10 @@ import { endQuorumEpoch } from './54-end-quorum-epoch.ts'
 import { envelope } from './58-envelope.ts'
 import { fetchSnapshot } from './59-fetch-snapshot.ts'
 import { brokerHeartbeat } from './63-broker-heartbeat.ts'
-import { withCalls } from './call-handlers.ts'
-import { addRaftVoter, removeRaftVoter } from './change-voters.ts'
-import { fetchMetadata } from './fetch-metadata.ts'
-import type { Handler } from './handler.ts'
+import { withCalls } from './controller/call-handlers.ts'
+import { addRaftVoter, removeRaftVoter } from './controller/change-voters.ts'
+import { fetchMetadata } from './controller/fetch-metadata.ts'
+import type { Handler } from './dispatch/handler.ts'
 
 /** The handlers on broker listeners, which serve clients and other brokers. */
 export const handlers: readonly Handler[] = withCalls('clients', [

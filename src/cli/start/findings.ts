@@ -1,7 +1,7 @@
 // Decides whether the broker of `samsa start` looks for findings, and loads the detectors when the
 // first client needs them.
 import type { FlowObserver } from '../../broker/flow/observer.ts'
-import type { RequestObserver } from '../../broker/handlers/observer.ts'
+import type { RequestObserver } from '../../broker/handlers/dispatch/observer.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { NOT_WATCHED_IN_CLUSTER, whyConfigForbidsWatching } from '../../config/request-watching.ts'
 import type { ServiceLookup } from '../../telemetry/services.ts'

@@ -2,7 +2,7 @@
 // starts it.
 import type { Clock } from '../../../base/clock.ts'
 import type { Logger } from '../../../base/logger.ts'
-import type { InterceptorSlot } from '../../broker/handlers/interceptor.ts'
+import type { InterceptorSlot } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Query, Reports } from '../../telemetry/report.ts'
 import type { LiveTimeline } from '../../testing/trace/live-timeline.ts'
 

@@ -13,7 +13,7 @@ import {
 } from '../../broker/broker.ts'
 import { FindingDetectors } from '../../broker/findings/detectors.ts'
 import { watchLeniencies } from '../../broker/findings/leniencies.ts'
-import type { InterceptorSlot } from '../../broker/handlers/interceptor.ts'
+import type { InterceptorSlot } from '../../broker/handlers/dispatch/interceptor.ts'
 import { fetchText } from '../../net/fetch-text.ts'
 import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'

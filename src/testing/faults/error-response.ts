@@ -2,7 +2,7 @@
 // field for it, and the protocol's defaults in all other fields.
 import { apis } from '../../../protocol/api/index.ts'
 import { isPresent, type Kind } from '../../../protocol/schema/kind.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 
 type Fields = Readonly<Record<string, unknown>>
 

@@ -3,7 +3,7 @@
 import { usageFailure } from '../../config/start-failure.ts'
 import { apis } from '../../../protocol/api/index.ts'
 import { type ErrorName, errors } from '../../../protocol/errors.ts'
-import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatch/interceptor.ts'
 import { checkApi, checkFields, checkText, checkInteger, rejectName } from '../setup/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
 import {

@@ -1,6 +1,6 @@
 // Locates topics and partitions in requests and responses. A fault rule uses this to fail one topic
 // of a request and let the broker handle the others.
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { complete } from './error-response.ts'
 
 /** The names of the topic and partition fields in a request and in its response. */

@@ -1,7 +1,7 @@
 // Decides when the fixture forgets clients and topics that are gone. A reset does that too, but the
 // broker of `samsa start --control-port` may run for weeks without one.
 import type { MetadataImage } from '../../broker/controller/image.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 
 export interface Sweep {

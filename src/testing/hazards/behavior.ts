@@ -1,7 +1,7 @@
 // The interface between HazardRunner and the hazards, and the context that each hazard gets.
 import { Selection } from '../../addons/mirror/selection.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { ConsumerPositions } from '../groups/consumer-positions.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
 import type { HazardLog, OpenEvent } from './hazard-log.ts'

@@ -1,7 +1,7 @@
 // Reports the offset commits that take effect. The offsets of a transaction take effect only when
 // that transaction commits.
 import { errors } from '../../../protocol/errors.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { MAX_TRACKED, type ResponseChange } from './behavior.ts'
 import type { RecordPosition } from './hazard.ts'
 import type { OffsetsResponse, TopicOffsets } from './start-offsets.ts'

@@ -3,7 +3,7 @@
 import { type Clock, systemClock } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { OutputRecorder } from '../output/output-recorder.ts'
 import { RepeatedOutput } from '../output/repeated-output.ts'

@@ -2,7 +2,7 @@
 // watches whether each group commits past it. Other formats are skipped, because half of a text or
 // of a binary value may still be valid.
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Behavior, HazardContext, ResponseChange } from './behavior.ts'
 import { type Commit, Commits } from './commits.ts'
 import type { OpenEvent } from './hazard-log.ts'

@@ -8,7 +8,7 @@ import {
   decodeRecords,
 } from '../../../protocol/records/index.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
 import { MAX_DECOMPRESSED_BYTES } from './partition-read.ts'
 

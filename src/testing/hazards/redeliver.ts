@@ -8,7 +8,7 @@
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { complete } from '../faults/error-response.ts'
 import type { ClientPartition, GroupMember } from '../groups/group-members.ts'

@@ -8,7 +8,7 @@
 import type { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { GroupMember } from '../groups/group-members.ts'
 import { type ClusterView, REACTION_TIMEOUT_MS, type ResponseChange } from './behavior.ts'
 import type { ReadSource } from './partition-read.ts'

@@ -1,5 +1,5 @@
 // Collects the warnings of all clusters in one round of `samsa run`.
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { distinctWarnings, type Warning } from '../../telemetry/finding.ts'
 import { isOldLibrdkafka } from './libraries.ts'
 import { readerName } from './wording.ts'

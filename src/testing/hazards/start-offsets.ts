@@ -4,7 +4,7 @@
 import type { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
 import type { GroupMembers } from '../groups/group-members.ts'
 import { MAX_TRACKED, type ResponseChange } from './behavior.ts'

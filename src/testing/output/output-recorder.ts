@@ -3,7 +3,7 @@
 import type { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { type Behavior, MAX_TRACKED, type ResponseChange } from '../hazards/behavior.ts'
 import type { PartitionWrite } from '../hazards/partition-write.ts'
 import type { OutputLog, RecordCount } from './output-log.ts'

@@ -4,7 +4,7 @@
 // Each repeated input opens a window, in which every output since the input's first delivery may be
 // repeated once. The window closes when the group commits the input, because a later test may
 // write an identical record.
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import {
   type Behavior,
   type ClusterView,

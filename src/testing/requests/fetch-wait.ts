@@ -1,7 +1,7 @@
 // Limits the wait of each Fetch. Some clients finish their last Fetch before they disconnect, which
 // takes kafkajs 5 s.
 import type { Clock } from '../../../base/clock.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 
 interface FetchedTopic {
   readonly topic?: string

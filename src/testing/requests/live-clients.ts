@@ -4,7 +4,11 @@
 import type { Member } from '../../broker/consumers/members.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
 import type { ConsumerTracker } from '../../broker/consumers/tracker.ts'
-import type { ArrivedRequest, Intervention, Survivors } from '../../broker/handlers/interceptor.ts'
+import type {
+  ArrivedRequest,
+  Intervention,
+  Survivors,
+} from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { topicsIn } from '../faults/topic-fields.ts'
 import { errorIn } from './request-log.ts'

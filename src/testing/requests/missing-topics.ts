@@ -2,7 +2,7 @@
 // a run. Some clients fail without naming the topic.
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { Metadata } from '../../../protocol/api/index.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 
 const MAX_TOPICS = 10_000
 

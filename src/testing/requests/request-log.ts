@@ -7,7 +7,7 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import { BatchView, COMPRESSION_TYPES, nextBatch } from '../../../protocol/records/index.ts'
 import type { CompressionType } from '../../../protocol/records/index.ts'
 import type { Api, RequestOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { topicsIn } from '../faults/topic-fields.ts'
 
 type Apis = typeof protocolApis

@@ -4,7 +4,7 @@
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 
 /**
  * 'partitions' means that one client ID has read several partitions, or that there are too many

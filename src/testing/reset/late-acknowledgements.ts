@@ -5,7 +5,7 @@ import { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import { ShareFetch } from '../../../protocol/api/78-share-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { partitionKey } from '../../broker/share/share-sessions.ts'
 
 type FetchResponse = ResponseOf<typeof ShareFetch>

@@ -4,7 +4,7 @@
 import { maxOf } from '../../../base/arrays.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
 import type { MetadataImage } from '../../broker/controller/image.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { nameOf } from '../faults/topic-fields.ts'
 import type { Sweep } from '../groups/sweep.ts'
 

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { errors } from '../../../protocol/errors.ts'
 import { RESOURCE_TOPIC, type TopicImage } from '../../broker/controller/image.ts'
 import type { MetadataTarget, TopicLayout } from '../../broker/controller/restore.ts'
-import { isInternalTopic } from '../../broker/handlers/internal-topics.ts'
+import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import {
   createTopics as sendCreateTopics,
   deleteTopics,

@@ -2,7 +2,7 @@
 import { Codecs } from '../../../protocol/records/index.ts'
 import { SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { type ClusterSettings, settingsIn } from '../../broker/controller/restore.ts'
-import { isInternalTopic } from '../../broker/handlers/internal-topics.ts'
+import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import { listGroups, listTransactions } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { committedOffsets } from '../../client/group-offsets.ts'

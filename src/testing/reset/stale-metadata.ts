@@ -4,7 +4,7 @@ import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { nameOf, rejectPartitions, topicsIn } from '../faults/topic-fields.ts'
 import { readerKey } from '../groups/consumer-positions.ts'
 

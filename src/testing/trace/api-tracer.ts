@@ -1,7 +1,7 @@
 // What the tracers of the individual APIs share.
 import { joinShortened } from '../../../base/number-text.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 
 /** Receives the response. `isLost` means that a fault keeps it from reaching the client. */
 export type ResponseListener = (response: unknown, isLost: boolean) => void

@@ -8,7 +8,7 @@ import type {
   Interceptor,
   InterceptorSlot,
   Intervention,
-} from '../../broker/handlers/interceptor.ts'
+} from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID, isInternalClient } from '../../telemetry/own-clients.ts'
 import {

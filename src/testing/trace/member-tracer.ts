@@ -8,7 +8,7 @@ import {
   type MemberResult,
   type MemberRequest,
 } from '../../broker/consumers/members.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
 import { type ResponseListener, distinctTopics, errorOf, listText } from './api-tracer.ts'
 import type { TraceRecorder } from './recorder.ts'

@@ -5,7 +5,7 @@ import type { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import type { ShareAcknowledge } from '../../../protocol/api/79-share-acknowledge.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import { positionText } from '../../addons/trace/events.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { type ResponseListener, distinctTopics, errorOf, listText, nameOf } from './api-tracer.ts'
 import type { TraceRecorder } from './recorder.ts'
 

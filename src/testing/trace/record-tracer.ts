@@ -16,7 +16,7 @@ import {
   positionText,
   type RecordContent,
 } from '../../addons/trace/events.ts'
-import type { ArrivedRequest } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
 import { joinedBytes, MAX_DECOMPRESSED_BYTES } from '../hazards/partition-read.ts'
 import {

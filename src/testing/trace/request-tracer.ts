@@ -3,7 +3,7 @@
 import type { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import { durationText, type TracedMember } from '../../addons/trace/events.ts'
-import type { ArrivedRequest, Intervention } from '../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import { errorIn } from '../requests/request-log.ts'

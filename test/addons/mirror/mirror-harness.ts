@@ -7,7 +7,10 @@ import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { type BrokerInternals, startBrokerOn } from '../../../src/broker/broker.ts'
-import type { ArrivedRequest, Intervention } from '../../../src/broker/handlers/interceptor.ts'
+import type {
+  ArrivedRequest,
+  Intervention,
+} from '../../../src/broker/handlers/dispatch/interceptor.ts'
 import { mirror } from '../../../src/cli/mirror/command.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { StartFailure } from '../../../src/config/start-failure.ts'

@@ -5,7 +5,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { PersisterStateManager } from '../../../src/broker/assembly/persister-state-manager.ts'
 import type { ShareCoordinatorService } from '../../../src/broker/coordinator/share-coordinator-service.ts'
 import { errorResponse } from '../../../src/broker/coordinator/share/messages.ts'
-import type { Node } from '../../../src/broker/handlers/node.ts'
+import type { Node } from '../../../src/broker/handlers/dispatch/node.ts'
 
 const of = { groupId: 'g', topicId: 'lbeLeQJlTu6wH1f_lJbMNw', partition: 0 }
 const batch = { firstOffset: 0, lastOffset: 4, deliveryState: 2, deliveryCount: 1 }

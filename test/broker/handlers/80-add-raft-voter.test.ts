@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { AddRaftVoter } from '../../../protocol/api/80-add-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { addRaftVoter } from '../../../src/broker/handlers/change-voters.ts'
+import { addRaftVoter } from '../../../src/broker/handlers/controller/change-voters.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { versionsOf } from './group-harness.ts'
 

@@ -6,7 +6,7 @@ import { AddPartitionsToTxn } from '../../../protocol/api/24-add-partitions-to-t
 import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
 import { TxnOffsetCommit } from '../../../protocol/api/28-txn-offset-commit.ts'
 import { errorName } from '../../../protocol/errors.ts'
-import type { Node } from '../../../src/broker/handlers/node.ts'
+import type { Node } from '../../../src/broker/handlers/dispatch/node.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'

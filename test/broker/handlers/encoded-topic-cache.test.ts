@@ -7,7 +7,7 @@ import type { MetadataImage, TopicImage } from '../../../src/broker/controller/i
 import {
   EncodedTopicCache,
   type TopicDraft,
-} from '../../../src/broker/handlers/encoded-topic-cache.ts'
+} from '../../../src/broker/handlers/metadata/encoded-topic-cache.ts'
 import { sampleSize } from '../../support/sample.ts'
 
 const VERSION = 9

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { nodeEndpoint } from '../../../src/broker/handlers/endpoints.ts'
-import type { RequestContext } from '../../../src/broker/handlers/handler.ts'
+import { nodeEndpoint } from '../../../src/broker/handlers/metadata/endpoints.ts'
+import type { RequestContext } from '../../../src/broker/handlers/dispatch/handler.ts'
 
 /** Returns the address that a container at 172.17.0.2 advertises to a client at `remote`. */
 function told(remote: string, containerHost: string | null): unknown {

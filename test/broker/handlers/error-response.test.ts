@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
 import { handlersWithMetrics } from '../../../src/broker/handlers/index.ts'
-import { errorResponseFor } from '../../../src/broker/handlers/error-response.ts'
+import { errorResponseFor } from '../../../src/broker/handlers/dispatch/error-response.ts'
 import { goldenCases } from '../../protocol/golden.ts'
 
 const WHY = { errorCode: 34, errorMessage: 'no' }

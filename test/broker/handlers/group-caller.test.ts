@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { javaHost } from '../../../src/broker/handlers/group-caller.ts'
+import { javaHost } from '../../../src/broker/handlers/groups/group-caller.ts'
 
 // The second column is what java.net.InetAddress.toString prints for the address.
 test.each([

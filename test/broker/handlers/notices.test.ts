@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { Notices } from '../../../src/broker/handlers/notices.ts'
+import { Notices } from '../../../src/broker/handlers/dispatch/notices.ts'
 
 function bench() {
   const clock = new VirtualClock()

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Verifications } from '../../../src/broker/handlers/verifications.ts'
+import { Verifications } from '../../../src/broker/handlers/transactions/verifications.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
 
 const partition = { name: 't-0' } as Partition

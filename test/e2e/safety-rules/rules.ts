@@ -324,7 +324,7 @@ const mixedGroups: readonly Rule[] = [
 const absentCoordinators: readonly Rule[] = [
   {
     name: "writes from two producer epochs do not restart each other's verification",
-    file: 'src/broker/handlers/verifications.ts',
+    file: 'src/broker/handlers/transactions/verifications.ts',
     text: 'const guard = this.#guardOf(partition, producerId)',
     broken: `if (this.#guardOf(partition, producerId).newest?.epoch !== epoch) this.end(partition, producerId)
       const guard = this.#guardOf(partition, producerId)`,
@@ -482,7 +482,7 @@ const lastingFaults: readonly Rule[] = [
   },
   {
     name: 'lasting faults: a marker needs only the minimum ISR',
-    file: 'src/broker/handlers/append-replicated.ts',
+    file: 'src/broker/handlers/replicas/append-replicated.ts',
     text: 'lacksReplicas(replicas.assignment, settings)',
     broken: 'replicas.assignment.isr.length < 3',
     ...byLastingRuns(4),

@@ -2,7 +2,7 @@
 import { joinShortened } from '../../../../base/number-text.ts'
 import type { FlowService } from '../../../telemetry/flow.ts'
 import type { MetadataImage, TopicImage } from '../../controller/image.ts'
-import { isInternalTopic } from '../../handlers/internal-topics.ts'
+import { isInternalTopic } from '../../handlers/metadata/internal-topics.ts'
 import type { Pool } from '../../consumers/attribution.ts'
 import { mayBeSameClient, type Peer } from '../../consumers/peer.ts'
 import type { Reader } from '../../consumers/reader.ts'

@@ -1,7 +1,7 @@
 // Asks the coordinator for the members and offsets of all groups, in one form for all protocols.
 import { assignedTopics, subscribedTopics } from '../../../../protocol/state/subscription.ts'
 import type { GroupExchange, ListedGroup } from '../../coordinator/group/messages.ts'
-import type { Node } from '../../handlers/node.ts'
+import type { Node } from '../../handlers/dispatch/node.ts'
 
 /** Past this limit, groups without members are omitted first. */
 export const MAX_GROUPS = 300

@@ -1,6 +1,6 @@
 // Reads the batch headers that the reports need from the logs.
 import { MAX_COUNTED_BYTES, MAX_COUNTED_LAG } from '../../../telemetry/lag.ts'
-import type { Node } from '../../handlers/node.ts'
+import type { Node } from '../../handlers/dispatch/node.ts'
 import type { Partition } from '../../partition/partition.ts'
 import { batchesIn, type SentBatch } from '../../share/log-batches.ts'
 import type { Position } from './groups.ts'

@@ -1,6 +1,6 @@
 // Collects the state from which the reports are built.
 import type { Finding } from '../../../telemetry/finding.ts'
-import type { Node } from '../../handlers/node.ts'
+import type { Node } from '../../handlers/dispatch/node.ts'
 import type { ConsumerTracker } from '../../consumers/tracker.ts'
 import type { Traffic } from '../traffic.ts'
 import { Clients } from './clients.ts'

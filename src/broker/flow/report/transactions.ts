@@ -1,5 +1,5 @@
 // Finds the open transactions that keep read_committed consumers from reading on.
-import type { Node } from '../../handlers/node.ts'
+import type { Node } from '../../handlers/dispatch/node.ts'
 import type { PartitionPosition } from './group-positions.ts'
 
 /** A busy producer always has a younger transaction open. */

@@ -2,7 +2,7 @@
 // output-finder.ts recognizes such writes, send-recorder.ts records what the clients do next, and
 // send-verdict.ts judges that. A chaos run judges it again, together with the calm round.
 import { errors } from '../../../../protocol/errors.ts'
-import type { ArrivedRequest } from '../../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 import { maskedTopic } from '../../output/masking.ts'
 import { INTERNAL_TOPIC, keyLabel } from '../../output/output-log.ts'
 import type { Behavior, HazardContext, ResponseChange } from '../behavior.ts'

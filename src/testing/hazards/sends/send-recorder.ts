@@ -1,6 +1,6 @@
 // Starts the SendRecordings of one cluster, and passes the clients' requests on to them.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
-import type { ArrivedRequest } from '../../../broker/handlers/interceptor.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 import { latin1 } from '../../output/fingerprint.ts'
 import { maskedTopic } from '../../output/masking.ts'
 import { type ClusterView, MAX_TRACKED } from '../behavior.ts'

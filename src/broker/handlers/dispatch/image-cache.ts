@@ -1,0 +1,22 @@
+// Caches values that handlers derive from a metadata image. They are updated on first use after the
+// image has changed.
+import type { MetadataImage } from '../../controller/image.ts'
+import { EncodedTopicCache } from '../metadata/encoded-topic-cache.ts'
+
+export interface ImageCache {
+  /** The live broker IDs on one listener. Metadata needs them for every partition. */
+  liveIds: {
+    readonly image: MetadataImage | null
+    readonly listener: string
+    readonly ids: ReadonlySet<number>
+  }
+  /** All topics, encoded for Metadata responses. */
+  readonly topics: EncodedTopicCache
+}
+
+export function imageCache(): ImageCache {
+  return {
+    liveIds: { image: null, listener: '', ids: new Set() },
+    topics: new EncodedTopicCache(),
+  }
+}
