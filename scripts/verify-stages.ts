@@ -551,7 +551,7 @@ export const STAGES: readonly Stage[] = [
     name: 'mirror',
     covers: `mirrors Apache Kafka ${KAFKA_RELEASE} over SASL_SSL as a read-only user`,
     command: interop('mirror'),
-    sources: ['src/addons/mirror/', 'src/cli/mirror/', 'src/broker/assembly/mirror-target.ts'],
+    sources: ['src/addons/mirror/', 'src/cli/mirror/', 'src/broker/embedded/mirror-target.ts'],
     needs: [...JAVA, 'kcat'],
   },
   {
@@ -608,7 +608,7 @@ export const STAGES: readonly Stage[] = [
     covers: 'starts Apache Kafka with the security set-ups about which Samsa warns',
     command: tsx('test/e2e/faulty-setups/main.ts'),
     short: tsx('test/e2e/faulty-setups/main.ts "PKCS12|key password"'),
-    sources: ['src/security/kafka-problems.ts', 'src/broker/assembly/kafka-warnings.ts'],
+    sources: ['src/security/kafka-problems.ts', 'src/broker/lifecycle/kafka-warnings.ts'],
     needs: JAVA,
     skipsBuild: true,
   },
@@ -620,7 +620,7 @@ export const STAGES: readonly Stage[] = [
     sources: [
       'src/security/',
       'src/net/tls-',
-      'src/broker/assembly/listener-security.ts',
+      'src/broker/listeners/listener-security.ts',
       'src/broker/handlers/security/permissions.ts',
     ],
     needs: [...JAVA, ...LIBRDKAFKA],

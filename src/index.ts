@@ -2,7 +2,7 @@
 // the options of `samsa start` as values, logs only to the given logger and never exits the
 // process. Types are exported directly from their declaring files, so that the package's
 // declarations include no broker internals.
-import type { RunningBroker } from './broker/assembly/running.ts'
+import type { RunningBroker } from './broker/lifecycle/running.ts'
 import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
 import { StartFailure } from './config/start-failure.ts'
@@ -15,7 +15,7 @@ import {
 import { silentLogger } from '../base/logger.ts'
 import { isTestRunner } from '../base/test-runner.ts'
 
-export type { BoundListener, LogTriggers, RunningBroker } from './broker/assembly/running.ts'
+export type { BoundListener, LogTriggers, RunningBroker } from './broker/lifecycle/running.ts'
 export type { RetentionRound } from './broker/partition/rounds.ts'
 export type { StartBrokerOptions } from './config/start-options.ts'
 export { StartFailure } from './config/start-failure.ts'

@@ -131,7 +131,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/client',
     'src/config',
     'src/telemetry',
-    'src/broker/assembly/mirror-target.ts',
+    'src/broker/embedded/mirror-target.ts',
   ],
   'src/net/rest': ['base', 'src/net'],
   'src/addons/rest-proxy': [

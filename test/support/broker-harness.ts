@@ -3,8 +3,8 @@
 import { expect } from 'vitest'
 import { seededRandom } from '../../base/random.ts'
 import { VirtualClock } from '../../base/virtual-clock.ts'
-import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
-import * as nodeReport from '../../src/broker/assembly/node-report.ts'
+import * as listenerSecurity from '../../src/broker/listeners/listener-security.ts'
+import * as nodeReport from '../../src/broker/metrics/node-report.ts'
 import {
   type BrokerInternals,
   type HostInterfaces,

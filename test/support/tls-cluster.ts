@@ -3,7 +3,7 @@
 // own clients connect without a certificate.
 import { X509Certificate } from 'node:crypto'
 import { IncrementalAlterConfigs } from '../../protocol/api/44-incremental-alter-configs.ts'
-import * as listenerSecurity from '../../src/broker/assembly/listener-security.ts'
+import * as listenerSecurity from '../../src/broker/listeners/listener-security.ts'
 import type { ClusterOptions } from '../../src/simulation/cluster.ts'
 import type { Network } from '../../src/net/network.ts'
 import type { ServerTls } from '../../src/net/tls-server.ts'

@@ -4,7 +4,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import type { MirroredLog } from '../../broker/assembly/mirror-target.ts'
+import type { MirroredLog } from '../../broker/embedded/mirror-target.ts'
 import { EARLIEST, LATEST } from '../../client/consume.ts'
 import { isRetriableError } from '../../client/errors.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'

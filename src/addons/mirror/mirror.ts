@@ -3,7 +3,7 @@
 // unavailable source, whereas a one-time copy times out.
 import type { Clock } from '../../../base/clock.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import type { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import type { MirrorTarget } from '../../broker/embedded/mirror-target.ts'
 import { Notifier } from '../../client/notifier.ts'
 import type { Client, ClusterMetadata } from '../../client/client.ts'
 import { isRetriableError } from '../../client/errors.ts'

@@ -3,7 +3,7 @@
 // written are left unchanged, unless `overwrites` is set.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import type { LocalTopic, MirroredLog, MirrorTarget } from '../../broker/embedded/mirror-target.ts'
 import {
   createTopics,
   deleteTopics,

@@ -4,7 +4,7 @@ import { superUsers } from '../../config/supported.ts'
 import { Authorizer } from '../controller/authorizer.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import { DenialLog } from '../controller/denial-log.ts'
-import type { BrokerEnvironment } from './environment.ts'
+import type { BrokerEnvironment } from '../lifecycle/environment.ts'
 
 /** Returns null if no authorizer is configured, in which case every operation is allowed. */
 export function authorizerOf(

@@ -1,6 +1,6 @@
 // Acquires the resources that a node needs before its components are created: its directories, its
 // ports and its identity. A new node may have to ask other nodes for the cluster ID.
-import { inspectDirectory, type Inspection } from './inspect-directory.ts'
+import { inspectDirectory, type Inspection } from '../lifecycle/inspect-directory.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
@@ -16,23 +16,23 @@ import type { Network } from '../../net/network.ts'
 import { ConnectionLimiter } from '../../net/connection-limiter.ts'
 import { HostNames } from '../../net/host-names.ts'
 import type { ScramUser } from '../../security/scram-user.ts'
-import { BoundListeners } from './bound-listeners.ts'
+import { BoundListeners } from '../listeners/bound-listeners.ts'
 import {
   configuredVoters,
   type Controllers,
   controllersOf,
   isController,
   startedAsSoleVoter,
-} from './cluster.ts'
-import { discoverClusterId } from './cluster-id.ts'
+} from '../lifecycle/cluster.ts'
+import { discoverClusterId } from '../lifecycle/cluster-id.ts'
 import { connectionContext } from './connection-context.ts'
-import { OtherDirectories } from './other-directories.ts'
-import type { Components } from './components.ts'
+import { OtherDirectories } from '../lifecycle/other-directories.ts'
+import type { Components } from '../lifecycle/components.ts'
 import { connectionRates } from './quotas.ts'
-import type { ListenerSecurity, NodeCertificates } from './listener-security.ts'
-import { configuredFeatures } from './initial-features.ts'
-import { storedLayers } from './stored-layers.ts'
-import type { BrokerEnvironment } from './environment.ts'
+import type { ListenerSecurity, NodeCertificates } from '../listeners/listener-security.ts'
+import { configuredFeatures } from '../lifecycle/initial-features.ts'
+import { storedLayers } from '../lifecycle/stored-layers.ts'
+import type { BrokerEnvironment } from '../lifecycle/environment.ts'
 
 /**
  * Handles the requests that the listeners receive. It is set before the first listener is opened.

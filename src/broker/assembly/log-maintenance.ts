@@ -7,7 +7,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import { Retention } from '../partition/retention.ts'
 import { PeriodicLogTasks } from '../partition/periodic-log-tasks.ts'
-import type { BrokerEnvironment } from './environment.ts'
+import type { BrokerEnvironment } from '../lifecycle/environment.ts'
 import { maintenanceIntervals } from './upkeep-intervals.ts'
 
 export interface LogMaintenanceOptions extends BrokerEnvironment {

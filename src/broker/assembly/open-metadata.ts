@@ -11,9 +11,9 @@ import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { TickScheduler } from '../partition/tick-scheduler.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ClaimedNode } from './claimed-node.ts'
-import { clusterOptions, isBroker, ownHost } from './cluster.ts'
+import { clusterOptions, isBroker, ownHost } from '../lifecycle/cluster.ts'
 import { configValidators } from './config-validators.ts'
-import { brokerLimits, type BrokerEnvironment } from './environment.ts'
+import { brokerLimits, type BrokerEnvironment } from '../lifecycle/environment.ts'
 
 /** The maximum number of pending controller requests. */
 const MAX_OPEN_REQUESTS = 10_000

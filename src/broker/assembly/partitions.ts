@@ -6,7 +6,7 @@ import { type MetadataImage, RESOURCE_TOPIC } from '../controller/image.ts'
 import { topicLimits } from '../partition/limits.ts'
 import { ReplicaManager, type ReplicaManagerOptions } from '../partition/replica-manager.ts'
 import { isrLimits } from './replication.ts'
-import { brokerLimits, type BrokerEnvironment } from './environment.ts'
+import { brokerLimits, type BrokerEnvironment } from '../lifecycle/environment.ts'
 
 interface PartitionsEnvironment extends BrokerEnvironment {
   readonly nodeId: number

@@ -10,7 +10,7 @@ import type { TxnImage } from '../coordinator/txn/shard-state.ts'
 import { TRANSACTION_STATE_TOPIC } from '../handlers/metadata/internal-topics.ts'
 import type { Node } from '../handlers/dispatch/node.ts'
 import { writeMarkers } from '../handlers/transactions/write-markers.ts'
-import { MarkerRequests } from './marker-requests.ts'
+import { MarkerRequests } from '../handlers/transactions/marker-requests.ts'
 
 export interface TransactionDeps {
   readonly node: Node

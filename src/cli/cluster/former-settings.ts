@@ -4,7 +4,7 @@
 import path from 'node:path'
 import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { type Environment, environmentEntries } from '../../config/environment.ts'
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'

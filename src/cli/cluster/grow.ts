@@ -4,7 +4,7 @@
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
-import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import { CLUSTER_FILE, type ClusterPlan, dataDirectory, nodeIds } from './plan.ts'
 

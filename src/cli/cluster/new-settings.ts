@@ -1,9 +1,9 @@
 // Checks the settings of a start or a hand-over against the directory, before anything in it is
 // changed. The nodes must be able to open their listeners, and must not delete records
 // unexpectedly.
-import { checkListeners } from '../../broker/assembly/listener-security.ts'
-import { layersOnDisk, storedLayers } from '../../broker/assembly/stored-layers.ts'
-import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { checkListeners } from '../../broker/listeners/listener-security.ts'
+import { layersOnDisk, storedLayers } from '../../broker/lifecycle/stored-layers.ts'
+import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { StartFailure, usageFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { addOnCommands } from './add-ons.ts'

@@ -16,8 +16,8 @@ import {
   offsetsInNames,
   segmentFileName,
 } from '../../../storage/segment/segment-file.ts'
-import { inspectDirectory, type Inspection } from '../../broker/assembly/inspect-directory.ts'
-import { storedLayers } from '../../broker/assembly/stored-layers.ts'
+import { inspectDirectory, type Inspection } from '../../broker/lifecycle/inspect-directory.ts'
+import { storedLayers } from '../../broker/lifecycle/stored-layers.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { BrokerKeyName } from '../../config/keys/index.ts'
 import type { Overrides } from '../../config/layers.ts'

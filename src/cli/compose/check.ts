@@ -1,6 +1,6 @@
 // Checks that the replaced services can start, before Compose removes their old containers.
 import { wrapText } from '../../../base/wrap.ts'
-import { configuredVoters } from '../../broker/assembly/cluster.ts'
+import { configuredVoters } from '../../broker/lifecycle/cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'

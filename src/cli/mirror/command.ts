@@ -3,7 +3,7 @@
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { GuardedFileSystem } from '../../../storage/fs/guarded-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
-import { MirrorTarget } from '../../broker/assembly/mirror-target.ts'
+import { MirrorTarget } from '../../broker/embedded/mirror-target.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import { type Client, connectClient } from '../../client/client.ts'
 import type { BrokerConfig } from '../../config/load.ts'

@@ -1,6 +1,6 @@
 // Loads the TLS settings of a local broker's listener, for the add-ons and commands that share
 // them.
-import { layersOnDisk } from '../../broker/assembly/stored-layers.ts'
+import { layersOnDisk } from '../../broker/lifecycle/stored-layers.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { ServerTls } from '../../net/tls-server.ts'
 import { storeReader } from '../../security/configured-stores.ts'

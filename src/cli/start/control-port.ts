@@ -1,6 +1,6 @@
 // The broker of `samsa start --control-port`, which tests control over HTTP.
 import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
-import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { FlowObserver } from '../../broker/flow/observer.ts'
 import type { Address } from '../../net/network.ts'

@@ -1,6 +1,6 @@
 // The MQTT port of `samsa start`. It connects the MQTT bridge, as a client, to the broker in this
 // process.
-import { descriptorShares } from '../../broker/assembly/budgets.ts'
+import { descriptorShares } from '../../broker/lifecycle/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../../addons/mqtt/port/port.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'

@@ -9,7 +9,7 @@ import { directoryFailure } from '../../config/data-directory.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { parseProperties } from '../../config/properties.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { inspectDirectory } from '../../broker/assembly/inspect-directory.ts'
+import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { METADATA_VERSION, supportsScram } from '../../broker/controller/features.ts'
 import {
   bootstrapFeatureLevels,

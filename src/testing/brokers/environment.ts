@@ -106,8 +106,8 @@ export class TestEnvironment {
         network: network.outer,
         ...this.#configSources,
         processOf: (socket) => (network.isInside(socket) ? undefined : processOf(socket)),
-        security: () => import('../../broker/assembly/listener-security.ts'),
-        reports: () => import('../../broker/assembly/node-report.ts'),
+        security: () => import('../../broker/listeners/listener-security.ts'),
+        reports: () => import('../../broker/metrics/node-report.ts'),
       },
       {
         observer,

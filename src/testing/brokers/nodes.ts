@@ -2,7 +2,7 @@
 // the request interceptor. The brokers connect to each other in memory.
 import { usageFailure } from '../../config/start-failure.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { type Access, CLIENTS } from './access.ts'

@@ -1,6 +1,6 @@
 // The only broker of a test. It can be stopped and started again with the same files and ports.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import type { Logger } from '../../../base/logger.ts'

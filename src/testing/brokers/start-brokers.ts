@@ -1,5 +1,5 @@
 // Starts one in-memory broker or a cluster of them, with settings that suit tests.
-import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { usageFailure } from '../../config/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'

@@ -2,7 +2,7 @@
 // that would pull half of the broker into the package's type declarations.
 import type { RunningMqttPort } from '../../addons/mqtt/port/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
-import type { RunningBroker } from '../../broker/assembly/running.ts'
+import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { MetadataImage } from '../../broker/controller/image.ts'
 import type { Accept } from '../../net/shared-port.ts'

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
 import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
-import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
+import * as listenerSecurity from '../../../src/broker/listeners/listener-security.ts'
 import { takeMqttPort } from '../../../src/cli/start/mqtt.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { clientPort } from '../../../src/simulation/cluster.ts'

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { descriptorShares } from '../../../src/broker/assembly/budgets.ts'
+import { descriptorShares } from '../../../src/broker/lifecycle/budgets.ts'
 
 test('splits the available file descriptors evenly between files and connections', () => {
   expect(descriptorShares(256, null)).toEqual({ files: 96, connections: 96 })

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { Components } from '../../../src/broker/assembly/components.ts'
+import { Components } from '../../../src/broker/lifecycle/components.ts'
 
 const NOBODY = () => undefined
 const publish = (parts, image) => parts.publish(image, undefined)

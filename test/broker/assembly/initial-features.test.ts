@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { configuredFeatures } from '../../../src/broker/assembly/initial-features.ts'
+import { configuredFeatures } from '../../../src/broker/lifecycle/initial-features.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { Cluster } from '../../../src/simulation/cluster.ts'
 

@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from 'vitest'
 import { ONE_UUID } from '../../../base/uuid.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { inspectDirectory } from '../../../src/broker/assembly/inspect-directory.ts'
+import { inspectDirectory } from '../../../src/broker/lifecycle/inspect-directory.ts'
 import { encodeRecord } from '../../../src/broker/controller/record-codec.ts'
 import { newRecord } from '../../../src/broker/controller/records.ts'
 import { dataBatch } from '../../../src/broker/raft/snapshot.ts'

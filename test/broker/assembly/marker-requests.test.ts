@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
-import { MarkerRequests } from '../../../src/broker/assembly/marker-requests.ts'
+import { MarkerRequests } from '../../../src/broker/handlers/transactions/marker-requests.ts'
 
 function send(requests, producerId, codes, brokerId = 2) {
   const marker = { producerId, producerEpoch: 0, isCommit: true, coordinatorEpoch: 0 }

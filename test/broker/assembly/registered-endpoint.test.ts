@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
-import { controllersOf, ownHost } from '../../../src/broker/assembly/cluster.ts'
-import { registeredEndpoint } from '../../../src/broker/assembly/registered-endpoint.ts'
+import { controllersOf, ownHost } from '../../../src/broker/lifecycle/cluster.ts'
+import { registeredEndpoint } from '../../../src/broker/listeners/registered-endpoint.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
 function registered(...set: string[]): string {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { Deadlines } from '../../../base/deadlines.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { ShardElections } from '../../../src/broker/assembly/shard-elections.ts'
+import { ShardElections } from '../../../src/broker/lifecycle/shard-elections.ts'
 import type { Partition } from '../../../src/broker/partition/partition.ts'
 import { TickScheduler } from '../../../src/broker/partition/tick-scheduler.ts'
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import {
   BoundListeners,
   type ListenerEnvironment,
-} from '../../../src/broker/assembly/bound-listeners.ts'
+} from '../../../src/broker/listeners/bound-listeners.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 
 /** Binds `listeners` while port `taken` is in use. */

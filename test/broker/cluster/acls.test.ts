@@ -9,7 +9,7 @@ import { CreateDelegationToken } from '../../../protocol/api/38-create-delegatio
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { Envelope } from '../../../protocol/api/58-envelope.ts'
 import { errors } from '../../../protocol/errors.ts'
-import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
+import * as listenerSecurity from '../../../src/broker/listeners/listener-security.ts'
 import { plainToken } from '../../../src/security/plain.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { newTopic } from '../../support/requests.ts'

@@ -1,6 +1,6 @@
 // Tests SASL authentication between nodes for metadata, replication and heartbeats.
 import { expect, test } from 'vitest'
-import * as listenerSecurity from '../../../src/broker/assembly/listener-security.ts'
+import * as listenerSecurity from '../../../src/broker/listeners/listener-security.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 
 const SCRAMBLED = 'org.apache.kafka.common.security.plain.PlainLoginModule required'

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 // Imported up front so that loading does not count against a test's timeout.
-import '../../../src/broker/assembly/listener-security.ts'
+import '../../../src/broker/listeners/listener-security.ts'
 import '../../../src/cli/start/own-broker.ts'
 import '../../../src/cli/start/mqtt.ts'
 import { withCommandConfig } from '../../../src/cli/shared/command-config.ts'

@@ -1,7 +1,7 @@
 // Tests `samsa start --secure` in combination with the other start options.
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { bindFailure } from '../../../src/broker/assembly/start-failures.ts'
+import { bindFailure } from '../../../src/broker/lifecycle/start-failures.ts'
 import { start } from '../../../src/cli/start/command.ts'
 import { secureSetup } from '../../../src/cli/start/secure.ts'
 import { loadConfig } from '../../../src/config/load.ts'

@@ -2,7 +2,7 @@
 // launcher is running in another terminal, this process becomes the launcher.
 import path from 'node:path'
 import { removeFile } from '../../../../storage/fs/whole-file.ts'
-import { inspectDirectory } from '../../../broker/assembly/inspect-directory.ts'
+import { inspectDirectory } from '../../../broker/lifecycle/inspect-directory.ts'
 import { directoryFailure } from '../../../config/data-directory.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
 import { wrapText } from '../../shared/arguments.ts'

@@ -12,9 +12,9 @@ import type { ServerTls } from '../../net/tls-server.ts'
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import type { EndpointImage } from '../controller/image.ts'
 import { registeredEndpoint } from './registered-endpoint.ts'
-import type { BoundListener } from './running.ts'
+import type { BoundListener } from '../lifecycle/running.ts'
 import type { ListenerSecurity } from './listener-security.ts'
-import { bindFailure } from './start-failures.ts'
+import { bindFailure } from '../lifecycle/start-failures.ts'
 
 export interface ListenerEnvironment {
   /** The TLS and SASL setup by listener name. Plaintext listeners have no entry. */

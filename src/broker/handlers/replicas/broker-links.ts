@@ -1,17 +1,17 @@
 // Opens connections from this broker to other brokers on demand. Each purpose gets its own
 // connection, because responses on a connection arrive in order and some of them wait for
 // replication.
-import type { Clock } from '../../../base/clock.ts'
-import type { Deadlines } from '../../../base/deadlines.ts'
-import type { Read, Shape } from '../../../protocol/schema/field.ts'
-import type { BrokerConfig } from '../../config/load.ts'
-import type { MetadataImage } from '../controller/image.ts'
-import type { BrokerCalls } from '../handlers/dispatch/node.ts'
-import { interBrokerListener } from '../../config/inter-broker.ts'
-import { Link, type LinkCall } from '../../net/link.ts'
-import { BufferPool } from '../../net/buffer-pool.ts'
-import type { Address, Network } from '../../net/network.ts'
-import type { CallResult } from '../../net/peer.ts'
+import type { Clock } from '../../../../base/clock.ts'
+import type { Deadlines } from '../../../../base/deadlines.ts'
+import type { Read, Shape } from '../../../../protocol/schema/field.ts'
+import type { BrokerConfig } from '../../../config/load.ts'
+import type { MetadataImage } from '../../controller/image.ts'
+import type { BrokerCalls } from '../dispatch/node.ts'
+import { interBrokerListener } from '../../../config/inter-broker.ts'
+import { Link, type LinkCall } from '../../../net/link.ts'
+import { BufferPool } from '../../../net/buffer-pool.ts'
+import type { Address, Network } from '../../../net/network.ts'
+import type { CallResult } from '../../../net/peer.ts'
 
 export interface BrokerLinkDeps {
   readonly nodeId: number

@@ -1,12 +1,12 @@
 // Sends transaction markers to partitions that other brokers lead. As in Apache Kafka, each broker
 // has at most one request in flight. A broker responds only after replicating the markers, and
 // markers that are queued in the meantime are batched into the next request.
-import { WriteTxnMarkers } from '../../../protocol/api/27-write-txn-markers.ts'
-import { errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
-import type { MarkerOutcome, SentMarker } from '../coordinator/txn/marker-channel-manager.ts'
-import type { TopicPartitions } from '../coordinator/txn/transaction.ts'
-import type { BrokerCalls } from '../handlers/dispatch/node.ts'
+import { WriteTxnMarkers } from '../../../../protocol/api/27-write-txn-markers.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../../protocol/schema/message.ts'
+import type { MarkerOutcome, SentMarker } from '../../coordinator/txn/marker-channel-manager.ts'
+import type { TopicPartitions } from '../../coordinator/txn/transaction.ts'
+import type { BrokerCalls } from '../dispatch/node.ts'
 
 export interface MarkerRequest {
   readonly brokerId: number

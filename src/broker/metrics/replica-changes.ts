@@ -2,7 +2,7 @@
 // traffic counters of deleted topics.
 import type { PartitionImage } from '../controller/image.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
-import type { Component } from './components.ts'
+import type { Component } from '../lifecycle/components.ts'
 
 /** The value of leaderRecoveryState after an unclean election. */
 const RECOVERING = 1

@@ -10,7 +10,7 @@ import type { Partition } from '../partition/partition.ts'
 import type { ReplicaManager } from '../partition/replica-manager.ts'
 import type { Retention } from '../partition/retention.ts'
 import type { CompactionRound } from '../partition/rounds.ts'
-import type { LogTriggers } from './running.ts'
+import type { LogTriggers } from '../lifecycle/running.ts'
 
 export interface LogTriggerDeps {
   readonly partitions: ReplicaManager

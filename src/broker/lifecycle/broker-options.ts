@@ -55,9 +55,9 @@ export interface HostInterfaces {
   /** The file system that holds key stores, certificates and JAAS files. Defaults to `fs`. */
   readonly configFiles?: FileSystem
   /** Loads the code for TLS and SASL listeners. Most brokers never need it. */
-  readonly security?: () => Promise<typeof import('./listener-security.ts')>
+  readonly security?: () => Promise<typeof import('../listeners/listener-security.ts')>
   /** Loads the code that serves the console's queries. Not called until a query arrives. */
-  readonly reports?: () => Promise<typeof import('./node-report.ts')>
+  readonly reports?: () => Promise<typeof import('../metrics/node-report.ts')>
   /** Watches the local process behind a connection, for the eviction of group members. */
   readonly processOf?: ProcessLookup
   /** Fetches the text at a URL. Used to download the signing keys of an OAuth token server. */

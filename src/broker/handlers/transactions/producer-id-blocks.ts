@@ -1,7 +1,7 @@
 // Requests blocks of producer IDs from the active controller.
-import { errors } from '../../../protocol/errors.ts'
-import type { Node } from '../handlers/dispatch/node.ts'
-import type { ProducerIdBlock } from '../handlers/transactions/producer-ids.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import type { Node } from '../dispatch/node.ts'
+import type { ProducerIdBlock } from './producer-ids.ts'
 
 export function allocateProducerIds(
   { id, metadata }: Pick<Node, 'id' | 'metadata'>,

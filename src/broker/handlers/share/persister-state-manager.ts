@@ -1,31 +1,31 @@
 // Sends this broker's share state requests to the share coordinator, which may be on another
 // broker. It finds the coordinator for a share partition and retries while the coordinator moves,
 // without interpreting the state. Apache Kafka's counterpart is PersisterStateManager.
-import { pushAll } from '../../../base/arrays.ts'
-import type { Deadline } from '../../../base/deadlines.ts'
-import { InitializeShareGroupState } from '../../../protocol/api/83-initialize-share-group-state.ts'
-import { ReadShareGroupState } from '../../../protocol/api/84-read-share-group-state.ts'
-import { WriteShareGroupState } from '../../../protocol/api/85-write-share-group-state.ts'
-import { DeleteShareGroupState } from '../../../protocol/api/86-delete-share-group-state.ts'
-import { ReadShareGroupStateSummary } from '../../../protocol/api/87-read-share-group-state-summary.ts'
-import { errorName, errors } from '../../../protocol/errors.ts'
-import type { ResponseOf } from '../../../protocol/schema/message.ts'
+import { pushAll } from '../../../../base/arrays.ts'
+import type { Deadline } from '../../../../base/deadlines.ts'
+import { InitializeShareGroupState } from '../../../../protocol/api/83-initialize-share-group-state.ts'
+import { ReadShareGroupState } from '../../../../protocol/api/84-read-share-group-state.ts'
+import { WriteShareGroupState } from '../../../../protocol/api/85-write-share-group-state.ts'
+import { DeleteShareGroupState } from '../../../../protocol/api/86-delete-share-group-state.ts'
+import { ReadShareGroupStateSummary } from '../../../../protocol/api/87-read-share-group-state-summary.ts'
+import { errorName, errors } from '../../../../protocol/errors.ts'
+import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import {
   errorResponse,
   type ShareCallKind,
   type ShareExchange,
-} from '../coordinator/share/messages.ts'
-import { coordinatorKey, type SharePartition } from '../coordinator/share/share-partition.ts'
-import { createInternalTopic } from '../handlers/metadata/auto-create.ts'
-import { SHARE_GROUP_STATE_TOPIC } from '../handlers/metadata/internal-topics.ts'
-import type { Node, ShareStateClient } from '../handlers/dispatch/node.ts'
+} from '../../coordinator/share/messages.ts'
+import { coordinatorKey, type SharePartition } from '../../coordinator/share/share-partition.ts'
+import { createInternalTopic } from '../metadata/auto-create.ts'
+import { SHARE_GROUP_STATE_TOPIC } from '../metadata/internal-topics.ts'
+import type { Node, ShareStateClient } from '../dispatch/node.ts'
 import type {
   PersisterError,
   ReadShareState,
   SharePersister,
   ShareState,
   WriteShareState,
-} from '../share/persister.ts'
+} from '../../share/persister.ts'
 
 type Response<Kind extends ShareCallKind> = ShareExchange[Kind]['response']
 

@@ -5,7 +5,7 @@ import {
   RESOURCE_BROKER,
   RESOURCE_TOPIC,
 } from '../controller/image.ts'
-import type { TopicsChange } from '../partition/replica-manager.ts'
+import type { TopicsChange } from './replica-manager.ts'
 
 /**
  * A change to a broker configuration marks all topics as reconfigured, because they may inherit the

@@ -24,7 +24,7 @@ import {
   startupTls,
 } from '../../security/listener-tls.ts'
 import { StoreError } from '../../security/stores.ts'
-import type { BrokerEnvironment } from './environment.ts'
+import type { BrokerEnvironment } from '../lifecycle/environment.ts'
 
 /**
  * How often the files are checked. They are compared by content, because some tools preserve
