@@ -15,7 +15,7 @@ export const BOUNDED_SPREADS: Readonly<Record<string, number>> = {
   'src/cli/cluster/launcher.ts': 1,
   'src/cli/start/mqtt-guard.ts': 1,
   'src/cli/start/command.ts': 1,
-  'src/addons/console/page/nodes-page.tsx': 1,
+  'src/addons/console/page/nodes/nodes-page.tsx': 1,
   'src/addons/console/search.ts': 1,
   'src/addons/lab/disk/disk-end.ts': 1,
   'src/addons/lab/lesson.ts': 1,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { calls } from '../../../src/addons/console/calls.ts'
 import { MUTATING_CALLS } from '../../../src/addons/console/contract.ts'
-import { aclsOf, NEW_ACL, resourceText } from '../../../src/addons/console/page/acl-form.ts'
+import { aclsOf, NEW_ACL, resourceText } from '../../../src/addons/console/page/access/acl-form.ts'
 import { ConsoleHarness } from './console-harness.ts'
 
 const GUARDED = [

@@ -7,7 +7,7 @@ import type { OutgoingRecord, ProduceOptions } from '../../../src/client/index.t
 import { ClusterSession } from '../../../src/addons/console/cluster-session.ts'
 import { calls } from '../../../src/addons/console/calls.ts'
 import type { ResponseOf, Calls, LineOf } from '../../../src/addons/console/contract.ts'
-import type { ImportSource } from '../../../src/addons/console/page/import-upload.ts'
+import type { ImportSource } from '../../../src/addons/console/page/produce/import-upload.ts'
 import { Schemas } from '../../../src/addons/console/schemas.ts'
 import { runSearch } from '../../../src/addons/console/search.ts'
 import type { RegistryOptions } from '../../../src/addons/registry/serde/index.ts'

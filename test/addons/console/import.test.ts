@@ -2,13 +2,13 @@
 // number and the reason.
 import { beforeEach, expect, test } from 'vitest'
 import { NoResponseError } from '../../../src/addons/console/page/no-response.ts'
-import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
+import { recordsIn } from '../../../src/addons/console/page/produce/import-upload.ts'
 import {
   initialProgress,
   runImport,
   summarizeFile,
   writtenIn,
-} from '../../../src/addons/console/page/import-run.ts'
+} from '../../../src/addons/console/page/produce/import-run.ts'
 import { MAX_IDLE_MS, MAX_UPLOADS } from '../../../src/addons/console/import-uploads.ts'
 import { ConsoleHarness } from './console-harness.ts'
 

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { diffLines, foldUnchanged } from '../../../src/addons/console/page/line-diff.ts'
+import { diffLines, foldUnchanged } from '../../../src/addons/console/page/schemas/line-diff.ts'
 
 const SIGNS = { same: ' ', added: '+', removed: '-' }
 

@@ -6,7 +6,7 @@ import {
   EMPTY,
   formOf,
   hintOf,
-} from '../../../src/addons/console/page/record-form.ts'
+} from '../../../src/addons/console/page/produce/record-form.ts'
 
 const text = fc.oneof(fc.string(), fc.constantFrom('', 'a\nb', 'a\r\nb', '\r', ' '))
 const content = fc.oneof(

@@ -3,7 +3,11 @@ import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import type { Decoders } from '../../../src/addons/console/contract.ts'
 import { exportRecords } from '../../../src/addons/console/export.ts'
-import { draftsOf, encodersOf, formOf } from '../../../src/addons/console/page/record-form.ts'
+import {
+  draftsOf,
+  encodersOf,
+  formOf,
+} from '../../../src/addons/console/page/produce/record-form.ts'
 import { errorMessageOf } from '../../../src/addons/console/errors.ts'
 import { examine } from '../../../src/addons/registry/bundled-formats.ts'
 import { memoryStore, openRegistryPort, Registry } from '../../../src/addons/registry/index.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { insertNewest, MAX_SEARCH_RESULTS } from '../../../src/addons/console/order.ts'
 import type { SearchAllLine, TopicRow } from '../../../src/addons/console/contract.ts'
-import { traceIdOf } from '../../../src/addons/console/page/trace-id.ts'
+import { traceIdOf } from '../../../src/addons/console/page/records/trace-id.ts'
 import { searchAll } from '../../../src/addons/console/search-all.ts'
 import { ConsoleHarness, record } from './console-harness.ts'
 

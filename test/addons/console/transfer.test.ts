@@ -1,6 +1,6 @@
 import * as fc from 'fast-check'
 import { beforeEach, expect, test } from 'vitest'
-import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
+import { recordsIn } from '../../../src/addons/console/page/produce/import-upload.ts'
 import { bytesOf } from '../../../src/addons/console/previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
 import { ConsoleHarness } from './console-harness.ts'

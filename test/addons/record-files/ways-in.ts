@@ -1,6 +1,6 @@
 // Reads a file as a seed, with `samsa produce` and with the console's import, and returns the three
 // results in a comparable form.
-import { recordsIn } from '../../../src/addons/console/page/import-upload.ts'
+import { recordsIn } from '../../../src/addons/console/page/produce/import-upload.ts'
 import { toOutgoingRecord } from '../../../src/addons/console/produce.ts'
 import type { RecordForm } from '../../../src/addons/record-files/form.ts'
 import { DeferredStop } from '../../../src/cli/produce/deferred-stop.ts'

@@ -5,7 +5,7 @@
 import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Kafka, logLevel } from 'kafkajs'
-import { aclsOf, NEW_ACL } from '../../../src/addons/console/page/acl-form.ts'
+import { aclsOf, NEW_ACL } from '../../../src/addons/console/page/access/acl-form.ts'
 import { call, register } from './scene.ts'
 import { startBrowser, startWithConsole, Visitor } from './visitor.ts'
 

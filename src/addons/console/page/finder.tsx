@@ -3,9 +3,9 @@
 import { useMemo, useState } from 'preact/hooks'
 import { navigate, pathTo, pathToGroup, pathToSearch } from './routing.ts'
 import { callApi } from './api-client.ts'
-import { Dialog } from './dialog.tsx'
+import { Dialog } from './components/dialog.tsx'
 import { usePolled } from './hooks.ts'
-import { traceIdOf } from './trace-id.ts'
+import { traceIdOf } from './records/trace-id.ts'
 
 interface Target {
   readonly kind: string

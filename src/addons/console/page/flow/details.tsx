@@ -3,7 +3,7 @@
 import { useMemo } from 'preact/hooks'
 import type { FlowNode } from '../../flow-contract.ts'
 import { callApi } from '../api-client.ts'
-import { Failure } from '../dialog.tsx'
+import { Failure } from '../components/dialog.tsx'
 import { briefCount, rate, time } from '../format.ts'
 import { usePolled } from '../hooks.ts'
 import { pathTo, pathToGroup, pathToNode, withQuery } from '../routing.ts'

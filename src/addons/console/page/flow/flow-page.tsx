@@ -1,8 +1,8 @@
 // The Map page, which shows who writes and reads each topic. The URL holds the filter and the
 // selected node.
 import { useLayoutEffect, useRef, useState } from 'preact/hooks'
-import { Failure } from '../dialog.tsx'
-import { FilterField } from '../filter-field.tsx'
+import { Failure } from '../components/dialog.tsx'
+import { FilterField } from '../components/filter-field.tsx'
 import { count, time } from '../format.ts'
 import { useShortcuts } from '../hooks.ts'
 import { pathTo, pathToGroup, updateQuery, withQuery } from '../routing.ts'

@@ -1,6 +1,6 @@
 // The problems of a topic or client, each with its fix and a link to its record.
 import type { FlowProblem } from '../../flow-contract.ts'
-import { RecordLink } from '../finding-list.tsx'
+import { RecordLink } from '../components/finding-list.tsx'
 import { isWarning } from './graph.ts'
 
 export function ProblemBadge({

@@ -1,0 +1,37 @@
+// Uploads an import file in chunks, and yields the records that the server finds in them.
+import { ImportFormatError } from '../../../record-files/fields.ts'
+import type { RecordForm } from '../../../record-files/form.ts'
+import type { ImportedRecord, ParsedImport, ParseImportRequest } from '../../import-contract.ts'
+import { base64Of } from '../../transfer.ts'
+
+export interface ImportSource {
+  readonly topic: string
+  readonly file: File
+  readonly form: RecordForm
+  readonly parse: (request: ParseImportRequest) => Promise<ParsedImport>
+  readonly chunkBytes?: number
+}
+
+const CHUNK_BYTES = 256 * 1024
+
+/** Throws ImportFormatError if the file has an error. */
+export async function* recordsIn(
+  { topic, file, form, parse, chunkBytes = CHUNK_BYTES }: ImportSource,
+  notify?: (notice: string) => void,
+): AsyncGenerator<ImportedRecord> {
+  let last: ParsedImport | undefined
+  let at = 0
+  do {
+    const end = last?.hasMore ? at : at + chunkBytes
+    const base64 = base64Of(new Uint8Array(await file.slice(at, end).arrayBuffer()))
+    at = end
+    last = await parse({
+      file: last?.next ?? { topic, name: file.name, form },
+      base64,
+      isLast: at >= file.size,
+    })
+    for (const notice of last.notices) notify?.(notice)
+    if (last.failure) throw new ImportFormatError(last.failure.message, undefined, last.failure.fix)
+    yield* last.records
+  } while (at < file.size || last.hasMore)
+}

@@ -1,0 +1,302 @@
+// The state of the record list: pages loaded in one direction, live records, or search results.
+// Only one query is active at a time, and a new query replaces all state.
+import { useEffect, useRef, useState } from 'preact/hooks'
+import type { Offsets, StartPosition, RecordRow, SearchLine, WithDecoders } from '../../contract.ts'
+import { currentMarks } from '../../marks.ts'
+import { insertNewest, MAX_SEARCH_RESULTS, newestFirst } from '../../order.ts'
+import { callApi, listen, errorMessageOf } from '../api-client.ts'
+
+export interface RecordsQuery extends WithDecoders {
+  readonly topic: string
+  readonly partitions: readonly number[] | null
+  readonly place: StartPosition
+  readonly search?:
+    | { readonly text: string }
+    | { readonly expression: string; readonly zone: string }
+  /** The earliest timestamp to search, in epoch milliseconds. */
+  readonly since?: number
+}
+
+interface RecordsState {
+  readonly rows: readonly RecordRow[]
+  /**
+   * The number of new records that are buffered because the user has scrolled down or opened a
+   * record.
+   */
+  readonly held: number
+  /** The number of records that the server skipped during large bursts. */
+  readonly skipped: number
+  readonly isLoading: boolean
+  readonly isAll: boolean
+  /** Partitions that are missing from the list because they have no leader. */
+  readonly leaderless: readonly number[]
+  readonly progress: Omit<SearchLine, 'rows'> | undefined
+  readonly error: string | undefined
+}
+
+const PAGE = 100
+/**
+ * The row limit in live mode. Older rows are dropped, and are fetched again if the user scrolls to
+ * them.
+ */
+const MAX_ROWS = 20_000
+const RETRY_MS = 1000
+const TRANSACTION_POLL_MS = 2000
+/** The maximum number of records whose transaction state is refreshed at once, newest first. */
+const MAX_REFRESHED_RECORDS = 2000
+
+const INITIAL_STATE: RecordsState = {
+  rows: [],
+  held: 0,
+  skipped: 0,
+  isLoading: true,
+  isAll: false,
+  leaderless: [],
+  progress: undefined,
+  error: undefined,
+}
+
+function pause(ms: number): Promise<void> {
+  return new Promise((resolve) => {
+    setTimeout(resolve, ms)
+  })
+}
+
+/** Loads and holds the results of one query. It is closed when the query changes. */
+class RecordsLoader {
+  readonly #query: RecordsQuery
+  readonly #abort = new AbortController()
+  readonly #onChange: (listState: RecordsState) => void
+  readonly #reload: () => void
+  #listState = INITIAL_STATE
+  #nextOffsets: Offsets | undefined
+  #endOffsets: Offsets = {}
+  #heldRows: RecordRow[] = []
+  #isReading = false
+  #live: AbortController | undefined
+  #isLiveWanted = false
+  /** Whether the list is scrolled to the top, so that new records are shown immediately. */
+  isAtTop = true
+
+  constructor(query: RecordsQuery, show: (listState: RecordsState) => void, reload: () => void) {
+    this.#reload = reload
+    this.#query = query
+    this.#onChange = show
+  }
+
+  async begin(isLive: boolean): Promise<void> {
+    this.#isLiveWanted = isLive
+    this.#setState(INITIAL_STATE)
+    if (this.#query.search !== undefined) await this.#search()
+    else await this.more()
+    // Retry until the first page loads. The topic may have just been created, or the broker may be
+    // starting.
+    while (this.#nextOffsets === undefined && this.#query.search === undefined) {
+      await pause(RETRY_MS)
+      if (this.#abort.signal.aborted) return
+      await this.more()
+    }
+    this.setLive(this.#isLiveWanted)
+  }
+
+  close(): void {
+    this.#abort.abort()
+    this.#live?.abort()
+  }
+
+  /** Loads the next page. Does nothing if a page is already loading. */
+  async more(): Promise<void> {
+    const { topic, partitions, place, search, decoders = {} } = this.#query
+    if (this.#isReading || this.#listState.isAll || search !== undefined) return
+    this.#isReading = true
+    const next = this.#nextOffsets === undefined ? {} : { next: this.#nextOffsets }
+    try {
+      const request = { topic, partitions, place, decoders, count: PAGE, ...next }
+      const page = await callApi('records', request, this.#abort.signal)
+      if (this.#nextOffsets === undefined) this.#endOffsets = page.ends
+      this.#nextOffsets = page.next
+      const rows = [...this.#listState.rows, ...page.rows]
+      const { isAll, leaderless } = page
+      const now = { rows, isAll, leaderless, isLoading: false, error: undefined }
+      this.#setState({ ...this.#listState, ...now })
+    } catch (error) {
+      this.#fail(error)
+    }
+    this.#isReading = false
+  }
+
+  /** Shows the buffered live records. */
+  release(): void {
+    this.isAtTop = true
+    const held = this.#heldRows
+    this.#heldRows = []
+    this.#prependRows(held, 0)
+  }
+
+  setLive(isLive: boolean): void {
+    this.#isLiveWanted = isLive
+    // Live mode starts from the end offsets of the first page, so it has to wait for that page.
+    if (this.#nextOffsets === undefined) return
+    const { place, search } = this.#query
+    const isPossible = place.at === 'newest' && search === undefined && !this.#abort.signal.aborted
+    if (!isLive || !isPossible) {
+      this.#live?.abort()
+      this.#live = undefined
+    } else if (this.#live === undefined) {
+      this.#live = new AbortController()
+      void this.#follow(this.#live.signal)
+      void this.#pollTransactions(this.#live.signal)
+    }
+  }
+
+  async #follow(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      try {
+        const { topic, decoders = {} } = this.#query
+        const request = { topic, decoders, from: this.#endOffsets }
+        await listen('live', request, signal, ({ rows, skipped }) =>
+          this.#onLiveRows(rows, skipped),
+        )
+      } catch (error) {
+        this.#fail(error)
+      }
+      await pause(RETRY_MS)
+      // After a failure, the offsets may belong to a log that no longer exists.
+      if (this.#listState.error !== undefined && !signal.aborted) return this.#reload()
+    }
+  }
+
+  #onLiveRows(rows: readonly RecordRow[], skipped: number): void {
+    const ends: Record<number, number> = { ...this.#endOffsets }
+    for (const { partition, offset } of rows) ends[partition] = offset + 1
+    this.#endOffsets = ends
+    const fresh = rows.toSorted(newestFirst)
+    if (this.isAtTop) this.#prependRows(fresh, skipped)
+    else {
+      this.#heldRows = [...fresh, ...this.#heldRows].slice(0, MAX_ROWS)
+      const held = this.#heldRows.length
+      this.#setState({ ...this.#listState, held, skipped: this.#listState.skipped + skipped })
+    }
+  }
+
+  async #pollTransactions(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      await pause(TRANSACTION_POLL_MS)
+      // Errors are ignored here, because the page already shows a banner when the cluster is
+      // unreachable.
+      if (!signal.aborted) await this.#refreshTransactions(signal).catch(() => undefined)
+    }
+  }
+
+  /** Refreshes the transaction state of records that are marked as open or waiting. */
+  async #refreshTransactions(signal: AbortSignal): Promise<void> {
+    const open = this.#listState.rows.filter(({ transaction }) => {
+      return transaction === 'open' || transaction === 'waiting'
+    })
+    const { topic } = this.#query
+    if (open.length === 0) return
+    const marked = await currentMarks(open.slice(0, MAX_REFRESHED_RECORDS), (of) =>
+      callApi('outcomes', { topic, ...of }, signal),
+    )
+    this.#setState({ ...this.#listState, rows: this.#listState.rows.map(marked) })
+  }
+
+  #prependRows(fresh: readonly RecordRow[], skipped: number): void {
+    const all = [...fresh, ...this.#listState.rows]
+    const gone = all.slice(MAX_ROWS)
+    const next: Record<number, number> = { ...this.#nextOffsets }
+    for (const { partition, offset } of gone.toReversed()) next[partition] = offset + 1
+    this.#nextOffsets = next
+    this.#setState({
+      ...this.#listState,
+      rows: all.slice(0, MAX_ROWS),
+      held: this.#heldRows.length,
+      skipped: this.#listState.skipped + skipped,
+      isAll: this.#listState.isAll && gone.length === 0,
+      error: undefined,
+    })
+  }
+
+  async #search(): Promise<void> {
+    const { topic, partitions, search, since, decoders = {} } = this.#query
+    const request = {
+      topic,
+      partitions,
+      decoders,
+      ...search,
+      ...(since === undefined ? {} : { since }),
+    }
+    const found: RecordRow[] = []
+    try {
+      await listen('search', request, this.#abort.signal, ({ rows, ...progress }) => {
+        insertNewest(found, rows, MAX_SEARCH_RESULTS)
+        const { leaderless } = progress
+        this.#setState({
+          ...this.#listState,
+          rows: [...found],
+          progress,
+          leaderless,
+          isLoading: false,
+        })
+      })
+      this.#setState({ ...this.#listState, isLoading: false, isAll: true })
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  /** Stops a search and keeps the results found so far. */
+  stop(): void {
+    this.#abort.abort()
+    this.#onChange({ ...this.#listState, isLoading: false, isAll: true })
+  }
+
+  #fail(error: unknown): void {
+    this.#setState({ ...this.#listState, isLoading: false, error: errorMessageOf(error) })
+  }
+
+  #setState(listState: RecordsState): void {
+    if (this.#abort.signal.aborted) return
+    this.#listState = listState
+    this.#onChange(listState)
+  }
+}
+
+export interface Records extends RecordsState {
+  readonly reloads: number
+  readonly reload: () => void
+  readonly more: () => void
+  readonly release: () => void
+  readonly stop: () => void
+  readonly setAtTop: (isAtTop: boolean) => void
+}
+
+/** Returns the records for a query. Changing `reloadCount` runs the same query again. */
+export function useRecords(query: RecordsQuery, isLive: boolean, reloadCount: number): Records {
+  const [listState, setListed] = useState(INITIAL_STATE)
+  const loader = useRef<RecordsLoader>(undefined)
+  const [reloads, setReloads] = useState(0)
+  const reload = (): void => setReloads((before) => before + 1)
+  const key = JSON.stringify(query)
+  useEffect(() => {
+    const own = new RecordsLoader(query, setListed, reload)
+    loader.current = own
+    void own.begin(isLive)
+    return () => own.close()
+  }, [key, reloadCount, reloads])
+  useEffect(() => loader.current?.setLive(isLive), [isLive])
+  return {
+    ...listState,
+    reloads,
+    reload,
+    more: () => void loader.current?.more(),
+    release: () => loader.current?.release(),
+    stop: () => loader.current?.stop(),
+    setAtTop: (isAtTop) => {
+      if (loader.current === undefined) return
+      const wasAtTop = loader.current.isAtTop
+      loader.current.isAtTop = isAtTop
+      if (isAtTop && !wasAtTop) loader.current.release()
+    },
+  }
+}

@@ -1,0 +1,209 @@
+// The dialog for creating a topic, either with the cluster's defaults or as a clone of another
+// topic.
+import { useState } from 'preact/hooks'
+import { Term } from '../../../ui/term.tsx'
+import type { TopicInfo } from '../../contract.ts'
+import { navigate, pathTo } from '../routing.ts'
+import { callApi, listen } from '../api-client.ts'
+import { Dialog, Failure, useAction } from '../components/dialog.tsx'
+import { plural } from '../format.ts'
+import { type SettingPair, SettingRows } from './setting-rows.tsx'
+
+interface NewTopicProps {
+  /** The topic to clone. Its settings are copied, and optionally its records. */
+  readonly like?: TopicInfo
+  readonly onClose: () => void
+}
+
+const RETENTION: readonly (readonly [ms: string, text: string])[] = [
+  ['', 'Cluster default'],
+  ['3600000', '1 hour'],
+  ['86400000', '1 day'],
+  ['604800000', '7 days'],
+  ['2592000000', '30 days'],
+  ['-1', 'Forever'],
+]
+
+interface Form {
+  readonly name: string
+  readonly partitions: string
+  readonly replicas: string
+  readonly policy: string
+  readonly retention: string
+  /** All settings except cleanup.policy and retention.ms, which have their own fields. */
+  readonly others: readonly SettingPair[]
+  readonly withRecords: boolean
+}
+
+function initialForm(like: TopicInfo | undefined): Form {
+  return {
+    name: like === undefined ? '' : `${like.name}-copy`,
+    partitions: `${like?.partitions.length ?? ''}`,
+    replicas: `${like?.partitions[0]?.replicas.length ?? ''}`,
+    policy: like?.settings['cleanup.policy'] ?? '',
+    retention: like?.settings['retention.ms'] ?? '',
+    others: Object.entries(like?.settings ?? {}).filter(
+      ([name]) => name !== 'cleanup.policy' && name !== 'retention.ms',
+    ),
+    withRecords: false,
+  }
+}
+
+async function create(
+  { name, partitions, replicas, policy, retention, others, withRecords }: Form,
+  like: TopicInfo | undefined,
+  copied: (count: number) => void,
+): Promise<void> {
+  const chosen = Object.entries({ 'cleanup.policy': policy, 'retention.ms': retention })
+  const set = [
+    ...chosen.filter(([, value]) => value !== ''),
+    ...others.map(([key, value]) => [key.trim(), value.trim()] as const),
+  ].filter(([key, value]) => key !== '' || value !== '')
+  const twice = set.find(([key], at) => set.findIndex(([other]) => other === key) < at)
+  if (twice !== undefined) throw new Error(`${twice[0]} is set twice. Remove one of the settings.`)
+  await callApi('createTopic', {
+    topic: name,
+    partitions: partitions === '' ? null : Number(partitions),
+    replicas: replicas === '' ? null : Number(replicas),
+    settings: Object.fromEntries(set),
+  })
+  if (like === undefined || !withRecords) return
+  const request = { from: like.name, to: name }
+  await listen('copyRecords', request, new AbortController().signal, (line) => copied(line.copied))
+}
+
+export function NewTopicDialog({ like, onClose }: NewTopicProps) {
+  const [form, setForm] = useState(() => initialForm(like))
+  const [copied, setCopied] = useState(0)
+  const { isBusy, error, start } = useAction(async () => {
+    await create(form, like, setCopied)
+    onClose()
+    navigate(pathTo('topics', form.name))
+  })
+  const set = (changes: Partial<Form>): void => setForm({ ...form, ...changes })
+  return (
+    <Dialog title={like === undefined ? 'New topic' : `Clone ${like.name}`} onClose={onClose}>
+      <form
+        onSubmit={(event) => {
+          event.preventDefault()
+          start()
+        }}
+      >
+        <label class="stacked">
+          <span>Name</span>
+          <input
+            class="field mono"
+            value={form.name}
+            required
+            autofocus
+            spellcheck={false}
+            maxLength={249}
+            pattern="[a-zA-Z0-9._\-]+"
+            title="Use only letters, digits, '.', '_' and '-'"
+            onInput={(event) => set({ name: event.currentTarget.value })}
+          />
+        </label>
+        <div class="beside">
+          <Count
+            label="Partitions"
+            value={form.partitions}
+            set={(partitions) => set({ partitions })}
+          />
+          <Count
+            label="Replication factor"
+            value={form.replicas}
+            set={(replicas) => set({ replicas })}
+          />
+        </div>
+        <RetentionFields form={form} set={set} />
+        <SettingRows rows={form.others} set={(others) => set({ others })} />
+        {like === undefined ? null : (
+          <label class="check">
+            <input
+              type="checkbox"
+              checked={form.withRecords}
+              onChange={() => set({ withRecords: !form.withRecords })}
+            />
+            Also copy the records
+          </label>
+        )}
+        <Failure error={error} />
+        <footer>
+          {copied > 0 ? <span class="faint">{plural(copied, 'record')} copied</span> : null}
+          <button type="button" class="button" onClick={onClose}>
+            Cancel
+          </button>
+          <button class="button main" disabled={isBusy}>
+            {isBusy ? 'Creating…' : 'Create'}
+          </button>
+        </footer>
+      </form>
+    </Dialog>
+  )
+}
+
+interface RetentionFieldsProps {
+  readonly form: Form
+  readonly set: (changes: Partial<Form>) => void
+}
+
+function RetentionFields({ form: { policy, retention }, set }: RetentionFieldsProps) {
+  const isKnown = RETENTION.some(([ms]) => ms === retention)
+  return (
+    <div class="beside">
+      <label class="stacked">
+        <Term name="cleanup policy">Cleanup policy</Term>
+        <select
+          class="field"
+          value={policy}
+          onChange={(event) => set({ policy: event.currentTarget.value })}
+        >
+          <option value="">Cluster default</option>
+          <option>delete</option>
+          <option>compact</option>
+          <option>compact,delete</option>
+          {['', 'delete', 'compact', 'compact,delete'].includes(policy) ? null : (
+            <option>{policy}</option>
+          )}
+        </select>
+      </label>
+      <label class="stacked">
+        <span>Retention time</span>
+        <select
+          class="field"
+          value={retention}
+          onChange={(event) => set({ retention: event.currentTarget.value })}
+        >
+          {RETENTION.map(([ms, text]) => (
+            <option key={ms} value={ms}>
+              {text}
+            </option>
+          ))}
+          {isKnown ? null : <option value={retention}>{retention} ms</option>}
+        </select>
+      </label>
+    </div>
+  )
+}
+
+interface CountProps {
+  readonly label: string
+  readonly value: string
+  readonly set: (value: string) => void
+}
+
+function Count({ label, value, set }: CountProps) {
+  return (
+    <label class="stacked">
+      <span>{label}</span>
+      <input
+        class="field"
+        type="number"
+        min="1"
+        placeholder="Cluster default"
+        value={value}
+        onInput={(event) => set(event.currentTarget.value)}
+      />
+    </label>
+  )
+}
