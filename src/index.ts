@@ -5,7 +5,7 @@
 import type { RunningBroker } from './broker/lifecycle/running.ts'
 import { startBroker as start } from './broker/local-broker.ts'
 import { loadConfig } from './config/load.ts'
-import { StartFailure } from './config/start-failure.ts'
+import { StartFailure } from '../base/start-failure.ts'
 import { rejectUnsupported } from './config/supported.ts'
 import {
   checkStartOptions,
@@ -18,7 +18,7 @@ import { isTestRunner } from '../base/test-runner.ts'
 export type { BoundListener, LogTriggers, RunningBroker } from './broker/lifecycle/running.ts'
 export type { RetentionRound } from './broker/partition/rounds.ts'
 export type { StartBrokerOptions } from './config/start-options.ts'
-export { StartFailure } from './config/start-failure.ts'
+export { StartFailure } from '../base/start-failure.ts'
 export { createLogger, type Logger, type LogOptions, silentLogger } from '../base/logger.ts'
 
 /**

@@ -162,7 +162,7 @@ const LAYERS: Record<string, readonly string[]> = {
     'base',
     'protocol',
     'src/client/record-json.ts',
-    'src/config/nearest.ts',
+    'base/nearest.ts',
     'src/addons/registry',
   ],
   'src/addons/seed': [
@@ -179,7 +179,7 @@ const LAYERS: Record<string, readonly string[]> = {
   ],
   'src/addons/record-search': ['base'],
   'src/addons/ui': [],
-  'src/addons/trace': ['base/number-text.ts', 'storage', 'src/config/nearest.ts'],
+  'src/addons/trace': ['base/number-text.ts', 'storage', 'base/nearest.ts'],
   'src/addons/trace/page': ['base/number-text.ts', 'src/addons/ui', 'src/addons/trace'],
   'src/addons/console/page': [
     'base/exact-json.ts',

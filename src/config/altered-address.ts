@@ -3,7 +3,7 @@
 // with kafka-configs. Apache Kafka allowed this update until it dropped ZooKeeper.
 import type { ConfigLayers } from './layers.ts'
 import { advertisedEndpoints, type Endpoint } from './listeners.ts'
-import { StartFailure } from './start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 
 const KEY = 'advertised.listeners'
 

@@ -3,7 +3,7 @@
 // leave the cluster unprotected.
 import { withoutListenerPrefix } from './keys/index.ts'
 import type { BrokerConfig } from './load.ts'
-import { usageFailure } from './start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 
 const SECURITY_CLASS_KEYS = [
   'principal.builder.class',

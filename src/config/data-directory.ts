@@ -8,7 +8,7 @@ import { removeFile, writeFile } from '../../storage/fs/whole-file.ts'
 import { META_PROPERTIES, removeCleanShutdown } from '../../storage/directory/identity.ts'
 import { RESERVE_FILE } from '../../storage/directory/reserve.ts'
 import { shortageOf } from '../../storage/fs/shortage.ts'
-import { StartFailure } from './start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 
 /**
  * A file written to test that the directory is writable. If a crash leaves it behind, the next

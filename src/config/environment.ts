@@ -1,7 +1,7 @@
 // Maps environment variables to configuration keys. KAFKA_ variables are mapped as in the Apache,
 // Confluent and Bitnami container images, and SAMSA_ variables set Samsa's own keys. The caller
 // passes in the environment; this file does not read process.env.
-import { joinContinuedLines } from './properties.ts'
+import { joinContinuedLines } from '../../base/properties.ts'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 

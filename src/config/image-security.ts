@@ -12,8 +12,8 @@ import {
   variableOf,
   withoutIgnored,
 } from './environment.ts'
-import { textOf } from './file-text.ts'
-import { usageFailure } from './start-failure.ts'
+import { textOf } from '../../base/file-text.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 
 /**
  * Returns a file's text, an empty string for a binary file, or undefined if the file does not

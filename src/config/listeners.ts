@@ -1,7 +1,7 @@
 // Parses `listeners`, `advertised.listeners` and `listener.security.protocol.map` into one list of
 // the addresses to bind and to advertise. No socket is opened here, so port 0 stays 0 until the
 // listener is bound.
-import { usageFailure } from './start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 
 export type SecurityProtocol = 'PLAINTEXT' | 'SSL' | 'SASL_PLAINTEXT' | 'SASL_SSL'
 

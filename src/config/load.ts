@@ -33,13 +33,13 @@ import {
   parseListeners,
   type SecurityProtocol,
 } from './listeners.ts'
-import { closestMatch } from './nearest.ts'
+import { closestMatch } from '../../base/nearest.ts'
 import { nodeRoleEntries } from './node-role.ts'
 import { CONTAINER_VALUES, DEVELOPMENT_VALUES } from './profile.ts'
-import { parseProperties } from './properties.ts'
+import { parseProperties } from '../../base/properties.ts'
 import { validateBrokerRules } from './rules.ts'
 import { type Scope, shortcutValues } from './shortcuts.ts'
-import { usageFailure } from './start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { initialValue, parseLenient } from './value.ts'
 
 /** The source of a value, in increasing precedence. */

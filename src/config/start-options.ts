@@ -1,8 +1,8 @@
 // Validates the options of startBroker at run time, for JavaScript callers. Also rewrites error
 // messages to name these options instead of command-line flags.
 import type { Logger } from '../../base/logger.ts'
-import { closestMatch } from './nearest.ts'
-import { usageFailure } from './start-failure.ts'
+import { closestMatch } from '../../base/nearest.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 
 /** Options of startBroker. */
 export interface StartBrokerOptions {

@@ -4,7 +4,7 @@
 import { rejectCustomClasses } from './custom-classes.ts'
 import type { BrokerConfig } from './load.ts'
 import { placeholderProblem } from './placeholder.ts'
-import { usageFailure } from './start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 
 const STANDARD_AUTHORIZER = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 /**

@@ -11,7 +11,7 @@ import {
   topicKeys,
 } from './keys/index.ts'
 import type { ConfigValue, Key } from './keys/key.ts'
-import { closestMatch } from './nearest.ts'
+import { closestMatch } from '../../base/nearest.ts'
 import { initialValue, parseLenient, parseValue } from './value.ts'
 
 /**

@@ -6,7 +6,7 @@ import { imageFiles, withImageSecurity } from '../config/image-security.ts'
 import { type BrokerKeyName, brokerKey, withoutListenerPrefix } from '../config/keys/index.ts'
 import type { Kind } from '../config/keys/key.ts'
 import { type BrokerConfig, loadConfig } from '../config/load.ts'
-import { usageFailure } from '../config/start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { rejectUnsupported } from '../config/supported.ts'
 
 /** Values of these kinds cannot name a file or a server. Samsa never loads a Java class. */

@@ -4,9 +4,9 @@ import type { FileSystem } from '../../storage/fs/fs.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { readFile } from '../../storage/fs/whole-file.ts'
 import type { Environment } from '../config/environment.ts'
-import { textOf } from '../config/file-text.ts'
-import { parseProperties } from '../config/properties.ts'
-import { StartFailure } from '../config/start-failure.ts'
+import { textOf } from '../../base/file-text.ts'
+import { parseProperties } from '../../base/properties.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 import { localSocket, MAX_PATH_BYTES } from '../platform/local-socket.ts'
 
 export interface DockerHost {

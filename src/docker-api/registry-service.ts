@@ -5,7 +5,7 @@ import { VERSION } from '../../base/version.ts'
 import { examine } from '../addons/registry/bundled-formats.ts'
 import { LEVELS, memoryStore, openRegistryPort, Registry } from '../addons/registry/index.ts'
 import type { Environment } from '../config/environment.ts'
-import { usageFailure } from '../config/start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { type Container, loggerOf, type Service } from './container.ts'
 import { likeOf } from './images.ts'
 

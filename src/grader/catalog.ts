@@ -1,6 +1,6 @@
 // The list of exercises. Each has a folder with the same name in exercises/.
-import { closestMatch } from '../config/nearest.ts'
-import { usageFailure } from '../config/start-failure.ts'
+import { closestMatch } from '../../base/nearest.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { type Stage, STAGES } from './course/stages.ts'
 import { atLeastOnce } from './scenarios/at-least-once.ts'
 import { balances, PAYMENT_TOPICS } from './scenarios/balances.ts'

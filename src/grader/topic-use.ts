@@ -1,7 +1,7 @@
 // Recognizes a wrong topic name. The broker creates any topic on first use, so the program sees no
 // error, and the check sees only that results are missing.
 import type { ArrivedRequest } from '../broker/handlers/dispatch/interceptor.ts'
-import { closestMatch } from '../config/nearest.ts'
+import { closestMatch } from '../../base/nearest.ts'
 import { topicsIn } from '../testing/faults/topic-fields.ts'
 import type { Failure } from './failure.ts'
 

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto'
 import { realpathSync } from 'node:fs'
 import path from 'node:path'
-import { StartFailure } from '../config/start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 
 export interface LocalSocket {
   /** The path for `listen` and `connect`. */

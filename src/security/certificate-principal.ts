@@ -1,7 +1,7 @@
 // Derives the principal from a client certificate: its distinguished name in Java's format (RFC
 // 2253), mapped by ssl.principal.mapping.rules (KIP-371).
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
-import { usageFailure } from '../config/start-failure.ts'
+import { usageFailure } from '../../base/start-failure.ts'
 import { identifier, parseValue, elementAt, type Value } from './asn1.ts'
 import { encodeTagged } from './der.ts'
 

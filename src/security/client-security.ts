@@ -2,7 +2,7 @@
 // `sasl.jaas.config`, and the keystore and truststore. The caller supplies the function that reads
 // files.
 import { JAAS_FILE } from '../config/environment.ts'
-import { withTrimmedValues } from '../config/properties.ts'
+import { withTrimmedValues } from '../../base/properties.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { type LoginModule, parseJaasConfig, parseJaasFile } from './jaas.ts'
 import { clientTls, type ReadFile, fingerprintOf, type StoreValue } from './configured-stores.ts'

@@ -1,7 +1,7 @@
 // Reads keystores and truststores in PEM, PKCS12 and JKS format, detected from their content. All
 // are converted to PEM, because Node cannot read JKS, PKCS12 stores without a key, or keytool's
 // legacy encryption schemes.
-import { textOf } from '../config/file-text.ts'
+import { textOf } from '../../base/file-text.ts'
 import { isJks, readJks } from './jks.ts'
 import { readPkcs12 } from './pkcs12.ts'
 import { exportedKey, pemOf, type Store, StoreError } from './store-entries.ts'

@@ -31,4 +31,4 @@ export {
 export type { AdvanceOptions, TestClock } from './brokers/test-clock.ts'
 export type { SaveTraceOptions, Trace } from './trace/trace.ts'
 export { type WaitOptions, WaitTimeout } from './waits/waits.ts'
-export { StartFailure } from '../config/start-failure.ts'
+export { StartFailure } from '../../base/start-failure.ts'

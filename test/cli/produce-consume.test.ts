@@ -3,7 +3,7 @@ import { parseAddress } from '../../src/cli/shared/connection.ts'
 import { consume } from '../../src/cli/consume/command.ts'
 import { produce } from '../../src/cli/produce/command.ts'
 import { topics } from '../../src/cli/topics/command.ts'
-import { StartFailure } from '../../src/config/start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 import { FakeCluster } from '../client/fake-cluster.ts'
 import { type FakeContext, fakeContext } from './fake-context.ts'
 

@@ -4,7 +4,7 @@ import { validateBrokerConfigs } from '../../src/config/dynamic.ts'
 import { validateGroupConfigs } from '../../src/config/group.ts'
 import { staticLayers } from '../../src/config/layers.ts'
 import { type BrokerConfig, loadConfig } from '../../src/config/load.ts'
-import { StartFailure } from '../../src/config/start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 import { validateTopicConfigs } from '../../src/config/topic.ts'
 
 type Row = readonly [scope: string, name: string, taken: string, refused: string]

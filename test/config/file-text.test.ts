@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { textOf } from '../../src/config/file-text.ts'
+import { textOf } from '../../base/file-text.ts'
 
 const TEXT = '# größe\r\nnode.id=3\r\nlog.dirs=/tmp/größe\r\n'
 const UTF_16 = Buffer.from(TEXT, 'utf16le')

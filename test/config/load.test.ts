@@ -1,6 +1,6 @@
 import { expect, expectTypeOf, test } from 'vitest'
 import { type ConfigInput, loadConfig } from '../../src/config/load.ts'
-import { StartFailure } from '../../src/config/start-failure.ts'
+import { StartFailure } from '../../base/start-failure.ts'
 
 function file(text: string): ConfigInput['file'] & object {
   return { name: 'server.properties', text }

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseProperties } from '../../src/config/properties.ts'
+import { parseProperties } from '../../base/properties.ts'
 
 function pairs(text: string): [string, string][] {
   return parseProperties(text).map(({ name, value }) => [name, value])

@@ -1,5 +1,5 @@
 // Finds a record that the learner wrote with a typo, and that the step's checks will never accept.
-import { closestMatch } from '../../config/nearest.ts'
+import { closestMatch } from '../../../base/nearest.ts'
 import type { Lesson, Step } from './lesson.ts'
 import type { View } from './tables.ts'
 

@@ -5,7 +5,7 @@ import type { Uuid } from '../../../base/uuid.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 
 export interface TopicState {
   readonly sourceId: Uuid

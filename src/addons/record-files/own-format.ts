@@ -1,6 +1,6 @@
 // Parses Samsa's own record format, in JSON or CSV. If a file is in another format, the error names
 // the options that would read it.
-import { closestMatch } from '../../config/nearest.ts'
+import { closestMatch } from '../../../base/nearest.ts'
 import { type CsvHead, csvRecords } from './csv.ts'
 import { downloadEntry, extraFieldsNotice, isDownload } from './downloads.ts'
 import { dumpToolOf, objectIn, rpkEntry } from './dumps.ts'

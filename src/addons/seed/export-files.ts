@@ -1,5 +1,5 @@
 // Writes the files of an export, with names that are valid and distinct on every platform.
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { MAX_FILE_BYTES, MAX_SEED_BYTES, MAX_SEED_RECORDS } from './seed.ts'
 
 /** Leaves room for a suffix within the 255 bytes that file systems allow. */

@@ -1,8 +1,8 @@
 // Reads seed.yaml field by field. Every error names the file and the line. An error in a field also
 // names the field's path.
 import { isTooDeep } from '../../../base/json-nesting.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Document, LineCounter } from './bundled-yaml.ts'
 
 type Yaml = typeof import('./bundled-yaml.ts')

@@ -1,6 +1,6 @@
 // Reads an item under `records` in seed.yaml that names a file, and reports the file's errors with
 // the lines of seed.yaml that would fix them.
-import { type StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { type StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { type ImportFormatError, withoutLine } from '../record-files/fields.ts'
 import {
   FORM_OPTIONS,

@@ -1,6 +1,6 @@
 // Registers the schemas of a seed with a registry.
 import { isError } from '../../../base/built-in-types.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import type { Seed, SeedSchema } from './seed.ts'
 

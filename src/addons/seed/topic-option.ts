@@ -2,7 +2,7 @@
 import type { SeedTopic } from './seed.ts'
 import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import type { Environment } from '../../config/environment.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { validateTopicConfig } from '../../config/topic.ts'
 
 const VARIABLE = 'KAFKA_CREATE_TOPICS'

@@ -5,7 +5,7 @@ import type { Logger } from '../../../base/logger.ts'
 import { createTopics } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { alterTopicConfigs } from '../../client/configs.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { NO_TIME_LIMIT, reloadAdvice, type SeedTopic } from './seed.ts'
 
 /**

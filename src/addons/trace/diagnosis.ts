@@ -1,7 +1,7 @@
 // Names the most likely cause of a failed test in one sentence. The rules are ordered by the
 // strength of their evidence, and each sentence states only what the timeline shows.
 import { plural } from '../../../base/number-text.ts'
-import { closestMatch } from '../../config/nearest.ts'
+import { closestMatch } from '../../../base/nearest.ts'
 import { type Diagnosis, recordText, type ShownEvent, type Timeline } from './document.ts'
 import { truncateText, positionText } from './events.ts'
 import { covers, hasTakenEffect, pathOf } from './record-path.ts'

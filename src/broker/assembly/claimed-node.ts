@@ -1,7 +1,7 @@
 // Acquires the resources that a node needs before its components are created: its directories, its
 // ports and its identity. A new node may have to ask other nodes for the cluster ID.
 import { inspectDirectory, type Inspection } from '../lifecycle/inspect-directory.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
 import { needsSecurity } from '../../config/inter-broker.ts'

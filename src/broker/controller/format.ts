@@ -21,7 +21,7 @@ import {
 } from '../../../storage/directory/identity.ts'
 import { BACKGROUND_FILES } from '../../../storage/directory/background-files.ts'
 import { RESERVE_FILE } from '../../../storage/directory/reserve.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { KRAFT_VERSIONS, type Voter, type VoterEndpoint } from '../raft/control-records.ts'
 import { BOOTSTRAP_SNAPSHOT, snapshotBytes, snapshotFile } from '../raft/snapshot.ts'
 import { KRAFT_VERSION, METADATA_VERSION } from './features.ts'

@@ -4,7 +4,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { OpenedIdentity } from '../controller/format.ts'
 import type { ClusterOptions } from '../controller/metadata.ts'
 import { Link } from '../../net/link.ts'

@@ -1,6 +1,6 @@
 // Handles the first error after which a broker cannot continue. Later errors are its consequences.
 import { isError } from '../../../base/built-in-types.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { BrokerOptions } from './broker-options.ts'
 import type { Components } from './components.ts'
 import type { BrokerEnvironment } from './environment.ts'

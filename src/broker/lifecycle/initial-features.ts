@@ -2,7 +2,7 @@
 // those of a Kafka release, as with `samsa storage format --release-version`.
 import { KAFKA_RELEASE } from '../../../base/kafka-version.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { isFeatureSupported, SUPPORTED_FEATURES, supportsScram } from '../controller/features.ts'
 import {
   featuresAtStart,

@@ -13,7 +13,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { isInside, join } from '../../../storage/fs/path.ts'
 import { claimDataDirectory } from '../../config/data-directory.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import {
   BOOTSTRAP_CHECKPOINT,
   identityOf,

@@ -6,7 +6,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import type { Listener } from '../../config/listeners.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 
 /**
  * `--port` affects only one listener, so the message suggests it only for that listener. The CLI

@@ -1,7 +1,7 @@
 // Sets up TLS and SASL for incoming connections on each listener, and for this node's outgoing
 // connections to other nodes.
 import { type ConfigLayers, staticLayers } from '../../config/layers.ts'
-import { textOf } from '../../config/file-text.ts'
+import { textOf } from '../../../base/file-text.ts'
 import type { Listener as ListenerConfig } from '../../config/listeners.ts'
 import {
   controllerListener,
@@ -10,7 +10,7 @@ import {
   isSelfContained,
 } from '../../config/inter-broker.ts'
 import { listenerPrefix, listenerValues } from '../../config/listener-values.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { scramKey } from '../controller/access.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Connection } from '../../net/connection.ts'

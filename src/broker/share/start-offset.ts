@@ -1,6 +1,6 @@
 // Finds the offset at which a share group starts to read a partition that has no start offset yet
 // (share.auto.offset.reset).
-import { durationMs } from '../../config/duration.ts'
+import { durationMs } from '../../../base/duration.ts'
 import type { Partition } from '../partition/partition.ts'
 import { offsetForTimestamp } from '../../../storage/log/time-search.ts'
 

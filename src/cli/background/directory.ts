@@ -2,7 +2,7 @@
 // log. With --memory, no topics or metadata are stored there.
 import { isSamePath, join } from '../../../storage/fs/path.ts'
 import { logDirectoryIn } from '../../config/load.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
 

@@ -1,6 +1,6 @@
 // `samsa logs` prints the log messages of a background broker, also after it has stopped.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'

@@ -1,7 +1,7 @@
 // The background process of `samsa start --detach`. It runs the broker as `samsa start` does, and
 // adds the control socket and the size limit of the log.
 import type { Alarm } from '../../../base/clock.ts'
-import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { withPrivateFiles } from '../shared/private-files.ts'
 import type { BrokerDetails, CommandContext } from '../shared/context.ts'
 import { serveRequests } from '../process/control-channel.ts'

@@ -1,5 +1,5 @@
 // `samsa status` reports whether a broker is running in a data directory, and where it listens.
-import { EXIT_FAILURE } from '../../config/start-failure.ts'
+import { EXIT_FAILURE } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments, wrapText } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ControlTimeout } from '../process/control-channel.ts'

@@ -1,5 +1,5 @@
 // `samsa stop` asks a background broker to shut down, and waits until it has.
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { hasSignals, isAlive } from '../../platform/signals.ts'

@@ -1,8 +1,8 @@
 // `samsa cluster` runs several nodes on this machine. One terminal runs the launcher. From another,
 // the user can watch, kill and pause nodes, or hand them over to Apache Kafka.
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'

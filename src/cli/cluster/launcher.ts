@@ -5,7 +5,7 @@
 import { isError } from '../../../base/built-in-types.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
 import { directoryFailure } from '../../config/data-directory.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { ConsolePort } from '../process/console-port.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { Address } from '../../net/network.ts'

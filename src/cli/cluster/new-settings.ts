@@ -4,7 +4,7 @@
 import { checkListeners } from '../../broker/listeners/listener-security.ts'
 import { layersOnDisk, storedLayers } from '../../broker/lifecycle/stored-layers.ts'
 import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { addOnCommands } from './add-ons.ts'
 import { formerFindings, formerRetentionFindings } from './former-settings.ts'

@@ -4,7 +4,7 @@ import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Query } from '../../telemetry/report.ts'
 import type { Report } from '../process/ipc-queries.ts'
 import type { NodeSignal } from '../../platform/signals.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 
 type NodeState = 'starting' | 'running' | 'paused' | 'stopping' | 'killed' | 'ended'

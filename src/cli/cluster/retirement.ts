@@ -2,7 +2,7 @@
 // know the cluster id and the new voters, so a start would make them rejoin.
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export function retirementMarker(directory: string): string {
   return join(directory, 'RETIRED')

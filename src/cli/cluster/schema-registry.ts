@@ -2,7 +2,7 @@
 // process, so it stays available while any node is killed.
 import { keepProcessAlive } from '../../../base/clock.ts'
 import { createLogger } from '../../../base/logger.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { REGISTRY_DEFAULTS, startRegistry, takePort } from '../shared/servers/registry-parts.ts'

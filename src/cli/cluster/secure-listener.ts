@@ -5,7 +5,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
-import { parseProperties } from '../../config/properties.ts'
+import { parseProperties } from '../../../base/properties.ts'
 import { JaasError, parseJaasConfig } from '../../security/jaas.ts'
 import { type ClusterPlan, SECURE_LISTENER } from './plan.ts'
 

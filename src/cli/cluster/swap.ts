@@ -5,7 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { removeFile } from '../../../storage/fs/whole-file.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { Command } from './control.ts'
 import type { ClusterNodes } from './nodes.ts'
 import {

@@ -5,7 +5,7 @@ import { readMetaProperties } from '../../../storage/directory/identity.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { parseProperties } from '../../config/properties.ts'
+import { parseProperties } from '../../../base/properties.ts'
 
 /** The first node of a cluster. */
 export interface FirstNode {

@@ -5,7 +5,7 @@ import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, connectClient } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { Address, Network } from '../../net/network.ts'
 
 export interface QuorumAccess {

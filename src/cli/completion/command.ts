@@ -1,6 +1,6 @@
 // `samsa completion SHELL` prints the script that enables Tab completion in a shell.
 import { ownValue } from '../../../base/own-value.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { SCRIPTS } from './scripts.ts'

@@ -2,7 +2,7 @@
 import { wrapText } from '../../../base/wrap.ts'
 import { configuredVoters } from '../../broker/lifecycle/cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { checkCommands } from './check-commands.ts'
 import { checkSettings } from './check-settings.ts'

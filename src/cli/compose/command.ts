@@ -1,6 +1,6 @@
 // `samsa compose` writes an override file that replaces Kafka in a Docker Compose project.
 import { removeFile } from '../../../storage/fs/whole-file.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { packageRoot } from '../shared/project/samsa-dependency.ts'

@@ -1,7 +1,7 @@
 // Finds Docker Compose, and reads a project with it. Neither step needs a running engine.
 import { execFile } from 'node:child_process'
 import type { Environment } from '../../config/environment.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { parseProject, type Project } from './project.ts'
 
 /** Runs a program. `text` is its standard output, or else the reason for the failure. */

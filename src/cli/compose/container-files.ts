@@ -4,7 +4,7 @@ import path from 'node:path'
 import { codeOf, FsError } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
-import { textOf } from '../../config/file-text.ts'
+import { textOf } from '../../../base/file-text.ts'
 import { contains, isInImage, PACKAGE_FOLDER, withoutLinks } from './image-paths.ts'
 import { type Mount, mountOf } from './project.ts'
 

@@ -1,6 +1,6 @@
 // Describes how Compose builds the image from this installation of Samsa.
 import { createHash } from 'node:crypto'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { readFiles } from '../shared/project/files.ts'
 import { version } from '../shared/version.ts'
 import { TaggedValue } from './override-file.ts'

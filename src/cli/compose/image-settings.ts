@@ -1,6 +1,6 @@
 // Sets the configuration that the old Kafka image implied: its release, defaults and listeners.
 import { topicsInEnvironment } from '../../addons/seed/topic-option.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { findImage, likeOf } from '../../docker-api/images.ts'
 import { partsOf } from './families.ts'
 import { SERVER_PROPERTIES } from './image-paths.ts'

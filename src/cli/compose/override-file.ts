@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto'
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 
 /** A value with one of Compose's YAML tags, which prevent merging with the user's value. */

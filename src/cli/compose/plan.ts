@@ -1,6 +1,6 @@
 // Decides what changes in a project, and what the user must know about the other services.
 import { wrapText } from '../../../base/wrap.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { followAuthentication } from './caller-authentication.ts'
 import { formClusters } from './clusters.ts'
 import { needsOf } from './command-needs.ts'

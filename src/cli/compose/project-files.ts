@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { wrapText } from '../../../base/wrap.ts'
 import type { Environment } from '../../config/environment.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { variablesIn } from './env-file.ts'
 import { isGenerated } from './override-file.ts'

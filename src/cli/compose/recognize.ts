@@ -1,5 +1,5 @@
 // Decides which services are brokers, schema registries and REST proxies.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { FAMILIES, type Family, familyOf, partsOf, UNKNOWN_BROKER } from './families.ts'
 import {
   commandLineOf,

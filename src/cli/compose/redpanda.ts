@@ -4,7 +4,7 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { checkValue } from '../../config/load.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { EQUIVALENT_KEYS } from '../../docker-api/redpanda/broker-keys.ts'
 import { StartFlags } from '../../docker-api/redpanda/flags.ts'
 import {

@@ -1,6 +1,6 @@
 // Collects the changes to one service, and turns them into its entry in the override file.
 import { IGNORE_VARIABLE, variableOf } from '../../config/environment.ts'
-import { parseProperties } from '../../config/properties.ts'
+import { parseProperties } from '../../../base/properties.ts'
 import { ContainerFiles, type Host } from './container-files.ts'
 import type { Family } from './families.ts'
 import { HOME_FOLDER, SERVER_PROPERTIES, START_SCRIPT } from './image-paths.ts'

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { wrapText } from '../../../base/wrap.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { DATA_MOUNTS } from './families.ts'
 import { contains, WRITABLE_FOLDERS } from './image-paths.ts'
 import { oldDirectories, warnOfLostData } from './old-data.ts'

@@ -1,8 +1,8 @@
 // Resolves the clusters that `samsa console` shows, and their schema registries. They are set at
 // startup, by the command line and the properties files that it names. A web page can choose among
 // the cluster names, but can never point the console at another address.
-import { parseProperties } from '../../config/properties.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { parseProperties } from '../../../base/properties.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { RegistryOptions } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 

@@ -6,7 +6,7 @@ import type { Server } from 'node:http'
 import type { Socket } from 'node:net'
 import path from 'node:path'
 import process from 'node:process'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { httpServer } from '../../net/http-server.ts'
 import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
 import {

@@ -4,7 +4,7 @@
 import { Backoff } from '../../../base/retry.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { consume as read } from '../../client/index.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'

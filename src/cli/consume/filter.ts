@@ -3,7 +3,7 @@
 import { formatCount } from '../../../base/number-text.ts'
 import { printableLines } from '../../../base/printable.ts'
 import type { RecordMatcher } from '../../addons/record-search/matcher.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { ShownRecord } from '../shared/record-schemas.ts'
 

@@ -15,7 +15,7 @@ import {
 } from '../../client/index.ts'
 import { byLeader } from '../../client/leaders.ts'
 import { formatTopicPartition, numbersByTopic } from '../../client/topic-partition.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { currentTopics, METADATA_MAX_AGE_MS, type ConsumeRun } from './selection.ts'
 import type { SelectedTopic } from './selection.ts'
 import { findStartOffsets, isStartingPoint } from './start.ts'

@@ -2,7 +2,7 @@
 import { Backoff } from '../../../base/retry.ts'
 import { startingOffsets } from '../../client/consume.ts'
 import type { Client } from '../../client/index.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { listAdvice, unknownPartition, unknownTopic } from '../shared/connection.ts'
 import type { Printer } from './printer.ts'

@@ -2,7 +2,7 @@
 import { Codecs } from '../../../protocol/records/index.ts'
 import { startingOffsets } from '../../client/consume.ts'
 import { type Client, consume, type StartingPoint } from '../../client/index.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { integerOption, timeOption } from '../shared/option-values.ts'
 

@@ -1,7 +1,7 @@
 // Compiles the template of `samsa consume --format`, which has the placeholders of `kcat -f`.
 import { ownValue } from '../../../base/own-value.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 /** The record's key and value are those to print, so they may have been decoded. */
 export type TemplateRecord = ConsumedRecord & { readonly topic: string }

@@ -1,6 +1,6 @@
 // The examples in examples/, and what each of them needs.
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export interface Example {
   readonly name: string

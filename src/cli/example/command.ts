@@ -1,7 +1,7 @@
 // `samsa example` lists the examples, runs one, or copies one as a new project.
 import path from 'node:path'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { packageRoot } from '../shared/project/samsa-dependency.ts'

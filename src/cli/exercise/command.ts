@@ -1,5 +1,5 @@
 // `samsa exercise` lists the exercises, writes their starter projects and checks solutions.
-import { EXIT_FAILURE, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { splitCommand } from '../shared/child-command.ts'

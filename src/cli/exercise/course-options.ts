@@ -1,6 +1,6 @@
 // The options of `samsa exercise check` that apply only to the stages of the course.
 import type { Random } from '../../../base/random.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { CourseOptions } from '../../grader/course/check.ts'
 import type { Stage } from '../../grader/course/stages.ts'
 

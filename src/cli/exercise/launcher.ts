@@ -1,7 +1,7 @@
 // `samsa exercise run` starts a student's brokers for real clients, and lets the user be their
 // controller.
 import { wrapText } from '../../../base/wrap.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { Cluster, TOPIC } from '../../grader/course/cluster.ts'
 import { replicaLogs } from '../../grader/course/log-files.ts'
 import { HOST } from '../../grader/course/ports.ts'

@@ -1,6 +1,6 @@
 // `samsa exercise start` writes the task and a starter project. It never replaces a file.
 import path from 'node:path'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { withProgramName } from '../shared/hints.ts'

@@ -5,7 +5,7 @@ import { Selection } from '../../addons/mirror/selection.ts'
 import type { RegistryClient } from '../../addons/registry/serde/index.ts'
 import { type ExportedTopic, exportSeed } from '../../addons/seed/export.ts'
 import type { Client } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import {
   type Arguments,
   type CommandDeclaration,

@@ -1,7 +1,7 @@
 // `samsa flow` shows which clients write to and read from each topic of a running broker.
 import { printable } from '../../../base/printable.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { FlowReport } from '../../telemetry/flow.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS } from '../shared/connection.ts'

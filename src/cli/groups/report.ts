@@ -17,7 +17,7 @@ import {
   type TopicPartitions,
 } from '../../client/index.ts'
 import { formatTopicPartition } from '../../client/topic-partition.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { GroupStatus } from '../../telemetry/group-status.ts'
 import { listAdvice } from '../shared/connection.ts'
 

@@ -9,7 +9,7 @@ import {
   targetOffsets,
 } from '../../client/index.ts'
 import { byTopic } from '../../client/topic-partition.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { splitList } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { inputOffsets } from '../kafka-tools/reset-streams-groups.ts'

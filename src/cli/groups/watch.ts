@@ -2,7 +2,7 @@
 // redirected output, the whole result is printed again whenever it has changed.
 import { printableLines } from '../../../base/printable.ts'
 import { type Client, isRetriableError } from '../../client/index.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { drawScreen, screenSize, scrollScreen } from '../shared/screen.ts'
 

@@ -12,7 +12,7 @@ import {
 } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { alterConfigs, describeConfigs, type DescribedConfigs } from '../../client/configs.ts'
-import { parseProperties } from '../../config/properties.ts'
+import { parseProperties } from '../../../base/properties.ts'
 import type { Client } from '../../client/index.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { BOOTSTRAP_OPTIONS } from './bootstrap-options.ts'

@@ -16,7 +16,7 @@ import {
   type TopicPartition,
   type Topics,
 } from '../../client/index.ts'
-import { durationMs } from '../../config/duration.ts'
+import { durationMs } from '../../../base/duration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ToolFailure, ToolError } from './options.ts'
 

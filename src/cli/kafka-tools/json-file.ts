@@ -1,6 +1,6 @@
 // Reads the JSON files in which several tools take a list of topics or partitions.
 import { isError } from '../../../base/built-in-types.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { ToolError } from './options.ts'
 

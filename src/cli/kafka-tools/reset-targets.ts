@@ -10,7 +10,7 @@ import {
   type TargetOffset,
   targetOffsets,
 } from '../../client/index.ts'
-import { durationMs } from '../../config/duration.ts'
+import { durationMs } from '../../../base/duration.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { defaultMessage, JavaFailure } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'

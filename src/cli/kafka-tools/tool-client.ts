@@ -1,7 +1,7 @@
 // Helpers shared by the Kafka tools: connecting to a broker, reading client properties and
 // validating options.
 import type { Client } from '../../client/index.ts'
-import { parseProperties, withTrimmedValues } from '../../config/properties.ts'
+import { parseProperties, withTrimmedValues } from '../../../base/properties.ts'
 import { withClient } from '../shared/connection.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'

@@ -1,7 +1,7 @@
 // Loads the lessons for `samsa learn`. A teacher's own files are listed before the built-in ones.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { readLesson } from '../../addons/lab/lesson.ts'
 import {
   isTranslation,

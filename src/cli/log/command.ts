@@ -10,7 +10,7 @@ import { printIndex } from './indexes.ts'
 import { type LogPath, resolveLogPath } from './place.ts'
 import { repair } from './repair.ts'
 import { verify } from './verify.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export const logDeclaration = {
   name: 'log',

@@ -8,7 +8,7 @@ import {
   resolveEntries,
 } from '../../../storage/inspect/index-entries.ts'
 import * as names from '../../../storage/segment/segment-file.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { LogRequest } from './command.ts'
 import { directoriesOf } from './place.ts'
 import { LinePrinter, json, rangeOf, alignRight } from './print.ts'

@@ -7,7 +7,7 @@ import { META_PROPERTIES } from '../../../storage/directory/identity.ts'
 import { parsePartitionDirectory } from '../../../storage/directory/removal.ts'
 import { isSystemErrorCode } from '../../../storage/inspect/finding.ts'
 import { isDataDirectory } from '../../../storage/inspect/verify.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export interface LogPath {
   readonly kind: 'data directory' | 'partition' | 'file'

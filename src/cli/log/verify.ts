@@ -11,7 +11,7 @@ import type {
 import { checkDataDirectory, checkPartition } from '../../../storage/inspect/verify.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { CLEAN_SHUTDOWN } from '../../../storage/directory/identity.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { LogRequest } from './command.ts'
 import { LinePrinter, json } from './print.ts'
 

@@ -1,5 +1,5 @@
 // Declares the options of `samsa mirror` and converts them into the mirror's settings.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { MirrorConfig } from '../../addons/mirror/mirror.ts'
 import { Selection } from '../../addons/mirror/selection.ts'
 import { type Arguments, type CommandDeclaration, splitList } from '../shared/arguments.ts'

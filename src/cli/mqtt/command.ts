@@ -1,7 +1,7 @@
 // `samsa mqtt` bridges messages between an MQTT broker and Kafka until it is stopped.
 import { type BridgeOptions, startBridge } from '../../addons/mqtt/bridge/bridge.ts'
 import type { WebSocketTarget } from '../../addons/mqtt/protocol/web-handshake.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import { tlsNetwork } from '../../net/tls-network.ts'
 import { createLogger } from '../../../base/logger.ts'

@@ -1,5 +1,5 @@
 // The TLS options of `samsa mqtt`: the CA certificates, and the bridge's own certificate and key.
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { secureContextError, type TlsSettings } from '../../net/tls-context.ts'
 import type { TlsNetworkOptions } from '../../net/tls-network.ts'
 import { readPem, StoreError } from '../../security/stores.ts'

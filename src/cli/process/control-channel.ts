@@ -5,7 +5,7 @@
 import { chmodSync, lstatSync, renameSync } from 'node:fs'
 import { connect, createServer, type Server } from 'node:net'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 
 export interface ControlChannel {
   /** The address of the local socket. */

@@ -1,6 +1,6 @@
 // Chooses the port of the console: the requested one, or the first free one from the default on.
 import type { Server } from 'node:net'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { openPort } from '../../net/open-port.ts'
 
 /** The default port, chosen to resemble Kafka's 9092. */

@@ -5,7 +5,7 @@ import {
   parseForm,
   type RecordForm,
 } from '../../addons/record-files/form.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { shellWord } from '../shared/hints.ts'
 
 const text = <Value extends string>(value: Value, doc: string) =>

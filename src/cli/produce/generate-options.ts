@@ -1,6 +1,6 @@
 // The options of `samsa produce --generate`.
 import { printableLines } from '../../../base/printable.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { integerOption, pairOption, timeOption } from '../shared/option-values.ts'

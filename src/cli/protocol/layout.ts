@@ -3,8 +3,8 @@ import { apis } from '../../../protocol/api/index.ts'
 import { type FieldLayout, layoutOf } from '../../../protocol/schema/layout.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import { includesVersion } from '../../../protocol/schema/versions.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { table } from '../shared/table.ts'
 
 /** Without a version, describes the newest one. Throws StartFailure. */

@@ -2,7 +2,7 @@
 // command only checks whether requests are served.
 import type { Listener } from '../../config/listeners.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Network } from '../../net/network.ts'
 import { securedNetwork } from '../../security/secured-network.ts'
 import { StoreError } from '../../security/stores.ts'

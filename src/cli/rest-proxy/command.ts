@@ -1,6 +1,6 @@
 // `samsa rest-proxy` runs a REST proxy for any Kafka cluster, in its own process.
 import { keepProcessAlive } from '../../../base/clock.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import { openProxyPort, type ProxyGuard, RestProxy } from '../../addons/rest-proxy/index.ts'

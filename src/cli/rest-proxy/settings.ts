@@ -1,6 +1,6 @@
 // Reads the settings of `samsa rest-proxy`, which uses the keys of Confluent REST Proxy and its
 // KAFKA_REST_* environment variables.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { ProtobufJson } from '../../addons/rest-proxy/schemas.ts'
 import type { CommandContext } from '../shared/context.ts'
 import {

@@ -1,7 +1,7 @@
 // `samsa run -- COMMAND` runs a command with an in-memory broker that lives as long as the command.
 // With --chaos, it runs the command again for each hazard.
 import process from 'node:process'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { failsStrictRun } from '../../telemetry/finding.ts'
 import type { RoundSetup } from '../../testing/setup/enclosing-round.ts'
 import { PasswordMask } from '../../testing/trace/password-mask.ts'

@@ -2,7 +2,7 @@
 // run in this process, and can reach only that container's broker.
 import path from 'node:path'
 import { ownValue } from '../../../base/own-value.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { type Container, emptyFiles } from '../../docker-api/container.ts'
 import {
   type ExecResult,

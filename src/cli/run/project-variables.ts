@@ -1,7 +1,7 @@
 // The variables that `samsa run --env` sets, for projects that read the broker's address from a
 // variable of their own.
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { TestKafka } from '../../testing/kafka.ts'
 
 export interface ProjectVariable {

@@ -2,7 +2,7 @@
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
 import type { CommandContext } from '../shared/context.ts'
 import type { ChaosSummary } from './chaos/chaos-rounds.ts'

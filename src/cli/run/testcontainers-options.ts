@@ -1,5 +1,5 @@
 // The options of `samsa run` for Testcontainers. The Docker API itself is loaded only on demand.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 const DEFAULT_RELAY_IMAGE = 'node:22-alpine'
 

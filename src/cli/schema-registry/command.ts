@@ -1,6 +1,6 @@
 // `samsa schema-registry` runs a schema registry for any Kafka cluster, in its own process.
 import { keepProcessAlive } from '../../../base/clock.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import type { RestPort } from '../../net/rest/port.ts'
 import { createLogger } from '../../../base/logger.ts'

@@ -1,7 +1,7 @@
 // Reads the settings of `samsa schema-registry`, which uses the keys of Confluent Schema Registry.
 // The command line overrides SCHEMA_REGISTRY_* environment variables, which override the properties
 // file.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Level } from '../../addons/registry/config.ts'
 import { LEVELS } from '../../addons/registry/index.ts'
 import type { CommandContext } from '../shared/context.ts'

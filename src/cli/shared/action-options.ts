@@ -1,5 +1,5 @@
 // Checks that the given options belong to the chosen action of a command.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandDeclaration } from './arguments.ts'
 import type { CommandContext } from './context.ts'
 

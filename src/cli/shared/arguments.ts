@@ -2,8 +2,8 @@
 // node:util. The same declarations generate the help text and docs/reference/commands.md.
 import { parseArgs } from 'node:util'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export { wrapText }
 

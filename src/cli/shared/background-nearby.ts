@@ -3,7 +3,7 @@
 import { printable } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { isSamePath, join, parentOf } from '../../../storage/fs/path.ts'
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { warnOfIgnoredServers } from './command-config.ts'
 import type { CommandContext } from './context.ts'
 import { DEFAULT_ADDRESS, shellWord } from './hints.ts'

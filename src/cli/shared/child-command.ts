@@ -1,6 +1,6 @@
 // Separates Samsa's arguments from the command that `samsa run` or `samsa exercise` starts. The `--`
 // between them is optional, because PowerShell removes it before it calls npm's samsa.ps1.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { type CommandDeclaration, parseArguments, tokensOf } from './arguments.ts'
 
 /**

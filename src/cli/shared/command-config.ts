@@ -1,7 +1,7 @@
 // Implements --command-config FILE, which configures TLS and SASL with Java client properties.
 import { printable } from '../../../base/printable.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
-import { parseProperties, withTrimmedValues } from '../../config/properties.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { parseProperties, withTrimmedValues } from '../../../base/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
 import { type CommandContext, latestText, readText } from './context.ts'
 import { notice } from './notice.ts'

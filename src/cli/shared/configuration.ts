@@ -2,7 +2,7 @@
 import type { Environment } from '../../config/environment.ts'
 import { imageFiles, withImageSecurity } from '../../config/image-security.ts'
 import { type BrokerConfig, type ConfigInput, loadConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { type CommandContext, readText } from './context.ts'
 
 export const CONFIGURATION_OPTIONS = {

@@ -1,7 +1,7 @@
 // Connects a command to a cluster, and turns client errors into messages for the user.
 import { errors } from '../../../protocol/errors.ts'
 import { Client, ClientError, KafkaError } from '../../client/index.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
 import { splitList } from './arguments.ts'

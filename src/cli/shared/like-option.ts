@@ -1,6 +1,6 @@
 // The --like option of `start`, `run`, `embed` and `cluster`, which sets samsa.like.
 import { LIKE_RULES } from '../../config/like.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 export const LIKE_OPTION = {
   type: 'string',

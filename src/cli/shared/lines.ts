@@ -1,6 +1,6 @@
 // Splits chunks of bytes into lines that end with \n or \r\n. Each returned line is a copy of its
 // bytes.
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 
 /** A record of this size still fits into the default socket.request.max.bytes. */
 export const MAX_LINE_BYTES = 100_000_000

@@ -1,6 +1,6 @@
 // Parses the numbers, times and NAME=VALUE pairs that client commands take as option values.
 import { dateOf, timeOfIso } from '../../../base/clock.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 /**
  * Parses an option's value, if it is given. Throws StartFailure if it is not a non-negative

@@ -2,7 +2,7 @@
 import { printable } from '../../../base/printable.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
-import type { StartFailure } from '../../config/start-failure.ts'
+import type { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from './context.ts'
 
 const MAX_WORDS_IN_PATH = 20

@@ -5,7 +5,7 @@ import { ImportFormatError } from '../../addons/record-files/fields.ts'
 import { avroSchemaOf, isAvroFile } from '../../addons/record-files/avro-file.ts'
 import { wrappedSchema } from '../../addons/seed/wrapped-schema.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { RegistryClient, SchemaToRegister } from '../../addons/registry/serde/index.ts'
 import { type CommandContext, readText } from './context.ts'
 

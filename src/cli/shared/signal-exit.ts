@@ -1,5 +1,5 @@
 // Ends a command that has handled a stop signal.
-import { EXIT_FAILURE } from '../../config/start-failure.ts'
+import { EXIT_FAILURE } from '../../../base/start-failure.ts'
 import type { CommandContext } from './context.ts'
 
 /** The codes that a shell reports for a process that the signal has ended. */

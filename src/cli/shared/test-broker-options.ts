@@ -1,6 +1,6 @@
 // The options that configure the in-memory broker of `samsa run` and `samsa embed`.
 import { createLogger } from '../../../base/logger.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { SeededKafkaOptions } from '../../testing/setup/start-kafka.ts'
 import type { CommandDeclaration } from './arguments.ts'
 import type { CommandContext } from './context.ts'

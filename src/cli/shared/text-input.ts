@@ -1,6 +1,6 @@
 // Normalizes standard input to UTF-8, because editors and PowerShell may write other encodings. It
 // removes a byte order mark and converts UTF-16. Other bytes pass through unchanged.
-import { isUtf16BigEndian } from '../../config/file-text.ts'
+import { isUtf16BigEndian } from '../../../base/file-text.ts'
 
 const UTF8_BOM = Buffer.from([0xef, 0xbb, 0xbf])
 

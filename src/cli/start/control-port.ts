@@ -1,5 +1,5 @@
 // The broker of `samsa start --control-port`, which tests control over HTTP.
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { FlowObserver } from '../../broker/flow/observer.ts'

@@ -3,7 +3,7 @@
 import { descriptorShares } from '../../broker/lifecycle/budgets.ts'
 import { openMqttPort, type RunningMqttPort } from '../../addons/mqtt/port/port.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE, StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Address, Network, Socket } from '../../net/network.ts'
 import type { TlsListening } from '../../net/tls-server.ts'
 import type { Logger } from '../../../base/logger.ts'

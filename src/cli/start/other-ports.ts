@@ -2,7 +2,7 @@
 // opened before the broker starts, and early connections wait. Health checks and `samsa ready` test
 // only the broker, so these ports must accept connections by the time it responds.
 import type { BrokerConfig } from '../../config/load.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { portNumber } from '../shared/configuration.ts'

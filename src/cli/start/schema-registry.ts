@@ -2,7 +2,7 @@
 // authenticates callers in the same way as the broker's listener.
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type { Listener } from '../../config/listeners.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Address } from '../../net/network.ts'
 import type { RestGuard } from '../../net/rest/port.ts'
 import { PasswordLogin } from '../../security/password-login.ts'

@@ -6,7 +6,7 @@
 import type { Logger } from '../../../base/logger.ts'
 import { EMPTY_SEED, type Seed } from '../../addons/seed/seed.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Address, Network, Socket } from '../../net/network.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { type ConnectionRouter, RoutedConnection } from '../../net/shared-port.ts'

@@ -5,7 +5,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { replaceFile } from '../../../storage/fs/whole-file.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 
 /** Only the existence of this file matters. Its text explains it to users. */
 const FILE = 'samsa.seeded'

@@ -1,6 +1,6 @@
 // Computes the initial feature levels for `samsa storage format`: those of a release, overridden by
 // any --feature options.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import {
   isFeatureSupported,
   KRAFT_VERSION,

@@ -10,7 +10,7 @@ import {
   listTransactions,
 } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'

@@ -2,7 +2,7 @@
 import { createPrivateKey } from 'node:crypto'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { checkValue } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { SCRAM_TYPES } from '../../security/scram.ts'
 import type { StartFlags } from './flags.ts'
 import { type Endpoint, type KafkaListeners, listenerKeys } from './listeners.ts'

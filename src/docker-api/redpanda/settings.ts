@@ -1,7 +1,7 @@
 // Merges Redpanda's configuration files and the values of --set into one tree.
 import { isMap } from 'node:util/types'
 import { parseDocument } from '../../addons/seed/bundled-yaml.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartFlags } from './flags.ts'
 
 /** The items of a list have their index as the key. */

@@ -1,6 +1,6 @@
 // Finds ports for brokers that open them themselves.
 import { createServer, type Server } from 'node:net'
-import { EXIT_FAILURE, StartFailure } from '../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { openPort } from '../../net/open-port.ts'
 
 export const HOST = '127.0.0.1'

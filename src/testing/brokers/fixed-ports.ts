@@ -1,7 +1,7 @@
 // The fixed ports of a fixture, which come from `port`, `schemaRegistryPort`, `mqttPort` and the
 // `listeners` key. Only one cluster can have them.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
-import { StartFailure, usageFailure } from '../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { FIRST_OUTSIDE_PORT } from '../../net/inside-network.ts'
 import type { Network } from '../../net/network.ts'
 import type { BrokerLayout } from '../control-port/embedded-layout.ts'

@@ -6,7 +6,7 @@ import { AlterPartitionReassignments } from '../../../protocol/api/45-alter-part
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 const PREFERRED = 0
 const TIMEOUT_MS = 30_000

@@ -1,6 +1,6 @@
 // A cluster of several brokers in this process. Each has its own files, and all share the clock and
 // the request interceptor. The brokers connect to each other in memory.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'

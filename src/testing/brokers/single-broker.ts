@@ -2,7 +2,7 @@
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import type { BrokerConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Logger } from '../../../base/logger.ts'
 import type { TestEnvironment } from './environment.ts'
 

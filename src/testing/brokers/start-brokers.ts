@@ -1,7 +1,7 @@
 // Starts one in-memory broker or a cluster of them, with settings that suit tests.
 import type { RunningBroker } from '../../broker/lifecycle/running.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'

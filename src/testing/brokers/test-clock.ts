@@ -1,7 +1,7 @@
 // TestClock, with which a test reads and advances the time of its brokers.
 import { keepProcessAlive } from '../../../base/clock.ts'
 import { durationText } from '../../addons/trace/events.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { checkFields, rejectValue } from '../setup/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
 import { until } from '../waits/waits.ts'

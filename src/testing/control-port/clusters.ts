@@ -1,6 +1,6 @@
 // The clusters that one control port manages: the first cluster, which owns the port, and named
 // clusters that tests start. Each has its own records, groups, faults and clock.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import { distinctFindings, type Finding } from '../../telemetry/finding.ts'
 import type { BrokerLayout } from './embedded-layout.ts'

@@ -1,7 +1,7 @@
 // The fields of POST /clusters with which a cluster imitates the embedded Apache Kafka of another
 // test framework, such as Spring's @EmbeddedKafka.
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { checkPort } from '../brokers/fixed-ports.ts'
 import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
 

@@ -1,6 +1,6 @@
 // Fault injection. Rules describe which client requests fail, and how. They apply between the
 // connection and the broker, so they work for clients in any language.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { apis } from '../../../protocol/api/index.ts'
 import { type ErrorName, errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatch/interceptor.ts'

@@ -1,5 +1,5 @@
 // Validates hazards, because plain JavaScript and HTTP callers have no type checker.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { checkFields, checkText, rejectName, rejectValue } from '../setup/arguments.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardOptions } from './hazard.ts'
 import { recordsName } from './wording.ts'

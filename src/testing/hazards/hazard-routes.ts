@@ -1,5 +1,5 @@
 // The control port's routes for hazards.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { rejectValue } from '../setup/arguments.ts'
 import type { ControlRequest, Route } from '../control-port/control-routes.ts'
 import type { TestKafka } from '../kafka.ts'

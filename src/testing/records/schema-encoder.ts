@@ -1,7 +1,7 @@
 // Encodes the keys and values for which a test names a schema, in Confluent's wire format.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 import { type AnyRecordToSend, NO_REGISTRY, partsWithSchema, type SchemaChoice } from './record.ts'
 import { registryClientOf } from './registry-access.ts'

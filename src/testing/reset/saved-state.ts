@@ -6,7 +6,7 @@ import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.
 import { listGroups, listTransactions } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { committedOffsets } from '../../client/group-offsets.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { imageOf, type StartedCluster } from '../brokers/started.ts'
 import { progressOf } from '../groups/group-lag.ts'
 import { until } from '../waits/waits.ts'

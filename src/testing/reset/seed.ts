@@ -7,7 +7,7 @@ import { applySeed } from '../../addons/seed/apply.ts'
 import { loadSeed } from '../../addons/seed/load.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/client.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartKafkaOptions } from '../setup/start-kafka.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 

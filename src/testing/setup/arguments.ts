@@ -3,8 +3,8 @@
 import { isPromise } from '../../../base/built-in-types.ts'
 import { apis } from '../../../protocol/api/index.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
-import { closestMatch } from '../../config/nearest.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { closestMatch } from '../../../base/nearest.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 import {
   type Content,

@@ -1,5 +1,5 @@
 // The functions that create the test fixture, `startKafka` and `createKafka`, and their options.
-import { StartFailure } from '../../config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { checkedOptions, replaceFlagsWithOptions } from '../../config/start-options.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { checkUsers, type Users } from '../brokers/access.ts'

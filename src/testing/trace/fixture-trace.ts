@@ -14,7 +14,7 @@ import {
 } from '../../addons/trace/events.ts'
 import type { TraceEvent } from '../../addons/trace/events.ts'
 import { isTestStep } from '../../addons/trace/test-causes.ts'
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 import { checkFields, checkInteger, checkText, rejectValue } from '../setup/arguments.ts'
 import { PasswordMask } from './password-mask.ts'
 import type { StartedCluster } from '../brokers/started.ts'

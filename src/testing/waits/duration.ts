@@ -1,5 +1,5 @@
 // Parses the durations that tests pass to the fixture, such as 500, '30s' or '7d'.
-import { usageFailure } from '../../config/start-failure.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
 
 /** A number of milliseconds, or a string with a unit: '500ms', '30s', '10m', '2h' or '7d'. */
 export type Duration = number | `${number}${'ms' | 's' | 'm' | 'h' | 'd'}`

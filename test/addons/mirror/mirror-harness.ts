@@ -13,7 +13,7 @@ import type {
 } from '../../../src/broker/handlers/dispatch/interceptor.ts'
 import { mirror } from '../../../src/cli/mirror/command.ts'
 import { loadConfig } from '../../../src/config/load.ts'
-import { StartFailure } from '../../../src/config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import type { Network } from '../../../src/net/network.ts'
 import { silentLogger } from '../../../base/logger.ts'

@@ -1,7 +1,7 @@
 // Gives every declared option to actions that do not use it.
 import { expect, test } from 'vitest'
 import { COMMANDS, runCommand } from '../../../src/cli/commands.ts'
-import { StartFailure } from '../../../src/config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const DESTRUCTIVE = [

@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest'
 import { type RunningBroker, start, type StartBroker } from '../../../src/cli/start/command.ts'
-import { StartFailure } from '../../../src/config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 
 function fakeBroker(port: number, dataDirectory: string | null = '/data', firstLevel?: number) {

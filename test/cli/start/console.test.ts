@@ -2,7 +2,7 @@ import { expect, test } from 'vitest'
 import type { ConsolePortOptions } from '../../../src/cli/process/console-port.ts'
 import { CLUSTER_NODE_VARIABLE } from '../../../src/cli/process/process-life.ts'
 import { start, type StartBroker } from '../../../src/cli/start/command.ts'
-import { StartFailure } from '../../../src/config/start-failure.ts'
+import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 
 const startBroker: StartBroker = async ({ config }) => ({

@@ -1,7 +1,7 @@
 // The notices that only the map shows, and the titles of all problems. Warnings belong in
 // diagnosis.ts, so that `samsa findings` lists them too.
 import { plural } from '../../../../base/number-text.ts'
-import { closestMatch } from '../../../config/nearest.ts'
+import { closestMatch } from '../../../../base/nearest.ts'
 import type { FlowClient, FlowProblem } from '../../../telemetry/flow.ts'
 import { STATUS_TITLES } from '../../../telemetry/group-status.ts'
 import type { Problem } from '../../../telemetry/problem.ts'

@@ -2,12 +2,12 @@
 // way. Defaults of the development profile are written out, as are values that Samsa detects
 // automatically, such as the type of a keystore. Samsa's own keys are omitted.
 import path from 'node:path'
-import { textOf } from '../../../config/file-text.ts'
+import { textOf } from '../../../../base/file-text.ts'
 import { interBrokerListener } from '../../../config/inter-broker.ts'
 import { brokerKey, withoutListenerPrefix } from '../../../config/keys/index.ts'
 import { type BrokerConfig, loadConfig } from '../../../config/load.ts'
-import { parseProperties, propertyValue } from '../../../config/properties.ts'
-import { StartFailure } from '../../../config/start-failure.ts'
+import { parseProperties, propertyValue } from '../../../../base/properties.ts'
+import { StartFailure } from '../../../../base/start-failure.ts'
 import { type PreflightFinding, joinNames, note, obstacle } from './findings.ts'
 
 export type Settings = ReadonlyMap<string, string>

@@ -1,6 +1,6 @@
 // Handles Ctrl-C during a hand-over. The cluster may be left with both Samsa and Apache Kafka
 // nodes, so the command reports which of them runs each node, and how to resume.
-import { StartFailure } from '../../../config/start-failure.ts'
+import { StartFailure } from '../../../../base/start-failure.ts'
 import { nodeIds, programName, readPlan } from '../plan.ts'
 import type { Goal } from './goals.ts'
 import { remainingNodes, type HandOverContext } from './rolling.ts'

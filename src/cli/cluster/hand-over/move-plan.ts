@@ -11,7 +11,7 @@ import {
   METADATA_VERSION,
 } from '../../../broker/controller/features.ts'
 import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
-import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../../base/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
 import { posixWord } from '../../../platform/shell.ts'
 import {

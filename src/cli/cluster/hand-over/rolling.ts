@@ -2,7 +2,7 @@
 // node at a time, each once the cluster is healthy again. The only state is in cluster.json, which
 // records the nodes that have moved, so the same command resumes after any interruption.
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
-import { StartFailure } from '../../../config/start-failure.ts'
+import { StartFailure } from '../../../../base/start-failure.ts'
 import type { Command } from '../control.ts'
 import type { LauncherStatus } from '../launcher.ts'
 import { type ClusterPlan, nodeIds, readPlan } from '../plan.ts'

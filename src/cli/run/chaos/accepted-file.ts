@@ -3,7 +3,7 @@
 import path from 'node:path'
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
 import { writeFile } from '../../../../storage/fs/whole-file.ts'
-import { usageFailure } from '../../../config/start-failure.ts'
+import { usageFailure } from '../../../../base/start-failure.ts'
 import { HAZARD_KINDS } from '../../../testing/hazards/hazard.ts'
 import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import { type CommandContext, readText } from '../../shared/context.ts'

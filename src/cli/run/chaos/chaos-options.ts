@@ -1,7 +1,7 @@
 // The options of `samsa run` that select hazards, and the rounds that follow from them.
 import { invalidTopicName } from '../../../broker/controller/topic-name.ts'
-import { closestMatch } from '../../../config/nearest.ts'
-import { usageFailure } from '../../../config/start-failure.ts'
+import { closestMatch } from '../../../../base/nearest.ts'
+import { usageFailure } from '../../../../base/start-failure.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardRule } from '../../../testing/hazards/hazard.ts'
 import { recordsName } from '../../../testing/hazards/wording.ts'
 import type { OutputFilter } from '../../../testing/output/output-log.ts'

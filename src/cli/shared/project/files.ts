@@ -11,7 +11,7 @@ import {
 } from 'node:fs'
 import path from 'node:path'
 import { codeOf } from '../../../../storage/fs/fs-error.ts'
-import { EXIT_FAILURE, StartFailure } from '../../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../../base/start-failure.ts'
 
 /** The contents of files, by relative path with forward slashes. */
 export type Files = Map<string, Buffer>

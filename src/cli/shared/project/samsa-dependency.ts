@@ -1,7 +1,7 @@
 // Points a new project to this Samsa, because `samsa` on npm is an unrelated package.
 import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
-import { EXIT_FAILURE, StartFailure } from '../../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../../base/start-failure.ts'
 import { builtFiles } from '../built-files.ts'
 import type { CommandContext } from '../context.ts'
 import { type Files, readFiles, rewrite } from './files.ts'

@@ -1,5 +1,5 @@
 // Decides whether a broker or cluster gets a web console, and opens its port.
-import { EXIT_USAGE, StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import { EXIT_USAGE, StartFailure, usageFailure } from '../../../../base/start-failure.ts'
 import type { BrokerConfig } from '../../../config/load.ts'
 import type { Address } from '../../../net/network.ts'
 import { Telemetry } from '../../../telemetry/telemetry.ts'

@@ -9,7 +9,7 @@ import {
   parseRouteFile,
   invalidKafkaTopic,
 } from '../../../addons/mqtt/routes.ts'
-import { usageFailure } from '../../../config/start-failure.ts'
+import { usageFailure } from '../../../../base/start-failure.ts'
 import { type CommandContext, readText } from '../context.ts'
 import { DEFAULT_DEAD_LETTER_TOPIC } from '../../../addons/mqtt/own-topics.ts'
 

@@ -1,6 +1,6 @@
 // Helpers for the HTTP ports of the schema registry and the REST proxy.
 import { createHmac } from 'node:crypto'
-import { EXIT_FAILURE, StartFailure } from '../../../config/start-failure.ts'
+import { EXIT_FAILURE, StartFailure } from '../../../../base/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
 import type { CommandContext } from '../context.ts'
 import { bracketIpv6 } from '../hints.ts'

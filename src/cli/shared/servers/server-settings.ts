@@ -2,8 +2,8 @@
 // Confluent's servers do. The command line overrides prefixed environment variables, which override
 // the properties file.
 import { toDottedKey } from '../../../config/environment.ts'
-import { joinContinuedLines, parseProperties } from '../../../config/properties.ts'
-import { usageFailure } from '../../../config/start-failure.ts'
+import { joinContinuedLines, parseProperties } from '../../../../base/properties.ts'
+import { usageFailure } from '../../../../base/start-failure.ts'
 import type { Address } from '../../../net/network.ts'
 import { portNumber } from '../configuration.ts'
 import { type CommandContext, readText } from '../context.ts'

@@ -1,9 +1,9 @@
 // The startup steps that `samsa schema-registry` and `samsa rest-proxy` share: waiting for the
 // cluster, and setting up authentication and TLS.
 import { Backoff } from '../../../../base/retry.ts'
-import { parseProperties } from '../../../config/properties.ts'
+import { parseProperties } from '../../../../base/properties.ts'
 import type { Client } from '../../../client/index.ts'
-import { StartFailure, usageFailure } from '../../../config/start-failure.ts'
+import { StartFailure, usageFailure } from '../../../../base/start-failure.ts'
 import type { Network } from '../../../net/network.ts'
 import { PeerLog } from '../../../net/peer-log.ts'
 import type { ClientTls } from '../../../net/tls-network.ts'
