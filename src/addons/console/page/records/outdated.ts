@@ -1,9 +1,9 @@
 // Notices that a list of records no longer shows the current logs.
 import { useContext, useEffect, useRef } from 'preact/hooks'
-import type { RecordLocation } from '../contract.ts'
-import { callApi } from './api-client.ts'
-import { BannerContext, ClusterContext } from './cluster.ts'
-import { usePolled } from './hooks.ts'
+import type { RecordLocation } from '../../contract.ts'
+import { callApi } from '../api-client.ts'
+import { BannerContext, ClusterContext } from '../cluster.ts'
+import { usePolled } from '../hooks.ts'
 
 const POLL_INTERVAL_MS = 3000
 const MAX_CHECKED_TOPICS = 20
