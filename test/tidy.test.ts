@@ -19,6 +19,16 @@ const ORDER = [
   /^src\/cli\//,
 ]
 
+const UP_TO_HANDLERS = [
+  'LOW',
+  'src/broker/controller',
+  'src/broker/coordinator',
+  'src/broker/partition',
+  'src/broker/quotas',
+  'src/broker/share',
+  'src/broker/handlers',
+]
+
 /** The paths that each folder may import, besides its own. The longest matching prefix applies. */
 const LAYERS: Record<string, readonly string[]> = {
   base: [],
@@ -36,14 +46,7 @@ const LAYERS: Record<string, readonly string[]> = {
   'src/broker/quotas': ['LOW', 'src/broker/controller'],
   'src/broker/partition': ['LOW', 'src/broker/controller', 'src/broker/quotas'],
   'src/broker/share': ['LOW', 'src/broker/controller', 'src/broker/partition'],
-  'src/broker/handlers': [
-    'LOW',
-    'src/broker/controller',
-    'src/broker/coordinator',
-    'src/broker/partition',
-    'src/broker/quotas',
-    'src/broker/share',
-  ],
+  'src/broker/handlers': UP_TO_HANDLERS,
   'src/broker/consumers': [
     'LOW',
     'src/telemetry',
@@ -58,42 +61,37 @@ const LAYERS: Record<string, readonly string[]> = {
     'src/broker/controller',
     'src/broker/handlers/dispatch/observer.ts',
   ],
-  'src/broker/flow': [
-    'LOW',
-    'src/broker/controller',
-    'src/broker/coordinator',
-    'src/broker/partition',
-    'src/broker/share',
-    'src/broker/handlers',
-    'src/broker/consumers',
-    'src/broker/findings',
-  ],
-  'src/broker/assembly': [
-    'LOW',
+  'src/broker/flow': [...UP_TO_HANDLERS, 'src/broker/consumers', 'src/broker/findings'],
+  'src/broker/metrics': [
+    ...UP_TO_HANDLERS,
     'src/broker/findings/problems.ts',
+    'src/broker/lifecycle/components.ts',
+  ],
+  'src/broker/lifecycle': UP_TO_HANDLERS,
+  // The options name the types of the modules that are loaded on demand.
+  'src/broker/lifecycle/broker-options.ts': ['LOW', 'src/broker'],
+  'src/broker/listeners': [...UP_TO_HANDLERS, 'src/security', 'src/broker/lifecycle'],
+  'src/broker/embedded': [...UP_TO_HANDLERS, 'src/broker/lifecycle'],
+  'src/broker/assembly': [
+    ...UP_TO_HANDLERS,
     'src/security',
-    'src/broker/controller',
-    'src/broker/coordinator',
-    'src/broker/partition',
-    'src/broker/quotas',
-    'src/broker/share',
-    'src/broker/handlers',
+    'src/broker/lifecycle',
+    'src/broker/listeners',
   ],
   'src/broker/broker.ts': [
-    'LOW',
-    'src/broker/assembly',
-    'src/broker/controller',
-    'src/broker/coordinator',
-    'src/broker/partition',
-    'src/broker/share',
-    'src/broker/handlers',
+    ...UP_TO_HANDLERS,
+    ...['assembly', 'embedded', 'lifecycle', 'listeners', 'metrics'].map(
+      (one) => `src/broker/${one}`,
+    ),
   ],
   'src/broker/local-broker.ts': [
     'base',
     'src/platform',
     'storage',
     'src/net',
-    'src/broker/assembly',
+    'src/broker/lifecycle',
+    'src/broker/listeners',
+    'src/broker/metrics',
     'src/broker/broker.ts',
   ],
   'src/client': ['base', 'protocol', 'src/net'],
@@ -240,14 +238,6 @@ const LOW = [
  * into the package's type declarations.
  */
 const BROKER_ENTRY_POINTS = [
-  'assembly/budgets.ts',
-  'assembly/cluster.ts',
-  'assembly/inspect-directory.ts',
-  'assembly/listener-security.ts',
-  'assembly/mirror-target.ts',
-  'assembly/node-report.ts',
-  'assembly/running.ts',
-  'assembly/stored-layers.ts',
   'broker.ts',
   'consumers/members.ts',
   'consumers/peer.ts',
@@ -265,15 +255,23 @@ const BROKER_ENTRY_POINTS = [
   'controller/restore.ts',
   'controller/topic-name.ts',
   'coordinator/partition-for.ts',
+  'embedded/mirror-target.ts',
   'findings/detectors.ts',
   'findings/ignored.ts',
   'findings/leniencies.ts',
   'flow/observer.ts',
-  'handlers/interceptor.ts',
-  'handlers/internal-topics.ts',
-  'handlers/observer.ts',
-  'handlers/send-to-controller.ts',
+  'handlers/controller/send-to-controller.ts',
+  'handlers/dispatch/interceptor.ts',
+  'handlers/dispatch/observer.ts',
+  'handlers/metadata/internal-topics.ts',
+  'lifecycle/budgets.ts',
+  'lifecycle/cluster.ts',
+  'lifecycle/inspect-directory.ts',
+  'lifecycle/running.ts',
+  'lifecycle/stored-layers.ts',
+  'listeners/listener-security.ts',
   'local-broker.ts',
+  'metrics/node-report.ts',
   'partition/partition.ts',
   'partition/rounds.ts',
   'raft/control-records.ts',
@@ -361,6 +359,17 @@ describe('layers', () => {
         .map((to) => `${from} -> ${to}`),
     )
     expect(upward.toSorted()).toEqual(COMMAND_IMPORTS)
+  })
+
+  test('the MQTT bridge and the MQTT port do not import each other', () => {
+    const imports = folderImports('src/addons/mqtt/')
+    for (const product of ['bridge', 'port'])
+      expect(imports.get(product)!.toSorted()).toEqual(['.', 'protocol'])
+  })
+
+  test('only the numbered handlers and their index are at the top of their folder', () => {
+    const others = files.filter((name) => /^src\/broker\/handlers\/\D[^/]*$/.test(name))
+    expect(others).toEqual(['src/broker/handlers/index.ts'])
   })
 
   test('only the entry points and kafka.ts are at the top of src/testing', () => {

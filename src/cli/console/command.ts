@@ -212,7 +212,8 @@ function serveIpcConnections(server: Server): Promise<void> {
   })
   return new Promise((resolve) => {
     process.once('disconnect', () => {
-      // A server that never listened does not close them, so open pages would keep this process alive.
+      // A server that never listened does not close them, so open pages would keep this process
+      // alive.
       for (const socket of sockets) socket.destroy()
       resolve()
     })

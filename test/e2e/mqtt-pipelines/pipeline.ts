@@ -1,5 +1,6 @@
 // Runs the parts of one pipeline in this process: a broker, its MQTT port or a bridge, a streams
 // application, and a device that also subscribes to all of the pipeline's MQTT topics.
+import { existsSync } from 'node:fs'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import mqtt, { type MqttClient } from 'mqtt'
@@ -18,11 +19,14 @@ export type Samsa = Awaited<ReturnType<typeof loadSamsa>>
 
 export async function loadSamsa(root: string) {
   const load = (file: string) => import(pathToFileURL(path.resolve(root, 'src', file)).href)
+  // Up to 0.3.0, the bridge and the port have no folders.
+  const isFlat = existsSync(path.resolve(root, 'src/addons/mqtt/port.ts'))
+  const loadMqtt = (name: string) => load(`addons/mqtt/${isFlat ? '.' : name}/${name}.ts`)
   return {
     streams: await load('addons/streams/index.ts'),
     testing: await load('testing/index.ts'),
-    bridge: await load('addons/mqtt/bridge.ts'),
-    port: await load('addons/mqtt/port.ts'),
+    bridge: await loadMqtt('bridge'),
+    port: await loadMqtt('port'),
     routes: await load('addons/mqtt/routes.ts'),
   }
 }
