@@ -71,8 +71,8 @@ const WITHOUT_KEY_DOCS = {
       { filter: /src[\\/]config[\\/](keys[\\/].*|shortcuts)\.ts$/ },
       ({ path: file }) => {
         const contents = readFileSync(file, 'utf8').replaceAll(
-          /^ +(doc|gain|kafka):(\s+('[^'\n]*'|"[^"\n]*")( \+)?)+,$/gm,
-          "$1: '',",
+          / (doc|gain|kafka|scenario):(\s+('[^'\n]*'|"[^"\n]*")( \+)?)+(?=,| \})/g,
+          " $1: ''",
         )
         return { contents, loader: 'ts' }
       },
