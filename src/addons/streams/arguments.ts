@@ -2,7 +2,6 @@
 // and an error at a later point would not name the operator.
 import { isPromise, isRegExp as isPattern } from '../../../base/built-in-types.ts'
 import { StreamsError } from './errors.ts'
-import type { ErrorPolicy } from './failure-policy.ts'
 import type { Serde } from './serdes.ts'
 
 type Work = (...values: never[]) => unknown
@@ -71,24 +70,6 @@ export function requireSerdes(operator: string, given: unknown): void {
     if (typeof serde?.serialize === 'function' && typeof serde.deserialize === 'function') continue
     const example = '{ key: Serdes.string, value: Serdes.string }'
     throw invalid(`${operator} expects serdes such as ${example}, but ${side} is ${kindOf(serde)}`)
-  }
-}
-
-/** Throws on an unknown error policy, which would otherwise be treated as a dead-letter topic. */
-export function requirePolicies(options: {
-  readonly unreadableRecords?: ErrorPolicy
-  readonly failedRecords?: ErrorPolicy
-}): void {
-  for (const name of ['unreadableRecords', 'failedRecords'] as const) {
-    const policy = options[name] ?? 'fail'
-    if (policy === 'fail' || policy === 'skip') continue
-    if (typeof policy === 'object' && typeof policy.deadLetterTopic === 'string') continue
-    const found =
-      typeof policy === 'object' ? 'an object without a string deadLetterTopic' : kindOf(policy)
-    throw invalid(
-      `Invalid value for ${name}: expected 'fail', 'skip' or { deadLetterTopic: 'TOPIC' }, ` +
-        `but got ${found}`,
-    )
   }
 }
 

@@ -2,6 +2,7 @@
 import { BrokenInvariant } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import { isoTime } from '../../../base/clock.ts'
+import { invalid, kindOf } from './arguments.ts'
 import { messageOf, StreamsError, type StreamsErrorCode } from './errors.ts'
 import type { HeldResult } from './processor.ts'
 import type { Headers, RecordMetadata } from './record.ts'
@@ -133,4 +134,22 @@ const MAX_DATE_MS = 8.64e15
 
 export function describeTime(timestamp: number): string {
   return Math.abs(timestamp) <= MAX_DATE_MS ? isoTime(timestamp) : String(timestamp)
+}
+
+/** Throws on an unknown error policy, which would otherwise be treated as a dead-letter topic. */
+export function requirePolicies(options: {
+  readonly unreadableRecords?: ErrorPolicy
+  readonly failedRecords?: ErrorPolicy
+}): void {
+  for (const name of ['unreadableRecords', 'failedRecords'] as const) {
+    const policy = options[name] ?? 'fail'
+    if (policy === 'fail' || policy === 'skip') continue
+    if (typeof policy === 'object' && typeof policy.deadLetterTopic === 'string') continue
+    const found =
+      typeof policy === 'object' ? 'an object without a string deadLetterTopic' : kindOf(policy)
+    throw invalid(
+      `Invalid value for ${name}: expected 'fail', 'skip' or { deadLetterTopic: 'TOPIC' }, ` +
+        `but got ${found}`,
+    )
+  }
 }

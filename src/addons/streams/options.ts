@@ -1,8 +1,8 @@
 // The options of KafkaStreams, and their validation.
 import type { Clock } from '../../../base/clock.ts'
-import { invalid, kindOf, requirePolicies } from './arguments.ts'
+import { invalid, kindOf } from './arguments.ts'
 import { StreamsError } from './errors.ts'
-import type { ErrorPolicy } from './failure-policy.ts'
+import { type ErrorPolicy, requirePolicies } from './failure-policy.ts'
 import { Topology } from './topology.ts'
 import { requireNonNegative } from './windows.ts'
 

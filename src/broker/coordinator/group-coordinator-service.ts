@@ -3,12 +3,7 @@
 import type { Caller, GroupExchange, GroupRequest } from './group/messages.ts'
 import { groupCodec } from './group/record-codec.ts'
 import type { GroupCoordinatorConfig } from './group/settings.ts'
-import {
-  type ClusterView,
-  type DeletedTopic,
-  type MemberLoss,
-  timerKey,
-} from './group/shard-state.ts'
+import { type DeletedTopic, type MemberLoss, timerKey } from './group/shard-state.ts'
 import { type GroupInput, groupMachine, type GroupTypes } from './group/shard.ts'
 import type { RestoredOffset } from './offsets/commit.ts'
 import { partitionFor } from './partition-for.ts'
@@ -17,6 +12,7 @@ import { type Outcome, type ShardDependencies, CoordinatorShards } from './shard
 
 export type { Outcome } from './shards.ts'
 import { evictionChecks } from './group/eviction.ts'
+import type { ClusterView } from './group/cluster-view.ts'
 
 export interface GroupCoordinatorOptions extends ShardDependencies {
   /**

@@ -4,7 +4,6 @@ import { encodeKey, encodeValue } from '../../../../protocol/state/coordinator-r
 import type { groupRecords as allRecords } from '../../../../protocol/state/index.ts'
 import { groupRecords } from '../../../../protocol/state/index.ts'
 import type { Value } from '../../../../protocol/schema/message.ts'
-import type { RecordPair } from './record-codec.ts'
 
 type Table = Omit<typeof allRecords, 'LegacyOffsetCommit' | 'OffsetCommit' | 'GroupMetadata'>
 export type ProtocolRecordName = keyof Table
@@ -42,4 +41,10 @@ export function protocolRecord<Name extends ProtocolRecordName>(
     value: value === null ? null : encodeValue(record, VERSION, value as never),
   }
   return { kind: 'protocol', name, key, value, bytes } as ProtocolRecord
+}
+
+export interface RecordPair {
+  readonly key: Buffer
+  /** Null for a tombstone. */
+  readonly value: Buffer | null
 }

@@ -14,12 +14,7 @@ import { txnMarkerBatch } from '../../../../storage/producers/txn-marker.ts'
 import { copyUnpooled } from './classic/classic-group.ts'
 import type { ShardCodec } from '../shard-log.ts'
 import type { CommittedOffset, GroupMetadata, GroupRecord } from './records.ts'
-
-export interface RecordPair {
-  readonly key: Buffer
-  /** Null for a tombstone. */
-  readonly value: Buffer | null
-}
+import type { RecordPair } from './protocol-record.ts'
 
 /** The records that are stored in data batches, which excludes transaction markers. */
 export type WrittenRecord = Exclude<GroupRecord, { kind: 'marker' }>

@@ -1,17 +1,17 @@
 // The state of one group shard (a partition of __consumer_offsets), and the context in which it
 // handles a request, timer or other event. Hard state is restored by replaying the log. Soft state
 // exists only in memory and is rebuilt after a load.
-import type { MetadataImage } from '../../controller/image.ts'
 import type { Effect, DecisionContext } from '../../machine/machine.ts'
 import { createOffsets } from '../offsets/committed-offsets.ts'
 import { type ClassicGroup, createGroup, restoreGroup } from './classic/classic-group.ts'
-import type { PatternSearch } from './consumer/patterns.ts'
+import type { PatternSearch } from './consumer/topic-pattern.ts'
 import type { GroupResponse, Token } from './messages.ts'
 import { type GroupRecord, type ProtocolType, sizeBound } from './records.ts'
 import type { GroupCoordinatorConfig } from './settings.ts'
 import { type HardState, storedGroup } from './stored-groups.ts'
 import type { StreamsSoftState } from './streams/soft-state.ts'
 import type { Socket } from '../../../net/network.ts'
+import type { ClusterView } from './cluster-view.ts'
 
 export interface ShardState {
   readonly hard: HardState
@@ -82,11 +82,6 @@ export interface ShardImage {
   readonly cluster: ClusterView
   readonly processOf?: ProcessLookup | undefined
 }
-
-export type ClusterView = Pick<
-  MetadataImage,
-  'brokers' | 'features' | 'offset' | 'topicsById' | 'topicsByName'
->
 
 /**
  * The context of one coordinator operation, which handles a single request, timer or other event.

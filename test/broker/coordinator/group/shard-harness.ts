@@ -15,10 +15,7 @@ import type {
 } from '../../../../src/broker/coordinator/group/messages.ts'
 import type { GroupRecord } from '../../../../src/broker/coordinator/group/records.ts'
 import type { GroupCoordinatorConfig } from '../../../../src/broker/coordinator/group/settings.ts'
-import type {
-  ClusterView,
-  ShardState,
-} from '../../../../src/broker/coordinator/group/shard-state.ts'
+import type { ShardState } from '../../../../src/broker/coordinator/group/shard-state.ts'
 import {
   type GroupInput,
   groupMachine,
@@ -31,6 +28,7 @@ import {
 } from '../../../../src/broker/machine/host.ts'
 import { ManualClock } from '../../machine/manual-clock.ts'
 import { evictionChecks } from '../../../../src/broker/coordinator/group/eviction.ts'
+import type { ClusterView } from '../../../../src/broker/coordinator/group/cluster-view.ts'
 
 export const NO_TOPICS: ClusterView = {
   brokers: new Map(),

@@ -4,7 +4,7 @@
 // itself.
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
 import { assignmentIn } from '../consumer/embedded-protocol.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 import type { ClassicGroup } from './classic-group.ts'
 
 /**

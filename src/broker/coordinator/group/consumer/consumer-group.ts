@@ -5,7 +5,7 @@ import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import { blankGroup, type ModernGroup, type ModernMember } from '../modern/modern-group.ts'
 import type { ValueOf } from '../protocol-record.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 
 /** The subscription and client details of a member, as stored in its metadata record. */
 export type MemberMetadata = ValueOf<'ConsumerGroupMemberMetadata'>

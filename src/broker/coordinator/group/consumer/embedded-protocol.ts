@@ -12,7 +12,7 @@ import {
 } from '../../../../../protocol/state/prefixed.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
 import { type Assignment, assignmentOf, topicPartitionsOf } from '../modern/assignment.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 
 export interface Subscription {
   /** The topic names, sorted. */

@@ -10,7 +10,7 @@ import { subscriptionSummaryOf, type MemberMetadata, patternOf } from './consume
 import { consumerGroupOf, type Draft, write } from './consumer-records.ts'
 import { maybeBumpEpoch } from './epoch.ts'
 import { deleteUnusedPattern } from './leave.ts'
-import { InvalidPattern, type TopicPattern, topicPattern } from './topic-pattern.ts'
+import { type PatternSearch, InvalidPattern, topicPattern } from './topic-pattern.ts'
 
 /**
  * How a heartbeat changed the member's regular expression. An unresolved expression does not affect
@@ -41,21 +41,6 @@ export function changePattern(
       `SubscribedTopicRegex \`${pattern}\` is not a valid regular expression: ${error.message}.`,
     )
   }
-}
-
-/**
- * The progress of matching a group's regular expressions against all topics. It is lost when the
- * shard unloads, and the next heartbeat then starts again.
- */
-export interface PatternSearch {
-  readonly patterns: readonly TopicPattern[]
-  readonly matches: readonly Set<string>[]
-  readonly topics: readonly string[]
-  next: number
-  readonly version: number
-  readonly startedAt: number
-  /** The authorization check of the member whose heartbeat started the search. */
-  readonly mayDescribe: (topic: string) => boolean
 }
 
 const MIN_INTERVAL_MS = 10_000

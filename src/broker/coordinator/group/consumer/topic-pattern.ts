@@ -68,3 +68,18 @@ function loadRe2(): Re2Module {
   re2Module ??= createRequire(import.meta.url)('re2js') as Re2Module
   return re2Module
 }
+
+/**
+ * The progress of matching a group's regular expressions against all topics. It is lost when the
+ * shard unloads, and the next heartbeat then starts again.
+ */
+export interface PatternSearch {
+  readonly patterns: readonly TopicPattern[]
+  readonly matches: readonly Set<string>[]
+  readonly topics: readonly string[]
+  next: number
+  readonly version: number
+  readonly startedAt: number
+  /** The authorization check of the member whose heartbeat started the search. */
+  readonly mayDescribe: (topic: string) => boolean
+}

@@ -1,6 +1,6 @@
 // Helpers shared by the describe responses of consumer, share and streams groups.
 import { errors } from '../../../../../protocol/errors.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 import { type Assignment, topicPartitionsOf } from './assignment.ts'
 
 /** The value of the authorized operations bit field when the client did not request it. */

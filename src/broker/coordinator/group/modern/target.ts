@@ -1,7 +1,7 @@
 // Target assignment helpers for consumer groups and share groups, which both assign partitions.
 // Each group type has its own assignors and records.
 import type { Uuid } from '../../../../../base/uuid.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 import {
   type Assignment,
   isSameAssignment,

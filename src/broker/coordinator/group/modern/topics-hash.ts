@@ -3,7 +3,7 @@
 // stays below 2^53, so that it is an exact JavaScript number. A hash that Apache Kafka wrote never
 // equals ours, which costs one extra assignment.
 import type { TopicImage } from '../../../controller/image.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 
 /** Returns the combined hash of the topics, or 0 if none of them exists. */
 export function topicsHash(cluster: ClusterView, names: Iterable<string>): number {

@@ -1,6 +1,6 @@
 // Lists the partitions for which each member's endpoint serves interactive queries.
 import type { StreamsHeartbeatResponse } from '../messages.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 import type { ConfiguredTopology } from './internal-topics.ts'
 import type { StreamsMember } from './streams-group.ts'
 import { taskIdsOf, type TaskSet } from './tasks.ts'

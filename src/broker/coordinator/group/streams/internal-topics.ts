@@ -5,7 +5,7 @@ import { maxOf } from '../../../../../base/arrays.ts'
 import { joinShortened } from '../../../../../base/number-text.ts'
 import type { CreateTopicsRequest } from '../../../controller/messages.ts'
 import { isGroupError, type GroupError } from '../modern/group-error.ts'
-import type { ClusterView } from '../shard-state.ts'
+import type { ClusterView } from '../cluster-view.ts'
 import { copartition } from './copartition.ts'
 import { type GroupStatus, STATUS, status } from './status.ts'
 import {

@@ -3,10 +3,11 @@
 import type { TopicImage } from '../../../controller/image.ts'
 import { isGroupError, type GroupError } from '../modern/group-error.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
-import type { ClusterView, GroupContext } from '../shard-state.ts'
+import type { GroupContext } from '../shard-state.ts'
 import { type ConfiguredTopology, configureTopology } from './internal-topics.ts'
 import type { TaskId } from './tasks.ts'
 import { requiredTopics, type Topology } from './topology.ts'
+import type { ClusterView } from '../cluster-view.ts'
 
 export interface StreamsSoftState {
   /** The cached result of the last check of the topology against the existing topics. */

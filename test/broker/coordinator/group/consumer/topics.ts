@@ -5,7 +5,7 @@ import type {
   PartitionImage,
   TopicImage,
 } from '../../../../../src/broker/controller/image.ts'
-import type { ClusterView } from '../../../../../src/broker/coordinator/group/shard-state.ts'
+import type { ClusterView } from '../../../../../src/broker/coordinator/group/cluster-view.ts'
 import { NO_TOPICS } from '../shard-harness.ts'
 
 /** Derives a deterministic topic ID from the name. */
