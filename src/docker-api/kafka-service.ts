@@ -4,7 +4,10 @@ import type { Environment } from '../config/environment.ts'
 import type { BrokerConfig } from '../config/load.ts'
 import type { Finding } from '../telemetry/finding.ts'
 import { TestEnvironment } from '../testing/brokers/environment.ts'
-import { type StandingHazards, withStandingHazards } from '../testing/hazards/standing-hazards.ts'
+import {
+  type StandingHazards,
+  withStandingHazards,
+} from '../testing/hazards/run/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from '../testing/kafka.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
 import type { StartedCluster } from '../testing/brokers/started.ts'

@@ -4,7 +4,7 @@ import { Client } from '../client/client.ts'
 import { TransactionalProducer } from '../client/transactional-producer.ts'
 import { FIXTURE_CLIENT_ID } from '../telemetry/own-clients.ts'
 import type { TestKafka } from '../testing/kafka.ts'
-import { startBrokers } from '../testing/brokers/start-brokers.ts'
+import { startBrokers } from '../testing/setup/start-brokers.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
 import type { StartedCluster } from '../testing/brokers/started.ts'
 

@@ -2,7 +2,7 @@
 // error, and the check sees only that results are missing.
 import type { ArrivedRequest } from '../broker/handlers/dispatch/interceptor.ts'
 import { closestMatch } from '../../base/nearest.ts'
-import { topicsIn } from '../testing/faults/topic-fields.ts'
+import { topicsIn } from '../testing/requests/topic-fields.ts'
 import type { Failure } from './failure.ts'
 
 const MAX_OTHER_TOPICS = 20

@@ -4,7 +4,7 @@
 import { printable } from '../../base/printable.ts'
 import type { ArrivedRequest, Intervention } from '../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../net/connection.ts'
-import { rejectPartitions } from '../testing/faults/topic-fields.ts'
+import { rejectPartitions } from '../testing/requests/topic-fields.ts'
 import { addressOf, type CheckBroker, listenerOf } from './check-broker.ts'
 import type { GraderContext } from './context.ts'
 import { CheckFailure, type Failure } from './failure.ts'

@@ -4,7 +4,7 @@ import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 import { afterTest } from './setup/after-test.ts'
 import { HOOK_TIMEOUT_MS } from './setup/hooks.ts'
 import { warnOfConcurrentTests } from './setup/running-tests.ts'
-import { type CircusNode, failedJestTest, jestState } from './trace/failed-tests.ts'
+import { type CircusNode, failedJestTest, jestState } from './runners/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 

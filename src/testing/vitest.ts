@@ -3,7 +3,7 @@ import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
 import { kafkaInHooks, type TestKafka, type UseKafkaOptions } from './index.ts'
 import { afterTest } from './setup/after-test.ts'
 import { RunningTests, warnOfConcurrentTests } from './setup/running-tests.ts'
-import { failedWith } from './trace/failed-tests.ts'
+import { failedWith } from './runners/failed-tests.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 

@@ -17,7 +17,10 @@ import { produce } from '../../src/client/index.ts'
 import { Clusters } from '../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../src/testing/control-port/control-port.ts'
 import { observationsOf } from '../../src/testing/setup/enclosing-round.ts'
-import { StandingHazards, withStandingHazards } from '../../src/testing/hazards/standing-hazards.ts'
+import {
+  StandingHazards,
+  withStandingHazards,
+} from '../../src/testing/hazards/run/standing-hazards.ts'
 import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 import { commitOffset } from './commit-offset.ts'

@@ -2,7 +2,7 @@
 // holds the child's standard input, which the operating system closes even if the parent is killed.
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import { openControlPort } from '../../testing/control-port/control-port.ts'
-import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
+import { startOnGivenPort } from '../../testing/setup/start-brokers.ts'
 import { createKafkaOn } from '../../testing/setup/start-kafka.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'

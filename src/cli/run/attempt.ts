@@ -12,9 +12,9 @@ import {
   type RoundSetup,
   standingHazardsOf,
 } from '../../testing/setup/enclosing-round.ts'
-import { withStandingHazards } from '../../testing/hazards/standing-hazards.ts'
+import { withStandingHazards } from '../../testing/hazards/run/standing-hazards.ts'
 import { TestKafka } from '../../testing/kafka.ts'
-import { startOnGivenPort } from '../../testing/brokers/start-brokers.ts'
+import { startOnGivenPort } from '../../testing/setup/start-brokers.ts'
 import { createKafkaOn, type SeededKafkaOptions } from '../../testing/setup/start-kafka.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'

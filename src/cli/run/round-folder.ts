@@ -13,8 +13,8 @@ import {
 } from '../../testing/setup/enclosing-round.ts'
 import { MAX_EVENTS, MAX_SKIPS } from '../../testing/hazards/hazard-log.ts'
 import type { HazardReport } from '../../testing/hazards/hazard.ts'
-import { mergeOutput } from '../../testing/output/output-log.ts'
-import { mergeTopicUses } from '../../testing/requests/client-summary.ts'
+import { mergeOutput } from '../../testing/hazards/output/output-log.ts'
+import { mergeTopicUses } from '../../testing/hazards/run/client-summary.ts'
 import { unlessFileError } from '../../testing/runners/launch.ts'
 import type { CommandContext } from '../shared/context.ts'
 

@@ -16,7 +16,7 @@ import { TestKafka } from '../../testing/kafka.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { OwnBroker } from './own-broker.ts'
 import type { Seeding } from './seed.ts'
-import { FixtureSeed } from '../../testing/reset/seed.ts'
+import { FixtureSeed } from '../../testing/brokers/seed.ts'
 import { version } from '../shared/version.ts'
 
 export interface ControlEndpoint extends ControlPort, OwnBroker {

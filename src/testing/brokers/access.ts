@@ -9,7 +9,7 @@ import { placeholderProblem } from '../../config/placeholder.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../../security/kafkajs-sasl.ts'
 import type { OwnCertificates } from '../../security/local-ca.ts'
-import { checkFields, rejectValue } from '../setup/arguments.ts'
+import { checkFields, rejectValue } from '../arguments/arguments.ts'
 
 /** Maps user names to passwords. */
 export type Users = Readonly<Record<string, string>>

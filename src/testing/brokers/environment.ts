@@ -22,7 +22,7 @@ import { InsideNetwork } from '../../net/inside-network.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
-import { TestInterceptor } from '../requests/interceptor.ts'
+import { TestInterceptor } from '../interceptor/interceptor.ts'
 import { clientProcesses } from '../../platform/client-process.ts'
 
 /** Where a broker reads the files and URLs that its configuration names. */

@@ -9,7 +9,7 @@ import type { Accept } from '../../net/shared-port.ts'
 import type { Access } from './access.ts'
 import type { TestEnvironment } from './environment.ts'
 import type { Nodes } from './nodes.ts'
-import type { FixtureSeed } from '../reset/seed.ts'
+import type { FixtureSeed } from './seed.ts'
 import type { SingleBroker } from './single-broker.ts'
 
 export interface StartedCluster {

@@ -2,7 +2,7 @@
 import { keepProcessAlive } from '../../../base/clock.ts'
 import { durationText } from '../../addons/trace/events.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { checkFields, rejectValue } from '../setup/arguments.ts'
+import { checkFields, rejectValue } from '../arguments/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
 import { until } from '../waits/waits.ts'
 import { runningBrokers, runningInternals, type StartedCluster } from './started.ts'

@@ -6,7 +6,7 @@ import { distinctFindings, type Finding } from '../../telemetry/finding.ts'
 import type { BrokerLayout } from './embedded-layout.ts'
 import { withFreePorts } from '../brokers/fixed-ports.ts'
 import { TestKafka } from '../kafka.ts'
-import { startOnGivenPort } from '../brokers/start-brokers.ts'
+import { startOnGivenPort } from '../setup/start-brokers.ts'
 import { createKafkaOn, type SeededKafkaOptions } from '../setup/start-kafka.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 

@@ -4,15 +4,21 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import { apis } from '../../../protocol/api/index.ts'
 import { type ErrorName, errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatch/interceptor.ts'
-import { checkApi, checkFields, checkText, checkInteger, rejectName } from '../setup/arguments.ts'
+import {
+  checkApi,
+  checkFields,
+  checkText,
+  checkInteger,
+  rejectName,
+} from '../arguments/arguments.ts'
 import { type Duration, milliseconds } from '../waits/duration.ts'
 import {
   includesPartition,
   namesTopics,
   rejectPartitions,
   topicNamingApis,
-} from './topic-fields.ts'
-import { canReportError, errorResponse } from './error-response.ts'
+} from '../requests/topic-fields.ts'
+import { canReportError, errorResponse } from '../requests/error-response.ts'
 import type { ApiName } from '../requests/request-log.ts'
 
 /**

@@ -9,11 +9,11 @@ import { type DescribedGroup, describeGroup, describeGroups } from '../../client
 import { committedOffsets } from '../../client/group-offsets.ts'
 import { listShareGroupOffsets } from '../../client/share-offsets.ts'
 import { countReadable, type UnreadRange } from '../../client/readable-records.ts'
-import type { ConsumerPositions } from './consumer-positions.ts'
-import type { GroupMembers } from './group-members.ts'
+import type { ConsumerPositions } from '../clients/consumer-positions.ts'
+import type { GroupMembers } from '../clients/group-members.ts'
 import type { KafkaRecord } from '../records/record.ts'
-import type { SchemaDecoder } from '../records/schema-decoder.ts'
-import type { ShareReaders } from './share-readers.ts'
+import type { SchemaDecoder } from '../schemas/schema-decoder.ts'
+import type { ShareReaders } from '../clients/share-readers.ts'
 
 interface TopicPartition {
   readonly topic: string

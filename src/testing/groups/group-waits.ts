@@ -9,7 +9,7 @@ import {
   totalOf,
 } from './group-lag.ts'
 import type { KafkaRecord } from '../records/record.ts'
-import type { ClientActivity } from '../reset/client-activity.ts'
+import type { ClientActivity } from '../clients/client-activity.ts'
 import { recordLine } from '../waits/timeout-report.ts'
 import { until, type WaitLimits } from '../waits/waits.ts'
 

@@ -1,6 +1,6 @@
 // Validates hazards, because plain JavaScript and HTTP callers have no type checker.
 import { usageFailure } from '../../../base/start-failure.ts'
-import { checkFields, checkText, rejectName, rejectValue } from '../setup/arguments.ts'
+import { checkFields, checkText, rejectName, rejectValue } from '../arguments/arguments.ts'
 import { HAZARD_KINDS, type HazardKind, type HazardOptions } from './hazard.ts'
 import { recordsName } from './wording.ts'
 

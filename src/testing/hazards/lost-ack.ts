@@ -2,7 +2,7 @@
 // responding. The batch is never rejected: later batches that are in flight would then be accepted,
 // and the retry of an idempotent producer would fail with OUT_OF_ORDER_SEQUENCE_NUMBER.
 import type { Connection } from '../../net/connection.ts'
-import { exactFingerprint } from '../output/fingerprint.ts'
+import { exactFingerprint } from '../records/fingerprint.ts'
 import { type Behavior, type HazardContext, REACTION_TIMEOUT_MS } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'
 import { libraryOf } from './libraries.ts'

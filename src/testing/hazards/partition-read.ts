@@ -16,7 +16,7 @@ import type { RecordParts } from '../../../protocol/wire/part.ts'
 import type { FileRegion } from '../../../storage/segment/file-region.ts'
 import { type AbortedTransaction, createAbortedFilter } from '../../client/aborted.ts'
 import type { Connection } from '../../net/connection.ts'
-import type { GroupMember } from '../groups/group-members.ts'
+import type { GroupMember } from '../clients/group-members.ts'
 import { isKafkaGo } from '../../net/client-software.ts'
 
 /** Hazards leave a batch alone if it decompresses to more than this. */

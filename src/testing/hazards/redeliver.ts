@@ -10,8 +10,8 @@ import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
-import { complete } from '../faults/error-response.ts'
-import type { ClientPartition, GroupMember } from '../groups/group-members.ts'
+import { complete } from '../requests/error-response.ts'
+import type { ClientPartition, GroupMember } from '../clients/group-members.ts'
 import {
   type Behavior,
   type HazardContext,

@@ -5,8 +5,8 @@ import type { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { readerKey } from '../groups/consumer-positions.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
+import { readerKey } from '../clients/consumer-positions.ts'
+import type { GroupMembers } from '../clients/group-members.ts'
 import { MAX_TRACKED, type ResponseChange } from './behavior.ts'
 
 /** Fetch offsets by partition name, such as orders-0. */

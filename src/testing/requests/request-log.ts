@@ -8,7 +8,7 @@ import { BatchView, COMPRESSION_TYPES, nextBatch } from '../../../protocol/recor
 import type { CompressionType } from '../../../protocol/records/index.ts'
 import type { Api, RequestOf } from '../../../protocol/schema/message.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { topicsIn } from '../faults/topic-fields.ts'
+import { topicsIn } from './topic-fields.ts'
 
 type Apis = typeof protocolApis
 

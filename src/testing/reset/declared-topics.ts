@@ -2,7 +2,7 @@
 // later.
 import { type MetadataImage, RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
-import { checkTopic } from '../setup/arguments.ts'
+import { checkTopic } from '../arguments/arguments.ts'
 import type { TopicDeclaration } from '../kafka.ts'
 
 export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>

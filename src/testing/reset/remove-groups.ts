@@ -7,7 +7,7 @@ import { deleteGroup, type ListedGroup, listGroups } from '../../client/admin.ts
 import type { Client } from '../../client/client.ts'
 import { describeGroups, groupTypeOf } from '../../client/describe-groups.ts'
 import { KafkaError } from '../../client/errors.ts'
-import type { TestInterceptor } from '../requests/interceptor.ts'
+import type { TestInterceptor } from '../interceptor/interceptor.ts'
 
 const LEAVE_EPOCH = -1
 

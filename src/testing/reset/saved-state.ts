@@ -12,7 +12,7 @@ import { progressOf } from '../groups/group-lag.ts'
 import { until } from '../waits/waits.ts'
 import { layoutsOf } from './declared-topics.ts'
 import { KeptRecords } from './kept-records.ts'
-import type { SavedOffset } from './restart-offsets.ts'
+import type { SavedOffset } from '../interceptor/restart-offsets.ts'
 import type { Layouts } from './restore-topics.ts'
 
 export interface SavedState {

@@ -11,7 +11,7 @@
 // end is a crash. An end lists a test's further failures in "others", each with a kind and a
 // message, and may have "isSuite" (see TestResult). The Java package also writes this format.
 // It names its place in "file" and "line", or in a JavaScript "stack".
-import { lineInStack } from '../trace/failed-line.ts'
+import { lineInStack } from './failed-line.ts'
 import {
   type FailureKind,
   type SuiteError,

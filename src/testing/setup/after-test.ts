@@ -1,6 +1,6 @@
 // Adds the fixture's report to a test that has timed out, and the trace to any failed test.
 import { TestKafka } from '../kafka.ts'
-import type { FailedTest } from '../trace/failed-tests.ts'
+import type { FailedTest } from '../runners/failed-tests.ts'
 import type { FixtureTrace } from '../trace/fixture-trace.ts'
 
 /** The messages of Vitest and node:test, of Jest, and of Mocha. */

@@ -10,15 +10,15 @@ import type { Finding, Warning } from '../../telemetry/finding.ts'
 import type { HazardReport, HazardRule } from '../hazards/hazard.ts'
 import { SendPlan, type SendSetup } from '../hazards/sends/send-plan.ts'
 import type { SendRecording } from '../hazards/sends/send-recording.ts'
-import { StandingHazards } from '../hazards/standing-hazards.ts'
+import { StandingHazards } from '../hazards/run/standing-hazards.ts'
 import { TestStarts } from '../hazards/test-starts.ts'
-import { type OutputFilter, OutputLog, type TopicOutput } from '../output/output-log.ts'
-import type { TopicUse } from '../requests/client-summary.ts'
+import { type OutputFilter, OutputLog, type TopicOutput } from '../hazards/output/output-log.ts'
+import type { TopicUse } from '../hazards/run/client-summary.ts'
 import {
   type TrafficFilter,
   type TrafficKind,
   TrafficSummary,
-} from '../requests/traffic-summary.ts'
+} from '../hazards/run/traffic-summary.ts'
 
 /** The environment variable that holds an EnclosingRound as JSON. */
 export const ROUND_VARIABLE = 'SAMSA_RUN_ROUND'

@@ -1,10 +1,10 @@
 // Connects the fixture to the hooks of any test runner. The broker starts before the first test of
 // a file or describe block, is reset before each test, and stops after the last one. Files that run
 // in parallel have separate brokers.
-import { checkFields, rejectValue } from './arguments.ts'
+import { checkFields, rejectValue } from '../arguments/arguments.ts'
 import type { TestKafka } from '../kafka.ts'
 import { createKafka, OPTION_NAMES, type SeededKafkaOptions } from './start-kafka.ts'
-import { failedWith } from '../trace/failed-tests.ts'
+import { failedWith } from '../runners/failed-tests.ts'
 import { afterTest } from './after-test.ts'
 
 /** A reset may restart brokers and wait for the application, which outlasts default timeouts. */

@@ -3,14 +3,14 @@ import { StartFailure } from '../../../base/start-failure.ts'
 import { checkedOptions, replaceFlagsWithOptions } from '../../config/start-options.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { checkUsers, type Users } from '../brokers/access.ts'
-import { checkTopics } from './arguments.ts'
+import { checkTopics } from '../arguments/arguments.ts'
 import { enclosingRound, RoundMember } from './enclosing-round.ts'
 import { checkPorts } from '../brokers/fixed-ports.ts'
-import { type StandingHazards, standingHazardsIn } from '../hazards/standing-hazards.ts'
+import { type StandingHazards, standingHazardsIn } from '../hazards/run/standing-hazards.ts'
 import { TestKafka, type TopicDeclaration } from '../kafka.ts'
-import { startBrokers } from '../brokers/start-brokers.ts'
+import { startBrokers } from './start-brokers.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-import { ignoredMaps } from './ignored-input.ts'
+import { ignoredMaps } from '../arguments/ignored-input.ts'
 
 /** Options of startKafka. */
 export interface StartKafkaOptions {

@@ -7,7 +7,7 @@ import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatc
 import type { Finding } from '../../telemetry/finding.ts'
 import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import { errorIn } from '../requests/request-log.ts'
-import { topicsIn } from '../faults/topic-fields.ts'
+import { topicsIn } from '../requests/topic-fields.ts'
 import { type ResponseListener, type GroupOf, listText } from './api-tracer.ts'
 import { MemberTracer } from './member-tracer.ts'
 import { traceAcknowledgements, traceCommit, traceLookup } from './offset-events.ts'

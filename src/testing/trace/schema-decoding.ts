@@ -5,7 +5,7 @@ import { isError } from '../../../base/built-in-types.ts'
 import { SCHEMA_HEADERS, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { Payload, TraceEvent } from '../../addons/trace/events.ts'
-import { registryClientOf } from '../records/registry-access.ts'
+import { registryClientOf } from '../schemas/registry-access.ts'
 
 const FORMATS = { AVRO: 'Avro', PROTOBUF: 'Protobuf', JSON: 'JSON Schema' } as const
 /** Other binary data can look like a schema ID, so the number of lookups is limited. */

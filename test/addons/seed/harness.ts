@@ -8,7 +8,7 @@ import { type ExportOptions, exportSeed } from '../../../src/addons/seed/export.
 import { loadSeed } from '../../../src/addons/seed/load.ts'
 import type { Seed } from '../../../src/addons/seed/seed.ts'
 import { Client, consume, type ConsumedRecord } from '../../../src/client/index.ts'
-import { startBrokers } from '../../../src/testing/brokers/start-brokers.ts'
+import { startBrokers } from '../../../src/testing/setup/start-brokers.ts'
 import type { StartKafkaOptions } from '../../../src/testing/setup/start-kafka.ts'
 import { stopBrokers } from '../../../src/testing/brokers/started.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'

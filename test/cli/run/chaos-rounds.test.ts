@@ -8,7 +8,7 @@ import { resultsText } from '../../../src/cli/run/chaos/results-text.ts'
 import type { RoundResult } from '../../../src/cli/run/chaos/round-result.ts'
 import { HazardLog } from '../../../src/testing/hazards/hazard-log.ts'
 import { NO_TESTS } from '../../../src/testing/runners/test-run.ts'
-import type { TrafficKind } from '../../../src/testing/requests/traffic-summary.ts'
+import type { TrafficKind } from '../../../src/testing/hazards/run/traffic-summary.ts'
 import { fakeContext } from '../fake-context.ts'
 
 interface Step {

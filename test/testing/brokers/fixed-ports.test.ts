@@ -1,7 +1,7 @@
 // Tests the fixed ports of a fixture: `port`, `schemaRegistryPort` and `listeners`.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Clusters } from '../../../src/testing/control-port/clusters.ts'
-import { startOnGivenPort } from '../../../src/testing/brokers/start-brokers.ts'
+import { startOnGivenPort } from '../../../src/testing/setup/start-brokers.ts'
 import { createKafka, startKafka } from '../../../src/testing/setup/start-kafka.ts'
 import { accepts, freePorts, loopbacks, occupy } from '../free-ports.ts'
 

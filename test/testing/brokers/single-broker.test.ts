@@ -4,7 +4,7 @@ import { expect, test } from 'vitest'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
 import { sharedPorts } from '../../../src/net/shared-port.ts'
-import { startBrokers } from '../../../src/testing/brokers/start-brokers.ts'
+import { startBrokers } from '../../../src/testing/setup/start-brokers.ts'
 import { createKafkaOn } from '../../../src/testing/setup/start-kafka.ts'
 import { commitOffset } from '../commit-offset.ts'
 

@@ -10,8 +10,8 @@ import { connectClient } from '../../../src/client/index.ts'
 import { handlers } from '../../../src/broker/handlers/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { namesTopics, type rejectPartitions } from '../../../src/testing/faults/topic-fields.ts'
-import { canReportError, errorResponse } from '../../../src/testing/faults/error-response.ts'
+import { namesTopics, type rejectPartitions } from '../../../src/testing/requests/topic-fields.ts'
+import { canReportError, errorResponse } from '../../../src/testing/requests/error-response.ts'
 
 let kafka
 const open = []

@@ -1,6 +1,6 @@
 // Tests where a consumer counts as having begun to read after a reset.
 import { expect, test } from 'vitest'
-import { ConsumerPositions, readerKey } from '../../../src/testing/groups/consumer-positions.ts'
+import { ConsumerPositions, readerKey } from '../../../src/testing/clients/consumer-positions.ts'
 
 test('a Fetch for offset 0 that waits across a reset is still the first position', () => {
   const positions = new ConsumerPositions()

@@ -2,8 +2,8 @@
 import { expect, test } from 'vitest'
 import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-heartbeat.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { ConsumerPositions } from '../../../src/testing/groups/consumer-positions.ts'
-import { GroupMembers } from '../../../src/testing/groups/group-members.ts'
+import { ConsumerPositions } from '../../../src/testing/clients/consumer-positions.ts'
+import { GroupMembers } from '../../../src/testing/clients/group-members.ts'
 
 test('a streams member that reconnects without a new assignment is still listed', () => {
   const members = new GroupMembers(new ConsumerPositions())

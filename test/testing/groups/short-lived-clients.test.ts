@@ -6,9 +6,9 @@ import { TrackedPartitions } from '../../../src/broker/consumers/partitions.ts'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { connectClient, Consumer, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import { startBrokers } from '../../../src/testing/brokers/start-brokers.ts'
+import { startBrokers } from '../../../src/testing/setup/start-brokers.ts'
 import { stopBrokers } from '../../../src/testing/brokers/started.ts'
-import { readerKey } from '../../../src/testing/groups/consumer-positions.ts'
+import { readerKey } from '../../../src/testing/clients/consumer-positions.ts'
 
 test('forgets closed connections and deleted topics, but not an idle consumer', async () => {
   const started = await startBrokers({})

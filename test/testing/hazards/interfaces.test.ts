@@ -7,7 +7,7 @@ import { HazardLog } from '../../../src/testing/hazards/hazard-log.ts'
 import {
   StandingHazards,
   withStandingHazards,
-} from '../../../src/testing/hazards/standing-hazards.ts'
+} from '../../../src/testing/hazards/run/standing-hazards.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { closeAll, eventually, onClose, startConsumer } from './clients.ts'

@@ -11,7 +11,7 @@ import {
 import {
   StandingHazards,
   withStandingHazards,
-} from '../../../src/testing/hazards/standing-hazards.ts'
+} from '../../../src/testing/hazards/run/standing-hazards.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { codecs } from '../../support/batches.ts'
 import {

@@ -2,7 +2,7 @@
 import { afterEach, expect, test } from 'vitest'
 import { LATEST, listOffsets } from '../../../src/client/index.ts'
 import type { HazardKind } from '../../../src/testing/hazards/hazard.ts'
-import { withStandingHazards } from '../../../src/testing/hazards/standing-hazards.ts'
+import { withStandingHazards } from '../../../src/testing/hazards/run/standing-hazards.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { standingHazardsOf } from '../../../src/testing/setup/enclosing-round.ts'
 import { fakeContext } from '../../cli/fake-context.ts'

@@ -7,7 +7,7 @@ import { systemClock } from '../../../base/clock.ts'
 import { Connection } from '../../../src/net/connection.ts'
 import { Client, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
-import { FixtureSeed } from '../../../src/testing/reset/seed.ts'
+import { FixtureSeed } from '../../../src/testing/brokers/seed.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 
 const seed = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))

@@ -9,7 +9,7 @@ import { MAX_HEADERS, MAX_PAYLOAD_BYTES } from '../../../src/addons/trace/events
 import { Clusters } from '../../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
 import { type SeededKafkaOptions, startKafka } from '../../../src/testing/index.ts'
-import { failedWith } from '../../../src/testing/trace/failed-tests.ts'
+import { failedWith } from '../../../src/testing/runners/failed-tests.ts'
 import { order, PATIENT, Shop, TOPICS } from './failures.ts'
 import { documentIn, documentOf, linesOf } from './saved.ts'
 

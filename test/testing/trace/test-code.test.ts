@@ -1,6 +1,6 @@
 // Tests how a trace parses the filter of a wait, finds near misses and locates the failing line.
 import { expect, test } from 'vitest'
-import { lineInStack, withCode } from '../../../src/testing/trace/failed-line.ts'
+import { lineInStack, withCode } from '../../../src/testing/runners/failed-line.ts'
 import { nearMissOf } from '../../../src/testing/trace/near-miss.ts'
 import { filterOfFields, filterOfSource } from '../../../src/testing/trace/wait-filter.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'

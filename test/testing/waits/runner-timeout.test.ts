@@ -3,7 +3,7 @@
 import { describe, expect, onTestFinished, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
 import { afterTest } from '../../../src/testing/setup/after-test.ts'
-import { failedWith } from '../../../src/testing/trace/failed-tests.ts'
+import { failedWith } from '../../../src/testing/runners/failed-tests.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
 
 const PATIENT = { timeoutMs: 100_000 }

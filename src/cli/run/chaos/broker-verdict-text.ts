@@ -1,6 +1,6 @@
 // Formats the verdicts of a round that the broker judges.
 import { plural } from '../../../../base/number-text.ts'
-import { maskedTopic } from '../../../testing/output/masking.ts'
+import { maskedTopic } from '../../../testing/records/masking.ts'
 import { type BrokerVerdict, isNewHarm } from './broker-verdict.ts'
 import { DETAIL_INDENT, paragraph } from './failed-test-text.ts'
 import type { RoundResult } from './round-result.ts'

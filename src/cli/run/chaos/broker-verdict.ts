@@ -1,7 +1,7 @@
 // Judges the rounds of 'failed-send' and 'malformed' by the clients' requests. These hazards fail
 // the tests of correct applications too, so a failed test does not fail the round.
 import type { HazardEvent, HazardOutcome } from '../../../testing/hazards/hazard.ts'
-import { maskedTopic } from '../../../testing/output/masking.ts'
+import { maskedTopic } from '../../../testing/records/masking.ts'
 import type { OutputTrial } from './broker-round.ts'
 import type { PlannedRound } from './chaos-options.ts'
 import { attemptOf, failureOf, type RoundOutcome, type RoundResult } from './round-result.ts'

@@ -1,8 +1,8 @@
 // Derives the notes of a chaos run from the traffic of its calm round. They never fail the run.
 import { matcher, SparedReaders } from '../../../testing/hazards/spared-readers.ts'
 import { topicSelection } from '../../../testing/hazards/topic-selection.ts'
-import { maskedTopic } from '../../../testing/output/masking.ts'
-import { MAX_TOPIC_USES, type TopicUse } from '../../../testing/requests/client-summary.ts'
+import { maskedTopic } from '../../../testing/records/masking.ts'
+import { MAX_TOPIC_USES, type TopicUse } from '../../../testing/hazards/run/client-summary.ts'
 import type { ChaosPlan } from './chaos-options.ts'
 
 export interface CalmNotes {

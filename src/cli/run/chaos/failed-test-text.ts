@@ -2,7 +2,7 @@
 import { plural } from '../../../../base/number-text.ts'
 import { printable } from '../../../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapText } from '../../../../base/wrap.ts'
-import { maskedTopic } from '../../../testing/output/masking.ts'
+import { maskedTopic } from '../../../testing/records/masking.ts'
 import type { FailedTest, RoundResult } from './round-result.ts'
 import { type Detail, FULL_DETAIL } from './screen.ts'
 import { type Attribution, distinctEvents } from './test-events.ts'

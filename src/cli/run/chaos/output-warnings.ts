@@ -5,7 +5,7 @@ import {
   isReproduced,
   type OutputDifference,
   type TopicComparison,
-} from '../../../testing/output/output-comparison.ts'
+} from '../../../testing/hazards/output/output-comparison.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import type { PlayedRound } from './stale-entries.ts'
 import { mayHaveRepeated } from './suggestions.ts'

@@ -2,9 +2,9 @@
 // the application, so it lists the groups that the hazard hit, and the user chooses.
 import { isObserver } from '../../../testing/hazards/sends/send-verdict.ts'
 import { matcher, SparedReaders } from '../../../testing/hazards/spared-readers.ts'
-import { maskedTopic } from '../../../testing/output/masking.ts'
-import { compareOutput } from '../../../testing/output/output-comparison.ts'
-import type { OutputFilter } from '../../../testing/output/output-log.ts'
+import { maskedTopic } from '../../../testing/records/masking.ts'
+import { compareOutput } from '../../../testing/hazards/output/output-comparison.ts'
+import type { OutputFilter } from '../../../testing/hazards/output/output-log.ts'
 import type { ProbedResult } from '../with-probes.ts'
 import { eventsIn } from './test-events.ts'
 

@@ -3,8 +3,8 @@
 // send-verdict.ts judges that. A chaos run judges it again, together with the calm round.
 import { errors } from '../../../../protocol/errors.ts'
 import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
-import { maskedTopic } from '../../output/masking.ts'
-import { INTERNAL_TOPIC, keyLabel } from '../../output/output-log.ts'
+import { maskedTopic } from '../../records/masking.ts'
+import { INTERNAL_TOPIC, keyLabel } from '../output/output-log.ts'
 import type { Behavior, HazardContext, ResponseChange } from '../behavior.ts'
 import { type Commit, Commits, onTransactionEnd } from '../commits.ts'
 import { type HeldRange, HeldRecords } from '../held-records.ts'

@@ -1,6 +1,6 @@
 // Proves that a rejected write is lost: its input is committed, and each record that was stored
 // after the write has another explanation than a retry or a dead letter.
-import { maskedTopic } from '../../output/masking.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import { outputsIn, possibleRescues, labelCounter, type Trial } from './comparison.ts'
 import type { Period, StoredRecord } from './send-recording.ts'
 

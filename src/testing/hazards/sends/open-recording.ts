@@ -1,6 +1,6 @@
 // Keeps one SendRecording up to date, from its write until later requests can no longer be
 // attributed to the same test.
-import { maskedTopic } from '../../output/masking.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import type { ClusterView } from '../behavior.ts'
 import type { Commit } from '../commits.ts'
 import { countIn, type HeldRange, recordsIn, uncommitted } from '../held-records.ts'

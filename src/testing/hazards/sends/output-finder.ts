@@ -1,6 +1,6 @@
 // Decides whether a write is an application's output for an input. No request says so, and tests
 // often share the application's client ID, so most of these rules exclude the tests' own writes.
-import { maskedTopic } from '../../output/masking.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import { type HazardContext, MAX_TRACKED } from '../behavior.ts'
 import type { Commit } from '../commits.ts'
 import type { HazardSkip } from '../hazard.ts'

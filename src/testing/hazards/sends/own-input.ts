@@ -1,7 +1,7 @@
 // Finds the input of a write among the records that groups hold. No request names that input, but
 // an application often keeps its key, or gives its consumer and its producer the same name.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
-import { latin1 } from '../../output/fingerprint.ts'
+import { latin1 } from '../../records/fingerprint.ts'
 import type { ClusterView } from '../behavior.ts'
 import type { RecordPosition } from '../hazard.ts'
 import { type HeldRange, recordsIn } from '../held-records.ts'

@@ -1,8 +1,8 @@
 // Recognizes the writes that may save a rejected record: retries and dead letters.
 import { isUtf8 } from 'node:buffer'
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
-import { exactFingerprint, maskedFingerprint } from '../../output/fingerprint.ts'
-import { maskedTopic } from '../../output/masking.ts'
+import { exactFingerprint, maskedFingerprint } from '../../records/fingerprint.ts'
+import { maskedTopic } from '../../records/masking.ts'
 
 const DEAD_LETTER_WORDS = /dl[qt]|dead|retry|error|fail|parking/gi
 

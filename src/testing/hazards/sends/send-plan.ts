@@ -1,6 +1,6 @@
 // The part of 'failed-send' that all clusters of a chaos run share. The calm round records each
 // output. A later execution rejects one write to one output, and records it in the same way.
-import { maskedTopic } from '../../output/masking.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import type { HazardRule } from '../hazard.ts'
 import type { HeldRange } from '../held-records.ts'
 import type { Output } from './output-finder.ts'

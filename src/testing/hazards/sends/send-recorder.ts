@@ -1,8 +1,8 @@
 // Starts the SendRecordings of one cluster, and passes the clients' requests on to them.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
-import { latin1 } from '../../output/fingerprint.ts'
-import { maskedTopic } from '../../output/masking.ts'
+import { latin1 } from '../../records/fingerprint.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import { type ClusterView, MAX_TRACKED } from '../behavior.ts'
 import type { Commit } from '../commits.ts'
 import { type HeldRange, type HeldRecords, recordsIn } from '../held-records.ts'

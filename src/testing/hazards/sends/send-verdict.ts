@@ -1,6 +1,6 @@
 // Judges a rejected write. Each outcome needs a proof that holds for every group that may have made
 // the write. Without one, the outcome is 'undecided'.
-import { maskedTopic } from '../../output/masking.ts'
+import { maskedTopic } from '../../records/masking.ts'
 import type { HazardEvent } from '../hazard.ts'
 import type { Trial } from './comparison.ts'
 import { isLost } from './loss-proof.ts'

@@ -1,6 +1,6 @@
 // Tells the consumers of one group apart. In Spring, unrelated listeners often share a group ID,
 // but each is a member with a subscription of its own.
-import type { GroupMembers } from '../../groups/group-members.ts'
+import type { GroupMembers } from '../../clients/group-members.ts'
 import type { HeldRange } from '../held-records.ts'
 
 /** Returns whether a member that may hold the input also subscribes to the topic. */

@@ -1,8 +1,8 @@
 // Collects the warnings of all clusters in one round of `samsa run`.
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { distinctWarnings, type Warning } from '../../telemetry/finding.ts'
-import { isOldLibrdkafka } from './libraries.ts'
-import { readerName } from './wording.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
+import { distinctWarnings, type Warning } from '../../../telemetry/finding.ts'
+import { isOldLibrdkafka } from '../libraries.ts'
+import { readerName } from '../wording.ts'
 
 export class RoundWarnings {
   readonly #runningClusters = new Set<() => readonly Warning[]>()

@@ -10,8 +10,8 @@ import type {
   Survivors,
 } from '../../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../../net/connection.ts'
-import { topicsIn } from '../faults/topic-fields.ts'
-import { errorIn } from './request-log.ts'
+import { topicsIn } from '../requests/topic-fields.ts'
+import { errorIn } from '../requests/request-log.ts'
 
 /** A client that has not reconnected after this long counts as gone. */
 const RECONNECT_MS = 30_000

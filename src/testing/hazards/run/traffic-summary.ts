@@ -1,10 +1,10 @@
 // Records which kinds of traffic occur in the calm round of `samsa run --chaos`, so that the rounds
 // of hazards that could not fire are skipped. If it is uncertain whether a kind of traffic
 // occurred, it is reported as seen, so the hazard's round still runs.
-import type { Fetch } from '../../../protocol/api/01-fetch.ts'
-import type { RequestOf } from '../../../protocol/schema/message.ts'
-import { Selection } from '../../addons/mirror/selection.ts'
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
+import type { Fetch } from '../../../../protocol/api/01-fetch.ts'
+import type { RequestOf } from '../../../../protocol/schema/message.ts'
+import { Selection } from '../../../addons/mirror/selection.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 
 /**
  * 'partitions' means that one client ID has read several partitions, or that there are too many

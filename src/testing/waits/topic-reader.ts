@@ -5,9 +5,9 @@ import type { Client } from '../../client/client.ts'
 import { consume, type ConsumedRecord } from '../../client/consume.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { PeerError } from '../../net/peer.ts'
-import type { KafkaRecord } from './record.ts'
-import { recordsReport } from '../waits/timeout-report.ts'
-import { WaitDeadline, type WaitLimits } from '../waits/waits.ts'
+import type { KafkaRecord } from '../records/record.ts'
+import { recordsReport } from './timeout-report.ts'
+import { WaitDeadline, type WaitLimits } from './waits.ts'
 
 export type Matches = (record: KafkaRecord, all: readonly KafkaRecord[]) => boolean
 

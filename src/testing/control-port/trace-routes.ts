@@ -1,10 +1,10 @@
 // The control port's routes for traces. The caller writes the file, so that no request can make the
 // broker write to its machine.
-import { checkFields } from '../setup/arguments.ts'
-import type { Route } from '../control-port/control-routes.ts'
+import { checkFields } from '../arguments/arguments.ts'
+import type { Route } from './control-routes.ts'
 import type { TestKafka } from '../kafka.ts'
-import type { FixtureTrace } from './fixture-trace.ts'
-import type { SaveTraceOptions } from './trace.ts'
+import type { FixtureTrace } from '../trace/fixture-trace.ts'
+import type { SaveTraceOptions } from '../trace/trace.ts'
 
 const text = { type: 'string' }
 

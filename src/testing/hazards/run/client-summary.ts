@@ -1,8 +1,8 @@
 // Lists who read and wrote which topics in one round of a chaos run. The results use the list to
 // suggest options, and to warn about patterns that match nothing.
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import type { Behavior, ClusterView } from '../hazards/behavior.ts'
-import { Commits } from '../hazards/commits.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
+import type { Behavior, ClusterView } from '../behavior.ts'
+import { Commits } from '../commits.ts'
 
 export interface TopicUse {
   /** For 'subscribes' and 'commits', `name` is a group. Otherwise it is a client ID. */

@@ -1,11 +1,11 @@
 // Enters the writes on one cluster into an OutputLog. It counts what a consumer with read_committed
 // would receive: no rejected batch, no retry of an idempotent producer, no aborted transaction.
-import type { EndTxn } from '../../../protocol/api/26-end-txn.ts'
-import { errors } from '../../../protocol/errors.ts'
-import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { type Behavior, MAX_TRACKED, type ResponseChange } from '../hazards/behavior.ts'
-import type { PartitionWrite } from '../hazards/partition-write.ts'
+import type { EndTxn } from '../../../../protocol/api/26-end-txn.ts'
+import { errors } from '../../../../protocol/errors.ts'
+import type { RequestOf, ResponseOf } from '../../../../protocol/schema/message.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
+import { type Behavior, MAX_TRACKED, type ResponseChange } from '../behavior.ts'
+import type { PartitionWrite } from '../partition-write.ts'
 import type { OutputLog, RecordCount } from './output-log.ts'
 
 /** The latest request that was acknowledged on a connection. */

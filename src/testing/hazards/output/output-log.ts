@@ -1,11 +1,11 @@
 // Counts equal records in what clients write during one run of a command, on all of its clusters.
 // Only checksums of the values are kept.
-import { crc32c, type DecodedRecord } from '../../../protocol/records/index.ts'
-import { Selection } from '../../addons/mirror/selection.ts'
-import type { ReaderExemptions } from '../hazards/spared-readers.ts'
-import { topicSelection } from '../hazards/topic-selection.ts'
-import { latin1 } from './fingerprint.ts'
-import { maskVaryingParts, maskedTopic } from './masking.ts'
+import { crc32c, type DecodedRecord } from '../../../../protocol/records/index.ts'
+import { Selection } from '../../../addons/mirror/selection.ts'
+import type { ReaderExemptions } from '../spared-readers.ts'
+import { topicSelection } from '../topic-selection.ts'
+import { latin1 } from '../../records/fingerprint.ts'
+import { maskVaryingParts, maskedTopic } from '../../records/masking.ts'
 
 /** Patterns for the client IDs and topics to ignore. */
 export interface OutputFilter extends ReaderExemptions {

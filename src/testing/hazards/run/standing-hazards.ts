@@ -1,14 +1,14 @@
 // Hazards for a whole run of `samsa run --chaos`. They apply to every cluster of the run, and fire
 // again after each reset. Tests can neither list nor remove them.
 import type { OutputLog } from '../output/output-log.ts'
-import { ClientSummary } from '../requests/client-summary.ts'
-import { MissingTopics } from '../requests/missing-topics.ts'
-import type { TrafficSummary } from '../requests/traffic-summary.ts'
-import { HazardLog } from './hazard-log.ts'
-import type { HazardReport, HazardRule } from './hazard.ts'
+import { ClientSummary } from './client-summary.ts'
+import { MissingTopics } from './missing-topics.ts'
+import type { TrafficSummary } from './traffic-summary.ts'
+import { HazardLog } from '../hazard-log.ts'
+import type { HazardReport, HazardRule } from '../hazard.ts'
 import { RoundWarnings } from './round-warnings.ts'
-import type { SendPlan } from './sends/send-plan.ts'
-import type { TestStarts } from './test-starts.ts'
+import type { SendPlan } from '../sends/send-plan.ts'
+import type { TestStarts } from '../test-starts.ts'
 
 /**
  * The key is a symbol, so that the option survives `{ ...options }` but cannot be set through the

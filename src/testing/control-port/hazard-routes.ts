@@ -1,9 +1,9 @@
 // The control port's routes for hazards.
 import { usageFailure } from '../../../base/start-failure.ts'
-import { rejectValue } from '../setup/arguments.ts'
-import type { ControlRequest, Route } from '../control-port/control-routes.ts'
+import { rejectValue } from '../arguments/arguments.ts'
+import type { ControlRequest, Route } from './control-routes.ts'
 import type { TestKafka } from '../kafka.ts'
-import { type Hazard, HAZARD_KINDS, type HazardRule } from './hazard.ts'
+import { type Hazard, HAZARD_KINDS, type HazardRule } from '../hazards/hazard.ts'
 
 const text = { type: 'string' }
 const count = { type: 'integer', minimum: 0 }

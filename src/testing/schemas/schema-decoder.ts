@@ -4,7 +4,13 @@ import { isError } from '../../../base/built-in-types.ts'
 import { schemaHeader, type SchemaKey, schemaKeyOf } from '../../addons/registry/serde/wire.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-import { type Decoding, KafkaRecord, NO_REGISTRY, PARTS, type RecordPart } from './record.ts'
+import {
+  type Decoding,
+  KafkaRecord,
+  NO_REGISTRY,
+  PARTS,
+  type RecordPart,
+} from '../records/record.ts'
 import { registryClientOf } from './registry-access.ts'
 
 const MAX_CACHED_SCHEMAS = 1000

@@ -1,8 +1,8 @@
 // Finds the topics that clients asked for and never found, across the clusters and resets of
 // a run. Some clients fail without naming the topic.
-import type { RequestOf } from '../../../protocol/schema/message.ts'
-import type { Metadata } from '../../../protocol/api/index.ts'
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
+import type { RequestOf } from '../../../../protocol/schema/message.ts'
+import type { Metadata } from '../../../../protocol/api/index.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 
 const MAX_TOPICS = 10_000
 

@@ -4,16 +4,16 @@ import { afterEach, describe, expect, test } from 'vitest'
 import { TransactionalProducer } from '../../../src/client/index.ts'
 import { standingHazardsOf } from '../../../src/testing/setup/enclosing-round.ts'
 import type { HazardRule } from '../../../src/testing/hazards/hazard.ts'
-import { withStandingHazards } from '../../../src/testing/hazards/standing-hazards.ts'
-import { maskVaryingParts, maskedTopic } from '../../../src/testing/output/masking.ts'
-import { compareOutput } from '../../../src/testing/output/output-comparison.ts'
+import { withStandingHazards } from '../../../src/testing/hazards/run/standing-hazards.ts'
+import { maskVaryingParts, maskedTopic } from '../../../src/testing/records/masking.ts'
+import { compareOutput } from '../../../src/testing/hazards/output/output-comparison.ts'
 import {
   MAX_DISTINCT_RECORDS,
   mergeOutput,
   OutputLog,
-} from '../../../src/testing/output/output-log.ts'
+} from '../../../src/testing/hazards/output/output-log.ts'
 import { createKafka } from '../../../src/testing/setup/start-kafka.ts'
-import { closeAll, connect, onClose, recordOf } from '../hazards/clients.ts'
+import { closeAll, connect, onClose, recordOf } from './clients.ts'
 
 /** Each record is written as `topic key value`. */
 function outputOf(...records: string[]) {

@@ -3,7 +3,12 @@ import { isError } from '../../../base/built-in-types.ts'
 import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartedCluster } from '../brokers/started.ts'
-import { type AnyRecordToSend, NO_REGISTRY, partsWithSchema, type SchemaChoice } from './record.ts'
+import {
+  type AnyRecordToSend,
+  NO_REGISTRY,
+  partsWithSchema,
+  type SchemaChoice,
+} from '../records/record.ts'
 import { registryClientOf } from './registry-access.ts'
 
 const SUBJECT_NOT_FOUND = 40_401

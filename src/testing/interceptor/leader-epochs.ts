@@ -5,8 +5,8 @@ import { maxOf } from '../../../base/arrays.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
 import type { MetadataImage } from '../../broker/controller/image.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { nameOf } from '../faults/topic-fields.ts'
-import type { Sweep } from '../groups/sweep.ts'
+import { nameOf } from '../requests/topic-fields.ts'
+import type { Sweep } from '../clients/sweep.ts'
 
 interface EpochRequest {
   readonly topics: readonly { readonly partitions: readonly { currentLeaderEpoch: number }[] }[]

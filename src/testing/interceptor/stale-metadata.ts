@@ -5,8 +5,8 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Peer } from '../../broker/consumers/peer.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import { nameOf, rejectPartitions, topicsIn } from '../faults/topic-fields.ts'
-import { readerKey } from '../groups/consumer-positions.ts'
+import { nameOf, rejectPartitions, topicsIn } from '../requests/topic-fields.ts'
+import { readerKey } from '../clients/consumer-positions.ts'
 
 const FIRST_VERSION_WITH_TOPIC_IDS = 13
 

@@ -12,9 +12,9 @@ import type { Peer } from '../../broker/consumers/peer.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { LATEST } from '../../client/consume.ts'
 import type { TopicPartition } from '../../client/topic-partition.ts'
-import { type ConsumerPositions, readerKey } from '../groups/consumer-positions.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
-import type { LiveClients } from '../requests/live-clients.ts'
+import { type ConsumerPositions, readerKey } from '../clients/consumer-positions.ts'
+import type { GroupMembers } from '../clients/group-members.ts'
+import type { LiveClients } from '../clients/live-clients.ts'
 
 export interface SavedOffset extends TopicPartition {
   readonly group: string

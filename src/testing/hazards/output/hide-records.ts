@@ -1,7 +1,7 @@
 // Removes single records from a Fetch response. The consumer sees gaps, as after compaction.
-import { markerAt } from '../hazards/insertions.ts'
-import { isMultiplexing } from '../hazards/libraries.ts'
-import type { PartitionRead } from '../hazards/partition-read.ts'
+import { markerAt } from '../insertions.ts'
+import { isMultiplexing } from '../libraries.ts'
+import type { PartitionRead } from '../partition-read.ts'
 
 const NOTHING = new Uint8Array(0)
 

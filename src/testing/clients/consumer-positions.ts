@@ -13,7 +13,7 @@ import { errors } from '../../../protocol/errors.ts'
 import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import type { Connection } from '../../net/connection.ts'
-import { nameOf } from '../faults/topic-fields.ts'
+import { nameOf } from '../requests/topic-fields.ts'
 import type { Sweep } from './sweep.ts'
 
 interface Reader {

@@ -4,22 +4,17 @@
 // Each repeated input opens a window, in which every output since the input's first delivery may be
 // repeated once. The window closes when the group commits the input, because a later test may
 // write an identical record.
-import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
-import {
-  type Behavior,
-  type ClusterView,
-  MAX_TRACKED,
-  type ResponseChange,
-} from '../hazards/behavior.ts'
-import { type Commit, Commits, onTransactionEnd } from '../hazards/commits.ts'
-import type { OpenEvent } from '../hazards/hazard-log.ts'
-import { type HeldRange, HeldRecords, uncommitted } from '../hazards/held-records.ts'
-import type { PartitionRead } from '../hazards/partition-read.ts'
-import type { PartitionWrite } from '../hazards/partition-write.ts'
-import { matcher, SparedReaders } from '../hazards/spared-readers.ts'
-import { exactFingerprint, latin1, maskedFingerprint } from './fingerprint.ts'
+import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
+import { type Behavior, type ClusterView, MAX_TRACKED, type ResponseChange } from '../behavior.ts'
+import { type Commit, Commits, onTransactionEnd } from '../commits.ts'
+import type { OpenEvent } from '../hazard-log.ts'
+import { type HeldRange, HeldRecords, uncommitted } from '../held-records.ts'
+import type { PartitionRead } from '../partition-read.ts'
+import type { PartitionWrite } from '../partition-write.ts'
+import { matcher, SparedReaders } from '../spared-readers.ts'
+import { exactFingerprint, latin1, maskedFingerprint } from '../../records/fingerprint.ts'
 import { hideRecords } from './hide-records.ts'
-import { varyingParts } from './masking.ts'
+import { varyingParts } from '../../records/masking.ts'
 import type { OutputFilter } from './output-log.ts'
 
 /**

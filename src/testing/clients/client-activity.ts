@@ -8,8 +8,8 @@ import type { Clock } from '../../../base/clock.ts'
 import { type ErrorName, errorFacts, errors } from '../../../protocol/errors.ts'
 import type { Library, Peer } from '../../broker/consumers/peer.ts'
 import type { ArrivedRequest, Intervention } from '../../broker/handlers/dispatch/interceptor.ts'
-import type { GroupMembers } from '../groups/group-members.ts'
-import type { LiveClients } from '../requests/live-clients.ts'
+import type { GroupMembers } from './group-members.ts'
+import type { LiveClients } from './live-clients.ts'
 import { errorIn } from '../requests/request-log.ts'
 
 /** Mocha's hooks time out after two seconds. */

@@ -7,16 +7,16 @@ import type { Network } from '../../net/network.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import { type Logger, silentLogger } from '../../../base/logger.ts'
 import { isTestRunner } from '../../../base/test-runner.ts'
-import { Access, CLIENTS } from './access.ts'
+import { Access, CLIENTS } from '../brokers/access.ts'
 import type { BrokerLayout } from '../control-port/embedded-layout.ts'
-import { TestEnvironment } from './environment.ts'
-import { checkPortsAreFree, withPortFallback } from './fixed-ports.ts'
-import { Nodes } from './nodes.ts'
+import { TestEnvironment } from '../brokers/environment.ts'
+import { checkPortsAreFree, withPortFallback } from '../brokers/fixed-ports.ts'
+import { Nodes } from '../brokers/nodes.ts'
 import { keptPorts } from '../../net/shared-port.ts'
-import { SingleBroker } from './single-broker.ts'
-import type { SeededKafkaOptions, StartKafkaOptions } from '../setup/start-kafka.ts'
-import { type StartedCluster, stopBrokers } from './started.ts'
-import { fixtureVariables } from '../setup/enclosing-round.ts'
+import { SingleBroker } from '../brokers/single-broker.ts'
+import type { SeededKafkaOptions, StartKafkaOptions } from './start-kafka.ts'
+import { type StartedCluster, stopBrokers } from '../brokers/started.ts'
+import { fixtureVariables } from './enclosing-round.ts'
 
 /**
  * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
@@ -28,7 +28,7 @@ export async function startBrokers(
   network?: Network,
 ): Promise<StartedCluster> {
   if (options.seed === undefined) return startWithAddOns(options, network)
-  const { FixtureSeed } = await import('../reset/seed.ts')
+  const { FixtureSeed } = await import('../brokers/seed.ts')
   const seed = await FixtureSeed.load(options.seed, options)
   return { ...(await startWithAddOns(seed.extend(options), network)), seed }
 }
@@ -49,7 +49,7 @@ async function startWithAddOns(
   let started = await withPortFallback(options, warn, (one) => startCluster(one, warn, network))
   try {
     if (options.schemaRegistry === true || options.schemaRegistryPort !== undefined) {
-      const { startRegistry } = await import('./start-registry.ts')
+      const { startRegistry } = await import('../brokers/start-registry.ts')
       started = { ...started, registry: await startRegistry(started, options, network) }
     }
     const {
@@ -58,7 +58,7 @@ async function startWithAddOns(
       mqtt = mqttPort !== undefined || mqttRoutes !== undefined,
     } = options
     if (!mqtt) return started
-    const { startMqtt } = await import('./start-mqtt.ts')
+    const { startMqtt } = await import('../brokers/start-mqtt.ts')
     const show = (warning: string): void => showWarning(options.log, warning)
     return { ...started, mqtt: await startMqtt(started, options, show, network) }
   } catch (error) {

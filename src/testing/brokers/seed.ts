@@ -9,7 +9,7 @@ import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/client.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartKafkaOptions } from '../setup/start-kafka.ts'
-import type { StartedCluster } from '../brokers/started.ts'
+import type { StartedCluster } from './started.ts'
 
 export class FixtureSeed {
   readonly #seed: Seed
