@@ -59,14 +59,17 @@ function unusedMark(json: string): string {
   return `${SURROGATE}${number}:`
 }
 
-/** Removes the whitespace between JSON tokens. Numbers are not reformatted, so 1.10 stays 1.10. */
-export function compactJson(text: string): string {
+/**
+ * Removes the whitespace between JSON tokens. Numbers are not reformatted, so 1.10 stays 1.10.
+ * `rewrite` receives each string with its quotes.
+ */
+export function compactJson(text: string, rewrite = (quoted: string) => quoted): string {
   const parts: string[] = []
   let joined = ''
   let at = 0
   for (let quote = text.indexOf('"'); quote !== -1; quote = text.indexOf('"', at)) {
     const end = endOfString(text, quote)
-    parts.push(text.slice(at, quote).replaceAll(/\s+/g, ''), text.slice(quote, end))
+    parts.push(text.slice(at, quote).replaceAll(/\s+/g, ''), rewrite(text.slice(quote, end)))
     at = end
     if (parts.length >= MAX_UNJOINED_PARTS) joined += parts.splice(0).join('')
   }
@@ -156,7 +159,7 @@ function markLongIntegers(text: string, mark: string): string {
 }
 
 /** Returns the index after the string's closing quote. */
-function endOfString(text: string, open: number): number {
+export function endOfString(text: string, open: number): number {
   for (let at = text.indexOf('"', open + 1); at !== -1; at = text.indexOf('"', at + 1)) {
     let slashes = 0
     while (text[at - 1 - slashes] === '\\') slashes++

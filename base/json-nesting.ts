@@ -1,5 +1,6 @@
 // Limits the nesting of JSON from files, pipes and requests. Deeper values overflow the stack of
 // JSON.stringify, and a long run of brackets exhausts the heap in JSON.parse.
+import { endOfString } from './exact-json.ts'
 
 /** The same limit as in Jackson. */
 const MAX_JSON_NESTING = 1000
@@ -15,9 +16,8 @@ export function isTooDeep(text: string, limit = MAX_JSON_NESTING): boolean {
   let depth = 0
   for (let at = 0; at < text.length; at++) {
     const char = text[at]
-    if (char === '"') {
-      for (at++; at < text.length && text[at] !== '"'; at++) if (text[at] === '\\') at++
-    } else if (char === '{' || char === '[') {
+    if (char === '"') at = endOfString(text, at) - 1
+    else if (char === '{' || char === '[') {
       if (++depth > limit) return true
     } else if (char === '}' || char === ']') depth--
   }
