@@ -7,6 +7,7 @@ import {
   MAGIC_V2,
   RECORD_BATCH_OVERHEAD,
 } from '../../protocol/records/batch.ts'
+import { crc32 } from '../../protocol/records/crc32.ts'
 import { int32At, int64At } from '../../protocol/records/int.ts'
 import type { FileHandle } from '../fs/fs.ts'
 
@@ -98,7 +99,8 @@ export function isLegacyMessage(file: FileHandle, { from, to }: ByteRange): bool
   if (head[MAGIC_AT]! >= MAGIC_V2 || size < MIN_LEGACY_BYTES || size > to - from) return false
   const message = Buffer.allocUnsafe(size)
   if (readFully(file, message, size, from) < size) return false
-  return crc32(message.subarray(LEGACY_CRC_AT + 4)) === message.readUInt32BE(LEGACY_CRC_AT)
+  // The legacy formats use CRC-32, not CRC-32C.
+  return crc32(message, LEGACY_CRC_AT + 4, message.length) === message.readUInt32BE(LEGACY_CRC_AT)
 }
 
 /**
@@ -112,16 +114,6 @@ export function isZeroTail(file: FileHandle, { from, to }: ByteRange): boolean {
     for (let i = 0; i < read; i++) if (window[i] !== 0) return false
   }
   return to > from
-}
-
-/** The checksum of the legacy formats (CRC-32, not CRC-32C). It is slow but rarely needed. */
-function crc32(bytes: Uint8Array): number {
-  let crc = -1
-  for (const byte of bytes) {
-    crc ^= byte
-    for (let bit = 0; bit < 8; bit++) crc = (crc >>> 1) ^ (crc & 1 ? 0xedb8_8320 : 0)
-  }
-  return ~crc >>> 0
 }
 
 export function readFully(
