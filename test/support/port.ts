@@ -29,3 +29,14 @@ export async function stablePort(): Promise<number> {
     if (isFree) return port
   }
 }
+
+/** Returns the first of `count` consecutive ports from `stablePort`. */
+export async function freePorts(count: number): Promise<number> {
+  let first = await stablePort()
+  for (let last = first; last - first + 1 < count;) {
+    const port = await stablePort()
+    if (port !== last + 1) first = port
+    last = port
+  }
+  return first
+}

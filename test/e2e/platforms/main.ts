@@ -17,7 +17,7 @@ import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs } from 'node:util'
-import { stablePort } from '../../support/port.ts'
+import { freePorts } from '../../support/port.ts'
 import { packSamsa } from '../package/pack.ts'
 import { bareMachine } from './bare.ts'
 import { exampleSteps } from './examples.ts'
@@ -88,7 +88,7 @@ function readArguments() {
 
 async function testRuntime(name: string): Promise<boolean> {
   const file = (tarball ??= packSamsa(scratch, { builds: !options['no-build'] }))
-  const port = options.port === undefined ? await freePortRange() : Number(options.port)
+  const port = options.port === undefined ? await freePorts(PORT_COUNT) : Number(options.port)
   const project = new Project(await RUNTIMES[name]!(path.join(scratch, name)))
   const install = { title: 'npm installs the tarball', run: () => project.install(file) }
   // The examples always run on Node.js.
@@ -128,17 +128,6 @@ async function runSteps(name: string, project: Project<Launcher>, steps: Step[])
     await project.killAll()
     await project.runtime.close?.()
   }
-}
-
-/** Returns the first of PORT_COUNT consecutive free ports. */
-async function freePortRange(): Promise<number> {
-  let first = await stablePort()
-  for (let last = first; last - first + 1 < PORT_COUNT;) {
-    const next = await stablePort()
-    if (next !== last + 1) first = next
-    last = next
-  }
-  return first
 }
 
 function secondsSince(startedAt: number): string {

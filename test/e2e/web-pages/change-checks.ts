@@ -8,10 +8,10 @@ import path from 'node:path'
 import { promisify } from 'node:util'
 import { Kafka, logLevel } from 'kafkajs'
 import type { Browser, BrowserContext, Page } from 'playwright-core'
-import { stablePort } from '../../support/port.ts'
+import { freePorts, stablePort } from '../../support/port.ts'
 import { startProgram } from '../../support/program.ts'
 import { until } from '../../support/until.ts'
-import { freePorts } from '../real-clients/hand-over/scene.ts'
+import { SPAN } from '../real-clients/hand-over/scene.ts'
 import { call, type Check, commit, create, numbered, register, send, WAIT_MS } from './scene.ts'
 import { startWithConsole } from './visitor.ts'
 
@@ -85,7 +85,7 @@ export const CHANGE_CHECKS: Readonly<Record<string, Check>> = {
     if (start === undefined) return
     const directory = mkdtempSync(path.join(tmpdir(), 'samsa-console-'))
     const cluster = (...words) => ['bin/samsa', 'cluster', ...words, '--data-dir', directory]
-    const port = await freePorts()
+    const port = await freePorts(SPAN + 1)
     const words = cluster('start', '--port', `${port}`, '--console-port', '0')
     const program = startProgram(process.execPath, words, { logFile: 'logs/console-quorum.log' })
     let pages: OpenPages | undefined

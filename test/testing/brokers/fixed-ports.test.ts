@@ -3,7 +3,8 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Clusters } from '../../../src/testing/control-port/clusters.ts'
 import { startOnGivenPort } from '../../../src/testing/setup/start-brokers.ts'
 import { createKafka, startKafka } from '../../../src/testing/setup/start-kafka.ts'
-import { accepts, freePorts, loopbacks, occupy } from '../free-ports.ts'
+import { freePorts } from '../../support/port.ts'
+import { accepts, loopbacks, occupy } from '../free-ports.ts'
 
 async function started(options) {
   const kafka = await startKafka(options)

@@ -3,7 +3,8 @@ import { expect, onTestFinished, test } from 'vitest'
 import { Clusters } from '../../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
 import { startKafka } from '../../../src/testing/setup/start-kafka.ts'
-import { accepts, freePorts, occupy } from '../free-ports.ts'
+import { freePorts } from '../../support/port.ts'
+import { accepts, occupy } from '../free-ports.ts'
 
 async function controlPort(defaults = {}) {
   const kafka = await startKafka()

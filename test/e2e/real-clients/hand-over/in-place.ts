@@ -1,11 +1,12 @@
 // Tests hand-overs in which every node keeps its data directory and address: a round trip, a mixed
 // cluster of Samsa and Apache Kafka, and failures during the hand-over.
 import path from 'node:path'
+import { freePorts } from '../../../support/port.ts'
 import { Disk } from '../full-disk.ts'
 import type { Trial } from '../trial.ts'
 import { sleep } from '../../../support/until.ts'
 import { Clients, judgeReplicas } from './clients.ts'
-import { freePorts, Scene, type SceneOptions, succeeded } from './scene.ts'
+import { Scene, type SceneOptions, SPAN, succeeded } from './scene.ts'
 
 const NODES = [1, 2, 3]
 /** Time for every client to recover from the last change. */
@@ -139,7 +140,7 @@ export async function aloneOnFullDisk(trial: Trial): Promise<void> {
   const disk = await Disk.mount(trial, 128)
   const directory = path.join(disk.directory, 'data')
   const scene = new Scene(trial, { place: { directory, enter: disk.enter } })
-  const port = `${await freePorts()}`
+  const port = `${await freePorts(SPAN + 1)}`
   const at = ['--bootstrap-server', `localhost:${port}`]
   const broker = scene.samsa(['start', '--data-dir', directory, '--port', port, '--no-console'])
   await broker.says('is ready')

@@ -20,11 +20,12 @@ import { signalTo } from '../../../../src/platform/signals.ts'
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
 import { readMetaProperties } from '../../../../storage/directory/identity.ts'
 import { nodeFileSystem } from '../../../../storage/fs/node-fs.ts'
+import { freePorts } from '../../../support/port.ts'
 import { nodeLogs } from '../samsa-cluster.ts'
 import type { Trial } from '../trial.ts'
 import { sleep, until } from '../../../support/until.ts'
 import { Clients, judgeReplicas } from './clients.ts'
-import { freePorts, PATIENCE_MS, Scene, type SceneOptions, succeeded } from './scene.ts'
+import { PATIENCE_MS, Scene, type SceneOptions, SPAN, succeeded } from './scene.ts'
 
 export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<void> {
   const scene = new Scene(trial, options)
@@ -33,7 +34,7 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   const hostOf = (n: number): string => (options.isSecure === true ? '127.0.0.1' : `127.0.0.${n}`)
   await scene.run('hand-over', '--host', hostOf(2))
   await clients.mark('to another address')
-  const port = await freePorts()
+  const port = await freePorts(SPAN + 1)
   const machines = [0, 1, 2].map((i) => `${hostOf(3 + i)}:${port + i}`)
   const printed = await scene.run('hand-over', '--plan', machines.join(','), '--json')
   const { folder, nodes } = JSON.parse(printed.trim().split('\n').at(-1)!) as {
@@ -48,7 +49,7 @@ export async function toNewNodes(trial: Trial, options: SceneOptions): Promise<v
   await expectOnly(trial, scene, nodes)
   await clients.mark('to new nodes of Apache Kafka')
 
-  const backPort = await freePorts()
+  const backPort = await freePorts(SPAN + 1)
   const ofSamsa = [0, 1, 2].map((i) => {
     const at = (offset: number) => ({ host: hostOf(6 + i), port: backPort + i + offset })
     return { id: 201 + i, address: at(0), controller: at(100) }

@@ -3,16 +3,16 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import path from 'node:path'
 import { Kafka, logLevel } from 'kafkajs'
-import { stablePort } from '../../../support/port.ts'
+import { freePorts, stablePort } from '../../../support/port.ts'
 import type { Trial } from '../trial.ts'
-import { freePorts, Scene, succeeded } from './scene.ts'
+import { Scene, SPAN, succeeded } from './scene.ts'
 
 const MONTH_MS = 30 * 86_400_000
 
 export async function secureSingleBroker(trial: Trial): Promise<void> {
   const scene = new Scene(trial)
   const { directory } = scene
-  const port = await freePorts()
+  const port = await freePorts(SPAN + 1)
   const keep = ['--set', 'log.retention.ms=-1']
   const place = ['--port', `${port}`, '--no-console']
   const broker = scene.samsa(['start', '--secure', '--data-dir', directory, ...place, ...keep])

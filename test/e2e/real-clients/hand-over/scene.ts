@@ -23,7 +23,7 @@ import type { Network } from '../../../../src/net/network.ts'
 import { tcpNetwork } from '../../../../src/net/tcp-network.ts'
 import { clientSecurity } from '../../../../src/security/client-security.ts'
 import { securedNetwork } from '../../../../src/security/secured-network.ts'
-import { stablePort } from '../../../support/port.ts'
+import { freePorts } from '../../../support/port.ts'
 import { securedLogin } from '../secured.ts'
 import { nodeLogs } from '../samsa-cluster.ts'
 import type { Trial } from '../trial.ts'
@@ -102,7 +102,7 @@ export class Scene {
   async start(): Promise<Running> {
     const level = `samsa.release.version=${this.release.replace(/\.\d+$/, '')}`
     const set = [...FEW, level, ...(this.#options.isSecure === true ? await this.#secure() : [])]
-    this.port = await freePorts()
+    this.port = await freePorts(SPAN + 1)
     const words = ['start', '--port', `${this.port}`, '--no-console']
     const launcher = this.begin([...words, ...set.flatMap((each) => ['--set', each])])
     await launcher.says('nodes are ready')
@@ -270,15 +270,4 @@ async function setRules(client: Client): Promise<void> {
 }
 
 /** Each node uses one port for clients, and the port 100 above it for its controller. */
-const SPAN = 103
-
-/** Returns the first port of a range of consecutive free ports. */
-export async function freePorts(): Promise<number> {
-  let first = await stablePort()
-  for (let last = first; last - first < SPAN;) {
-    const port = await stablePort()
-    if (port !== last + 1) first = port
-    last = port
-  }
-  return first
-}
+export const SPAN = 103
