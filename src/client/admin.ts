@@ -17,7 +17,7 @@ import { COORDINATOR_TYPE } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { ResponseOf } from '../../protocol/schema/message.ts'
 import type { Client } from './client.ts'
-import { ClientError, isRetriableError, KafkaError } from './errors.ts'
+import { ClientError, KafkaError } from './errors.ts'
 
 /** The first version of FindCoordinator that accepts a list of keys. */
 const FIRST_BATCHED_VERSION = 4
@@ -36,12 +36,6 @@ export type CoordinatorKind = keyof typeof COORDINATOR_TYPE
 export interface CoordinatorOptions {
   /** How long each call keeps retrying, in milliseconds. Default: the client's request timeout. */
   readonly patienceMs?: number
-  /**
-   * Also retry while no broker responds, or while no advertised address has ever been
-   * reachable. Use this in long-running applications that must survive a cluster restart. Default:
-   * false, so that commands fail immediately.
-   */
-  readonly waitsForBrokers?: boolean
 }
 
 export interface CoordinatorRequest<Response> {
@@ -114,7 +108,7 @@ export class Coordinator {
         if (!isRetriable || !(await backoff.wait())) return response
       } catch (error) {
         this.invalidate()
-        if (!this.#isRetriableFailure(error) || !(await backoff.wait())) throw error
+        if (!this.#client.isTransient(error) || !(await backoff.wait())) throw error
       }
     }
   }
@@ -124,7 +118,7 @@ export class Coordinator {
       try {
         return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
       } catch (error) {
-        if (!this.#isRetriableFailure(error) || !(await backoff.wait())) throw error
+        if (!this.#client.isTransient(error) || !(await backoff.wait())) throw error
       }
     }
   }
@@ -145,10 +139,6 @@ export class Coordinator {
         ? `Failed to find the coordinator of group ${key}`
         : `Failed to find the ${this.#kind} coordinator for ${key}`
     throw new KafkaError(errorCode, what)
-  }
-
-  #isRetriableFailure(error: unknown): boolean {
-    return this.#options.waitsForBrokers ? isRetriableError(error) : this.#client.isTransient(error)
   }
 
   #backoff(): Backoff {

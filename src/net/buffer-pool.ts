@@ -48,10 +48,6 @@ export class BufferPool {
     this.#free[index]!.push(buffer)
     this.#freeBytes += buffer.length
   }
-
-  freeBytes(): number {
-    return this.#freeBytes
-  }
 }
 
 /** Returns the index of the smallest size class that holds `bytes`. */

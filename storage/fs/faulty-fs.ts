@@ -1,7 +1,7 @@
 // A FileSystem wrapper for fault injection. Each operation of an OperationKind is recorded and
-// passed to `decide` (a function, or rules from fault-plan.ts) before it reaches the inner file
-// system. `limit` simulates a small disk. To simulate a power loss, the `die` fault stops the
-// process's operations here, and MemoryFileSystem.crash then drops what was not synced.
+// passed to `decide` before it reaches the inner file system. `limit` simulates a small disk. To
+// simulate a power loss, the `die` fault stops the process's operations here, and
+// MemoryFileSystem.crash then drops what was not synced.
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode, PinnedFile } from './fs.ts'
 import { FsError, type FsErrorCode } from './fs-error.ts'
 import { Quota } from './quota.ts'

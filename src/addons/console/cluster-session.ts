@@ -89,21 +89,8 @@ export class ClusterSession {
   }
 
   /**
-   * Runs `use` with a dedicated client, because a long-polling Fetch would block later requests on
-   * a shared connection.
-   */
-  async withDedicatedClient<Result>(use: (client: Client) => Promise<Result>): Promise<Result> {
-    const client = await this.#connect()
-    try {
-      return await use(client)
-    } finally {
-      await client.close()
-    }
-  }
-
-  /**
    * Runs `use` with a dedicated client and yields its results. The client is closed when the
-   * iteration ends.
+   * iteration ends. On a shared connection, a long-polling Fetch would block later requests.
    */
   async *stream<Line>(use: (client: Client) => AsyncIterable<Line>): AsyncGenerator<Line> {
     const client = await this.#connect()

@@ -19,15 +19,12 @@ type AccessRecord = Extract<
 >
 
 export function replayAccess(state: MetadataState, record: AccessRecord): void {
-  const { touched } = state
   switch (record.name) {
     case 'AccessControlEntryRecord':
       state.acls.set(record.value.id, record.value)
-      if (touched !== undefined) touched.acls = true
       return
     case 'RemoveAccessControlEntryRecord':
       state.acls.delete(record.value.id)
-      if (touched !== undefined) touched.acls = true
       return
     case 'ClientQuotaRecord':
       replayClientQuota(state, record.value)
@@ -35,12 +32,10 @@ export function replayAccess(state: MetadataState, record: AccessRecord): void {
     case 'UserScramCredentialRecord': {
       const { name, mechanism } = record.value
       state.scramCredentials.set(scramKey(name, mechanism), copyScramRecord(record.value))
-      if (touched !== undefined) touched.scram = true
       return
     }
     case 'RemoveUserScramCredentialRecord':
       state.scramCredentials.delete(scramKey(record.value.name, record.value.mechanism))
-      if (touched !== undefined) touched.scram = true
       return
     case 'DelegationTokenRecord':
       state.delegationTokens.set(record.value.tokenId, record.value)
@@ -57,7 +52,6 @@ function replayClientQuota(state: MetadataState, body: ValueOf<'ClientQuotaRecor
   else values.set(body.key, body.value)
   if (values.size === 0) state.quotas.delete(key)
   else state.quotas.set(key, { entity: body.entity, values } satisfies ClientQuotaImage)
-  if (state.touched !== undefined) state.touched.quotas = true
 }
 
 /** Returns a key for a quota entity that does not depend on the order of its (type, name) pairs. */

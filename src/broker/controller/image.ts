@@ -122,9 +122,6 @@ export interface ImageDelta {
   readonly brokers: readonly BrokerDelta[]
   readonly configs: readonly { readonly type: number; readonly name: string }[]
   readonly featuresChanged: boolean
-  readonly aclsChanged: boolean
-  readonly quotasChanged: boolean
-  readonly scramChanged: boolean
 }
 
 /** Finds a topic by name or, in the request versions that have no names, by ID. */

@@ -54,7 +54,7 @@ export class MetadataLoader {
         this.#touched.configs.set(`${type}/${name}`, { type, name })
       }
     }
-    Object.assign(this.#touched, { features: true, acls: true, quotas: true, scram: true })
+    this.#touched.features = true
     this.#state = emptyState(<K, V>() => new VersionedMap<K, V>(), this.#touched)
   }
 
@@ -128,9 +128,6 @@ function deltaOf(
     brokers,
     configs: [...touched.configs.values()],
     featuresChanged: touched.features,
-    aclsChanged: touched.acls,
-    quotasChanged: touched.quotas,
-    scramChanged: touched.scram,
   }
 }
 
@@ -140,9 +137,6 @@ function noChanges(): ChangedEntities {
     brokers: new Set(),
     configs: new Map(),
     features: false,
-    acls: false,
-    quotas: false,
-    scram: false,
   }
 }
 
@@ -151,7 +145,4 @@ function reset(touched: ChangedEntities): void {
   touched.brokers.clear()
   touched.configs.clear()
   touched.features = false
-  touched.acls = false
-  touched.quotas = false
-  touched.scram = false
 }

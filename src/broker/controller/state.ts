@@ -22,9 +22,6 @@ export interface ChangedEntities {
   /** The changed configuration resources, keyed by 'type/name'. */
   readonly configs: Map<string, { readonly type: number; readonly name: string }>
   features: boolean
-  acls: boolean
-  quotas: boolean
-  scram: boolean
 }
 
 export interface MetadataState {

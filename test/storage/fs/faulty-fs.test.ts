@@ -1,13 +1,11 @@
 // Tests the features of the faulty file system: rule-based faults, reproducible random faults, and
 // a disk size limit.
 import { describe, expect, test } from 'vitest'
-import { seededRandom } from '../../../base/random.ts'
 import { VirtualClock } from '../../../base/virtual-clock.ts'
-import { faultPlan } from '../../../storage/fs/fault-plan.ts'
-import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
+import { type Decide, FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
-import { readFile, replaceFile, writeFile } from '../../../storage/fs/whole-file.ts'
+import { readFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { fileSystemConformance } from './conformance.ts'
 
 const ALPHABET = Buffer.from('abcdefghijklmnopqrstuvwxyz')
@@ -38,10 +36,8 @@ describe('with short reads and writes everywhere', () => {
       crashable: true,
     })
     inner.mkdir('/logs')
-    const plan = faultPlan(
-      [{ on: ['write'], fault: { kind: 'short', bytes: 100_000 } }],
-      seededRandom(1),
-    )
+    const plan: Decide = ({ kind }) =>
+      kind === 'write' ? { kind: 'short', bytes: 100_000 } : undefined
     return { fs: new FaultyFileSystem(inner, plan), directory: '/logs' }
   })
 })
@@ -65,11 +61,11 @@ test('a short write continues with the rest and can fail partway', () => {
     26, 16, 6,
   ])
   expect(readFile(fs, '/logs/a')).toEqual(ALPHABET)
-  const plan = [
-    { on: ['write' as const], times: 1, fault: { kind: 'short' as const, bytes: 10 } },
-    { on: ['write' as const], fault: { kind: 'fail' as const, code: 'EIO' as const } },
-  ]
-  fs.decide(faultPlan(plan, seededRandom(1)))
+  let writes = 0
+  fs.decide(({ kind }) => {
+    if (kind !== 'write') return undefined
+    return writes++ === 0 ? { kind: 'short', bytes: 10 } : { kind: 'fail', code: 'EIO' }
+  })
   expect(failure(() => handle.write(ALPHABET, 0, 26, 26))).toBe('EIO')
   expect(handle.size()).toBe(36)
 })
@@ -99,40 +95,6 @@ test('a failed background operation reports asynchronously and has no effect', (
   expect(inner.readdir('/logs')).toEqual(['a'])
   inner.crash()
   expect(inner.readdir('/logs')).toEqual([])
-})
-
-test('rules match by operation kind, path, starting count and number of times', () => {
-  const { fs } = fresh()
-  fs.decide(
-    faultPlan(
-      [
-        { on: ['sync'], path: /b$/, fault: { kind: 'fail', code: 'EIO' } },
-        { on: ['open'], path: 'c', after: 1, times: 2, fault: { kind: 'fail', code: 'EMFILE' } },
-      ],
-      seededRandom(1),
-    ),
-  )
-  const sync = (name: string): string => {
-    const handle = fs.open(`/logs/${name}`, 'create')
-    return failure(() => handle.sync())
-  }
-  expect([sync('a'), sync('b'), sync('b')]).toEqual(['none', 'EIO', 'EIO'])
-  const open = (): string => failure(() => fs.open('/logs/c', 'create'))
-  expect([open(), open(), open(), open()]).toEqual(['none', 'EMFILE', 'EMFILE', 'none'])
-})
-
-test('a random fault plan with the same seed injects the same faults', () => {
-  function play(seed: number): string[] {
-    const { fs } = fresh()
-    fs.decide(faultPlan([{ probability: 0.2 }], seededRandom(seed)))
-    return Array.from({ length: 200 }, (_, i) =>
-      failure(() => replaceFile(fs, `/logs/${i % 7}`, ALPHABET)),
-    )
-  }
-  const first = play(3)
-  expect(new Set(first)).toEqual(new Set(['none', 'EIO', 'ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE']))
-  expect(play(3)).toEqual(first)
-  expect(play(4)).not.toEqual(first)
 })
 
 test('a full disk accepts a partial write, then no more, and can still be read', () => {
