@@ -41,3 +41,18 @@ export function minOf(values: Iterable<number>, ceiling = Infinity): number {
   for (const value of values) min = Math.min(min, value)
   return min
 }
+
+/**
+ * Returns the first index below `count` for which `isBelow` is false, or `count` if there is none.
+ * `isBelow` must also be false for all later indexes.
+ */
+export function binarySearch(count: number, isBelow: (index: number) => boolean): number {
+  let low = 0
+  let high = count
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    if (isBelow(middle)) low = middle + 1
+    else high = middle
+  }
+  return low
+}

@@ -5,6 +5,7 @@
 //
 // Offsets and positions both increase. An index file may be padded with zeros, because Kafka
 // preallocates active indexes.
+import { binarySearch } from '../../base/arrays.ts'
 import { int32At, putInt32 } from '../../protocol/records/int.ts'
 
 export const OFFSET_INDEX_ENTRY_BYTES = 8
@@ -77,26 +78,12 @@ export class OffsetIndex {
   /** The last entry whose offset is at or below `offset`; -1 when there is none. */
   lookup(offset: number): number {
     const relative = offset - this.baseOffset
-    let low = 0
-    let high = this.count
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#pairs[middle * 2]! <= relative) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    return binarySearch(this.count, (i) => this.#pairs[i * 2]! <= relative) - 1
   }
 
   /** Returns the first entry at or after `position`, or `count` if there is none. */
   firstFrom(position: number): number {
-    let low = 0
-    let high = this.count
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#pairs[middle * 2 + 1]! < position) low = middle + 1
-      else high = middle
-    }
-    return low
+    return binarySearch(this.count, (i) => this.#pairs[i * 2 + 1]! < position)
   }
 
   /** Drops the entries of batches at or after `position`. */

@@ -1,6 +1,6 @@
 // The segments of a log, ordered by base offset. There is always at least one, and the last is the
 // active segment. Provides lookup by offset and iteration over all written batches.
-import { replaceRange } from '../../base/arrays.ts'
+import { binarySearch, replaceRange } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Segment } from './segment.ts'
@@ -53,14 +53,11 @@ export class SegmentList {
 
   /** Index of the last segment with a base offset of at most `offset`, or 0. */
   floor(offset: number): number {
-    let low = 1
-    let high = this.#segments.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#segments[middle]!.baseOffset <= offset) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    const index = binarySearch(
+      this.#segments.length,
+      (i) => this.#segments[i]!.baseOffset <= offset,
+    )
+    return Math.max(0, index - 1)
   }
 
   /** Removes and returns the first `count` segments. */

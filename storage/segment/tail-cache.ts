@@ -4,6 +4,7 @@
 //
 // Blocks are reference counted: the log holds one reference until eviction, and each read in flight
 // holds one. At zero the buffer is reused, so a slice must not be used after its release.
+import { binarySearch } from '../../base/arrays.ts'
 import { assert } from '../../base/assert.ts'
 
 /** Block sizes. The blocks of a log grow while it keeps filling them. */
@@ -73,14 +74,7 @@ export class TailBlock {
    * Returns the index of the first batch with a record at or after `offset`, or the batch count.
    */
   batchFor(offset: number): number {
-    let low = 0
-    let high = this.lastOffsets.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.lastOffsets[middle]! < offset) low = middle + 1
-      else high = middle
-    }
-    return low
+    return binarySearch(this.lastOffsets.length, (i) => this.lastOffsets[i]! < offset)
   }
 
   /** Drops the batches at and after file position `position`. */

@@ -5,6 +5,7 @@
 //
 // Timestamps increase and offsets never decrease. The last entry of a sealed segment holds its
 // largest timestamp.
+import { binarySearch } from '../../base/arrays.ts'
 import { int32At, int64At, putInt32, putInt64 } from '../../protocol/records/int.ts'
 import { isZero } from './offset-index.ts'
 
@@ -82,14 +83,7 @@ export class TimeIndex {
 
   /** The last entry whose timestamp is at or below `timestamp`; -1 when there is none. */
   lookup(timestamp: number): number {
-    let low = 0
-    let high = this.count
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#timestamps[middle]! <= timestamp) low = middle + 1
-      else high = middle
-    }
-    return low - 1
+    return binarySearch(this.count, (i) => this.#timestamps[i]! <= timestamp) - 1
   }
 
   /** Drops the entries at or after `offset`. */

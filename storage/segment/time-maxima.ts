@@ -2,6 +2,7 @@
 // increase from segment to segment, but the running maximum never decreases, so a binary search can
 // find the first segment that reaches a given time. Each segment is queried once. The cache is
 // cleared on any change other than a new segment at the end.
+import { binarySearch } from '../../base/arrays.ts'
 
 /** The parts of a segment used here. The first `maxTimestamp` call may read its time index. */
 interface TimedSegment {
@@ -79,13 +80,6 @@ export class TimeMaxima {
 
   /** Binary search in the cache. The last cached maximum must be at least `target`. */
   #search(target: number): number {
-    let low = 0
-    let high = this.#maxima.length - 1
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#maxima[middle]! >= target) high = middle
-      else low = middle + 1
-    }
-    return this.#from + low
+    return this.#from + binarySearch(this.#maxima.length - 1, (i) => this.#maxima[i]! < target)
   }
 }

@@ -1,4 +1,5 @@
 // The sort order of records, shared by the server and the page.
+import { binarySearch } from '../../../base/arrays.ts'
 import type { RecordRow } from './contract.ts'
 
 type RecordPosition = Pick<RecordRow, 'timestamp' | 'partition' | 'offset'>
@@ -25,13 +26,8 @@ export function insertNewest<Row extends RecordPosition>(
   const stayed: Row[] = []
   for (const row of rows) {
     if (into.length === max && newestFirst(into.at(-1)!, row) <= 0) continue
-    let [low, high] = [0, into.length]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (newestFirst(into[middle]!, row) <= 0) low = middle + 1
-      else high = middle
-    }
-    into.splice(low, 0, row)
+    const index = binarySearch(into.length, (i) => newestFirst(into[i]!, row) <= 0)
+    into.splice(index, 0, row)
     if (into.length > max) into.pop()
     stayed.push(row)
   }

@@ -1,5 +1,6 @@
 // The recorded events of a run and the state at the displayed time. Seeking applies or reverts the
 // changes between two times.
+import { binarySearch } from '../../../base/arrays.ts'
 import type { RecordedAction } from './acts.ts'
 import type { LabEvent } from './events.ts'
 import { TableStore, type View } from './tables.ts'
@@ -42,14 +43,7 @@ export class Recording {
 
   /** Shows the state after all events up to and including `time`. */
   showTime(time: number): void {
-    let low = 0
-    let high = this.#events.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.#events[middle]!.at <= time) low = middle + 1
-      else high = middle
-    }
-    this.showEvents(low)
+    this.showEvents(binarySearch(this.#events.length, (i) => this.#events[i]!.at <= time))
   }
 
   showEvents(count: number): void {

@@ -1,7 +1,7 @@
 // Stores the in-flight records of a share partition as runs of consecutive offsets in the same
 // state. This file splits and merges the runs. `share-partition.ts` decides which state changes are
 // allowed.
-import { replaceRange } from '../../../base/arrays.ts'
+import { binarySearch, replaceRange } from '../../../base/arrays.ts'
 
 export type DeliveryState = 'available' | 'acquired' | 'acknowledged' | 'archiving' | 'archived'
 
@@ -148,14 +148,7 @@ export class InFlightRecords {
 
   /** Returns the index of the first run that ends at or after `offset`. */
   #indexOf(offset: number): number {
-    let low = 0
-    let high = this.#runs.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (this.#runs[middle]!.lastOffset < offset) low = middle + 1
-      else high = middle
-    }
-    return low
+    return binarySearch(this.#runs.length, (i) => this.#runs[i]!.lastOffset < offset)
   }
 }
 

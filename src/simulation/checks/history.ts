@@ -1,5 +1,6 @@
 // Records the committed history of one log: every batch that any replica has seen below its high
 // watermark. This history must never change and must be the same on every replica.
+import { binarySearch } from '../../../base/arrays.ts'
 import { isBytes } from '../../../base/built-in-types.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import type { LogSlice } from '../../../storage/log/log-slice.ts'
@@ -77,14 +78,7 @@ export class History implements CommittedLog {
 
   /** Returns the index of the batch that contains `offset`, or of the first batch after it. */
   #indexOf(offset: number): number {
-    let low = 0
-    let high = this.#batches.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.#batches[middle]!.nextOffset <= offset) low = middle + 1
-      else high = middle
-    }
-    return low
+    return binarySearch(this.#batches.length, (i) => this.#batches[i]!.nextOffset <= offset)
   }
 }
 
