@@ -5,6 +5,7 @@
 // so that the broker works while the owner processes records. Any other request is sent only when
 // the owner calls the fetcher.
 import { assert } from '../../base/assert.ts'
+import { append } from '../../base/maps.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Codecs } from '../../protocol/records/index.ts'
 import type { Client, TopicMetadata } from './client.ts'
@@ -387,9 +388,7 @@ export class Fetcher {
         state.isEndUnknown = this.#options.mergesPartitions === true
         continue
       }
-      const others = byLeader.get(nodeId)
-      if (others === undefined) byLeader.set(nodeId, [state])
-      else others.push(state)
+      append(byLeader, nodeId, state)
     }
     for (const [nodeId, states] of byLeader) {
       const isDue = (scope === 'all' && !states.some(hasBuffered)) || this.#mayPrefetch(states)

@@ -1,4 +1,5 @@
 // Sends single requests to the leaders of a topic's partitions, and follows leader changes.
+import { groupBy } from '../../base/maps.ts'
 import { errors } from '../../protocol/errors.ts'
 import type { Client, TopicMetadata } from './client.ts'
 import { hasCode, noLeaderError, noPartitionError } from './errors.ts'
@@ -41,13 +42,9 @@ export function byLeader(
   topic: TopicMetadata,
   partitions: readonly number[],
 ): Map<number, number[]> {
-  const groups = new Map<number, number[]>()
-  for (const partition of partitions) {
+  return groupBy(partitions, (partition) => {
     const leader = topic.partitions.find((each) => each.partitionIndex === partition)?.leaderId
     if (leader === undefined) throw noPartitionError(topic.name!, partition)
-    const group = groups.get(leader)
-    if (group === undefined) groups.set(leader, [partition])
-    else group.push(partition)
-  }
-  return groups
+    return leader
+  })
 }

@@ -5,6 +5,7 @@
 // batches grow with the load and stay in order.
 import { pushAll } from '../../base/arrays.ts'
 import type { Alarm } from '../../base/clock.ts'
+import { append } from '../../base/maps.ts'
 import { retry } from '../../base/retry.ts'
 import { ZERO_UUID } from '../../base/uuid.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
@@ -362,9 +363,7 @@ export class Producer {
         (each) => each.partitionIndex === partitionQueue.partition,
       )
       const leaderId = leader?.leaderId ?? -1
-      const group = groups.get(leaderId)
-      if (group === undefined) groups.set(leaderId, [partitionQueue])
-      else group.push(partitionQueue)
+      append(groups, leaderId, partitionQueue)
     }
     const sizeOf = ({ batch, topic }: PartitionQueue): number =>
       batch!.drops >= ISOLATE_AFTER_DISCONNECTS ? Infinity : batch!.bytes.length + topic.name.length
@@ -437,9 +436,7 @@ export class Producer {
     for (const partitionQueue of partitionQueues) {
       assertInSequence(partitionQueue)
       partitionQueue.batch!.attempts++
-      const group = requested.get(partitionQueue.topic)
-      if (group === undefined) requested.set(partitionQueue.topic, [partitionQueue])
-      else group.push(partitionQueue)
+      append(requested, partitionQueue.topic, partitionQueue)
     }
     const topicData = Array.from(requested, ([{ name, placedBy }, group]) => ({
       name,

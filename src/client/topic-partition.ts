@@ -1,4 +1,5 @@
 // The TopicPartition type, and helpers that group partitions by topic for requests.
+import { groupBy } from '../../base/maps.ts'
 export interface TopicPartition {
   readonly topic: string
   readonly partition: number
@@ -11,13 +12,7 @@ export function formatTopicPartition({ topic, partition }: TopicPartition): stri
 
 /** Groups items by topic, preserving their order within each topic. */
 export function byTopic<Item extends TopicPartition>(items: Iterable<Item>): Map<string, Item[]> {
-  const groups = new Map<string, Item[]>()
-  for (const item of items) {
-    const group = groups.get(item.topic)
-    if (group === undefined) groups.set(item.topic, [item])
-    else group.push(item)
-  }
-  return groups
+  return groupBy(items, (item) => item.topic)
 }
 
 /**

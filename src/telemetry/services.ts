@@ -1,5 +1,6 @@
 // A service is a local program with all its Kafka clients. The flow report lists the clients, and
 // the maps draw one node for each service.
+import { groupBy } from '../../base/maps.ts'
 import type { FlowClient, FlowRead, FlowService, FlowTraffic } from './flow.ts'
 
 /** Returns the service behind each local connection, given the client's and the broker's port. */
@@ -15,12 +16,7 @@ export interface FlowNode extends FlowClient {
 }
 
 export function combineServices(clients: readonly FlowClient[]): FlowNode[] {
-  const parts = new Map<string, FlowClient[]>()
-  for (const client of clients) {
-    const { id } = client.service ?? client
-    if (parts.has(id)) parts.get(id)!.push(client)
-    else parts.set(id, [client])
-  }
+  const parts = groupBy(clients, (client) => (client.service ?? client).id)
   return Array.from(parts.values(), combineClients)
 }
 

@@ -2,6 +2,7 @@
 // also keeps a copy of what would survive a power loss: synced bytes, and names whose directory was
 // synced. Without it there is no second copy, and crash() throws.
 import { assert } from '../../base/assert.ts'
+import { getOrCreate } from '../../base/maps.ts'
 import type { DirectoryLock, FileHandle, FileStat, FileSystem, OpenMode, PinnedFile } from './fs.ts'
 import { FsError } from './fs-error.ts'
 import { MemoryContent } from './memory-content.ts'
@@ -83,11 +84,7 @@ export class MemoryFileSystem implements FileSystem {
     let at = this.#root
     for (const requested of namesOf(path)) {
       const name = this.#storedName(at, requested)
-      let next = at.entries.get(name)
-      if (next === undefined) {
-        next = newDirectory()
-        at.entries.set(name, next)
-      }
+      const next = getOrCreate(at.entries, name, newDirectory)
       if (next.kind === 'file') throw new FsError('EEXIST', 'mkdir', path)
       at = next
     }

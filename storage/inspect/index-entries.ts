@@ -1,5 +1,6 @@
 // Reads the entries of a segment's index files for display, each with the batch that it points to.
 // Only batch headers are read. verify.ts does the full check.
+import { append } from '../../base/maps.ts'
 import type { BatchView } from '../../protocol/records/batch.ts'
 import { int32At, int64At } from '../../protocol/records/int.ts'
 import { scanHeaders } from '../segment/batch-scan.ts'
@@ -96,8 +97,8 @@ export function resolveEntries(fs: FileSystem, logPath: string, entries: IndexEn
   const byPosition = new Map<number, IndexEntry[]>()
   const byOffset = new Map<number, IndexEntry[]>()
   for (const entry of entries) {
-    if (entry.kind === 'offset') entriesFor(byPosition, entry.position).push(entry)
-    else entriesFor(byOffset, entry.kind === 'time' ? entry.offset : entry.lastOffset).push(entry)
+    if (entry.kind === 'offset') append(byPosition, entry.position, entry)
+    else append(byOffset, entry.kind === 'time' ? entry.offset : entry.lastOffset, entry)
   }
   const file = fs.open(logPath, 'read')
   try {
@@ -126,12 +127,6 @@ export function entryFault(entry: IndexEntry): string | undefined {
     return `the batch there has timestamp ${batch.maxTimestamp}`
   }
   return undefined
-}
-
-function entriesFor(map: Map<number, IndexEntry[]>, key: number): IndexEntry[] {
-  const list = map.get(key) ?? []
-  map.set(key, list)
-  return list
 }
 
 function pointedAt(batch: BatchView, position: number): PointedBatch {

@@ -1,6 +1,7 @@
 // The environment of a log: its file system and clock, the budgets that it shares with the other
 // logs of the broker, its directory, and its settings, which can change while it is open.
 import type { Clock } from '../../base/clock.ts'
+import { getOrCreate } from '../../base/maps.ts'
 import { randomBelow, type Random } from '../../base/random.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { FileRemovals } from './file-removals.ts'
@@ -130,11 +131,7 @@ class SharedDirectorySync {
 
   /** Records a new entry in the directory. Returns its sequence number, to pass to `sync`. */
   made(directory: string): number {
-    let counts = this.#directories.get(directory)
-    if (counts === undefined) {
-      counts = { made: 0, synced: 0 }
-      this.#directories.set(directory, counts)
-    }
+    const counts = getOrCreate(this.#directories, directory, () => ({ made: 0, synced: 0 }))
     return ++counts.made
   }
 

@@ -3,6 +3,7 @@
 // console.
 import { isBytes } from '../../../base/built-in-types.ts'
 import { minOf } from '../../../base/arrays.ts'
+import { groupBy } from '../../../base/maps.ts'
 import type { ConnectionReport, PushedReport } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
 import type { ClusterSession } from './cluster-session.ts'
@@ -34,14 +35,9 @@ function groupByClient(
   connections: readonly ConnectionReport[],
   metrics: (client: ConnectionReport) => ClientMetric[],
 ): ClientInfo[] {
-  const groups = new Map<string, ConnectionReport[]>()
-  for (const connection of connections) {
-    const { clientId, software, host, user } = connection
-    const key = JSON.stringify([clientId, software, host, user])
-    const known = groups.get(key)
-    if (known === undefined) groups.set(key, [connection])
-    else known.push(connection)
-  }
+  const groups = groupBy(connections, ({ clientId, software, host, user }) =>
+    JSON.stringify([clientId, software, host, user]),
+  )
   const clients = Array.from(groups, ([key, all]): ClientInfo => {
     const { clientId, software, host, user } = all[0]!
     const requested = sumByApi(all.flatMap((each) => each.asked))

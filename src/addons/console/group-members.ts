@@ -1,5 +1,6 @@
 // Describes the members and assignments of groups of every type. It sends one request per group
 // type and coordinator.
+import { groupBy } from '../../../base/maps.ts'
 import {
   type Client,
   type DescribedGroup,
@@ -20,13 +21,7 @@ export async function describeGroups(
   client: Client,
   groups: readonly CoordinatedGroup[],
 ): Promise<Map<string, DescribedGroup>> {
-  const batches = new Map<string, CoordinatedGroup[]>()
-  for (const each of groups) {
-    const batch = `${each.type} ${each.node}`
-    const known = batches.get(batch)
-    if (known === undefined) batches.set(batch, [each])
-    else known.push(each)
-  }
+  const batches = groupBy(groups, (each) => `${each.type} ${each.node}`)
   const found = await Promise.all(
     Array.from(batches.values(), (batch) => {
       const { type, node } = batch[0]!

@@ -1,6 +1,7 @@
 // Copies the committed offsets of consumer groups for the mirrored topics. Once local consumers
 // have committed offsets in a group, the mirror no longer changes that group, except in the first
 // round of a run with `overwrites`.
+import { append } from '../../../base/maps.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
@@ -61,8 +62,7 @@ export class MirroredGroups {
       if (!selection.has(groupId)) continue
       if (protocolType === 'share')
         warnOnce(`Skipping share group ${groupId}: share groups cannot be mirrored`)
-      else if (byNode.has(node)) byNode.get(node)!.push(groupId)
-      else byNode.set(node, [groupId])
+      else append(byNode, node, groupId)
     }
     const reading = new Map<string, readonly CommittedOffset[] | undefined>()
     for (const [node, groupIds] of byNode) {

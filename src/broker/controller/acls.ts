@@ -1,5 +1,6 @@
 // Handles CreateAcls and DeleteAcls, and matches ACLs against filters. `authorizer.ts` evaluates
 // the ACLs.
+import { groupBy } from '../../../base/maps.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -211,13 +212,9 @@ function matchesPattern(filter: AclFilter, { patternType, resourceName }: Acl): 
  * sorted.
  */
 export function describedAcls(acls: readonly Acl[]): DescribeAclsResponse['resources'] {
-  const patterns = new Map<string, Acl[]>()
-  for (const acl of acls) {
-    const key = JSON.stringify([acl.resourceType, acl.resourceName, acl.patternType])
-    const known = patterns.get(key)
-    if (known === undefined) patterns.set(key, [acl])
-    else known.push(acl)
-  }
+  const patterns = groupBy(acls, (acl) =>
+    JSON.stringify([acl.resourceType, acl.resourceName, acl.patternType]),
+  )
   const ordered = [...patterns].toSorted(([one], [other]) => (one < other ? -1 : 1))
   return ordered.map(([, found]) => {
     const { resourceType, resourceName, patternType } = found[0]!

@@ -10,6 +10,7 @@
 // Request handlers do not call this module directly. They use `src/broker/handlers/security/permissions.ts`,
 // which costs nothing if no authorizer is configured.
 import * as words from '../../../protocol/acls.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import { type AclNetwork, aclNetwork, isInNetwork } from './acl-network.ts'
 import type { Connection } from '../../net/connection.ts'
 import { javaAddress } from '../../net/java-address.ts'
@@ -349,14 +350,6 @@ export function setOf(operations: readonly Operation[]): number {
 
 export function nameOf({ type, name }: Principal): string {
   return `${type}:${name}`
-}
-
-function getOrCreate<K, V>(map: Map<K, V>, key: K, make: () => V): V {
-  const known = map.get(key)
-  if (known !== undefined) return known
-  const created = make()
-  map.set(key, created)
-  return created
 }
 
 function codesOf<Word extends string>(

@@ -1,5 +1,6 @@
 // Stores configuration overrides by resource, and converts changes to a resource into records. The
 // validators decide which keys and values are allowed.
+import { getOrCreate } from '../../../base/maps.ts'
 import { CONFIG_OPERATION } from '../../../protocol/codes.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -29,11 +30,7 @@ export function replayConfig(state: MetadataState, body: ValueOf<'ConfigRecord'>
   const values = new Map(configsOf(state, body.resourceType, body.resourceName))
   if (body.value === null) values.delete(body.name)
   else values.set(body.name, body.value)
-  let resources = state.configs.get(body.resourceType)
-  if (resources === undefined) {
-    resources = state.newMap()
-    state.configs.set(body.resourceType, resources)
-  }
+  const resources = getOrCreate(state.configs, body.resourceType, () => state.newMap())
   if (values.size === 0) resources.delete(body.resourceName)
   else resources.set(body.resourceName, values)
   markChanged(state, body.resourceType, body.resourceName)

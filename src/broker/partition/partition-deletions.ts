@@ -1,6 +1,7 @@
 // Cleans up deleted partitions: fails their waiting requests, closes their logs and renames their
 // directories for removal. The work runs in time slices, starting immediately.
 import type { Clock } from '../../../base/clock.ts'
+import { append } from '../../../base/maps.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { LogDirectories } from './log-directories.ts'
 import type { Partition } from './partition.ts'
@@ -31,9 +32,7 @@ export class PartitionDeletions {
     partitions: readonly (Partition | undefined)[],
   ): void {
     const work = this.#deletePartitions(topic, indexes, partitions)
-    const before = this.#pending.get(topic)
-    if (before === undefined) this.#pending.set(topic, [work])
-    else before.push(work)
+    append(this.#pending, topic, work)
   }
 
   /** Starts processing the queue if it is idle. */

@@ -3,6 +3,7 @@
 // deleted partitions. A topic can have thousands of partitions, so logs are opened in the
 // background in time slices, or on first use if that comes sooner.
 import type { Deadlines } from '../../../base/deadlines.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import { inSlices, SliceQueue } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
@@ -456,11 +457,7 @@ export class ReplicaManager {
   #register(image: MetadataImage, topic: TopicImage): void {
     const isStarting = this.#options.isStarting?.() === true
     this.#deletions.finish(topic.name)
-    let partitions = this.#byTopic.get(topic.name)
-    if (partitions === undefined) {
-      partitions = []
-      this.#byTopic.set(topic.name, partitions)
-    }
+    const partitions = getOrCreate(this.#byTopic, topic.name, () => [])
     partitions.length = Math.max(partitions.length, topic.partitions.length)
     let limits: TopicLimits | undefined
     for (const assignment of topic.partitions) {

@@ -2,6 +2,7 @@
 // follows, and proposes ISR changes to the controller for the partitions that it leads. In Apache
 // Kafka these are ReplicaFetcherManager and AlterPartitionManager.
 import { assert } from '../../../base/assert.ts'
+import { append } from '../../../base/maps.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import type { RequestTo, ResponseTo } from '../controller/calls.ts'
@@ -121,9 +122,7 @@ export class ReplicationManager {
     for (const partition of partitions) {
       const isr = this.#proposeIsr(partition)
       if (isr === undefined) continue
-      const ofTopic = requested.get(partition.topicId) ?? []
-      ofTopic.push({ partition, isr })
-      requested.set(partition.topicId, ofTopic)
+      append(requested, partition.topicId, { partition, isr })
     }
     if (requested.size > 0) this.#sendAlterPartition(requested)
   }

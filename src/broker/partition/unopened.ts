@@ -1,4 +1,5 @@
 // Holds the partitions whose logs have yet to be opened. A new topic may add thousands in one tick.
+import { getOrCreate } from '../../../base/maps.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 
 export interface UnopenedPartition<Limits, Role> {
@@ -31,11 +32,11 @@ export class UnopenedPartitions<Limits, Role> {
   /** Adds a partition. Adding it again updates its leader epoch and role. */
   add(added: UnopenedPartition<Limits, Role>): void {
     const { topic, topicId, index, leaderEpoch, role, limits } = added
-    let waiting = this.#topics.get(topic)
-    if (waiting === undefined) {
-      waiting = { topicId, partitions: new Map(), limits }
-      this.#topics.set(topic, waiting)
-    }
+    const waiting = getOrCreate(this.#topics, topic, () => ({
+      topicId,
+      partitions: new Map(),
+      limits,
+    }))
     waiting.partitions.set(index, { leaderEpoch, role })
   }
 

@@ -3,6 +3,7 @@
 // already waiting. A connection over the IP limit is also delayed, but is then closed without a
 // response.
 import type { Clock } from '../../../base/clock.ts'
+import { getOrCreate } from '../../../base/maps.ts'
 import type { MetadataImage } from '../controller/image.ts'
 import type { Admission } from '../../net/gate.ts'
 import type { HostLimits, HostNames } from '../../net/host-names.ts'
@@ -117,11 +118,7 @@ export class ConnectionQuotas {
    */
   #pacerFor(scope: string, perSecond: number): { pace: ConnectionPacer; perSecond: number }[] {
     if (perSecond === Infinity) return []
-    let pace = this.#pacers.get(scope)
-    if (pace === undefined) {
-      pace = new ConnectionPacer(this.#options.window)
-      this.#pacers.set(scope, pace)
-    }
+    const pace = getOrCreate(this.#pacers, scope, () => new ConnectionPacer(this.#options.window))
     return [{ pace, perSecond }]
   }
 }

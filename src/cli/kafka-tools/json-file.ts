@@ -49,14 +49,3 @@ export function partitionsOf(
     )
   })
 }
-
-/** Groups entries by topic, which is how requests list them. */
-export function byTopic<Entry extends NamedPartition>(
-  entries: readonly Entry[],
-): Map<string, Entry[]> {
-  const topics = new Map<string, Entry[]>()
-  for (const entry of entries) {
-    topics.set(entry.topic, [...(topics.get(entry.topic) ?? []), entry])
-  }
-  return topics
-}

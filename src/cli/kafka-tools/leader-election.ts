@@ -1,9 +1,10 @@
 // Implements kafka-leader-election, which triggers a preferred or unclean leader election.
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { byTopic } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
-import { byTopic, type NamedPartition, partitionsOf } from './json-file.ts'
+import { type NamedPartition, partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { apiTimeoutMs, serversOf, withToolClient } from './tool-client.ts'
 

@@ -9,6 +9,7 @@
 // - The metadata leader keeps the previous snapshot and the log after it, because followers may
 //   still be reading them.
 // - A process never serves a partition again after a write to its log has failed.
+import { getOrCreate } from '../../../base/maps.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
@@ -196,21 +197,18 @@ export class SafetyChecker {
     }
     if (highWatermark === seen.comparedUpTo) return
     seen.highWatermark = highWatermark
-    let history = this.#histories.get(key)
-    if (history === undefined) {
-      history = copy.isCompacted === true ? new CompactedHistory(name) : new History(name)
-      this.#histories.set(key, history)
-    }
+    const history = getOrCreate(this.#histories, key, () =>
+      copy.isCompacted === true ? new CompactedHistory(name) : new History(name),
+    )
     seen.comparedUpTo = history.compare(copy, seen.comparedUpTo)
   }
 
   #observationOf(of: object): ReplicaObservation {
-    let seen = this.#observations.get(of)
-    if (seen === undefined) {
-      seen = { highWatermark: 0, comparedUpTo: 0, isDamaged: false }
-      this.#observations.set(of, seen)
-    }
-    return seen
+    return getOrCreate(this.#observations, of, () => ({
+      highWatermark: 0,
+      comparedUpTo: 0,
+      isDamaged: false,
+    }))
   }
 
   #recordLeader(what: string, epoch: number, id: number): void {

@@ -1,5 +1,6 @@
 // Offers a record to each subscriber with a matching filter, once per subscriber. Used both for new
 // records and for records that are reread.
+import { append } from '../../../../base/maps.ts'
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { KAFKA_PREFIX, type TopicMapper } from './topic-mapper.ts'
 import { headerText, propertiesOf, PUBLISHER_HEADER, RETAINED } from '../headers.ts'
@@ -35,9 +36,7 @@ export function createRecordFanout(
         // QoS 0 means at most once, and this record may already have been sent.
         if ((isOld || rereaders) && (qos === 0 || subscription.qos === 0)) continue
         if (rereaders && offset < (rereaders.get(subscriber) ?? Infinity)) continue
-        const others = found.get(subscriber)
-        if (others === undefined) found.set(subscriber, [subscription])
-        else others.push(subscription)
+        append(found, subscriber, subscription)
       }
       if (found.size === 0) continue
       if (route === null && !topic.startsWith(KAFKA_PREFIX)) topicMapper.warnIfRewritten(topic)

@@ -2,7 +2,8 @@
 // Mosquitto. A new subscription receives all values as retained messages, and then each value that
 // changes. The statistics are not stored in Kafka.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
-import type { OutgoingMessage, Subscriber, Subscription } from './inbox.ts'
+import { groupBy } from '../../../../base/maps.ts'
+import type { OutgoingMessage, Subscription } from './inbox.ts'
 import type { LinkCounts } from '../protocol/packet-link.ts'
 import { NO_PROPERTIES } from '../protocol/properties.ts'
 import type { RetainedReplay } from './replay.ts'
@@ -135,10 +136,10 @@ export class Statistics {
     const values = this.#values()
     for (const [topic, value] of values) {
       if (this.#published.get(topic) === value) continue
-      const found = new Map<Subscriber, Subscription[]>()
-      for (const one of this.#options.subscriptions.match(topic).keys()) {
-        found.set(one.subscriber, [...(found.get(one.subscriber) ?? []), one])
-      }
+      const found = groupBy(
+        this.#options.subscriptions.match(topic).keys(),
+        (one) => one.subscriber,
+      )
       for (const [subscriber, matching] of found)
         subscriber.offer(messageOf(topic, value), matching)
     }

@@ -11,6 +11,7 @@ import type {
 } from '../../coordinator/group/share/messages.ts'
 import type { Node } from '../dispatch/node.ts'
 import { offersFeature } from '../dispatch/release-cap.ts'
+import { byTopic } from './share-responses.ts'
 
 export function servesShareGroups(node: Pick<Node, 'metadata' | 'releaseCap'>): boolean {
   return offersFeature(node, SHARE_VERSION)
@@ -91,14 +92,4 @@ export function deleteStates(
 
 export function isSuccess({ errorCode }: StateResult): boolean {
   return errorCode === errors.NONE
-}
-
-function byTopic(results: readonly StateResult[]): PartitionsOfTopic[] {
-  const topics = new Map<string, number[]>()
-  for (const { topicId, partition } of results) {
-    const partitions = topics.get(topicId)
-    if (partitions === undefined) topics.set(topicId, [partition])
-    else partitions.push(partition)
-  }
-  return Array.from(topics, ([topicId, partitions]) => ({ topicId, partitions }))
 }

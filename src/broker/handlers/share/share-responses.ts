@@ -1,4 +1,5 @@
 // Helpers shared by the responses of ShareFetch and ShareAcknowledge.
+import { append } from '../../../../base/maps.ts'
 import type { Uuid } from '../../../../base/uuid.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { type BrokerEndpoint, nodeEndpoint } from '../metadata/endpoints.ts'
@@ -15,9 +16,7 @@ export function byTopic<Partition>(
 ): { readonly topicId: Uuid; readonly partitions: Partition[] }[] {
   const topics = new Map<Uuid, Partition[]>()
   for (const { topicId, partition } of partitions) {
-    const known = topics.get(topicId)
-    if (known === undefined) topics.set(topicId, [partition])
-    else known.push(partition)
+    append(topics, topicId, partition)
   }
   return Array.from(topics, ([topicId, found]) => ({ topicId, partitions: found }))
 }

@@ -1,10 +1,10 @@
 // Checks whether one Protobuf schema can read data written with another, using the rules of
 // Confluent's registry. Fields are matched by number and messages by name. Enums may change freely.
+import { groupBy } from '../../../../../base/maps.ts'
 import type { Mismatch, Incompatibility, ComparisonLabels } from '../comparison.ts'
 import { addNestedMismatches, asIncompatibilities, WorkBudget } from '../comparison.ts'
 import { type LinkedField, mapEntryOf, type MessageType, type ProtoSchema } from './link.ts'
 import type { Container } from './syntax.ts'
-import { groupBy } from './text.ts'
 
 export function protobufIncompatibilities(
   reader: ProtoSchema,

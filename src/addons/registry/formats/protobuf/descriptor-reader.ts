@@ -1,5 +1,6 @@
 // Converts a decoded FileDescriptorProto to the declarations of the equivalent .proto file. Every
 // name is validated, because it is later written into .proto text.
+import { groupBy } from '../../../../../base/maps.ts'
 import { type Json, JsonNumber, type JsonObject } from '../json.ts'
 import { InvalidSchema, quoted } from '../errors.ts'
 import { camelCase } from './link.ts'
@@ -16,7 +17,6 @@ import type {
   Visibility,
 } from './syntax.ts'
 import { MAX_DECLARATION_DEPTH, type ProtoFile, type Range, type Reserved } from './syntax.ts'
-import { groupBy } from './text.ts'
 
 export function fileOfDescriptor(json: JsonObject): ProtoFile {
   const syntax = textOf(json, 'syntax')

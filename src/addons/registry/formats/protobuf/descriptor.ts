@@ -1,5 +1,6 @@
 // Converts between a .proto file and its FileDescriptorProto. The Python, Go and JavaScript
 // serializers send and request schemas in this form, and protoc uses it in descriptor files.
+import { groupBy } from '../../../../../base/maps.ts'
 import { RecordCursor } from '../cursor.ts'
 import { floatOf, integerJson } from '../numbers.ts'
 import { LOSSLESS } from '../representation.ts'
@@ -19,7 +20,7 @@ import {
 import { bytesOfLiteral, escapeLiteral, literalOfBytes } from './string-literals.ts'
 import type { Container, Enum, Field, Message, Option, OptionValue, ProtoFile } from './syntax.ts'
 import { integerOf, optionText, type Range, type Reserved, type Service } from './syntax.ts'
-import { groupBy, mergeValues, nestedValue } from './text.ts'
+import { mergeValues, nestedValue } from './text.ts'
 import { wellKnownFile } from './well-known.ts'
 
 /**

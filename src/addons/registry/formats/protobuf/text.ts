@@ -1,5 +1,6 @@
 // Formats a .proto file in the layout that Confluent's registry stores and uses to look up known
 // schemas. The normalized form also sorts declarations and fully qualifies type names.
+import { groupBy } from '../../../../../base/maps.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../errors.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
 import { escapeLiteral } from './string-literals.ts'
@@ -39,18 +40,6 @@ export function mergeValues(
     )
   }
   return { kind: 'message', entries }
-}
-
-export function groupBy<Item, Key>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => Key,
-): Map<Key, Item[]> {
-  const groups = new Map<Key, Item[]>()
-  for (const item of items) {
-    const key = keyOf(item)
-    if (groups.get(key)?.push(item) === undefined) groups.set(key, [item])
-  }
-  return groups
 }
 
 const LAST_OPTIONS = ['default', 'json_name']

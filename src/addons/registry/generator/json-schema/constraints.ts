@@ -1,5 +1,6 @@
 // The subschemas that apply to one value, after following `$ref` and `allOf`, and after choosing
 // one branch of each `anyOf` and `oneOf`.
+import { append } from '../../../../../base/maps.ts'
 import { countBounds } from '../../formats/json-schema/assertions.ts'
 import type { JsonSchema } from '../../formats/json-schema/document.ts'
 import { KIND_KEYWORDS } from '../../formats/json-schema/shape.ts'
@@ -40,9 +41,7 @@ export class Constraints {
       this.parts.add(part)
       if (this.#derived.size > 0) this.#derived.clear()
       for (const [keyword, value] of part) {
-        const values = this.#keywords.get(keyword)
-        if (values === undefined) this.#keywords.set(keyword, [value])
-        else values.push(value)
+        append(this.#keywords, keyword, value)
       }
       this.unresolved ??= this.document.unresolvedReference(part)
       pending.push(this.document.targetOf(part))

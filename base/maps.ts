@@ -1,0 +1,29 @@
+// Operations on maps that Node.js 20 does not have.
+
+/** Groups items by key, like Map.groupBy. The keys and the items keep their order. */
+export function groupBy<Item, Key>(
+  items: Iterable<Item>,
+  keyOf: (item: Item) => Key,
+): Map<Key, Item[]> {
+  const groups = new Map<Key, Item[]>()
+  for (const item of items) append(groups, keyOf(item), item)
+  return groups
+}
+
+/** Adds an item to the list of a key, and creates the list if necessary. */
+export function append<Key, Item>(lists: Map<Key, Item[]>, key: Key, item: NoInfer<Item>): void {
+  const list = lists.get(key)
+  if (list === undefined) lists.set(key, [item])
+  else list.push(item)
+}
+
+/** Returns the value of a key. If there is none, stores and returns the result of `make`. */
+export function getOrCreate<Key, Value>(
+  map: { get(key: Key): Value | undefined; set(key: Key, value: Value): unknown },
+  key: Key,
+  make: () => NoInfer<Value>,
+): Value {
+  let value = map.get(key)
+  if (value === undefined) map.set(key, (value = make()))
+  return value
+}
