@@ -56,3 +56,8 @@ export function binarySearch(count: number, isBelow: (index: number) => boolean)
   }
   return low
 }
+
+/** Orders strings by UTF-16 code units, regardless of the locale. */
+export function compareTexts(a: string, b: string): number {
+  return a < b ? -1 : Number(a > b)
+}

@@ -41,3 +41,8 @@ export function isPromise(value: unknown): value is PromiseLike<unknown> {
 export function tagOf(value: unknown): string {
   return Object.prototype.toString.call(value)
 }
+
+/** Returns whether the value is an object other than an array. */
+export function isObject(value: unknown): value is Record<string, unknown> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value)
+}

@@ -3,7 +3,7 @@
 // both libraries commit only after their output and changelogs are written.
 import { rmSync } from 'node:fs'
 import path from 'node:path'
-import { asBuffer } from '../../src/addons/registry/formats/bytes.ts'
+import { bufferOf } from '../../base/buffer-view.ts'
 import { committedOffsets } from '../../test/e2e/real-clients/single-requests.ts'
 import { until } from '../../test/support/until.ts'
 import { recyclePages } from '../method/pages.ts'
@@ -125,7 +125,7 @@ async function prepare(
     const check = checkOf(variant, size)
     let results = 0
     await readTopic(environment, job.output, ({ key, value }) => {
-      check.add(asBuffer(key!).toString(), asBuffer(value!))
+      check.add(bufferOf(key!).toString(), bufferOf(value!))
       results++
     })
     check.end()

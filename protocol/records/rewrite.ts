@@ -18,7 +18,7 @@ import type { CodecFault } from './compression/scratch.ts'
 import { putInt16, putInt32, putInt64 } from './int.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
 import { streamRecords } from './record-stream.ts'
-import { putVarint, putVarlong, sizeOfVarint, sizeOfVarlong } from './varint.ts'
+import { putVarint, putVarlong, sizeOfVarint, sizeOfVarlong, skipVarint } from './varint.ts'
 
 export interface RecordRewrite {
   readonly codec: number
@@ -166,10 +166,4 @@ class RecordChunker {
     larger.set(this.#waiting.subarray(0, this.#end))
     this.#waiting = larger
   }
-}
-
-function skipVarint(bytes: Uint8Array, start: number): number {
-  let at = start
-  while (bytes[at]! >= 0x80) at++
-  return at + 1
 }

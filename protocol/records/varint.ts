@@ -56,3 +56,9 @@ function halfZigzag(value: number): number {
   assert(Number.isSafeInteger(value), 'a varlong must be a safe integer')
   return value < 0 ? -value - 1 : value
 }
+
+export function skipVarint(bytes: Uint8Array, start: number): number {
+  let at = start
+  while (bytes[at]! >= 0x80) at++
+  return at + 1
+}

@@ -1,7 +1,7 @@
 // The length-prefixed field types: string, bytes and records. Decoded bytes are views of the frame.
 // Records can be written from parts, which the writer references instead of copying.
 import type { RecordParts } from '../wire/part.ts'
-import type { Kind } from './kind.ts'
+import { type Kind, notFixed } from './kind.ts'
 import { readLength, readLengthText, writeNull, writeNullText, writerCall } from './kind.ts'
 
 export const stringKind: Kind = {
@@ -92,11 +92,4 @@ function blob(type: 'bytes' | 'records'): Kind {
         ? actual === null
         : actual !== null && (actual as Uint8Array | RecordParts).byteLength === 0,
   }
-}
-
-function notFixed(): never {
-  throw new TypeError(
-    'Invalid protocol schema: a variable-length field is used where a fixed-size field is ' +
-      'required',
-  )
 }

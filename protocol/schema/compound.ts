@@ -1,7 +1,14 @@
 // The compound field types: arrays and structs.
 import type { Reader } from '../wire/reader.ts'
 import type { Writer } from '../wire/writer.ts'
-import type { Kind, Member, FieldContext, ReadValue, WriteValue } from './kind.ts'
+import {
+  type FieldContext,
+  type Kind,
+  type Member,
+  notFixed,
+  type ReadValue,
+  type WriteValue,
+} from './kind.ts'
 import { isPresent, isTagged, contextOf, readLength, readLengthText } from './kind.ts'
 import { readUvarintText, roomText, writeNull, writeNullText, writerCall } from './kind.ts'
 import { structReads, structWrites } from './struct-closures.ts'
@@ -307,11 +314,4 @@ function nullableStructWrites(body: WriteValue, context: FieldContext): WriteVal
     mark(writer, value !== null)
     if (value !== null) body(writer, value)
   }
-}
-
-function notFixed(): never {
-  throw new TypeError(
-    'Invalid protocol schema: a variable-length field is used where a fixed-size field is ' +
-      'required',
-  )
 }

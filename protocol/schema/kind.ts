@@ -188,3 +188,10 @@ export function writeNull(writer: Writer, bytes: 2 | 4, context: FieldContext): 
   else if (bytes === 2) writer.int16(-1, context.path)
   else writer.int32(-1, context.path)
 }
+
+export function notFixed(): never {
+  throw new TypeError(
+    'Invalid protocol schema: a variable-length field is used where a fixed-size field is ' +
+      'required',
+  )
+}

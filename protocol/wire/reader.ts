@@ -1,6 +1,7 @@
 // Reads the primitive types of Kafka's protocol from one frame, with bounds checks. Compiled codecs
 // inline most of this logic and call the Reader only for rare cases. Every size sent by a peer is
 // checked against the remaining bytes before memory is allocated.
+import { bufferOf } from '../../base/buffer-view.ts'
 
 /** Largest number of elements in one array, as in Apache Kafka 4.4. */
 const MAX_ARRAY_ELEMENTS = 1_000_000
@@ -35,7 +36,7 @@ export class Reader {
   #stringCache: (string | undefined)[] | null = null
 
   constructor(bytes: Uint8Array, start = 0, end = bytes.byteLength) {
-    this.buffer = asBuffer(bytes)
+    this.buffer = bufferOf(bytes)
     this.position = start
     this.end = Math.min(end, bytes.byteLength)
   }
@@ -52,7 +53,7 @@ export class Reader {
 
   /** Points the reader at new input, from `start` to `end`. */
   reset(bytes: Uint8Array, start = 0, end = bytes.byteLength): this {
-    this.buffer = asBuffer(bytes)
+    this.buffer = bufferOf(bytes)
     this.position = start
     this.end = Math.min(end, bytes.byteLength)
     return this
@@ -235,9 +236,4 @@ function isAt(buffer: Buffer, at: number, text: string): boolean {
     if (byte > 0x7f || byte !== text.charCodeAt(i)) return false
   }
   return true
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  if (Buffer.isBuffer(bytes)) return bytes
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

@@ -9,7 +9,7 @@ import {
   TOO_DEEP_TO_STORE,
 } from '../../base/json-nesting.ts'
 import type { RecordHeader } from '../../protocol/records/decode.ts'
-import { isBytes } from '../../base/built-in-types.ts'
+import { isBytes, isObject } from '../../base/built-in-types.ts'
 
 /** A key or value that was decoded with a schema. */
 export interface DecodedField {
@@ -249,10 +249,6 @@ function parseBytes(value: unknown, field: string): Uint8Array | null {
 
 function isBase64(value: unknown): value is { base64: string } {
   return isObject(value) && typeof value['base64'] === 'string' && Object.keys(value).length === 1
-}
-
-function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isInteger(value: unknown): value is number {

@@ -1,5 +1,6 @@
 // Validates the options of startBroker at run time, for JavaScript callers. Also rewrites error
 // messages to name these options instead of command-line flags.
+import { isObject } from '../../base/built-in-types.ts'
 import type { Logger } from '../../base/logger.ts'
 import { closestMatch } from '../../base/nearest.ts'
 import { usageFailure } from '../../base/start-failure.ts'
@@ -88,10 +89,6 @@ function isOfType(value: unknown, type: string | undefined): boolean {
   if (type === 'string[]')
     return Array.isArray(value) && value.every((one) => isOfType(one, 'string'))
   return type === 'object' ? isObject(value) : typeof value === type
-}
-
-function isObject(value: unknown): boolean {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function isLogger(value: unknown): boolean {

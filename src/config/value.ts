@@ -138,7 +138,7 @@ function parseDouble(key: Key, text: string): ParsedValue | string {
  * Formats a number like Java's Double.toString: always with a fraction, and with an exponent
  * outside the range 10^-3 to 10^7.
  */
-function javaDouble(value: number): string {
+export function javaDouble(value: number): string {
   const size = Math.abs(value)
   if (value === 0) return '0.0'
   if (size >= 1e-3 && size < 1e7) {

@@ -24,6 +24,7 @@ import {
   putVarlong,
   sizeOfVarint,
   sizeOfVarlong,
+  skipVarint,
 } from '../../protocol/records/varint.ts'
 
 /** Larger buffers are not kept for reuse. */
@@ -140,10 +141,4 @@ function copyHeader(batch: BatchView, to: Buffer): void {
 function withCrc(batch: Buffer): Buffer {
   putInt32(batch, CRC_AT, new BatchView(batch).computeCrc())
   return batch
-}
-
-function skipVarint(bytes: Uint8Array, start: number): number {
-  let at = start
-  while (bytes[at]! >= 0x80) at++
-  return at + 1
 }

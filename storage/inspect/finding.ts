@@ -1,5 +1,6 @@
 // The findings of an inspection. Each names a file, a byte position, a severity, a description and
 // a remedy. This file also sorts findings and limits their number per file.
+import { compareTexts } from '../../base/arrays.ts'
 import { codeOf } from '../fs/fs-error.ts'
 
 /**
@@ -108,12 +109,8 @@ export class FileFindings {
         what: `and ${count} more findings in this file`,
       })
     }
-    return all.sort((a, b) => compare(a.file, b.file) || a.position - b.position)
+    return all.sort((a, b) => compareTexts(a.file, b.file) || a.position - b.position)
   }
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b)
 }
 
 /**

@@ -1,9 +1,10 @@
 // Reads the downloads of Confluent Cloud and AKHQ. They have the fields of Samsa's own format, and
 // further metadata that differs between releases.
+import { isObject } from '../../../base/built-in-types.ts'
 import type { RecordDraft } from './content.ts'
 import { timestampOf } from './dumps.ts'
 import { type Entry, excerpt, listOfNames, orError, type Warn } from './entry.ts'
-import { FIELDS, headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
+import { FIELDS, headersIn, ImportFormatError, partitionIn } from './fields.ts'
 import { EXACT_COPY, warnOfReplacedBytes } from './tool-exports.ts'
 import { fieldOf } from './values.ts'
 

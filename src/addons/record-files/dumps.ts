@@ -1,8 +1,9 @@
 // Reads the JSON that `kcat -J` and `rpk topic consume` print.
+import { isObject } from '../../../base/built-in-types.ts'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import type { Content } from './content.ts'
 import { type Entry, orError, type Part } from './entry.ts'
-import { headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
+import { headersIn, ImportFormatError, partitionIn } from './fields.ts'
 import { fieldOf, parseItem } from './values.ts'
 
 const KCAT_FIELDS = new Set(

@@ -1,5 +1,6 @@
 // Parses the record fields that JSON and CSV imports have in common. Ambiguous values are rejected
 // instead of guessed.
+import { isObject } from '../../../base/built-in-types.ts'
 import type { Content, RecordDraft } from './content.ts'
 import type { RecordForm } from './form.ts'
 import { parseExact, textOfExact } from '../../../base/exact-json.ts'
@@ -67,10 +68,6 @@ export function jsonIn(text: string, what: string): unknown {
       `${what} not valid JSON (${(error as Error).message.replaceAll(/\s+/g, ' ')})`,
     )
   }
-}
-
-export function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 const HEADER_FORMS = 'headers must have the form [["name", "value"]] or {"name": "value"}'

@@ -1,6 +1,6 @@
 // Explains a JSON item that is rejected because it wraps the records, as in {"data": [...]}.
+import { isObject } from '../../../base/built-in-types.ts'
 import { excerpt } from './entry.ts'
-import { isObject } from './fields.ts'
 
 const MAX_WRAPPER_DEPTH = 3
 const MAX_SCANNED = 64 * 1024

@@ -1,8 +1,9 @@
 // Lets a JSON record write its partition and headers in the forms that a CSV cell accepts, such as
 // "2" and [{"key": "name", "value": "text"}].
+import { isObject } from '../../../base/built-in-types.ts'
 import { membersOf, parseExact } from '../../../base/exact-json.ts'
 import { isTooDeep } from '../../../base/json-nesting.ts'
-import { headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
+import { headersIn, ImportFormatError, partitionIn } from './fields.ts'
 
 /**
  * Rewrites a rejected field of a valid JSON object in the form that `parseRecordJson` expects. If

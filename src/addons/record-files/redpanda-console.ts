@@ -1,10 +1,11 @@
 // Reads a record from the "Save Messages" dialog of Redpanda Console. Each key, value and header
 // value is an object with a decoded `payload`, its `encoding` and, in newer releases, its `size`.
+import { isObject } from '../../../base/built-in-types.ts'
 import { membersOf, memberText } from '../../../base/exact-json.ts'
 import type { RecordDraft } from './content.ts'
 import { timestampOf } from './dumps.ts'
 import { type Entry, orError, type Part } from './entry.ts'
-import { bytesIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
+import { bytesIn, ImportFormatError, partitionIn } from './fields.ts'
 import { parseItem } from './values.ts'
 
 type WarnOnce = (message: string) => void

@@ -1,10 +1,11 @@
 // Reads the JSON that `kaf consume` prints, and that Kafka UI and Redpanda Console save. These
 // tools show records instead of copying them, so the readers warn about what may have changed.
+import { isObject } from '../../../base/built-in-types.ts'
 import { memberText } from '../../../base/exact-json.ts'
 import type { RecordDraft } from './content.ts'
 import { parseDumped, timestampOf } from './dumps.ts'
 import { type Entry, orError, type Part, type Warn, warningOnce } from './entry.ts'
-import { bytesIn, headersIn, ImportFormatError, isObject, partitionIn } from './fields.ts'
+import { bytesIn, headersIn, ImportFormatError, partitionIn } from './fields.ts'
 import { EXPORT_FORMATS } from './form.ts'
 import { redpandaConsoleRecord } from './redpanda-console.ts'
 import { fieldOf } from './values.ts'

@@ -1,4 +1,5 @@
 // Reads JSON in which each item is the value of a record.
+import { isObject } from '../../../base/built-in-types.ts'
 import { compactJson, memberText } from '../../../base/exact-json.ts'
 import {
   type Entry,
@@ -9,7 +10,7 @@ import {
   type Parser,
   type Part,
 } from './entry.ts'
-import { formatErrorAt, ImportFormatError, isObject } from './fields.ts'
+import { formatErrorAt, ImportFormatError } from './fields.ts'
 import type { RecordForm } from './form.ts'
 import { innerArrayAdvice, innerObjectsAdvice } from './inner-array.ts'
 import { JsonValues } from './json.ts'

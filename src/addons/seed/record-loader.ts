@@ -1,11 +1,11 @@
 // Turns the record files of a topic into encoded records, and checks that the topic accepts them.
 import { createHash } from 'node:crypto'
+import { isObject } from '../../../base/built-in-types.ts'
 import { randomOf } from '../../../base/random.ts'
 import { buildBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/index.ts'
 import type { Warn } from '../record-files/entry.ts'
 import {
   ImportFormatError,
-  isObject,
   MAX_RECORD_CHARACTERS,
   timestampWarning,
   withoutLine,

@@ -16,14 +16,13 @@ import {
 import { isInternalTopic } from './metadata/internal-topics.ts'
 import type { TopicDraft } from './metadata/encoded-topic-cache.ts'
 import {
+  authorize,
+  clusterOperations,
   isAuthorized,
   isAuthorizedOnCluster,
-  authorize,
-  authorizeOnCluster,
   operationsOn,
   splitTopics,
 } from './security/permissions.ts'
-import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { offlineReplicas } from '../controller/replica-directories.ts'
 import { invalidTopicName } from '../controller/topic-name.ts'
 
@@ -190,12 +189,6 @@ function buildResponse(context: Context, request: Request, topics: Response['top
       ? { clusterAuthorizedOperations: clusterOperations(context) }
       : {}),
   }
-}
-
-function clusterOperations(context: Context): number {
-  return authorizeOnCluster(context, 'DESCRIBE')
-    ? operationsOn(context, 'CLUSTER', CLUSTER_NAME)
-    : 0
 }
 
 function exists(context: Context, name: string): boolean {

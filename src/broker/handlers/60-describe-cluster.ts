@@ -4,11 +4,10 @@ import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
-import { CLUSTER_NAME } from '../controller/authorizer.ts'
 import { respondingNode, controllerEndpoints, registeredEndpoints } from './metadata/endpoints.ts'
 import { handle, type RequestContext } from './dispatch/handler.ts'
 import { CLUSTER_UNAUTHORIZED } from '../controller/request-errors.ts'
-import { authorizeOnCluster, operationsOn } from './security/permissions.ts'
+import { authorizeOnCluster, clusterOperations } from './security/permissions.ts'
 
 type Request = RequestOf<typeof DescribeCluster>
 type Response = ResponseDraft<typeof DescribeCluster>
@@ -57,18 +56,8 @@ export const describeCluster = handle(
           : (live?.nodeId ?? node.id),
       brokers,
       ...(request.includeClusterAuthorizedOperations
-        ? { clusterAuthorizedOperations: authorizedOperations(context) }
+        ? { clusterAuthorizedOperations: clusterOperations(context) }
         : {}),
     }
   },
 )
-
-/**
- * Returns the client's authorized operations on the cluster, or none if it lacks DESCRIBE
- * permission.
- */
-function authorizedOperations(context: RequestContext<Response>): number {
-  return authorizeOnCluster(context, 'DESCRIBE')
-    ? operationsOn(context, 'CLUSTER', CLUSTER_NAME)
-    : 0
-}

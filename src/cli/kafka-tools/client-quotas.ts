@@ -7,10 +7,11 @@ import { AlterUserScramCredentials } from '../../../protocol/api/51-alter-user-s
 import { errors } from '../../../protocol/errors.ts'
 import type { Client } from '../../client/index.ts'
 import { placeholderProblem } from '../../config/placeholder.ts'
+import { javaDouble } from '../../config/value.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MIN_ITERATIONS, saltedPassword, type ScramMechanism } from '../../security/scram.ts'
 import type { Changes, Entity, EntityType } from './config-entities.ts'
-import { BrokerError, javaDouble } from './java-error.ts'
+import { BrokerError } from './java-error.ts'
 import { ToolFailure, ToolError } from './options.ts'
 
 /** The name of each entity type in requests, and in the printed output. */

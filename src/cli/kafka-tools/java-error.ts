@@ -75,13 +75,3 @@ export class BrokerError extends JavaFailure {
     this.reason = message ?? defaultMessage(errorCode)
   }
 }
-
-/** Formats a number like Java's Double.toString. */
-export function javaDouble(value: number): string {
-  const size = Math.abs(value)
-  if (size === 0 || (size >= 1e-3 && size < 1e7)) {
-    return Number.isInteger(value) ? `${value}.0` : `${value}`
-  }
-  const [mantissa, exponent] = value.toExponential().split('e')
-  return `${mantissa!.includes('.') ? mantissa : `${mantissa}.0`}E${Number(exponent)}`
-}

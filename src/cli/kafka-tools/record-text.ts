@@ -2,7 +2,7 @@
 // equivalents of Java's deserializers.
 import { ownValue } from '../../../base/own-value.ts'
 import type { ConsumedRecord } from '../../client/index.ts'
-import { javaDouble } from './java-error.ts'
+import { javaDouble } from '../../config/value.ts'
 import { ToolFailure, ToolError } from './options.ts'
 
 /** Formats one record. Throws if the record cannot be deserialized. */

@@ -5,6 +5,7 @@ import { ownValue } from '../../../base/own-value.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { integerOption } from '../shared/option-values.ts'
 import { dump } from './dump.ts'
 import { printIndex } from './indexes.ts'
 import { type LogPath, resolveLogPath } from './place.ts'
@@ -123,9 +124,9 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
       `Unknown action '${action}' for samsa log. Expected dump, verify, index or repair.`,
     )
   }
-  const max = numberOf('--max', options.max) ?? Infinity
-  const from = numberOf('--from', options.from) ?? 0
-  const partition = numberOf('--partition', options.partition)
+  const max = integerOption('--max', options.max) ?? Infinity
+  const from = integerOption('--from', options.from) ?? 0
+  const partition = integerOption('--partition', options.partition)
   checkActionOptions(context, logDeclaration, { action, options, destroysData: options.cut })
   const place = resolveLogPath(context.fs, path, { topic: options.topic, partition })
   const isLive = await isLocked(context, place.dataDirectory)
@@ -144,10 +145,4 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
  */
 function isLocked(context: CommandContext, directory: string): Promise<boolean> {
   return context.fs.isHeld(directory).catch(() => false)
-}
-
-function numberOf(option: string, text: string | undefined): number | undefined {
-  if (text === undefined) return undefined
-  if (/^\d{1,15}$/.test(text)) return Number(text)
-  throw usageFailure(`Invalid value '${text}' for ${option}: expected a non-negative integer.`)
 }

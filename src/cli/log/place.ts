@@ -1,5 +1,6 @@
 // Resolves the PATH argument of `samsa log` to a data directory, a partition directory or a single
 // file.
+import { compareTexts } from '../../../base/arrays.ts'
 import { join, nameOf, parentOf, withoutTrailingSeparators } from '../../../storage/fs/path.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
@@ -123,15 +124,11 @@ function partitionsOf(
     .filter((one) => topic === undefined || one.topic === topic)
     .filter((one) => partition === undefined || one.partition === partition)
     .filter(({ name }) => fs.stat(join(path, name))?.kind === 'directory')
-    .sort((a, b) => compare(a.topic, b.topic) || a.partition - b.partition)
+    .sort((a, b) => compareTexts(a.topic, b.topic) || a.partition - b.partition)
     .map(({ name }) => name)
 }
 
 function describe({ topic, partition }: PartitionFilter): string {
   const number = partition === undefined ? '' : `${partition} `
   return topic === undefined ? String(partition) : `${number}of topic ${topic}`
-}
-
-function compare(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b)
 }

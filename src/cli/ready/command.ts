@@ -11,6 +11,7 @@ import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DEFAULT_ADDRESS, localAddress } from '../shared/hints.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
+import { secondsToWait } from '../shared/option-values.ts'
 
 /**
  * The image's health check sets this variable. The output then also names the request that
@@ -61,7 +62,7 @@ export const readyDeclaration = {
 
 export async function ready(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(readyDeclaration, words)
-  const seconds = secondsOf(options.wait ?? '0')
+  const seconds = secondsToWait(options.wait)
   const minBrokers = brokerCountOf(options.brokers ?? '1')
   const requested: Expectations =
     options['bootstrap-server'] === undefined
@@ -151,9 +152,4 @@ async function configuredExpectations(
 function brokerCountOf(text: string): number {
   if (/^\d{1,6}$/.test(text)) return Number(text)
   throw usageFailure(`Invalid value '${text}' for --brokers: expected an integer, such as 3.`)
-}
-
-function secondsOf(text: string): number {
-  if (/^\d{1,6}$/.test(text)) return Number(text)
-  throw usageFailure(`Invalid value '${text}' for --wait: expected an integer number of seconds.`)
 }

@@ -10,18 +10,14 @@ import { securedNetwork } from '../../security/secured-network.ts'
 import { StoreError } from '../../security/stores.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { secondsToWait } from '../shared/option-values.ts'
 import { clusterLogins } from '../shared/servers/cluster-logins.ts'
 import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
 import { type ProxySettings, proxySettings } from './settings.ts'
-import {
-  listeningTls,
-  loginCluster,
-  waitForCluster,
-  secondsToWait,
-} from '../shared/servers/server-start.ts'
+import { listeningTls, loginCluster, waitForCluster } from '../shared/servers/server-start.ts'
 import { storesOf, WAIT_OPTION } from '../shared/servers/server-start.ts'
 
 export const restProxyDeclaration = {

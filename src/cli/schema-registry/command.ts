@@ -5,6 +5,7 @@ import type { ClientTls } from '../../net/tls-network.ts'
 import type { RestPort } from '../../net/rest/port.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { secondsToWait } from '../shared/option-values.ts'
 import { clusterLogins } from '../shared/servers/cluster-logins.ts'
 import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
@@ -12,12 +13,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { startRegistry, takePort } from '../shared/servers/registry-parts.ts'
 import { registrySettings } from './settings.ts'
 import { localUrl } from '../shared/servers/rest-ports.ts'
-import {
-  listeningTls,
-  loginCluster,
-  waitForCluster,
-  secondsToWait,
-} from '../shared/servers/server-start.ts'
+import { listeningTls, loginCluster, waitForCluster } from '../shared/servers/server-start.ts'
 import { storesOf, WAIT_OPTION } from '../shared/servers/server-start.ts'
 
 export const schemaRegistryDeclaration = {

@@ -70,3 +70,9 @@ export function parseSignedTime(text: string, now: number): number | undefined {
   const time = timeOfIso(`${date}T${clock}${zone}`)
   return Number.isNaN(time) ? undefined : time
 }
+
+/** Parses the value of --wait. Throws StartFailure. */
+export function secondsToWait(wait = '0'): number {
+  if (/^\d{1,6}$/.test(wait)) return Number(wait)
+  throw usageFailure(`Invalid value '${wait}' for --wait: expected an integer number of seconds.`)
+}

@@ -1,6 +1,6 @@
 // The expected texts were printed by Apache Kafka's own tools. test/e2e/kafka-scripts compares many more.
 import { afterEach, beforeEach, expect, test } from 'vitest'
-import { javaDouble } from '../../../src/cli/kafka-tools/java-error.ts'
+import { javaDouble } from '../../../src/config/value.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { run } from './run-tool.ts'
 

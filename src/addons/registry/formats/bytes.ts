@@ -1,5 +1,6 @@
 // Reads and writes what the Avro and Protobuf binary encodings have in common: varints,
 // little-endian numbers and UTF-8 strings.
+import { bufferOf } from '../../../../base/buffer-view.ts'
 import type { RecordCursor } from './cursor.ts'
 import type { Datum } from './datum.ts'
 import type { Integer } from './numbers.ts'
@@ -18,7 +19,7 @@ export class ByteReader {
   #high = 0
 
   constructor(bytes: Uint8Array, cursor: RecordCursor, at = 0) {
-    this.bytes = asBuffer(bytes)
+    this.bytes = bufferOf(bytes)
     this.cursor = cursor
     this.at = at
     this.end = bytes.length
@@ -312,12 +313,6 @@ function lowHalf(value: Integer): number {
 
 function highHalf(value: Integer): number {
   return typeof value === 'number' ? Math.floor(value / TWO_TO_32) | 0 : lowHalf(value >> 32n)
-}
-
-export function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes)
-    ? bytes
-    : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
 /**

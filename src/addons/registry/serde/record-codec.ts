@@ -1,8 +1,8 @@
 // Converts a record's payload, without Confluent's wire format prefix, to and from JSON. The schema
 // comes from a registry or from a user's file.
+import { bufferOf } from '../../../../base/buffer-view.ts'
 import { avroDecoder } from '../formats/avro/decoder.ts'
 import { avroEncoder, type AvroJsonOptions } from '../formats/avro/encoder.ts'
-import { asBuffer } from '../formats/bytes.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH, parseSchema, type Schema } from '../formats/format.ts'
 import { readJson, readPlainJson, validatedJsonText } from '../formats/json-payload.ts'
 import type { JsonSchema } from '../formats/json-schema/document.ts'
@@ -65,7 +65,7 @@ export function recordTypeOf(schema: Schema, message: string | undefined): Recor
 /** Throws InvalidSchema. */
 export function recordTypeOfFile({ type, bytes, message }: SchemaFile): RecordType {
   if (type !== 'PROTOBUF')
-    return parseSchema({ type, text: asBuffer(bytes).toString() }) as RootedSchema
+    return parseSchema({ type, text: bufferOf(bytes).toString() }) as RootedSchema
   const { schema, messages } = protobufOf(bytes)
   return { type, model: schema, message: chooseMessage(messages, message).type }
 }
@@ -111,7 +111,7 @@ export function payloadDecoder<Value>(
     return avroDecoder(schema.model.root, representation, { ...options, reader })
   }
   const read = representation === LOSSLESS ? readJson : readPlainJson
-  return (bytes, start) => read(asBuffer(bytes).toString(undefined, start)) as Value
+  return (bytes, start) => read(bufferOf(bytes).toString(undefined, start)) as Value
 }
 
 // Encoders and validators are cached per schema, because some callers request an encoder for every
@@ -195,7 +195,7 @@ function protobufOf(bytes: Uint8Array): { schema: ProtoSchema; messages: Indexed
     throw new InvalidSchema(`The file exceeds the limit of ${MAX_TOTAL_LENGTH} bytes.`)
   // A descriptor has control characters in its tags and lengths, and a text has none.
   if (!bytes.some((byte) => byte < 0x09 || (byte > 0x0d && byte < 0x20))) {
-    const schema = parseSchema({ type: 'PROTOBUF', text: asBuffer(bytes).toString() })
+    const schema = parseSchema({ type: 'PROTOBUF', text: bufferOf(bytes).toString() })
       .model as ProtoSchema
     return { schema, messages: messagesOf(schema) }
   }

@@ -117,3 +117,13 @@ export function operationsOn({ permissions }: Requester, type: ResourceType, nam
 const KNOWN = Object.fromEntries(
   Object.entries(OPERATIONS_ON).map(([type, operations]) => [type, setOf(operations)]),
 ) as { readonly [Type in ResourceType]: number }
+
+/**
+ * Returns the client's authorized operations on the cluster, or none if it lacks DESCRIBE
+ * permission.
+ */
+export function clusterOperations(context: Requester): number {
+  return authorizeOnCluster(context, 'DESCRIBE')
+    ? operationsOn(context, 'CLUSTER', CLUSTER_NAME)
+    : 0
+}

@@ -27,12 +27,6 @@ export const WAIT_OPTION = {
   },
 } as const
 
-/** Parses the value of --wait. Throws StartFailure. */
-export function secondsToWait(wait = '0'): number {
-  if (/^\d{1,6}$/.test(wait)) return Number(wait)
-  throw usageFailure(`Invalid value '${wait}' for --wait: expected an integer number of seconds.`)
-}
-
 /**
  * Waits until the cluster has a live broker. Returns false if a stop signal arrives first, and
  * rejects with StartFailure on timeout.

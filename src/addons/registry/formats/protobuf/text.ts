@@ -1,5 +1,6 @@
 // Formats a .proto file in the layout that Confluent's registry stores and uses to look up known
 // schemas. The normalized form also sorts declarations and fully qualifies type names.
+import { compareTexts } from '../../../../../base/arrays.ts'
 import { groupBy } from '../../../../../base/maps.ts'
 import { InvalidSchema, MAX_TOTAL_LENGTH } from '../errors.ts'
 import { mapEntryOf, type LinkedField, type ProtoSchema } from './link.ts'
@@ -328,8 +329,4 @@ function indentText(text: string): string {
     )
   }
   return `  ${text.replaceAll('\n', '\n  ')}`
-}
-
-function compareTexts(a: string, b: string): number {
-  return a < b ? -1 : Number(a > b)
 }
