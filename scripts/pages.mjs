@@ -55,8 +55,7 @@ const WITHOUT_NODE = {
       const absent = Object.keys(await import(name)).filter((one) => !own.includes(one))
       const contents = [
         own.length === 0 ? '' : `export { ${own.join(', ')} } from ${JSON.stringify(file)}`,
-        `function absent() { throw new Error(${JSON.stringify(`${name} is not available in a browser`)}) }`,
-        `export { ${absent.map((one) => `absent as ${one}`).join(', ')} }`,
+        absentExports(absent, `${name} is not available in a browser`),
       ].join('\n')
       return { contents, resolveDir: path.resolve('.') }
     })
@@ -80,8 +79,31 @@ const WITHOUT_KEY_DOCS = {
   },
 }
 
+/**
+ * Replaces the joins of the streams library with functions that throw. The lab's only topology
+ * (stream-app.ts) has no join, but esbuild cannot remove the unused methods that import them.
+ */
+const WITHOUT_JOINS = {
+  name: 'without-joins',
+  setup(build) {
+    build.onLoad(
+      { filter: /streams[\\/]dsl[\\/](foreign-key|stream|table)-join\.ts$/ },
+      ({ path: file }) => {
+        const names = readFileSync(file, 'utf8').match(/(?<=^export function )\w+/gm)
+        return { contents: absentExports(names, 'Joins are not available in the lab') }
+      },
+    )
+  },
+}
+
+/** Returns the source of exports that throw an error with this message when they are called. */
+function absentExports(names, message) {
+  return `function absent() { throw new Error(${JSON.stringify(message)}) }
+    export { ${names.map((one) => `absent as ${one}`).join(', ')} }`
+}
+
 export const WORKER_OPTIONS = {
-  plugins: [WITHOUT_NODE, WITHOUT_KEY_DOCS, versionOnly],
+  plugins: [WITHOUT_NODE, WITHOUT_KEY_DOCS, WITHOUT_JOINS, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 
