@@ -25,7 +25,7 @@ const FIRST_BATCHED_VERSION = 4
 const BROKER_DEFAULTS_VERSION = 4
 
 /** Errors that mean the coordinator has moved, is unavailable or is still loading its partition. */
-const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
+export const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   errors.COORDINATOR_LOAD_IN_PROGRESS,
   errors.COORDINATOR_NOT_AVAILABLE,
   errors.NOT_COORDINATOR,

@@ -11,7 +11,7 @@ import {
 } from '../../client/index.ts'
 import type { GroupMemberInfo } from './contract.ts'
 
-interface CoordinatedGroup {
+export interface CoordinatedGroup {
   readonly group: string
   readonly type: GroupType
   readonly node: number

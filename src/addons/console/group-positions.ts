@@ -2,7 +2,8 @@
 // start offset for a share group, whose members acknowledge records in any order.
 import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { type Client, type GroupType, listShareGroupOffsets } from '../../client/index.ts'
+import { type Client, listShareGroupOffsets } from '../../client/index.ts'
+import type { CoordinatedGroup } from './group-members.ts'
 
 export interface GroupPosition {
   readonly offset: number
@@ -15,12 +16,6 @@ export interface GroupPosition {
 
 /** A group's positions by topic and partition. */
 export type GroupPositions = ReadonlyMap<string, ReadonlyMap<number, GroupPosition>>
-
-interface CoordinatedGroup {
-  readonly group: string
-  readonly type: GroupType
-  readonly node: number
-}
 
 /** Returns the positions by group. Partitions in which a group has no position are omitted. */
 export async function fetchPositions(

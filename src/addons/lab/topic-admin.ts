@@ -6,6 +6,7 @@ import { CreatePartitions } from '../../../protocol/api/37-create-partitions.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
 import { RESOURCE_BROKER, RESOURCE_TOPIC } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
+import type { AdminResult } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { alterConfigs } from '../../client/configs.ts'
 import { EARLIEST, listOffsets } from '../../client/consume.ts'
@@ -22,11 +23,6 @@ export interface Setting {
   readonly topic: string | null
   readonly name: string
   readonly value: string
-}
-
-interface Response {
-  readonly errorCode: number
-  readonly errorMessage: string | null
 }
 
 export class TopicAdmin {
@@ -108,7 +104,7 @@ export class TopicAdmin {
    * message. On a retry, the error code `done` counts as success, because it means that an earlier
    * attempt succeeded.
    */
-  #retry(done: number, send: () => Promise<Response>): Promise<string | null> {
+  #retry(done: number, send: () => Promise<AdminResult>): Promise<string | null> {
     const attempt = async (failures: number): Promise<string | null> => {
       const { errorCode, errorMessage } = await send()
       if (errorCode === errors.NONE || (failures > 0 && errorCode === done)) return null

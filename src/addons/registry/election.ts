@@ -12,6 +12,7 @@ import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import { coordinatorOf } from '../../client/admin.ts'
 import { Client, type ClientOptions } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
+import { REBALANCE_ERRORS } from '../../client/group-member.ts'
 import { isJsonObject } from '../../net/rest/exchange.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { Conditions } from './conditions.ts'
@@ -133,7 +134,7 @@ export class Election {
         const why = messageOf(error)
         if (errorCode === errors.FENCED_INSTANCE_ID) return this.#onFenced()
         if (errorCode === errors.UNKNOWN_MEMBER_ID) this.#member.memberId = ''
-        if (errorCode !== undefined && REJOIN_ERRORS.includes(errorCode)) {
+        if (errorCode !== undefined && REBALANCE_ERRORS.includes(errorCode)) {
           generationId = undefined
           this.#end('the leader election is still in progress')
           continue
@@ -231,12 +232,6 @@ export class Election {
     this.#conditions.changed()
   }
 }
-
-const REJOIN_ERRORS: readonly number[] = [
-  errors.REBALANCE_IN_PROGRESS,
-  errors.ILLEGAL_GENERATION,
-  errors.UNKNOWN_MEMBER_ID,
-]
 
 function assignmentsOf(
   members: ResponseOf<typeof JoinGroup>['members'],

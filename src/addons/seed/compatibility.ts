@@ -4,15 +4,6 @@ import type { Schema } from '../registry/formats/format.ts'
 export type Formats = typeof import('../registry/bundled-formats.ts')
 
 export const DEFAULT_LEVEL = 'BACKWARD'
-export const LEVELS = [
-  'NONE',
-  'BACKWARD',
-  'BACKWARD_TRANSITIVE',
-  'FORWARD',
-  'FORWARD_TRANSITIVE',
-  'FULL',
-  'FULL_TRANSITIVE',
-] as const
 
 /** Returns why `schema` cannot follow the `earlier` versions, or undefined if it can. */
 export function incompatibilityOf(

@@ -1,11 +1,12 @@
 // Reads the `schemas` section of seed.yaml: subjects, their versions and their references.
+import { LEVELS } from '../registry/config.ts'
 import type { ResolvedReference, SchemaType } from '../registry/formats/format.ts'
 import { isLikeVersion7 } from '../registry/release.ts'
 import { ImportFormatError } from '../record-files/fields.ts'
 import type { ColumnType } from '../record-files/table-cells.ts'
 import { avroSchemaOf, isAvroFile } from '../record-files/avro-file.ts'
 import { columnTypesOf } from './column-types.ts'
-import { DEFAULT_LEVEL, type Formats, incompatibilityOf, LEVELS } from './compatibility.ts'
+import { DEFAULT_LEVEL, type Formats, incompatibilityOf } from './compatibility.ts'
 import { type Field, suggestion } from './field.ts'
 import { type SeedFile, type SeedFolder, textOfFile } from './folder.ts'
 import type { SeedSchema } from './seed.ts'

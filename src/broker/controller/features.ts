@@ -2,7 +2,8 @@
 // (KIP-584). Supporting a level means understanding every record version that is allowed at that
 // level.
 import { assert } from '../../../base/assert.ts'
-import type { MetadataImage, VersionRange } from './image.ts'
+import type { VersionRange } from '../../../protocol/schema/versions.ts'
+import type { MetadataImage } from './image.ts'
 import type { ValueOf } from './records.ts'
 import type { MetadataState } from './state.ts'
 

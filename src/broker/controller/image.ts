@@ -2,6 +2,7 @@
 // image is immutable, and a new one is published when the high watermark of the metadata log
 // advances.
 import type { Uuid } from '../../../base/uuid.ts'
+import type { VersionRange } from '../../../protocol/schema/versions.ts'
 import type { ValueOf } from './records.ts'
 
 export interface PartitionImage {
@@ -38,11 +39,6 @@ export interface EndpointImage {
   readonly port: number
   /** The protocol code: 0 for PLAINTEXT, 1 for SSL, 2 for SASL_PLAINTEXT and 3 for SASL_SSL. */
   readonly securityProtocol: number
-}
-
-export interface VersionRange {
-  readonly min: number
-  readonly max: number
 }
 
 export interface BrokerImage {

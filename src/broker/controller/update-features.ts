@@ -2,6 +2,7 @@
 // updates in a request are applied atomically.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { VersionRange } from '../../../protocol/schema/versions.ts'
 import {
   KRAFT_VERSION,
   METADATA_VERSION,
@@ -9,7 +10,6 @@ import {
   SUPPORTED_FEATURES,
   supportsControllerRegistration,
 } from './features.ts'
-import type { VersionRange } from './image.ts'
 import type { UpdateFeaturesRequest, UpdateFeaturesResponse } from './messages.ts'
 import { type MetadataRecord, newRecord } from './records.ts'
 import { FEATURE_LEVELS, dependencyError } from './releases.ts'

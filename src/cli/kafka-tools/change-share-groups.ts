@@ -1,7 +1,7 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { sendToGroupCoordinator, deleteGroup, type ListedGroup } from '../../client/admin.ts'
+import { sendToGroupCoordinator, type ListedGroup } from '../../client/admin.ts'
 import {
   type Client,
   type GroupOffsets,
@@ -11,6 +11,7 @@ import {
 } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
+import { deleteEach, failureToDelete, GROUP_ERRORS } from './delete-consumer-groups.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
 import { defaultMessage, javaError } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
@@ -28,19 +29,9 @@ export async function deleteShareGroups(
   { listed, ids }: Deletion,
   print: (text: string) => void,
 ): Promise<void> {
-  const deleted: string[] = []
-  const failed: string[] = []
-  for (const id of new Set(ids)) {
-    const why = deletePrecheckError(id, listed) ?? (await failureToDelete(client, id))
-    if (why === undefined) deleted.push(id)
-    else failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
-  }
-  const names = deleted.map((id) => `'${id}'`).join(', ')
-  if (failed.length === 0) {
-    return print(`Deletion of requested share groups (${names}) was successful.\n`)
-  }
-  print(`\nError: Deletion of some share groups failed:\n${failed.join('\n')}\n`)
-  if (deleted.length > 0) print(`\nThese share groups were deleted successfully: ${names}\n`)
+  const remove = async (id: string) =>
+    deletePrecheckError(id, listed) ?? failureToDelete(client, id)
+  await deleteEach('share', new Set(ids), remove, print)
 }
 
 function deletePrecheckError(id: string, listed: readonly ListedGroup[]): string | undefined {
@@ -51,22 +42,6 @@ function deletePrecheckError(id: string, listed: readonly ListedGroup[]): string
   if (group.groupState === 'Empty') return undefined
   return javaError(errors.NON_EMPTY_GROUP, `Share group '${id}' is not EMPTY.`)
 }
-
-async function failureToDelete(client: Client, id: string): Promise<string | undefined> {
-  const { errorCode, errorMessage } = await deleteGroup(client, id)
-  return errorCode === errors.NONE ? undefined : javaError(errorCode, errorMessage)
-}
-
-/**
- * Group-level errors, for which Apache Kafka's tool prints only the message, without the exception
- * name.
- */
-const GROUP_ERRORS: ReadonlySet<number> = new Set([
-  errors.INVALID_GROUP_ID,
-  errors.GROUP_ID_NOT_FOUND,
-  errors.GROUP_AUTHORIZATION_FAILED,
-  errors.NON_EMPTY_GROUP,
-])
 
 export async function deleteShareOffsets(
   client: Client,

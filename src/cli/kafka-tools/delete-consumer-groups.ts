@@ -15,23 +15,35 @@ export async function deleteGroups(
   ids: readonly string[],
   print: (text: string) => void,
 ): Promise<void> {
+  const remove = (id: string) => failureToDelete(client, id)
+  await deleteEach('consumer', inHashMapOrder(ids, stringHash), remove, print)
+}
+
+/** Deletes the groups in order and prints the result. `remove` returns the reason of a failure. */
+export async function deleteEach(
+  type: 'consumer' | 'share',
+  ids: Iterable<string>,
+  remove: (id: string) => Promise<string | undefined>,
+  print: (text: string) => void,
+): Promise<void> {
   const deleted: string[] = []
   const failed: string[] = []
-  for (const id of inHashMapOrder(ids, stringHash)) {
-    const { errorCode, errorMessage } = await deleteGroup(client, id)
-    if (errorCode === errors.NONE) deleted.push(id)
-    else {
-      const why = javaError(errorCode, errorMessage)
-      failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
-    }
+  for (const id of ids) {
+    const why = await remove(id)
+    if (why === undefined) deleted.push(id)
+    else failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
   }
   const names = deleted.map((id) => `'${id}'`).join(', ')
   if (failed.length === 0) {
-    print(`Deletion of requested consumer groups (${names}) was successful.\n`)
-    return
+    return print(`Deletion of requested ${type} groups (${names}) was successful.\n`)
   }
-  print(`\nError: Deletion of some consumer groups failed:\n${failed.join('\n')}\n`)
-  if (deleted.length > 0) print(`\nThese consumer groups were deleted successfully: ${names}\n`)
+  print(`\nError: Deletion of some ${type} groups failed:\n${failed.join('\n')}\n`)
+  if (deleted.length > 0) print(`\nThese ${type} groups were deleted successfully: ${names}\n`)
+}
+
+export async function failureToDelete(client: Client, id: string): Promise<string | undefined> {
+  const { errorCode, errorMessage } = await deleteGroup(client, id)
+  return errorCode === errors.NONE ? undefined : javaError(errorCode, errorMessage)
 }
 
 interface Outcome {
@@ -87,7 +99,11 @@ async function partitionsOf(client: Client, topic: string): Promise<readonly num
   }
 }
 
-const GROUP_ERRORS: ReadonlySet<number> = new Set([
+/**
+ * Group-level errors, for which Apache Kafka's tool prints only the message, without the exception
+ * name.
+ */
+export const GROUP_ERRORS: ReadonlySet<number> = new Set([
   errors.INVALID_GROUP_ID,
   errors.GROUP_ID_NOT_FOUND,
   errors.GROUP_AUTHORIZATION_FAILED,

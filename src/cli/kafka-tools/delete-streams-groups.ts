@@ -2,8 +2,9 @@
 // internal topics.
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { deleteGroup, deleteTopics, findGroup } from '../../client/admin.ts'
+import { deleteTopics, findGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
+import { failureToDelete } from './delete-consumer-groups.ts'
 import { type DescribedStreams, describeStreams } from './describe-streams-groups.ts'
 import { javaError } from './java-error.ts'
 
@@ -26,12 +27,11 @@ export async function deleteStreamsGroups(
       ? internalTopicsOf(await describeStreams(client, id))
       : { names: [], warning: '' }
     print(warning)
-    const { errorCode, errorMessage } = await deleteGroup(client, id)
-    if (errorCode === errors.NONE) {
+    const why = await failureToDelete(client, id)
+    if (why === undefined) {
       deleted.push(id)
       if (internal.length > 0) topics.set(id, internal)
     } else {
-      const why = javaError(errorCode, errorMessage)
       failed.push(`* Group '${id}' could not be deleted due to: ${why}`)
     }
   }

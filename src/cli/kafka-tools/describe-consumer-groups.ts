@@ -10,6 +10,7 @@ import {
   topicOffsets,
   type TopicPartitions,
 } from '../../client/index.ts'
+import type { TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 
@@ -105,13 +106,8 @@ function numbersOf(at: OffsetAndMetadata | undefined, end: number | undefined): 
   return [offset, end, lag].map((number) => String(number ?? EMPTY_CELL))
 }
 
-interface TopicAndPartition {
-  readonly topic: string
-  readonly partition: number
-}
-
 /** Lists the assigned partitions, sorted by topic and partition. */
-function sortedPartitions(assigned: readonly TopicPartitions[]): TopicAndPartition[] {
+function sortedPartitions(assigned: readonly TopicPartitions[]): TopicPartition[] {
   return assigned
     .toSorted((one, other) => (one.topic < other.topic ? -1 : 1))
     .flatMap(({ topic, partitions }) =>
@@ -119,7 +115,7 @@ function sortedPartitions(assigned: readonly TopicPartitions[]): TopicAndPartiti
     )
 }
 
-function keyOf({ topic, partition }: TopicAndPartition): string {
+function keyOf({ topic, partition }: TopicPartition): string {
   return `${topic}:${partition}`
 }
 

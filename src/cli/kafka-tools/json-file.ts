@@ -1,13 +1,9 @@
 // Reads the JSON files in which several tools take a list of topics or partitions.
 import { isError } from '../../../base/built-in-types.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
+import type { TopicPartition } from '../../client/topic-partition.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { ToolError } from './options.ts'
-
-export interface NamedPartition {
-  readonly topic: string
-  readonly partition: number
-}
 
 /**
  * Returns the array called `name` in a JSON file. Throws if the file cannot be read or parsed, or
@@ -40,10 +36,10 @@ export function entriesOf(
 export function partitionsOf(
   context: CommandContext,
   file: string,
-): readonly (NamedPartition & Readonly<Record<string, unknown>>)[] {
+): readonly (TopicPartition & Readonly<Record<string, unknown>>)[] {
   return entriesOf(context, file, 'partitions').map((entry) => {
     if (Number.isInteger(entry['partition']))
-      return entry as unknown as NamedPartition & typeof entry
+      return entry as unknown as TopicPartition & typeof entry
     throw new ToolError(
       `${file}: an entry for topic ${String(entry['topic'])} needs an integer "partition".`,
     )

@@ -1,10 +1,10 @@
 // Implements kafka-leader-election, which triggers a preferred or unclean leader election.
 import { ElectLeaders } from '../../../protocol/api/43-elect-leaders.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { byTopic } from '../../client/topic-partition.ts'
+import { byTopic, type TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
-import { type NamedPartition, partitionsOf } from './json-file.ts'
+import { partitionsOf } from './json-file.ts'
 import { type ToolDeclaration, ToolFailure, type ToolOptions, ToolError } from './options.ts'
 import { apiTimeoutMs, serversOf, withToolClient } from './tool-client.ts'
 
@@ -95,7 +95,7 @@ export async function leaderElection(
 function selectedPartitions(
   context: CommandContext,
   options: ToolOptions,
-): readonly NamedPartition[] | null {
+): readonly TopicPartition[] | null {
   const places = ['topic', 'all-topic-partitions', 'path-to-json-file'] as const
   if (places.filter((name) => options.has(name)).length !== 1) {
     throw new ToolFailure(

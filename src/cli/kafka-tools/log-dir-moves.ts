@@ -6,12 +6,12 @@ import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { endsWithPath, isSamePath, platformOfPath } from '../../../storage/fs/path.ts'
 import type { Client } from '../../client/index.ts'
+import type { TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { javaError } from './java-error.ts'
-import type { NamedPartition } from './json-file.ts'
 import { ToolError } from './options.ts'
 
-interface Replica extends NamedPartition {
+interface Replica extends TopicPartition {
   readonly broker: number
 }
 

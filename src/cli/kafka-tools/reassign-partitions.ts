@@ -7,11 +7,11 @@ import { errors } from '../../../protocol/errors.ts'
 import { alterConfigs } from '../../client/configs.ts'
 import type { Client } from '../../client/index.ts'
 import { placeReplicas } from '../../broker/controller/placement.ts'
-import { byTopic } from '../../client/topic-partition.ts'
+import { byTopic, type TopicPartition } from '../../client/topic-partition.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { BOOTSTRAP_OPTIONS, bootstrapNodesOf, toController } from './bootstrap-options.ts'
 import { javaError } from './java-error.ts'
-import { entriesOf, type NamedPartition, partitionsOf } from './json-file.ts'
+import { entriesOf, partitionsOf } from './json-file.ts'
 import { startMoves, type DirectoryMove, describeReplicaDirs, statesOf } from './log-dir-moves.ts'
 import { type ToolDeclaration, type ToolOptions, ToolError } from './options.ts'
 import { onlyAction, rejectCombination, requireOptions, withToolClient } from './tool-client.ts'
@@ -97,7 +97,7 @@ interface Call {
   readonly options: ToolOptions
 }
 
-interface Move extends NamedPartition {
+interface Move extends TopicPartition {
   readonly replicas: readonly number[]
 }
 
@@ -161,7 +161,7 @@ function timeoutOf({ options }: Call): number {
   return options.number('timeout') ?? 10_000
 }
 
-function nameOf({ topic, partition }: NamedPartition): string {
+function nameOf({ topic, partition }: TopicPartition): string {
   return `${topic}-${partition}`
 }
 
@@ -290,7 +290,7 @@ async function checkOngoing({ client, options }: Call, moves: readonly Move[]): 
  */
 async function alter(
   client: Client,
-  moves: readonly (NamedPartition & { readonly replicas: readonly number[] | null })[],
+  moves: readonly (TopicPartition & { readonly replicas: readonly number[] | null })[],
   allowReplicationFactorChange = true,
 ): Promise<void> {
   const topics = Array.from(byTopic(moves), ([name, all]) => ({

@@ -6,7 +6,7 @@ import type { DraftOf, Read, Shape } from '../../../protocol/schema/field.ts'
 import type { Api } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
-import { coordinatorOf } from '../../client/admin.ts'
+import { COORDINATOR_ERRORS, coordinatorOf } from '../../client/admin.ts'
 import type { Link } from '../../client/link.ts'
 import { SESSION_TIMEOUT_MS } from '../simulation-settings.ts'
 
@@ -181,12 +181,6 @@ export class MemberSession {
     return this.#connection
   }
 }
-
-const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
-  errors.COORDINATOR_LOAD_IN_PROGRESS,
-  errors.COORDINATOR_NOT_AVAILABLE,
-  errors.NOT_COORDINATOR,
-])
 
 const UNKNOWN_MEMBER_ERRORS: ReadonlySet<number> = new Set([
   errors.UNKNOWN_MEMBER_ID,
