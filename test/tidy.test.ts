@@ -295,6 +295,35 @@ const COMMAND_IMPORTS = [
   'start -> background',
 ]
 
+/** The layers of src/testing, lowest first. The entry points at its top come after all of them. */
+const TESTING_ORDER = [
+  // The fixture's core.
+  'requests/',
+  'records/',
+  'waits/',
+  'arguments/',
+  'faults/',
+  'clients/',
+  'interceptor/',
+  'brokers/',
+  'schemas/',
+  'groups/',
+  'reset/',
+  // Chaos runs and traces.
+  'runners/',
+  'hazards/',
+  'hazards/output/',
+  'hazards/sends/',
+  'hazards/run/',
+  'trace/',
+  // The composition.
+  'kafka.ts',
+  'setup/',
+  'control-port/',
+]
+
+const MAX_FILES_IN_CYCLE = 10
+
 /** Matches files that run in a browser, where the injected interfaces do not exist. */
 const BROWSER_FILE = /(^|\/)(page|worker)\//
 
@@ -312,14 +341,7 @@ const tests = files
 describe('layers', () => {
   test('every file belongs to a top-level layer and imports from no higher layer', () => {
     const rank = (name: string): number => ORDER.findIndex((line) => line.test(name))
-    const violations = sources.flatMap((file) =>
-      rank(file.path) === -1
-        ? [file.path]
-        : file.imports
-            .filter((to) => rank(to) > rank(file.path))
-            .map((to) => `${file.path} -> ${to}`),
-    )
-    expect(violations).toEqual([])
+    expect(orderViolations(sources, rank)).toEqual([])
   })
 
   test('a file imports only from its own folder and the layers below it', () => {
@@ -351,6 +373,24 @@ describe('layers', () => {
       expect(findCycles(folderImports(top))).toEqual([])
     },
   )
+
+  test('outside the streams DSL, no import cycle has more than ten files, with types counted', () => {
+    const large = cyclicGroups(sources).filter(
+      (group) =>
+        group.length > MAX_FILES_IN_CYCLE &&
+        group.some((name) => !name.startsWith('src/addons/streams/dsl/')),
+    )
+    expect(large).toEqual([])
+  })
+
+  test('every folder of src/testing is a layer and imports from no higher one, even types', () => {
+    const rank = (name: string): number =>
+      /^src\/testing\/(?!kafka\.ts)[^/]+$/.test(name)
+        ? TESTING_ORDER.length
+        : TESTING_ORDER.findLastIndex((layer) => name.startsWith(`src/testing/${layer}`))
+    const own = sources.filter((file) => file.path.startsWith('src/testing/'))
+    expect(orderViolations(own, rank)).toEqual([])
+  })
 
   test('the command line has its shared code below the commands', () => {
     const upward = [...folderImports('src/cli/')].flatMap(([from, targets]) =>
@@ -542,6 +582,17 @@ describe('the package', () => {
   })
 })
 
+/** Returns the files that have no rank (-1), and the imports from a higher rank. */
+function orderViolations(all: readonly SourceFile[], rank: (name: string) => number): string[] {
+  return all.flatMap((file) =>
+    rank(file.path) === -1
+      ? [file.path]
+      : file.imports
+          .filter((to) => rank(to) > rank(file.path))
+          .map((to) => `${file.path} -> ${to}`),
+  )
+}
+
 function mayImport(from: string, to: string): boolean {
   if (!/^(base|protocol|storage|src)\//.test(to)) return true
   const layer = prefixOf(from)
@@ -585,6 +636,27 @@ function findCycles(imports: ReadonlyMap<string, readonly string[]>): string[] {
   }
   for (const name of imports.keys()) visit(name, [])
   return found
+}
+
+/** Groups the files that all reach one another through imports (Tarjan's algorithm). */
+function cyclicGroups(all: readonly SourceFile[]): string[][] {
+  const imports = new Map(all.map((file) => [file.path, file.imports]))
+  const depths = new Map<string, number>()
+  const stack: string[] = []
+  const groups: string[][] = []
+  const visit = (name: string): number => {
+    if (depths.has(name)) return depths.get(name)!
+    const depth = stack.push(name) - 1
+    depths.set(name, depth)
+    const lowest = Math.min(depth, ...(imports.get(name) ?? []).map(visit))
+    if (lowest < depth) return lowest
+    const group = stack.splice(depth)
+    for (const member of group) depths.set(member, Infinity)
+    groups.push(group)
+    return Infinity
+  }
+  for (const name of imports.keys()) visit(name)
+  return groups
 }
 
 function reachable(all: readonly SourceFile[], entries: readonly string[]): Set<string> {

@@ -8,13 +8,15 @@ import {
   type StandingHazards,
   withStandingHazards,
 } from '../testing/hazards/run/standing-hazards.ts'
-import { TestKafka, type TopicDeclaration } from '../testing/kafka.ts'
+import { TestKafka } from '../testing/kafka.ts'
+import type { TopicDeclaration } from '../testing/arguments/start-options.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
 import type { StartedCluster } from '../testing/brokers/started.ts'
 import { topicsInEnvironment } from '../addons/seed/topic-option.ts'
 import { brokerConfigOf } from './broker-config.ts'
 import { type Container, loggerOf, type Service } from './container.ts'
 import { type Image, likeOf } from './images.ts'
+import { HazardRunner } from '../testing/hazards/run/hazard-runner.ts'
 
 export interface KafkaSettings {
   readonly hazards: StandingHazards
@@ -59,7 +61,9 @@ export async function startContainerBroker(
 ): Promise<ContainerBroker> {
   const log = loggerOf(container)
   for (const warning of config.warnings) log.warn(warning)
-  const instruments = new TestEnvironment(container.network, { configFiles: container.files })
+  const instruments = new TestEnvironment(HazardRunner, container.network, {
+    configFiles: container.files,
+  })
   const { port } = config.listeners.find(({ isController }) => !isController)!
   const kafka = createKafkaOn(
     async (): Promise<StartedCluster> => {

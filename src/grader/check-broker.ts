@@ -7,6 +7,7 @@ import type { TestKafka } from '../testing/kafka.ts'
 import { startBrokers } from '../testing/setup/start-brokers.ts'
 import { createKafkaOn } from '../testing/setup/start-kafka.ts'
 import type { StartedCluster } from '../testing/brokers/started.ts'
+import type { TracedCluster } from '../testing/trace/fixture-trace.ts'
 
 /** More than any scenario starts. */
 const MAX_INSTANCES = 10
@@ -44,7 +45,8 @@ export async function startCheckBroker(
     trace: true,
   })
   await kafka.start()
-  started!.instruments.traffic.tracer!.lanesByListener = LANES
+  const { tracer } = (started as TracedCluster).instruments.traffic
+  tracer!.lanesByListener = LANES
   return { kafka, started: started!, topics: Object.keys(topics) }
 }
 

@@ -13,7 +13,8 @@ export type {
   HazardSkip,
 } from './hazards/hazard.ts'
 export { type Hooks, kafkaInHooks, type UseKafkaOptions } from './setup/hooks.ts'
-export type { DeclareOptions, TestKafka, TopicDeclaration } from './kafka.ts'
+export type { DeclareOptions, TestKafka } from './kafka.ts'
+export type { TopicDeclaration } from './arguments/start-options.ts'
 export type {
   Content,
   KafkaRecord,
@@ -22,12 +23,8 @@ export type {
   SchemaChoice,
 } from './records/record.ts'
 export type { ApiName, SeenRequest, SeenRequestOf, SentBatch } from './requests/request-log.ts'
-export {
-  createKafka,
-  type SeededKafkaOptions,
-  startKafka,
-  type StartKafkaOptions,
-} from './setup/start-kafka.ts'
+export { createKafka, startKafka } from './setup/start-kafka.ts'
+export type { SeededKafkaOptions, StartKafkaOptions } from './arguments/start-options.ts'
 export type { AdvanceOptions, TestClock } from './brokers/test-clock.ts'
 export type { SaveTraceOptions, Trace } from './trace/trace.ts'
 export { type WaitOptions, WaitTimeout } from './waits/waits.ts'

@@ -3,8 +3,9 @@
 import { isError } from '../../../base/built-in-types.ts'
 import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/control-port/clusters.ts'
-import type { TestKafka, TopicDeclaration } from '../../testing/kafka.ts'
-import type { StartKafkaOptions } from '../../testing/setup/start-kafka.ts'
+import type { TestKafka } from '../../testing/kafka.ts'
+import type { TopicDeclaration } from '../../testing/arguments/start-options.ts'
+import type { StartKafkaOptions } from '../../testing/arguments/start-options.ts'
 import type { Accept, ConnectionRouter } from '../../net/shared-port.ts'
 import type { Connection, Program, Programs } from '../../platform/programs.ts'
 

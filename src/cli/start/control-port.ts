@@ -18,6 +18,7 @@ import type { OwnBroker } from './own-broker.ts'
 import type { Seeding } from './seed.ts'
 import { FixtureSeed } from '../../testing/brokers/seed.ts'
 import { version } from '../shared/version.ts'
+import { HazardRunner } from '../../testing/hazards/run/hazard-runner.ts'
 
 export interface ControlEndpoint extends ControlPort, OwnBroker {
   /**
@@ -37,7 +38,7 @@ export async function openControlEndpoint(
   token?: string,
   seeding?: Seeding,
 ): Promise<ControlEndpoint> {
-  const instruments = new TestEnvironment(seeding?.network(), undefined, detectors)
+  const instruments = new TestEnvironment(HazardRunner, seeding?.network(), undefined, detectors)
   let broker: RunningBroker
   let parts: BrokerInternals | undefined
   let clusters: Clusters | undefined

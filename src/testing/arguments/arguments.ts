@@ -5,7 +5,7 @@ import { apis } from '../../../protocol/api/index.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import type { TopicDeclaration } from '../kafka.ts'
+import type { TopicDeclaration } from './start-options.ts'
 import {
   type Content,
   headerPairs,

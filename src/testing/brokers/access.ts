@@ -10,9 +10,7 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import { type KafkaJsSasl, kafkaJsSasl } from '../../security/kafkajs-sasl.ts'
 import type { OwnCertificates } from '../../security/local-ca.ts'
 import { checkFields, rejectValue } from '../arguments/arguments.ts'
-
-/** Maps user names to passwords. */
-export type Users = Readonly<Record<string, string>>
+import type { Users } from '../arguments/start-options.ts'
 
 export interface AccessOptions {
   readonly users?: Users

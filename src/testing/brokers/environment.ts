@@ -22,7 +22,7 @@ import { InsideNetwork } from '../../net/inside-network.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
-import { TestInterceptor } from '../interceptor/interceptor.ts'
+import { type HazardHooksClass, TestInterceptor } from '../interceptor/interceptor.ts'
 import { clientProcesses } from '../../platform/client-process.ts'
 
 /** Where a broker reads the files and URLs that its configuration names. */
@@ -41,12 +41,7 @@ export class TestEnvironment {
   readonly clock = new AdjustableClock(this.machineClock)
   readonly network: InsideNetwork
   readonly detectors: FindingDetectors
-  readonly traffic = new TestInterceptor(
-    (socket) => this.network.isInside(socket),
-    () => this.detectors.disturb(),
-    this.clock,
-    (warning) => this.warnOnce(warning),
-  )
+  readonly traffic: TestInterceptor
   /** Shows a warning to the user, although the fixture's log is silent by default. */
   showWarning = (warning: string): void => process.emitWarning(warning, 'SamsaWarning')
   readonly #warnings = new Set<string>()
@@ -60,10 +55,17 @@ export class TestEnvironment {
 
   /** `network` carries the connections from other processes. */
   constructor(
+    HazardRunner: HazardHooksClass,
     network: Network = tcpNetwork(),
     configSources: ConfigSources = { configFiles: nodeFileSystem(), fetchText },
     detectors = new FindingDetectors(systemClock()),
   ) {
+    this.traffic = new TestInterceptor(
+      (socket) => this.network.isInside(socket),
+      () => this.detectors.disturb(),
+      { HazardRunner, clock: this.clock },
+      (warning) => this.warnOnce(warning),
+    )
     this.detectors = detectors
     this.#configSources = configSources
     this.network = new InsideNetwork(network, this.machineClock)

@@ -4,9 +4,17 @@ import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { FIRST_OUTSIDE_PORT } from '../../net/inside-network.ts'
 import type { Network } from '../../net/network.ts'
-import type { BrokerLayout } from '../control-port/embedded-layout.ts'
 import { MAX_NODES } from './nodes.ts'
-import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
+
+/** Replaces the default of consecutive ports and of broker IDs from 1. */
+export interface BrokerLayout {
+  /** The port of each broker. 0 stands for a free port. */
+  readonly ports?: readonly number[] | undefined
+  readonly firstBrokerId?: number | undefined
+  /** Whether the start fails if the `port` option cannot be used, instead of taking a free port. */
+  readonly isPortRequired?: boolean
+}
 
 const MAX_PORT = 65_535
 /** Matches the port of each entry in `listeners` or `advertised.listeners`. */

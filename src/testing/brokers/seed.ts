@@ -8,7 +8,7 @@ import { loadSeed } from '../../addons/seed/load.ts'
 import type { Seed } from '../../addons/seed/seed.ts'
 import type { Client } from '../../client/client.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import type { StartKafkaOptions } from '../setup/start-kafka.ts'
+import type { StartKafkaOptions } from '../arguments/start-options.ts'
 import type { StartedCluster } from './started.ts'
 
 export class FixtureSeed {

@@ -10,7 +10,7 @@ import { isTestRunner } from '../../../base/test-runner.ts'
 import { portFailure } from './fixed-ports.ts'
 import { guardEnvironment } from './guard-environment.ts'
 import { registryGuard } from './port-access.ts'
-import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import type { StartedCluster } from './started.ts'
 
 export async function startRegistry(

@@ -3,11 +3,11 @@
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Socket, SocketEvents } from '../../net/network.ts'
 import { distinctFindings, type Finding } from '../../telemetry/finding.ts'
-import type { BrokerLayout } from './embedded-layout.ts'
-import { withFreePorts } from '../brokers/fixed-ports.ts'
+import { type BrokerLayout, withFreePorts } from '../brokers/fixed-ports.ts'
 import { TestKafka } from '../kafka.ts'
 import { startOnGivenPort } from '../setup/start-brokers.ts'
-import { createKafkaOn, type SeededKafkaOptions } from '../setup/start-kafka.ts'
+import { createKafkaOn } from '../setup/start-kafka.ts'
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 
 /** Limits memory use. Each cluster needs some megabytes. */

@@ -2,17 +2,8 @@
 // test framework, such as Spring's @EmbeddedKafka.
 import { brokerKey, withoutListenerPrefix } from '../../config/keys/index.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
-import { checkPort } from '../brokers/fixed-ports.ts'
-import type { SeededKafkaOptions } from '../setup/start-kafka.ts'
-
-/** Replaces the default of consecutive ports and of broker IDs from 1. */
-export interface BrokerLayout {
-  /** The port of each broker. 0 stands for a free port. */
-  readonly ports?: readonly number[] | undefined
-  readonly firstBrokerId?: number | undefined
-  /** Whether the start fails if the `port` option cannot be used, instead of taking a free port. */
-  readonly isPortRequired?: boolean
-}
+import { type BrokerLayout, checkPort } from '../brokers/fixed-ports.ts'
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 
 export const EMBEDDED_FIELDS = {
   ports: {

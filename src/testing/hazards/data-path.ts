@@ -5,7 +5,7 @@ import type { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
-import type { ArrivedRequest, Delivery } from '../../broker/handlers/dispatch/interceptor.ts'
+import type { ArrivedRequest } from '../../broker/handlers/dispatch/interceptor.ts'
 import { rejectPartitions } from '../requests/topic-fields.ts'
 import { readerKey } from '../clients/consumer-positions.ts'
 import type { GroupMember } from '../clients/group-members.ts'
@@ -13,16 +13,7 @@ import type { Behavior, ClusterView, ResponseChange } from './behavior.ts'
 import { isMultiplexing } from './libraries.ts'
 import { PartitionRead, type ReadSource } from './partition-read.ts'
 import { PartitionWrite } from './partition-write.ts'
-
-/** How hazards change a response and its delivery. */
-export interface HazardEffect {
-  readonly response: ResponseChange
-  /**
-   * Returns whether to delay or drop the response. Called after `response`, because it depends on
-   * the response.
-   */
-  readonly delivery?: () => Delivery
-}
+import type { HazardEffect } from '../interceptor/interceptor.ts'
 
 /**
  * The delay of a response whose records are all held back. The broker had records and so did not

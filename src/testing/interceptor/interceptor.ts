@@ -5,6 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
 import type {
   ArrivedRequest,
+  Delivery,
   Interceptor,
   InterceptorSlot,
   Intervention,
@@ -12,7 +13,6 @@ import type {
 import type { Socket } from '../../net/network.ts'
 import { Faults } from '../faults/faults.ts'
 import { GroupMembers } from '../clients/group-members.ts'
-import { HazardRunner } from '../hazards/run/hazard-runner.ts'
 import { LateAcknowledgements } from './late-acknowledgements.ts'
 import { ConsumerPositions } from '../clients/consumer-positions.ts'
 import { RequestLog } from '../requests/request-log.ts'
@@ -26,8 +26,36 @@ import { redirectToLeader, StaleMetadata } from './stale-metadata.ts'
 import { RequestGate } from './request-gate.ts'
 import { RestartOffsets } from './restart-offsets.ts'
 import { LiveClients } from '../clients/live-clients.ts'
-import type { RequestTracer } from '../trace/request-tracer.ts'
 import { limitFetchWait } from './fetch-wait.ts'
+
+/** How hazards change a response and its delivery. */
+export interface HazardEffect {
+  readonly response: (response: unknown) => unknown
+  /**
+   * Returns whether to delay or drop the response. Called after `response`, because it depends on
+   * the response.
+   */
+  readonly delivery?: () => Delivery
+}
+
+/** The class that runs the hazards. It belongs to a higher layer, so the caller passes it in. */
+export type HazardHooksClass = new (
+  clock: Clock,
+  seen: Pick<TestInterceptor, 'members' | 'readers'>,
+  interferes: () => void,
+) => {
+  brokerStarts(parts: BrokerInternals): void
+  meet(arrived: ArrivedRequest, isInside: boolean): HazardEffect | undefined
+  settle(): Promise<void>
+}
+
+interface TraceHooks {
+  readonly recorder: { add(event: { kind: 'clock'; text: string }): void }
+  inside(arrived: ArrivedRequest, effect: Intervention | undefined): Intervention | undefined
+  arrived(arrived: ArrivedRequest): (response: unknown, isLost: boolean) => void
+  faultInjected(arrived: ArrivedRequest, fault: Intervention): void
+  transactionTimedOut(transactionalId: string, timeoutMs: number): void
+}
 
 export class TestInterceptor implements Interceptor {
   readonly faults: Faults
@@ -43,9 +71,9 @@ export class TestInterceptor implements Interceptor {
   readonly staleMetadata = new StaleMetadata()
   readonly gate = new RequestGate()
   readonly #brokers = new Map<number, { parts: BrokerInternals; dispatcher: InterceptorSlot }>()
-  readonly hazards: HazardRunner
+  readonly hazards: InstanceType<HazardHooksClass>
   /** Present while a trace is being recorded. */
-  tracer: RequestTracer | undefined
+  tracer: TraceHooks | undefined
   /** Takes the place of the fault rules while `samsa exercise check` plays a scenario. */
   script: Interceptor | undefined
   readonly #lateAcks = new LateAcknowledgements()
@@ -61,7 +89,7 @@ export class TestInterceptor implements Interceptor {
   constructor(
     isInside: (socket: Socket) => boolean,
     interferes: () => void,
-    clock: Clock,
+    { HazardRunner, clock }: { HazardRunner: HazardHooksClass; clock: Clock },
     warn: (warning: string) => void,
   ) {
     const { members, readers } = this

@@ -3,7 +3,7 @@
 import { type MetadataImage, RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
 import { checkTopic } from '../arguments/arguments.ts'
-import type { TopicDeclaration } from '../kafka.ts'
+import type { TopicDeclaration } from '../arguments/start-options.ts'
 
 export type TopicDeclarations = Readonly<Record<string, TopicDeclaration>>
 

@@ -4,7 +4,7 @@ import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
 import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
-import type { TopicDeclaration } from '../kafka.ts'
+import type { TopicDeclaration } from '../arguments/start-options.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 
 export async function topicsOf({

@@ -3,7 +3,8 @@
 // in parallel have separate brokers.
 import { checkFields, rejectValue } from '../arguments/arguments.ts'
 import type { TestKafka } from '../kafka.ts'
-import { createKafka, OPTION_NAMES, type SeededKafkaOptions } from './start-kafka.ts'
+import { createKafka, OPTION_NAMES } from './start-kafka.ts'
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import { failedWith } from '../runners/failed-tests.ts'
 import { afterTest } from './after-test.ts'
 

@@ -8,15 +8,15 @@ import { tcpNetwork } from '../../net/tcp-network.ts'
 import { type Logger, silentLogger } from '../../../base/logger.ts'
 import { isTestRunner } from '../../../base/test-runner.ts'
 import { Access, CLIENTS } from '../brokers/access.ts'
-import type { BrokerLayout } from '../control-port/embedded-layout.ts'
+import { type BrokerLayout, checkPortsAreFree, withPortFallback } from '../brokers/fixed-ports.ts'
 import { TestEnvironment } from '../brokers/environment.ts'
-import { checkPortsAreFree, withPortFallback } from '../brokers/fixed-ports.ts'
 import { Nodes } from '../brokers/nodes.ts'
 import { keptPorts } from '../../net/shared-port.ts'
 import { SingleBroker } from '../brokers/single-broker.ts'
-import type { SeededKafkaOptions, StartKafkaOptions } from './start-kafka.ts'
+import type { SeededKafkaOptions, StartKafkaOptions } from '../arguments/start-options.ts'
 import { type StartedCluster, stopBrokers } from '../brokers/started.ts'
 import { fixtureVariables } from './enclosing-round.ts'
+import { HazardRunner } from '../hazards/run/hazard-runner.ts'
 
 /**
  * Starts the brokers, and the add-ons that are requested. Clients connect through `network`
@@ -90,7 +90,7 @@ async function startCluster(
     return config
   }
   const kept = count === 1 && network !== undefined ? keptPorts(network) : undefined
-  const instruments = new TestEnvironment(kept ?? network)
+  const instruments = new TestEnvironment(HazardRunner, kept ?? network)
   instruments.showWarning = (warning) => showWarning(options.log, warning)
   const access = await Access.of(options, instruments.machineClock.now())
   if (access !== undefined && options.config?.['listeners'] !== undefined) {

@@ -1,71 +1,16 @@
-// The functions that create the test fixture, `startKafka` and `createKafka`, and their options.
+// The functions that create the test fixture, `startKafka` and `createKafka`.
 import { StartFailure } from '../../../base/start-failure.ts'
 import { checkedOptions, replaceFlagsWithOptions } from '../../config/start-options.ts'
-import type { Logger } from '../../../base/logger.ts'
-import { checkUsers, type Users } from '../brokers/access.ts'
+import { checkUsers } from '../brokers/access.ts'
 import { checkTopics } from '../arguments/arguments.ts'
 import { enclosingRound, RoundMember } from './enclosing-round.ts'
 import { checkPorts } from '../brokers/fixed-ports.ts'
 import { type StandingHazards, standingHazardsIn } from '../hazards/run/standing-hazards.ts'
-import { TestKafka, type TopicDeclaration } from '../kafka.ts'
+import { TestKafka } from '../kafka.ts'
 import { startBrokers } from './start-brokers.ts'
-import type { StartedCluster } from '../brokers/started.ts'
+import type { TracedCluster } from '../trace/fixture-trace.ts'
 import { ignoredMaps } from '../arguments/ignored-input.ts'
-
-/** Options of startKafka. */
-export interface StartKafkaOptions {
-  /**
-   * The topics to create, with their partition counts, such as { orders: 3 }. `reset()` empties
-   * them.
-   */
-  readonly topics?: Readonly<Record<string, TopicDeclaration>>
-  /** The number of brokers, from 1 to 7. Their IDs start at 1. Default: 1. */
-  readonly brokers?: number
-  /** The port on localhost. Further brokers take the next ports. Default: free ports. */
-  readonly port?: number
-  /** Kafka's configuration keys, such as { 'auto.create.topics.enable': 'false' }. */
-  readonly config?: Readonly<Record<string, string>>
-  /**
-   * SASL users and their passwords, such as { alice: 'secret' }. `clientSettings()` returns the
-   * matching client settings. Default: no authentication.
-   */
-  readonly users?: Users
-  /** Enables TLS with a generated certificate. Default: false. */
-  readonly tls?: boolean
-  /** Also starts a schema registry, at `schemaRegistryUrl`. Default: only if the seed has schemas. */
-  readonly schemaRegistry?: boolean
-  /** Receives the broker's log lines. Default: none are written. */
-  readonly log?: Logger
-}
-
-/**
- * All options of startKafka. This is a separate type, so that existing code with
- * `Required<StartKafkaOptions>` still compiles.
- */
-export interface SeededKafkaOptions extends StartKafkaOptions {
-  /**
-   * The path of a seed folder, whose topics, records, schemas and group offsets are loaded at
-   * startup and restored by `reset()`. A relative path is resolved against the working directory.
-   */
-  readonly seed?: string
-  /** Starts a schema registry on this port of localhost. Default: a free port. */
-  readonly schemaRegistryPort?: number
-  /** Also opens an MQTT port, at `mqttUrl`. Default: only with `mqttRoutes` or `mqttPort`. */
-  readonly mqtt?: boolean
-  /**
-   * Opens an MQTT port with these routes, such as ['meters/+/power => readings key={1}']. Default:
-   * all messages go to the topic 'mqtt'.
-   */
-  readonly mqttRoutes?: readonly string[]
-  /** Accepts MQTT clients on this port of localhost. Default: a free port. */
-  readonly mqttPort?: number
-  /**
-   * Records a timeline, including the keys and values of records. Give the folder for its HTML
-   * files, or true for 'samsa-traces'. `useKafka` writes a file for each failed test. Without
-   * `useKafka`, a wait that times out writes one if a folder is given. Default: false.
-   */
-  readonly trace?: string | boolean
-}
+import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 
 const OPTIONS = {
   topics: 'object',
@@ -151,7 +96,7 @@ export function createKafkaOn(
   checkPorts(given)
   return new TestKafka(topics, async () => {
     try {
-      const started = { ...((await start(given)) as StartedCluster), trace: given.trace || false }
+      const started = { ...((await start(given)) as TracedCluster), trace: given.trace || false }
       for (const warning of ignoredMaps({ topics, users, config: given.config }))
         started.instruments.warnOnce(warning)
       return joinRound(started, standingHazardsIn(options))
@@ -166,7 +111,7 @@ export function createKafkaOn(
  * Installs the hazards of `samsa run`. Its own brokers pass them in `hazards`. Any other broker
  * joins the round of the `samsa run` that started this process, if there is one.
  */
-function joinRound(started: StartedCluster, hazards: StandingHazards | undefined): StartedCluster {
+function joinRound(started: TracedCluster, hazards: StandingHazards | undefined): TracedCluster {
   const { traffic, detectors, leniencies } = started.instruments
   const round = hazards === undefined ? enclosingRound() : undefined
   const member = round && new RoundMember(round, () => detectors.findingsSinceStart())

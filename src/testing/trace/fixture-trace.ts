@@ -29,6 +29,7 @@ import { decodeWithSchemas } from './schema-decoding.ts'
 import { TraceSpool } from './spool.ts'
 import type { SaveTraceOptions, Trace } from './trace.ts'
 import type { WaitFilter } from './wait-filter.ts'
+import type { HazardRunner } from '../hazards/run/hazard-runner.ts'
 
 export const DEFAULT_TRACE_FOLDER = 'samsa-traces'
 
@@ -36,6 +37,11 @@ export const DEFAULT_TRACE_FOLDER = 'samsa-traces'
 const LATE_WRITE_MS = 1000
 const MAX_LISTED_RECORDS = 20
 const MAX_KEY_LENGTH = 60
+
+/** A StartedCluster with the full types of its hazards and tracer, which lower layers lack. */
+export type TracedCluster = {
+  readonly instruments: { traffic: { hazards: HazardRunner; tracer: RequestTracer | undefined } }
+} & StartedCluster
 
 export interface TracedWait extends Pick<EventFields, 'topic' | 'group'> {
   /** Called only if tracing is on. */
@@ -47,10 +53,10 @@ export interface TracedWait extends Pick<EventFields, 'topic' | 'group'> {
 export class FixtureTrace implements Trace {
   /** Whether a test runner's hook saves the trace of a failed test. Otherwise a timeout does. */
   isSavedByRunner = false
-  readonly #runningCluster: () => StartedCluster
+  readonly #runningCluster: () => TracedCluster
   #spool: TraceSpool | undefined
 
-  constructor(running: () => StartedCluster) {
+  constructor(running: () => TracedCluster) {
     this.#runningCluster = running
   }
 
