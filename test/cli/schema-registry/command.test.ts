@@ -122,18 +122,18 @@ async function expectGuarded(url: string) {
 
 describe('registry embedded in a broker', () => {
   test("authenticates the listener's users and authorizes changes with the broker's ACLs", async () => {
-    await expectGuarded((await securedBroker()).ports.registry)
+    await expectGuarded((await securedBroker()).ports.registry.url)
   })
 
   test('is reset through the control port and keeps working', async () => {
     const { ports } = await broker(['listeners=PLAINTEXT://127.0.0.1:0'], { 'control-port': '0' })
     const control = `http://127.0.0.1:${ports.control.port}`
     const told = await (await fetch(`${control}/status`)).json()
-    expect(told).toMatchObject({ schemaRegistryUrl: ports.registry })
+    expect(told).toMatchObject({ schemaRegistryUrl: ports.registry.url })
     for (const _ of [1, 2]) {
-      expect(await status(ports.registry, 'PUT /config/a', undefined, {})).toBe(200)
+      expect(await status(ports.registry.url, 'PUT /config/a', undefined, {})).toBe(200)
       await status(control, 'POST /reset')
-      expect(await status(ports.registry, 'GET /config/a')).toBe(404)
+      expect(await status(ports.registry.url, 'GET /config/a')).toBe(404)
     }
   })
 })
