@@ -31,7 +31,7 @@ export const USAGE = `npm run bench -- [options]
   --findings-work    Like --work, but compare findings on with findings off
   --list             List the workloads and their durations
   --prepare          Compile and download everything that a run needs, then exit
-  --report FILE      Generate docs/performance.md and its charts from a results file
+  --report FILE      Generate the performance pages and charts from a results file
   --with FILE        With --report, first merge the workloads of this later run into the results file
 `
 

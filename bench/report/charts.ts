@@ -1,4 +1,4 @@
-// Defines the charts of docs/performance.md. A chart is omitted if the results file lacks its workload.
+// Defines the charts of the detailed results. A chart is omitted if the results file lacks its workload.
 import { median } from '../method/statistics.ts'
 import { summaryOf, type Results, type StoredRun, type StoredWorkload } from '../results.ts'
 import type { Curve, PeerName } from '../workload.ts'

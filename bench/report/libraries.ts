@@ -1,4 +1,4 @@
-// Formats the comparisons with other libraries, for docs/performance.md and for the terminal.
+// Formats the comparisons with other libraries, for the detailed results and for the terminal.
 import { type Side, SIDES, type Size } from '../libraries/workload.ts'
 import { summary, type Summary } from '../method/statistics.ts'
 import type { StoredComparison } from '../results.ts'

@@ -1,4 +1,4 @@
-// The text of docs/performance.md that describes the comparisons with other libraries. It must not
+// The text of the detailed results that describes the comparisons with other libraries. It must not
 // state results, because it is reused for every results file.
 import { WARM_UP_SECONDS } from '../libraries/turns.ts'
 import type { Area } from '../libraries/workload.ts'
@@ -19,7 +19,7 @@ To repeat them, run \`npm run bench -- --libraries\`, and add \`--workload NAME\
 export const LIBRARY_SECTIONS: Readonly<Record<Area, { title: string; text: string }>> = {
   streams: {
     title: 'Stream processing',
-    text: `Each run starts a new application, with [samsa/streams](add-ons/streams.md) or with Kafka Streams. It processes the same
+    text: `Each run starts a new application, with [samsa/streams](../../docs/add-ons/streams.md) or with Kafka Streams. It processes the same
 existing input on one thread. Topics have 4 partitions, and input values are strings of 50 bytes. The filter keeps half
 of the records, and the map converts them to upper case. The join is an inner join of two streams with a time difference
 of 2 seconds, in which each record has one match.
@@ -55,7 +55,7 @@ for the kafkajs consumer, after it has joined its group.
     text: `Each run repeats one operation on 1,000 different values. One schema is an order with eight fields. The nested schema
 is an order with a customer, an address, one to five items and up to four tags.
 
-- Samsa is measured through [\`schemaSerde\`](add-ons/schema-registry.md#use-schemas-in-samsastreams), so it also writes or reads
+- Samsa is measured through [\`schemaSerde\`](../../docs/add-ons/schema-registry.md#use-schemas-in-samsastreams), so it also writes or reads
   the schema ID of each record. The other libraries handle only the payload.
 - protobufjs encodes and decodes its own message objects, without verifying them or converting them to plain objects.
   Samsa checks the values that it encodes, and decodes to plain objects.

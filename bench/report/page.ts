@@ -1,46 +1,36 @@
-// Generates the text of docs/performance.md. Every result on the page comes from a results file.
+// Generates the text of bench/results/README.md. Every result on the page comes from a results file.
 import { FULL_WARM_UP, MAX_STEAL } from '../method/run.ts'
-import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
+import { summaryOf, type Results, type StoredWorkload } from '../results.ts'
 import type { SpringResults } from '../spring/results.ts'
 import { springSection } from '../spring/section.ts'
 import type { TaskResults } from '../tasks/results.ts'
-import { taskSection, taskSummary } from '../tasks/section.ts'
-import type { PeerName, Row } from '../workload.ts'
+import { taskSection } from '../tasks/section.ts'
+import type { PeerName } from '../workload.ts'
 import type { Picture } from './charts.ts'
+import {
+  cellsOf,
+  COLUMNS,
+  isAboutClient,
+  isTlsRatio,
+  labelOf,
+  ledByApache,
+  LEGEND,
+  type Measured,
+  measuredIn,
+  withAbsolute,
+} from './comparison.ts'
 import { librariesPart } from './libraries.ts'
 import { markdownTable } from './markdown.ts'
-import { number, overlaps, timesText } from './numbers.ts'
+import { number } from './numbers.ts'
 import { PROFILES, SECTIONS, type Section } from './sections.ts'
-import { cell } from './table.ts'
 
-const COLUMNS = ['Measurement', 'Samsa', 'Apache Kafka', 'Better result']
 const OTHERS: readonly PeerName[] = ['kfake', 'mock', 'sink']
 
-/** The rows of the summary table: workload, figure, and a label that is clear out of context. */
-const HEADLINES = [
-  ['memory', 'idle', 'Resident memory when idle'],
-  ['memory', 'after', 'Resident memory after producing and consuming 1 GB'],
-  ['produce-1k', 'mbPerSecond', 'Produce throughput with 1 KB records'],
-  ['consume-1', 'mbPerSecond', 'Consume throughput with 1 KB records'],
-  ['requests-small', 'requestsPerSecond', 'Small produce requests on 50 connections'],
-] as const
+const INTRODUCTION = `# Benchmark results
 
-/** Maps each ratio of TLS to plaintext to the absolute result over TLS that it is computed from. */
-const TLS_RATIOS: Readonly<Record<string, string>> = { share: 'mbPerSecond', cpu: 'cpuPerGb' }
+[Performance](../../docs/performance.md) summarizes these results. The [add-ons](add-ons.md) are measured separately.
 
-/** One row of one workload. */
-interface Measured {
-  readonly workload: StoredWorkload
-  readonly row: Row
-}
-
-interface Comparison {
-  /** The side with the better median. */
-  readonly leader: 'Samsa' | 'Apache Kafka'
-  /** The larger median divided by the smaller one. */
-  readonly factor: number
-  readonly isTie: boolean
-}
+${LEGEND} "Better result" gives the ratio of the two medians.`
 
 export function pageOf(
   results: Results,
@@ -50,10 +40,8 @@ export function pageOf(
 ): string {
   const all = SECTIONS.flatMap((one) => measuredIn(one, results))
   const parts = [
-    introduction(results),
-    ...taskSummary(results, spring, tasks),
-    underLoad(results, all),
-    ...apacheAhead(results, all),
+    INTRODUCTION,
+    ...apacheAhead(all),
     ...SECTIONS.flatMap((one) => section(one, results, pictures)),
     ...otherServers(all),
     method(results, file),
@@ -64,43 +52,9 @@ export function pageOf(
   return `${parts.join('\n\n')}\n`
 }
 
-function measuredIn({ workloads }: Section, results: Results): Measured[] {
-  return workloads
-    .flatMap((name) => results.workloads.filter((one) => one.name === name))
-    .flatMap((workload) => rowsOf(workload).map((row) => ({ workload, row })))
-}
-
-function introduction({ machine }: Results): string {
-  return `# Performance
-
-These are the times that you wait for, as medians on ${machine.cores} ${machine.isVirtual ? 'virtual ' : ''}cores. Both sides of a row ran in turns on the same machine, and
-the ratio divides Samsa's time by the other one. To measure your own machine, [run the benchmark](../bench/README.md).`
-}
-
-function underLoad({ machine, libraries = [] }: Results, all: readonly Measured[]): string {
-  const headlines = HEADLINES.flatMap(([name, figure, what]) => {
-    const found = all.find(({ workload, row }) => workload.name === name && row.figure === figure)
-    return found === undefined ? [] : [cellsOf({ ...found, row: { ...found.row, what } })]
-  })
-  const pointer =
-    libraries.length === 0
-      ? ''
-      : '\n[Libraries](#libraries) compares samsa/streams, the client and the schema serializers with other libraries.'
-  return `Under load, Samsa compares with Apache Kafka ${machine.apacheKafka} as follows. The brokers shared the cores with their clients.${pointer}
-
-${markdownTable(COLUMNS, headlines)}
-
-Each result is the median of several runs, followed by the lowest and highest run in parentheses. If the ranges of the
-two brokers overlap, the result is a tie. Otherwise the last column names the better broker and the ratio of the two
-medians. The unit s/GB means seconds of CPU time per gigabyte of records.`
-}
-
-function apacheAhead({ machine }: Results, all: readonly Measured[]): string[] {
-  const led = all.filter((one) => compare(one)?.leader === 'Apache Kafka')
-  const wins = led.filter((one) => compare(one)?.isTie === false)
-  const ratios = wins.filter(({ row }) => row.unit === 'ratio' && row.figure in TLS_RATIOS)
-  const absolute = wins.filter((one) => !ratios.includes(one))
-  const ties = led.filter((one) => !wins.includes(one))
+function apacheAhead(all: readonly Measured[]): string[] {
+  const { wins, ties } = ledByApache(all)
+  const absolute = wins.filter((one) => !isTlsRatio(one))
   const places = SECTIONS.filter(({ workloads }) =>
     ties.some(({ workload }) => workloads.includes(workload.name)),
   ).map(({ title }) => `- [${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
@@ -110,27 +64,17 @@ function apacheAhead({ machine }: Results, all: readonly Measured[]): string[] {
     absolute.length === 0
       ? 'Apache Kafka was not clearly ahead in any measurement of time, throughput, CPU or memory.'
       : `Apache Kafka was clearly ahead in these measurements:\n\n${tableWithProfiles(absolute)}`,
-    ...tlsRatios(ratios, all),
+    ...tlsRatios(wins.filter(isTlsRatio)),
     ...(ties.length === 0 ? [] : [tieText, places.join('\n')]),
-    `Samsa handles all requests on one thread, whereas Apache Kafka uses many. These results from ${machine.cores} cores therefore do
-not predict how the brokers compare on a larger server.`,
   ]
 }
 
-/** Lists each ratio with its absolute result, because alone it suggests that Samsa is slower. */
-function tlsRatios(ratios: readonly Measured[], all: readonly Measured[]): string[] {
+function tlsRatios(ratios: readonly Measured[]): string[] {
   if (ratios.length === 0) return []
-  const pairs = ratios.flatMap((ratio) => [
-    ...all.filter(
-      ({ workload, row }) =>
-        workload === ratio.workload && row.figure === TLS_RATIOS[ratio.row.figure],
-    ),
-    ratio,
-  ])
   return [
     `Turning on TLS cost Apache Kafka a smaller share of its own plaintext performance. Such a ratio does not show which
 broker is faster over TLS. The absolute result above each ratio does:`,
-    tableWithProfiles(pairs),
+    tableWithProfiles(ratios.flatMap(withAbsolute)),
   ]
 }
 
@@ -140,7 +84,7 @@ function tableWithProfiles(measured: readonly Measured[]): string {
 }
 
 function profileLink({ name }: StoredWorkload): string {
-  return name in PROFILES ? `[Explanation](../bench/README.md#${PROFILES[name]})` : ''
+  return name in PROFILES ? `[Explanation](../README.md#${PROFILES[name]})` : ''
 }
 
 function section(one: Section, results: Results, pictures: readonly Picture[]): string[] {
@@ -148,43 +92,8 @@ function section(one: Section, results: Results, pictures: readonly Picture[]): 
   if (rows.length === 0) return []
   const charts = pictures
     .filter(({ name }) => one.pictures.includes(name))
-    .map(({ name, says }) => `![${says}](performance/${name}.svg)`)
+    .map(({ name, says }) => `![${says}](charts/${name}.svg)`)
   return [`## ${one.title}`, one.text, markdownTable(COLUMNS, rows), ...charts]
-}
-
-function cellsOf(measured: Measured): string[] {
-  const { workload, row } = measured
-  const sides = [row.side ?? 'samsa', 'apache'] as const
-  return [labelOf(row), ...sides.map((peer) => cell(workload, row, peer)), verdictOf(measured)]
-}
-
-function labelOf({ what, unit }: Row): string {
-  return `${what} (${unit})`
-}
-
-function verdictOf(measured: Measured): string {
-  const found = compare(measured)
-  if (found === undefined) return 'Not compared'
-  if (found.isTie) return 'Tie'
-  return `${found.leader}, ${timesText(found.factor)}`
-}
-
-/** Returns undefined if a side was not measured, or if the row is about the client. */
-function compare({ workload, row }: Measured): Comparison | undefined {
-  const samsa = summaryOf(workload, row, row.side ?? 'samsa')
-  const apache = summaryOf(workload, row, 'apache')
-  if (samsa === undefined || apache === undefined || isAboutClient(row)) return undefined
-  const isBehind =
-    row.better === 'less' ? samsa.median > apache.median : samsa.median < apache.median
-  return {
-    leader: isBehind ? 'Apache Kafka' : 'Samsa',
-    factor: Math.max(samsa.median, apache.median) / Math.min(samsa.median, apache.median),
-    isTie: overlaps(samsa, apache, row.digits),
-  }
-}
-
-function isAboutClient({ figure }: Row): boolean {
-  return figure.startsWith('load')
 }
 
 function otherServers(all: readonly Measured[]): string[] {
@@ -228,8 +137,8 @@ ${markdownTable(['Item', 'Value'], environment(results))}
 - A run is repeated, a limited number of times, if the hypervisor took more than 4% of the CPU time. For this reason,
   ${discarded} runs were discarded.${disturbedText(workloads)}
 
-\`npm run bench\` generates this page from [the results file](../${file}), which
-contains every counted run with its commit and date. The [profiles](../bench/README.md#profiles) show where Samsa spends its time.`
+\`npm run bench\` generates this page from [the results file](../../${file}), which
+contains every counted run with its commit and date. The [profiles](../README.md#profiles) show where Samsa spends its time.`
 }
 
 function environment({ machine, workloads }: Results): string[][] {
@@ -242,7 +151,7 @@ function environment({ machine, workloads }: Results): string[][] {
     ['Operating system', `${machine.system}, Linux ${machine.kernel}`],
     ...[...algorithms].map((name) => [
       'TCP congestion control',
-      `${name}. The results for consumers [depend on it](../bench/README.md#consuming).`,
+      `${name}. The results for consumers [depend on it](../README.md#consuming).`,
     ]),
     ['Node.js', machine.node],
     [

@@ -1,5 +1,5 @@
-// Writes docs/performance.md and its charts from a results file. `reportOf` returns the same
-// content without writing it, for the test that checks the page against its results file.
+// Writes docs/performance.md, the detailed results and their charts from a results file. `reportOf`
+// returns the same content without writing it, for the test that checks the pages against that file.
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { readResults } from '../results.ts'
@@ -12,11 +12,11 @@ import {
 } from '../tasks/results.ts'
 import { picturesOf } from './charts.ts'
 import { pageOf } from './page.ts'
+import { summaryPageOf } from './summary.ts'
 
-const PAGE = path.join('docs', 'performance.md')
-const PICTURES = path.join('docs', 'performance')
-/** The last section of the page: results of scripts that write no results file. */
-const ADD_ON_RESULTS = path.join(import.meta.dirname, '..', 'results', 'add-ons.md')
+const SUMMARY = path.join('docs', 'performance.md')
+const PAGE = path.join('bench', 'results', 'README.md')
+const PICTURES = path.join('bench', 'results', 'charts')
 
 /** Returns the content of every report file, by path. */
 export function reportOf(resultsFile: string): Map<string, string> {
@@ -24,11 +24,11 @@ export function reportOf(resultsFile: string): Map<string, string> {
   const pictures = picturesOf(results)
   // Normalize the path, so that the page does not depend on how it was written on the command line.
   const named = path.relative('', resultsFile).replaceAll(path.sep, '/')
-  const page = pageOf(results, named, pictures, {
-    spring: readSpringResults(),
-    tasks: readTaskResults(),
-  })
-  const files = new Map([[PAGE, `${page}\n${readFileSync(ADD_ON_RESULTS, 'utf8')}`]])
+  const others = { spring: readSpringResults(), tasks: readTaskResults() }
+  const files = new Map([
+    [SUMMARY, summaryPageOf(results, pictures, others)],
+    [PAGE, pageOf(results, named, pictures, others)],
+  ])
   for (const { name, svg } of pictures) files.set(path.join(PICTURES, `${name}.svg`), svg)
   return files
 }
@@ -53,7 +53,7 @@ export function publishTask(name: TaskName, durations: Durations): void {
  */
 export function reportedFile(): string | undefined {
   if (!existsSync(PAGE)) return undefined
-  const found = /\(\.\.\/(bench\/results\/[^)]+\.json)\)/.exec(readFileSync(PAGE, 'utf8'))
+  const found = /\(\.\.\/\.\.\/(bench\/results\/[^)]+\.json)\)/.exec(readFileSync(PAGE, 'utf8'))
   if (found === null) throw new Error(`${PAGE} does not name its results file`)
   return found[1]
 }

@@ -1,4 +1,4 @@
-// The sections of docs/performance.md: their workloads, their charts, and the text that describes
+// The sections of the detailed results: their workloads, their charts, and the text that describes
 // the workloads. The text must not state results, because it is reused for every results file.
 
 export interface Section {

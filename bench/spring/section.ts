@@ -1,4 +1,4 @@
-// Formats the results of the Spring Boot suite, for docs/performance.md and for the terminal.
+// Formats the results of the Spring Boot suite, for the detailed results and for the terminal.
 import { summary } from '../method/statistics.ts'
 import { markdownTable } from '../report/markdown.ts'
 import { range } from '../report/numbers.ts'
@@ -16,12 +16,12 @@ export function springSection(results: SpringResults | undefined): string[] {
   return [
     '## Spring Boot tests',
     `One unchanged \`@EmbeddedKafka\` class with ten tests ran on Apache Kafka ${versions.apacheKafka}, and on Samsa through
-[one added dependency](guides/java.md#run-embeddedkafka-tests-on-samsa). Each test sends a record through two listeners. The
+[one added dependency](../../docs/guides/java.md#run-embeddedkafka-tests-on-samsa). Each test sends a record through two listeners. The
 ratio divides Samsa's median by Apache Kafka's. The last column has the same tests with \`@SamsaKafka\`, which also
 resets the broker before each test.`,
     springTable(runs),
     `The total time is that of a new JVM without Maven, and includes the start of Spring Boot ${versions.springBoot}. Memory is the sum for
-the JVM and Samsa's process. \`npx tsx bench/spring/main.ts\` measured [${runs.replaced.length} runs of each](../${SPRING_RESULTS})
+the JVM and Samsa's process. \`npx tsx bench/spring/main.ts\` measured [${runs.replaced.length} runs of each](../../${SPRING_RESULTS})
 with Java ${machine.java} and ${machine.cores} cores (${machine.cpu}).`,
   ]
 }

@@ -32,6 +32,7 @@ export function taskSummary(
   { workloads }: Results,
   spring: SpringResults | undefined,
   tasks: TaskResults,
+  detailsPage: string,
 ): string[] {
   const starts = (peer: 'samsa-development' | 'apache'): number[] =>
     workloads
@@ -41,16 +42,24 @@ export function taskSummary(
   const suites = (side: 'replaced' | 'embedded'): number[] =>
     spring?.runs[side].map(({ totalMs }) => totalMs) ?? []
   const rows = [
-    ...rowOf('[`samsa start`, until the first record](#startup-and-restart)', 'Apache Kafka', {
-      samsa: starts('samsa-development'),
-      peer: starts('apache'),
-    }),
-    ...rowOf('[Run ten unchanged Spring tests](#spring-boot-tests)', '`@EmbeddedKafka`', {
-      samsa: suites('replaced'),
-      peer: suites('embedded'),
-    }),
+    ...rowOf(
+      `[\`samsa start\`, until the first record](${detailsPage}#startup-and-restart)`,
+      'Apache Kafka',
+      {
+        samsa: starts('samsa-development'),
+        peer: starts('apache'),
+      },
+    ),
+    ...rowOf(
+      `[Run ten unchanged Spring tests](${detailsPage}#spring-boot-tests)`,
+      '`@EmbeddedKafka`',
+      {
+        samsa: suites('replaced'),
+        peer: suites('embedded'),
+      },
+    ),
     ...measured(tasks).flatMap(({ label, peer, result }) =>
-      rowOf(`[${label}](#containers-tracing-and-files)`, peer, result),
+      rowOf(`[${label}](${detailsPage}#containers-tracing-and-files)`, peer, result),
     ),
   ]
   const columns = ['Task', 'Samsa (ms)', 'Compared with', 'Its time (ms)', 'Ratio']
@@ -71,7 +80,7 @@ export function taskSection(tasks: TaskResults): string[] {
     '## Containers, tracing and files',
     all.map(({ method }) => `- ${method}`).join('\n'),
     markdownTable(['Task', 'Samsa (ms)', 'Peer (ms)', 'Runs'], rows),
-    `Both sides took turns on one machine (${[...machines].join(', ')}). [The results file](../${TASK_RESULTS}) has every run.`,
+    `Both sides took turns on one machine (${[...machines].join(', ')}). [The results file](../../${TASK_RESULTS}) has every run.`,
   ]
 }
 

@@ -5,6 +5,7 @@ import { picturesOf } from '../../bench/report/charts.ts'
 import { number, ratio } from '../../bench/report/numbers.ts'
 import { pageOf } from '../../bench/report/page.ts'
 import { reportedFile, reportOf } from '../../bench/report/report.ts'
+import { summaryPageOf } from '../../bench/report/summary.ts'
 import { tableLines } from '../../bench/report/table.ts'
 import { goalText, isGoalMet, withLater } from '../../bench/results.ts'
 import { WORKLOADS } from '../../bench/workloads/index.ts'
@@ -25,7 +26,7 @@ const start = {
   goal: { ratioAtMost: 1 / 25 },
 } as const
 
-test('docs/performance.md and its charts match their results file', () => {
+test('both pages and the charts match their results file', () => {
   const file = reportedFile()
   const published = (existsSync('bench/results') ? readdirSync('bench/results') : []).filter(
     (name) => name.endsWith('.json') && !/-(quick|part)\.json$/.test(name),
@@ -43,14 +44,14 @@ test('the page shows the machine, medians, ranges and the winner, but no goals',
   const results = madeUpResults([madeUpWorkload('produce-1k', cpu, values)])
   const page = pageOf(results, 'bench/results/made-up.json', picturesOf(results))
   expect(page).toContain('A Processor, 2 cores, 24 GB, virtual')
-  expect(page).toContain('(../bench/results/made-up.json)')
+  expect(page).toContain('(../../bench/results/made-up.json)')
   const row = page.split('\n').find((line) => line.startsWith('| produce 1 KB'))
   expect(row).toBe(
     '| produce 1 KB: broker CPU (s/GB) | 0.600 (0.500-0.900) | 1.20 (1.00-1.30) | Samsa, 2.0× |',
   )
   expect(page).toContain('| produce 1 KB: broker CPU (s/GB) | 0.600 |  |  | 0.300 |')
   expect(page).not.toMatch(/goal|\bmet\b/i)
-  expect(page).toContain('![Broker CPU time per GB of 1 KB records](performance/cpu-per-gb.svg)')
+  expect(page).toContain('![Broker CPU time per GB of 1 KB records](charts/cpu-per-gb.svg)')
 })
 
 test('the page compares one Spring suite on both brokers, if it has been measured', () => {
@@ -63,7 +64,9 @@ test('the page compares one Spring suite on both brokers, if it has been measure
     runs: { embedded: runsOf(9000, 8000, 7000), replaced: runsOf(2000), samsa: runsOf(3000) },
   }
   const page = pageOf(results, 'bench/results/made-up.json', [], { spring })
-  expect(page).toContain('(#spring-boot-tests) | 2,000 | `@EmbeddedKafka` | 8,000 | 0.25 |')
+  expect(summaryPageOf(results, [], { spring })).toContain(
+    '#spring-boot-tests) | 2,000 | `@EmbeddedKafka` | 8,000 | 0.25 |',
+  )
   expect(page).toContain('| Total time (ms) | 8,000 (7,000-9,000) | 2,000 | 0.25 | 3,000 |')
   expect(page).toContain('ran on Apache Kafka 4.1.0')
   expect(pageOf(results, 'bench/results/made-up.json', [])).not.toContain('Spring')
@@ -86,11 +89,11 @@ test('newer workload results replace older ones, and the page shows their machin
   expect(page).not.toContain('| 100')
 })
 
-test('the page opens with the default profile and the published tasks', () => {
+test('the summary opens with the default profile and the published tasks', () => {
   const values = { samsa: [100], 'samsa-development': [200], apache: [4000] }
   const results = madeUpResults([madeUpWorkload('start', start, values)])
   const tasks = { tracing: { ...results, samsa: [99, 102, 103], peer: [100] } }
-  const [opening] = pageOf(results, 'x.json', [], { tasks }).split('\n## ')
+  const [opening] = summaryPageOf(results, [], { tasks }).split('\n## ')
   expect(opening).toContain('| 200 | Apache Kafka | 4,000 | 0.05 |')
   expect(opening).toContain('| 102 | The same test without tracing | 100 | 1.02 (tie) |')
 })
@@ -137,6 +140,21 @@ test('a better ratio of TLS to plaintext is not presented as faster TLS', () => 
   expect(ahead).toMatch(/CPU \(s\/GB\).*Samsa, 2.*\n.*CPU relative.*Apache Kafka, 2/)
 })
 
+test('the published summary has one chart and at most 20 rows', () => {
+  const page = readFileSync('docs/performance.md', 'utf8')
+  expect(page.match(/!\[/g)).toHaveLength(1)
+  expect(page.match(/^\| (?!---)/gm).length).toBeLessThanOrEqual(20)
+})
+
+test("the summary lists Apache Kafka's wins before ties, and counts the rows that do not fit", () => {
+  const workloads = WORKLOADS.slice(0, 10).map(({ name }, i) =>
+    madeUpWorkload(name, { ...cpu }, { samsa: i === 9 ? [4] : [1, 3, 3], apache: [2] }),
+  )
+  const ahead = apacheAhead(summaryPageOf(madeUpResults(workloads), []))
+  expect(ahead.match(/2\.0×|Tie/g)).toEqual(['2.0×', ...Array(6).fill('Tie')])
+  expect(ahead).toContain('3 of the other measurements')
+})
+
 test('higher throughput counts as better', () => {
   const row = { ...cpu, better: 'more' } as const
   const results = madeUpResults([madeUpWorkload('produce-1k', row, { samsa: [30], apache: [2] })])
@@ -162,7 +180,7 @@ test('the page omits the results of an earlier commit', () => {
 })
 
 test('each published row in which Apache Kafka is ahead links to a profile', () => {
-  const lines = apacheAhead(readFileSync('docs/performance.md', 'utf8')).split('\n')
+  const lines = apacheAhead(readFileSync('bench/results/README.md', 'utf8')).split('\n')
   const missed = lines.filter((line) => line.includes('| Apache Kafka, '))
   const headings = readFileSync('bench/README.md', 'utf8')
     .match(/(?<=^### ).*/gm)

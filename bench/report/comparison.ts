@@ -1,0 +1,88 @@
+// Compares Samsa with Apache Kafka row by row, for the summary and the detailed results.
+import { rowsOf, summaryOf, type Results, type StoredWorkload } from '../results.ts'
+import type { Row } from '../workload.ts'
+import { overlaps, timesText } from './numbers.ts'
+import type { Section } from './sections.ts'
+import { cell } from './table.ts'
+
+export const COLUMNS = ['Measurement', 'Samsa', 'Apache Kafka', 'Better result']
+
+export const LEGEND = `Each result is a median, with the lowest and highest run in parentheses. Overlapping ranges are a tie. The unit s/GB
+means seconds of CPU time per gigabyte of records.`
+
+/** Maps each ratio of TLS to plaintext to the absolute result over TLS that it is computed from. */
+const TLS_RATIOS: Readonly<Record<string, string>> = { share: 'mbPerSecond', cpu: 'cpuPerGb' }
+
+/** One row of one workload. */
+export interface Measured {
+  readonly workload: StoredWorkload
+  readonly row: Row
+}
+
+interface Comparison {
+  /** The side with the better median. */
+  readonly leader: 'Samsa' | 'Apache Kafka'
+  /** The larger median divided by the smaller one. */
+  readonly factor: number
+  readonly isTie: boolean
+}
+
+export function measuredIn({ workloads }: Section, results: Results): Measured[] {
+  return workloads
+    .flatMap((name) => results.workloads.filter((one) => one.name === name))
+    .flatMap((workload) => rowsOf(workload).map((row) => ({ workload, row })))
+}
+
+export function cellsOf(measured: Measured): string[] {
+  const { workload, row } = measured
+  const sides = [row.side ?? 'samsa', 'apache'] as const
+  return [labelOf(row), ...sides.map((peer) => cell(workload, row, peer)), verdictOf(measured)]
+}
+
+export function labelOf({ what, unit }: Row): string {
+  return `${what} (${unit})`
+}
+
+function verdictOf(measured: Measured): string {
+  const found = compare(measured)
+  if (found === undefined) return 'Not compared'
+  if (found.isTie) return 'Tie'
+  return `${found.leader}, ${timesText(found.factor)}`
+}
+
+/** Returns undefined if a side was not measured, or if the row is about the client. */
+function compare({ workload, row }: Measured): Comparison | undefined {
+  const samsa = summaryOf(workload, row, row.side ?? 'samsa')
+  const apache = summaryOf(workload, row, 'apache')
+  if (samsa === undefined || apache === undefined || isAboutClient(row)) return undefined
+  const isBehind =
+    row.better === 'less' ? samsa.median > apache.median : samsa.median < apache.median
+  return {
+    leader: isBehind ? 'Apache Kafka' : 'Samsa',
+    factor: Math.max(samsa.median, apache.median) / Math.min(samsa.median, apache.median),
+    isTie: overlaps(samsa, apache, row.digits),
+  }
+}
+
+export function isAboutClient({ figure }: Row): boolean {
+  return figure.startsWith('load')
+}
+
+export function isTlsRatio({ row }: Measured): boolean {
+  return row.unit === 'ratio' && row.figure in TLS_RATIOS
+}
+
+/** Puts the absolute result before a TLS ratio, which alone suggests that Samsa is slower. */
+export function withAbsolute(one: Measured): Measured[] {
+  if (!isTlsRatio(one)) return [one]
+  const { workload, row: ratio } = one
+  const rows = rowsOf(workload).filter(({ figure }) => figure === TLS_RATIOS[ratio.figure])
+  return [...rows.map((row) => ({ workload, row })), one]
+}
+
+/** Returns the rows in which Apache Kafka has the better median. */
+export function ledByApache(all: readonly Measured[]): { wins: Measured[]; ties: Measured[] } {
+  const led = all.filter((one) => compare(one)?.leader === 'Apache Kafka')
+  const wins = led.filter((one) => compare(one)?.isTie === false)
+  return { wins, ties: led.filter((one) => !wins.includes(one)) }
+}
