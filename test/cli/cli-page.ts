@@ -1,10 +1,16 @@
 // Generates docs/reference/commands.md from the command declarations. cli-page.test.ts compares the
 // file with this output, and `npx vitest run test/cli/cli-page.test.ts -u` rewrites it.
+import { isDeepStrictEqual } from 'node:util'
 import { type CommandDeclaration, optionRows, usageOf } from '../../src/cli/shared/arguments.ts'
+import { CONNECTION_OPTIONS } from '../../src/cli/shared/connection.ts'
 import { COMMANDS } from '../../src/cli/commands.ts'
 import { ADMIN_PROPERTIES } from '../../src/cli/kafka-tools/options.ts'
 import { TOOLS } from '../../src/cli/kafka-tools/tools.ts'
 import { table } from '../config/configuration-page.ts'
+
+const CONNECTION_ROWS = markdownRows(
+  optionRows({ options: CONNECTION_OPTIONS, name: '', summary: '' }),
+)
 
 export async function cliPage(): Promise<string> {
   const overview = COMMANDS.map(({ name, summary }) => [`[\`${name}\`](#samsa-${name})`, summary])
@@ -19,7 +25,8 @@ export async function cliPage(): Promise<string> {
     }),
   )
   const commands = table(['Command', 'Description'], overview)
-  return [INTRODUCTION, commands, EXIT_CODES, ...sections.flat()].join('\n')
+  const connection = `## Connection options\n\n${table(['Option', 'Description'], CONNECTION_ROWS)}`
+  return [INTRODUCTION, commands, connection, EXIT_CODES, ...sections.flat()].join('\n')
 }
 
 async function toolTable(): Promise<string> {
@@ -44,16 +51,22 @@ async function toolTable(): Promise<string> {
 
 function referenceOf(declaration: CommandDeclaration): string[] {
   const { summary, actions, examples } = declaration
-  const options = optionRows(declaration)
-  const rows = (entries: readonly (readonly [string, string])[]): string[][] =>
-    entries.map(([name, text]) => [`\`${name}\``, markdown(text)])
+  const all = markdownRows(optionRows(declaration))
+  const own = all.filter((row) => !CONNECTION_ROWS.some((shared) => isDeepStrictEqual(shared, row)))
+  const connects = all.length - own.length === CONNECTION_ROWS.length
+  const options = connects ? own : all
   return [
     `${markdown(summary)}.\n`,
     `\`\`\`text\n${usageOf(declaration)}\n\`\`\`\n`,
-    ...(actions ? [table(['Action', 'Description'], rows(Object.entries(actions)))] : []),
-    ...(options.length > 0 ? [table(['Option', 'Description'], rows(options))] : []),
+    ...(actions ? [table(['Action', 'Description'], markdownRows(Object.entries(actions)))] : []),
+    ...(options.length > 0 ? [table(['Option', 'Description'], options)] : []),
+    ...(connects ? ['Accepts the [connection options](#connection-options).\n'] : []),
     ...(examples ? [`Examples:\n\n\`\`\`sh\n${examples.join('\n')}\n\`\`\`\n`] : []),
   ]
+}
+
+function markdownRows(entries: readonly (readonly [string, string])[]): string[][] {
+  return entries.map(([name, text]) => [`\`${name}\``, markdown(text)])
 }
 
 /** Formats quoted text and option names in a help text as code, and escapes the rest. */
