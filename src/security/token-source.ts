@@ -41,6 +41,8 @@ const PREFIX = 'sasl.oauthbearer.'
 const REQUEST_TIMEOUT_MS = 10_000
 /** While the cached token is still valid, authentication waits at most this long for a new one. */
 const RENEWAL_WAIT_MS = 1000
+/** A token with less time could expire on its way, and a rejected token is not retried. */
+const MIN_REMAINING_MS = 2000
 /**
  * The fraction of a token's lifetime after which it is renewed (Java's default for
  * sasl.login.refresh.window.factor). Connections re-authenticate later than that, so they get a new
@@ -131,7 +133,7 @@ function sharedTokens(request: TokenRequest): TokenSource {
         pendingToken = undefined
       }))
     const validText = (): string | undefined =>
-      held !== undefined && transport.clock.now() < held.expiresAt ? held.text : undefined
+      held && transport.clock.now() < held.expiresAt - MIN_REMAINING_MS ? held.text : undefined
     if (validText() !== undefined) await waitAtMost(RENEWAL_WAIT_MS, requested, transport.clock)
     return validText() ?? (await requested).text
   }

@@ -190,6 +190,15 @@ test('uses a token until it expires while the token endpoint is failing', async 
   await (await settled(way.connect())).close()
 })
 
+test('does not fall back on a token that could expire on its way to the broker', async () => {
+  const server = await start()
+  const way = await wayWith({})
+  await (await settled(way.connect())).close()
+  server.respond = () => [503, 'later']
+  bench.advance(98_500)
+  await expect(settled(way.connect())).rejects.toThrow('HTTP status 503')
+})
+
 test('a hanging token endpoint does not use up the remaining lifetime of a token', async () => {
   const server = await start()
   const way = await wayWith({})
