@@ -3,7 +3,7 @@ import type { Node } from '../handlers/dispatch/node.ts'
 import { SharePartitionManager } from '../share/share-partition-manager.ts'
 import type { ShareRules } from '../share/share-partition.ts'
 import { ShareSessionCache } from '../share/share-sessions.ts'
-import { DeadLetterWriter } from '../handlers/share/dead-letter-queue.ts'
+import { DeadLetterWriter } from '../share/dead-letter-queue.ts'
 
 /** The maximum total number of partitions in all share sessions. */
 const MAX_SESSION_PARTITIONS = 1_000_000

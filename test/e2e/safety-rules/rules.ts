@@ -482,7 +482,7 @@ const lastingFaults: readonly Rule[] = [
   },
   {
     name: 'lasting faults: a marker needs only the minimum ISR',
-    file: 'src/broker/handlers/replicas/append-replicated.ts',
+    file: 'src/broker/partition/append-replicated.ts',
     text: 'lacksReplicas(replicas.assignment, settings)',
     broken: 'replicas.assignment.isr.length < 3',
     ...byLastingRuns(4),

@@ -7,7 +7,7 @@ import type { MarkerOutcome, SentMarker } from '../../coordinator/txn/marker-cha
 import type { TopicPartitions } from '../../coordinator/txn/transaction.ts'
 import { gather } from '../../../../base/gather.ts'
 import type { Partition } from '../../partition/partition.ts'
-import { type AppendNode, appendReplicated } from '../replicas/append-replicated.ts'
+import { type AppendNode, appendReplicated } from '../../partition/append-replicated.ts'
 import { GROUP_METADATA_TOPIC } from '../metadata/internal-topics.ts'
 import type { Node } from '../dispatch/node.ts'
 

@@ -1,11 +1,11 @@
 // Appends a batch that the broker itself produced to a partition that it leads, and waits for
 // replication like a client with acks=all.
-import { errors } from '../../../../protocol/errors.ts'
-import type { AppendRequest } from '../../partition/append.ts'
-import type { Partition } from '../../partition/partition.ts'
-import { lacksReplicas } from '../../partition/settings.ts'
-import type { AppendWaiter } from '../../partition/purgatory.ts'
-import type { Node } from '../dispatch/node.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { AppendRequest } from './append.ts'
+import type { Partition } from './partition.ts'
+import { lacksReplicas } from './settings.ts'
+import type { AppendWaiter } from './purgatory.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 
 export type AppendNode = Pick<Node, 'scheduler' | 'clock' | 'deadlines' | 'config'>
 

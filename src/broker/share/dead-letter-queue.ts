@@ -2,13 +2,13 @@
 // Kafka's ShareGroupDLQStateManager. It creates the topic if necessary and writes to the partition
 // leader, which may be another broker. As in Apache Kafka, a failure is logged and the group
 // continues without these records.
-import { Produce } from '../../../../protocol/api/00-produce.ts'
-import { errorName, errors } from '../../../../protocol/errors.ts'
-import { effectiveValue } from '../../../config/layers.ts'
-import { topicConfig } from '../../../config/topic.ts'
-import { RESOURCE_TOPIC, type TopicImage } from '../../controller/image.ts'
-import { appendReplicated } from '../replicas/append-replicated.ts'
-import type { Node } from '../dispatch/node.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errorName, errors } from '../../../protocol/errors.ts'
+import { effectiveValue } from '../../config/layers.ts'
+import { topicConfig } from '../../config/topic.ts'
+import { RESOURCE_TOPIC, type TopicImage } from '../controller/image.ts'
+import { appendReplicated } from '../partition/append-replicated.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
 import {
   type DeadLetterTopic,
   deadLetterBatch,
@@ -16,10 +16,10 @@ import {
   type OriginalBatch,
   readOriginals,
   validateDeadLetterTopic,
-} from '../../share/dead-letters.ts'
-import type { SharePartitionKey } from '../../share/persister.ts'
-import type { DeadLetterQueue } from '../../share/share-leader.ts'
-import type { DeadLetters } from '../../share/share-partition.ts'
+} from './dead-letters.ts'
+import type { SharePartitionKey } from './persister.ts'
+import type { DeadLetterQueue } from './share-leader.ts'
+import type { DeadLetters } from './share-partition.ts'
 
 const MAX_ATTEMPTS = 5
 const INITIAL_BACKOFF_MS = 1000
