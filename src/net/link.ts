@@ -188,3 +188,16 @@ export class Link {
     peer.close()
   }
 }
+
+/** Sends requests from this broker to other brokers. */
+export interface BrokerCalls {
+  /** `done` is called once, possibly before this returns. */
+  call<Q extends Shape, R extends Shape>(
+    to: { readonly brokerId: number; readonly purpose: LinkPurpose },
+    call: LinkCall<Q, R>,
+    done: (result: CallResult<Read<R>>) => void,
+  ): void
+}
+
+/** The last part of the client ID on a connection between brokers. */
+export type LinkPurpose = (typeof LINK_PURPOSES)[number]

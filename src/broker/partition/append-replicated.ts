@@ -1,13 +1,21 @@
 // Appends a batch that the broker itself produced to a partition that it leads, and waits for
 // replication like a client with acks=all.
+import type { Clock } from '../../../base/clock.ts'
+import type { Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { BrokerConfig } from '../../config/load.ts'
 import type { AppendRequest } from './append.ts'
 import type { Partition } from './partition.ts'
 import { lacksReplicas } from './settings.ts'
 import type { AppendWaiter } from './purgatory.ts'
-import type { Node } from '../handlers/dispatch/node.ts'
+import type { TickScheduler } from './tick-scheduler.ts'
 
-export type AppendNode = Pick<Node, 'scheduler' | 'clock' | 'deadlines' | 'config'>
+export interface AppendNode {
+  readonly scheduler: TickScheduler
+  readonly clock: Clock
+  readonly deadlines: Deadlines
+  readonly config: BrokerConfig
+}
 
 /** The newest Produce version, so that the broker may use any compression codec. */
 const LATEST_PRODUCE_VERSION = 13

@@ -4,11 +4,14 @@
 // continues without these records.
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { effectiveValue } from '../../config/layers.ts'
+import type { GroupConfig } from '../../config/group.ts'
+import { type ConfigLayers, effectiveValue } from '../../config/layers.ts'
 import { topicConfig } from '../../config/topic.ts'
-import { RESOURCE_TOPIC, type TopicImage } from '../controller/image.ts'
-import { appendReplicated } from '../partition/append-replicated.ts'
-import type { Node } from '../handlers/dispatch/node.ts'
+import type { BrokerCalls } from '../../net/link.ts'
+import type { RequestTo, ResponseTo } from '../controller/calls.ts'
+import { type MetadataImage, RESOURCE_TOPIC, type TopicImage } from '../controller/image.ts'
+import { type AppendNode, appendReplicated } from '../partition/append-replicated.ts'
+import type { ReplicaManager } from '../partition/replica-manager.ts'
 import {
   type DeadLetterTopic,
   deadLetterBatch,
@@ -33,6 +36,23 @@ const RETRIABLE_ERRORS: ReadonlySet<number> = new Set([
   errors.NOT_ENOUGH_REPLICAS,
 ])
 
+interface DeadLetterNode extends AppendNode {
+  readonly id: number
+  readonly partitions: ReplicaManager
+  readonly brokers: BrokerCalls
+  readonly notices: { logOnce(line: string): void }
+  readonly metadata: {
+    image(): MetadataImage
+    call(
+      kind: 'createTopics',
+      request: RequestTo<'createTopics'>,
+      respond: (response: ResponseTo<'createTopics'> | { readonly rejected: number }) => void,
+    ): void
+  }
+  configLayers(): ConfigLayers
+  groupConfig(groupId: string): GroupConfig
+}
+
 interface Delivery extends DeadLetterSource {
   readonly topicId: string
   /** The first offset that has not been written yet. */
@@ -42,9 +62,9 @@ interface Delivery extends DeadLetterSource {
 }
 
 export class DeadLetterWriter implements DeadLetterQueue {
-  readonly #node: Node
+  readonly #node: DeadLetterNode
 
-  constructor(node: Node) {
+  constructor(node: DeadLetterNode) {
     this.#node = node
   }
 

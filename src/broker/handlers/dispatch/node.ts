@@ -3,7 +3,6 @@
 import type { Clock } from '../../../../base/clock.ts'
 import type { Deadlines } from '../../../../base/deadlines.ts'
 import type { Random } from '../../../../base/random.ts'
-import type { Read, Shape } from '../../../../protocol/schema/field.ts'
 import type { GroupConfig } from '../../../config/group.ts'
 import type { ConfigLayers, Overrides } from '../../../config/layers.ts'
 import type { BrokerConfig } from '../../../config/load.ts'
@@ -20,11 +19,10 @@ import type { ShareCallKind, ShareExchange } from '../../coordinator/share/messa
 import type { SharePartition } from '../../coordinator/share/share-partition.ts'
 import type { ShareCoordinatorService } from '../../coordinator/share-coordinator-service.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
-import type { LinkCall } from '../../../net/link.ts'
+import type { BrokerCalls } from '../../../net/link.ts'
 import type { GateOptions } from '../../../net/gate.ts'
 import type { Network } from '../../../net/network.ts'
 import type { HostNames } from '../../../net/host-names.ts'
-import type { CallResult } from '../../../net/peer.ts'
 import type { ServerTls } from '../../../net/tls-server.ts'
 import type { FetchSessionCache } from '../../partition/fetch-session.ts'
 import type { Partition } from '../../partition/partition.ts'
@@ -44,7 +42,6 @@ import type { Notices } from './notices.ts'
 import type { LeniencyObserver, RequestObserver } from './observer.ts'
 import type { ProducerIds } from '../transactions/producer-ids.ts'
 import type { Handler } from './handler.ts'
-import type { LinkPurpose, ReleaseCap } from './release-cap.ts'
 import type { Verifications } from '../transactions/verifications.ts'
 import type { MetadataTarget } from '../../controller/restore.ts'
 import type { Inquire } from '../../../telemetry/inquiry.ts'
@@ -62,16 +59,6 @@ interface FeatureRange {
   readonly name: string
   readonly min: number
   readonly max: number
-}
-
-/** Sends requests from this broker to other brokers. */
-export interface BrokerCalls {
-  /** `done` is called once, possibly before this returns. */
-  call<Q extends Shape, R extends Shape>(
-    to: { readonly brokerId: number; readonly purpose: LinkPurpose },
-    call: LinkCall<Q, R>,
-    done: (result: CallResult<Read<R>>) => void,
-  ): void
 }
 
 /** Sends requests to share coordinators, on this broker or another. */

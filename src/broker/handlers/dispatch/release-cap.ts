@@ -65,9 +65,6 @@ const GROUP_FEATURES = new Map([
 
 const LINK_PURPOSES = ['dead-letters', 'markers', 'offsets', 'share-state', 'transactions'] as const
 
-/** The last part of the client ID on a connection between brokers. */
-export type LinkPurpose = (typeof LINK_PURPOSES)[number]
-
 /**
  * The client IDs of Samsa's brokers and of `samsa cluster`. Both use a client listener, and both
  * act on the cluster's real feature levels. The IDs must match exactly, because applications that

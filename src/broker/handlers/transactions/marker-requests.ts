@@ -6,7 +6,7 @@ import { errors } from '../../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import type { MarkerOutcome, SentMarker } from '../../coordinator/txn/marker-channel-manager.ts'
 import type { TopicPartitions } from '../../coordinator/txn/transaction.ts'
-import type { BrokerCalls } from '../dispatch/node.ts'
+import type { BrokerCalls } from '../../../net/link.ts'
 
 export interface MarkerRequest {
   readonly brokerId: number
