@@ -1,5 +1,6 @@
 // The graph of sources, processors, sinks and stores from which tasks are created. It determines
 // the sub-topologies and records which topics must be co-partitioned. It does not process records.
+import { groupBy } from '../../../base/maps.ts'
 import { type DescribedNode, describeParts } from './describe.ts'
 import { StreamsError } from './errors.ts'
 import type { OperatorSupplier } from './processor.ts'
@@ -251,12 +252,7 @@ export class Topology {
     for (const topic of sources.flatMap(({ topics }) => topics)) {
       join(sources.filter((source) => this.reads(source, topic)).map(nameOf))
     }
-    const byRoot = new Map<string, string[]>()
-    for (const name of this.#nodes.keys()) {
-      const group = byRoot.get(find(name))
-      if (group === undefined) byRoot.set(find(name), [name])
-      else group.push(name)
-    }
+    const byRoot = groupBy(this.#nodes.keys(), (name) => find(name))
     return [...byRoot.values()].map((names, id) => this.#subTopology(id, names))
   }
 

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest'
-import { javaHashCode, partitionFor } from '../../../src/broker/coordinator/partition-for.ts'
+import { stringHash } from '../../../base/java-map.ts'
+import { partitionFor } from '../../../src/broker/coordinator/partition-for.ts'
 
 // Hash codes printed by java.lang.String.hashCode.
 test.each([
@@ -12,7 +13,7 @@ test.each([
   ['grüße', 98768023],
   ['polygenelubricants', -2147483648],
 ])("the hash of %j matches Java's", (text, hash) => {
-  expect(javaHashCode(text)).toBe(hash)
+  expect(stringHash(text)).toBe(hash)
 })
 
 test('a hash of Integer.MIN_VALUE maps to partition 0', () => {

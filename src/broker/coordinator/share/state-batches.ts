@@ -1,7 +1,7 @@
 // Merges state batches, which record the delivery state of offset ranges in a share partition. If
 // two batches overlap, the one with the higher delivery count wins. With equal counts, the higher
 // state wins.
-import { replaceRange } from '../../../../base/arrays.ts'
+import { binarySearch, replaceRange } from '../../../../base/arrays.ts'
 export interface StateBatch {
   readonly firstOffset: number
   readonly lastOffset: number
@@ -30,8 +30,8 @@ export function combineBatches(
 
 function mergeBatch(batches: StateBatch[], added: StateBatch): void {
   // Include batches that are only adjacent to the added one, because they may be joined with it.
-  const from = binarySearch(batches, ({ lastOffset }) => lastOffset >= added.firstOffset - 1)
-  const to = binarySearch(batches, ({ firstOffset }) => firstOffset > added.lastOffset + 1)
+  const from = binarySearch(batches.length, (i) => batches[i]!.lastOffset < added.firstOffset - 1)
+  const to = binarySearch(batches.length, (i) => batches[i]!.firstOffset <= added.lastOffset + 1)
   const pieces: StateBatch[] = []
   let next = added.firstOffset
   for (const old of batches.slice(from, to)) {
@@ -45,24 +45,6 @@ function mergeBatch(batches: StateBatch[], added: StateBatch): void {
   }
   append(pieces, added, next, added.lastOffset)
   replaceRange(batches, from, to - from, pieces)
-}
-
-/**
- * Returns the index of the first batch that passes the test, by binary search. All later batches
- * must pass too.
- */
-function binarySearch(
-  batches: readonly StateBatch[],
-  passes: (batch: StateBatch) => boolean,
-): number {
-  let low = 0
-  let high = batches.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (passes(batches[middle]!)) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 function append(pieces: StateBatch[], like: StateBatch, first: number, last: number): void {

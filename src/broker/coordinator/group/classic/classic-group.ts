@@ -3,7 +3,7 @@
 // group metadata record, which is mainly written when a generation completes, survives a reload.
 // This file does not deal with requests, timers or logs.
 import { assert } from '../../../../../base/assert.ts'
-import { javaHashCode } from '../../partition-for.ts'
+import { stringHash } from '../../../../../base/java-map.ts'
 import type { GroupMetadata } from '../records.ts'
 import type { Token } from '../messages.ts'
 import { subscribedTopics } from './subscribed-topics.ts'
@@ -329,6 +329,6 @@ function protocolCounts(group: ClassicGroup): Map<string, number> {
  * vote goes to the protocol that such a table lists first.
  */
 function javaHashBucket(name: string): number {
-  const hash = javaHashCode(name)
+  const hash = stringHash(name)
   return (hash ^ (hash >>> 16)) & 15
 }

@@ -195,3 +195,13 @@ function summarizeSubscriptions({
   for (const one of resolved.values()) for (const topic of one.topics) topics.add(topic)
   return { topics, patterns, assignors }
 }
+
+/** Returns the member's assigned partitions, plus those that it has not yet revoked. */
+export function partitionsHeldBy({ assigned, revoking }: ConsumerMember): Assignment {
+  if (revoking.size === 0) return assigned
+  const held = new Map(assigned)
+  for (const [topicId, partitions] of revoking) {
+    held.set(topicId, new Map([...(held.get(topicId) ?? []), ...partitions]))
+  }
+  return held
+}

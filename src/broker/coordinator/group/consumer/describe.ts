@@ -1,14 +1,13 @@
 // Handles ConsumerGroupDescribe (API 69, versions 0-1), which lists the members of consumer groups
 // with their current and target assignments. See KIP-848 and KIP-1099 (member type, v1).
 import { errors } from '../../../../../protocol/errors.ts'
-import type { Assignment } from '../modern/assignment.ts'
 import { blankDescription, namedAssignment } from '../modern/description.ts'
 import { targetOf } from '../modern/target.ts'
 import type { DescribedConsumerGroup } from '../messages.ts'
 import { hasGroup, type GroupContext } from '../shard-state.ts'
 import {
   type ConsumerGroup,
-  type ConsumerMember,
+  partitionsHeldBy,
   stateOf,
   usesClassicProtocol,
 } from './consumer-group.ts'
@@ -61,13 +60,3 @@ function describe(context: GroupContext, group: ConsumerGroup): DescribedConsume
 
 const CLASSIC_MEMBER = 0
 const CONSUMER_MEMBER = 1
-
-/** Returns the member's assigned partitions, plus those that it has not yet revoked. */
-function partitionsHeldBy({ assigned, revoking }: ConsumerMember): Assignment {
-  if (revoking.size === 0) return assigned
-  const held = new Map(assigned)
-  for (const [topicId, partitions] of revoking) {
-    held.set(topicId, new Map([...(held.get(topicId) ?? []), ...partitions]))
-  }
-  return held
-}

@@ -8,7 +8,6 @@
 import { addMember, createGroup, restoreGroup, selectProtocol } from '../classic/classic-group.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
 import { renewSession } from '../classic/session.ts'
-import type { Assignment } from '../modern/assignment.ts'
 import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isGroupError } from '../modern/group-error.ts'
@@ -16,7 +15,7 @@ import type { GroupMetadata, PersistedMember } from '../records.ts'
 import { mayMigrate } from '../settings.ts'
 import { append, type ShardState } from '../shard-state.ts'
 import { storedGroup } from '../stored-groups.ts'
-import { type ConsumerMember, usesClassicProtocol } from './consumer-group.ts'
+import { type ConsumerMember, partitionsHeldBy, usesClassicProtocol } from './consumer-group.ts'
 import { type Draft, writeDeletion } from './consumer-records.ts'
 import { encodeAssignment } from './embedded-protocol.ts'
 import { stopTimers } from './sessions.ts'
@@ -117,18 +116,8 @@ function toPersistedMember(
     rebalanceTimeoutMs: member.rebalanceTimeoutMs,
     sessionTimeoutMs,
     subscription,
+    // These are the partitions that the member holds now, not its target assignment. If the
+    // group is upgraded again before it rebalances, no other member may receive them.
     assignment: encodeAssignment(cluster, partitionsHeldBy(member), subscription),
   }
-}
-
-/**
- * Returns the partitions that the member holds now, as opposed to its target assignment. If the
- * group is upgraded again before it rebalances, no other member may receive them.
- */
-function partitionsHeldBy({ assigned, revoking }: ConsumerMember): Assignment {
-  const held = new Map(assigned)
-  for (const [topicId, partitions] of revoking) {
-    held.set(topicId, new Map([...(assigned.get(topicId) ?? []), ...partitions]))
-  }
-  return held
 }

@@ -1,6 +1,7 @@
 // The `range` assignor. It splits the partitions of each topic into one contiguous range per
 // subscriber. If topics have the same partition count and subscribers, each member gets the same
 // partition numbers from all of them.
+import { append } from '../../../../../base/maps.ts'
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { AssignorInput, MemberSpec } from '../modern/assignor.ts'
@@ -12,9 +13,7 @@ export function assignRanges({
   const subscribers = new Map<Uuid, string[]>()
   for (const { memberId, topicIds } of members.toSorted(byName)) {
     for (const topicId of topicIds) {
-      const known = subscribers.get(topicId)
-      if (known === undefined) subscribers.set(topicId, [memberId])
-      else known.push(memberId)
+      append(subscribers, topicId, memberId)
     }
   }
   const assignments = new Map<string, Map<Uuid, Set<number>>>()

@@ -1,5 +1,6 @@
 // The `uniform` assignor. It gives all members the same number of partitions, as far as their
 // subscriptions allow, and moves as few partitions as possible.
+import { append } from '../../../../../base/maps.ts'
 import type { Uuid } from '../../../../../base/uuid.ts'
 import type { Assignment } from '../modern/assignment.ts'
 import type { AssignorInput, MemberSpec } from '../modern/assignor.ts'
@@ -140,9 +141,7 @@ function balanceTopic(topic: Topic): boolean {
   const { owners, subscribers } = topic
   const owned = new Map<Load, number[]>()
   for (const [partition, owner] of owners.entries()) {
-    const known = owned.get(owner!)
-    if (known === undefined) owned.set(owner!, [partition])
-    else known.push(partition)
+    append(owned, owner!, partition)
   }
   let hasMoved = false
   for (;;) {

@@ -2,6 +2,8 @@
 // long as the load stays balanced across processes and across the members (threads) of each
 // process. The copies of a task are placed in different processes. The steps and quotas match
 // Apache Kafka 4.4.
+import { compareTexts } from '../../../../../base/arrays.ts'
+import { append } from '../../../../../base/maps.ts'
 import type { ConfiguredSubtopology } from './internal-topics.ts'
 import { type MemberRef, TaskLoads } from './loads.ts'
 import { parseTaskId, taskId, type TaskId, type Tasks } from './tasks.ts'
@@ -61,9 +63,7 @@ function previousOwners(members: readonly MemberSpec[]): PreviousOwners {
     for (const task of new Set([...assigned.standby.keys(), ...taskOffsets.keys()])) {
       const isStandby = assigned.standby.has(task)
       const copy = { place, isStandby, offsets: taskOffsets.get(task) ?? 0 }
-      const known = copies.get(task)
-      if (known === undefined) copies.set(task, [copy])
-      else known.push(copy)
+      append(copies, task, copy)
     }
   }
   const withState = new Map<TaskId, MemberRef[]>()
@@ -107,11 +107,6 @@ function sorted(
         left.partition - right.partition,
     )
     .map(({ task }) => task)
-}
-
-function compareTexts(left: string, right: string): number {
-  if (left === right) return 0
-  return left < right ? -1 : 1
 }
 
 function assignActive(loads: TaskLoads, before: PreviousOwners, tasks: readonly TaskId[]): void {

@@ -1,5 +1,6 @@
 // The tasks of a streams group. A task processes one partition of all source topics of one
 // subtopology. Task ids have the same form as in Kafka Streams, such as 0_3.
+import { append } from '../../../../../base/maps.ts'
 
 export type TaskId = string
 
@@ -65,9 +66,7 @@ export function taskIdsOf(tasks: TaskSet): TaskIds[] {
   const bySubtopology = new Map<string, number[]>()
   for (const task of tasks.keys()) {
     const { subtopologyId, partition } = parseTaskId(task)
-    const partitions = bySubtopology.get(subtopologyId)
-    if (partitions === undefined) bySubtopology.set(subtopologyId, [partition])
-    else partitions.push(partition)
+    append(bySubtopology, subtopologyId, partition)
   }
   return Array.from(bySubtopology, ([subtopologyId, partitions]) => ({
     subtopologyId,
