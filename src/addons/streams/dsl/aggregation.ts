@@ -19,7 +19,7 @@ import {
 } from './aggregate-processors.ts'
 import { aggregateSliding } from './sliding-aggregate.ts'
 import { StoredView, type TableView } from './table-view.ts'
-import { SessionView, WindowView } from './windowed-view.ts'
+import { sessionGetter, windowGetter, WindowView } from './windowed-view.ts'
 
 /** The store and the processors of one aggregation. `KR` is the key type of the results. */
 export interface Aggregation<K, KR, VR> {
@@ -65,7 +65,7 @@ export function windowedKind<K, VR>(
     // exclusive retention, because the extra millisecond would change their results.
     const store =
       isSliding || isShared ? withExclusiveRetention(retentionMs, build) : build(retentionMs)
-    const view = new WindowView(store)
+    const view = new WindowView(store, windowGetter)
     return {
       store,
       view,
@@ -88,7 +88,7 @@ export function sessionKind<K, VR>(
     const store = withExclusiveRetention(Math.max(closesAfterMs, retentionMs), (keptMs) =>
       sessionStoreBuilder(name, serdes, keptMs),
     )
-    const view = new SessionView(store)
+    const view = new WindowView(store, sessionGetter)
     return {
       store,
       view,
