@@ -1,8 +1,6 @@
 // Reads the cause of a leader change from the metadata that the controller committed with it.
 import type { MetadataImage, PartitionImage } from '../../broker/controller/image.ts'
-
-export type LeaderChangeCause = Election | 'preferred' | 'shutdown' | 'fenced' | 'resigned'
-type Election = 'in sync' | 'eligible' | 'last known' | 'unclean'
+import type { LeaderChangeCause } from './tables.ts'
 
 /**
  * Returns undefined if several changes were committed together, because the state on which the

@@ -2,7 +2,9 @@
 // are reversible, so the history needs no snapshots.
 import type { Action, PollSettings } from './acts.ts'
 import { phrase } from './language.ts'
-import type { LeaderChangeCause } from './leader-change.ts'
+
+export type LeaderChangeCause = Election | 'preferred' | 'shutdown' | 'fenced' | 'resigned'
+type Election = 'in sync' | 'eligible' | 'last known' | 'unclean'
 
 /** The name of the metadata log in the tables. */
 export const METADATA = '__cluster_metadata-0'
