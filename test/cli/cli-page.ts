@@ -9,7 +9,7 @@ import { TOOLS } from '../../src/cli/kafka-tools/tools.ts'
 import { table } from '../config/configuration-page.ts'
 
 const CONNECTION_ROWS = markdownRows(
-  optionRows({ options: CONNECTION_OPTIONS, name: '', summary: '' }),
+  optionRows({ options: CONNECTION_OPTIONS, name: '', summary: '', operands: [] }),
 )
 
 export async function cliPage(): Promise<string> {
