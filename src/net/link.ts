@@ -199,5 +199,13 @@ export interface BrokerCalls {
   ): void
 }
 
+export const LINK_PURPOSES = [
+  'dead-letters',
+  'markers',
+  'offsets',
+  'share-state',
+  'transactions',
+] as const
+
 /** The last part of the client ID on a connection between brokers. */
 export type LinkPurpose = (typeof LINK_PURPOSES)[number]

@@ -45,6 +45,7 @@ import type { Handler } from './handler.ts'
 import type { Verifications } from '../transactions/verifications.ts'
 import type { MetadataTarget } from '../../controller/restore.ts'
 import type { Inquire } from '../../../telemetry/inquiry.ts'
+import type { ReleaseCap } from './release-cap.ts'
 
 /** A waiting request that must be completed when the node shuts down. */
 export interface ParkedRequest {

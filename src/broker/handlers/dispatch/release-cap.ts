@@ -9,6 +9,7 @@ import { CLIENT_SOFTWARE } from '../../../../base/version.ts'
 import { GROUP_VERSION, SHARE_VERSION, STREAMS_VERSION } from '../../controller/features.ts'
 import type { Handler } from './handler.ts'
 import type { Node } from './node.ts'
+import { LINK_PURPOSES } from '../../../net/link.ts'
 
 export class ReleaseCap {
   /** The value of samsa.like. */
@@ -62,8 +63,6 @@ const GROUP_FEATURES = new Map([
   ['share', SHARE_VERSION],
   ['streams', STREAMS_VERSION],
 ])
-
-const LINK_PURPOSES = ['dead-letters', 'markers', 'offsets', 'share-state', 'transactions'] as const
 
 /**
  * The client IDs of Samsa's brokers and of `samsa cluster`. Both use a client listener, and both
