@@ -76,6 +76,12 @@ interface ClusterCache {
   readonly topics: Map<string, { readonly found: TopicMetadata; readonly expiresAt: number }>
 }
 
+interface CachedLink {
+  readonly opened: Promise<Link>
+  /** Set when `opened` has resolved. */
+  link?: Link
+}
+
 /** The maximum response size. It leaves room for fetch.max.bytes plus protocol overhead. */
 const MAX_RESPONSE_BYTES = 256 * 1024 * 1024
 /** `topic` requests older metadata again, because added partitions cause no error. */
@@ -102,7 +108,7 @@ export class Client {
   metadataFailedAt = -Infinity
   readonly #options: ClientOptions
   readonly #deadlines: Deadlines
-  readonly #links = new Map<string, Promise<Link>>()
+  readonly #links = new Map<string, CachedLink>()
   /** All connections that are not closed, including those that are still being established. */
   readonly #peers = new Set<Peer>()
   readonly #forks = new Set<Client>()
@@ -417,7 +423,8 @@ export class Client {
     if (this.#parent !== undefined) this.#parent.#forks.delete(this)
     for (const peer of this.#peers) peer.close()
     const forks = Array.from(this.#forks, (fork) => fork.close())
-    await Promise.allSettled([...this.#links.values(), ...forks])
+    const links = Array.from(this.#links.values(), ({ opened }) => opened)
+    await Promise.allSettled([...links, ...forks])
     this.#links.clear()
     this.#deadlines.stop()
   }
@@ -426,7 +433,8 @@ export class Client {
     if (this.#isClosed) return Promise.reject(new ClientError('CLOSED', 'The client is closed'))
     const key = formatAddress(address)
     const known = this.#links.get(key)
-    if (known !== undefined) return known
+    // A closed connection stays in the cache until the end of the tick.
+    if (known !== undefined && known.link?.isOpen() !== false) return known.opened
     const options = {
       network: this.#options.network,
       clock: this.clock,
@@ -443,13 +451,15 @@ export class Client {
       this.#peers.add(peer)
       peer.whenClosed(() => this.#peers.delete(peer))
     })
-    this.#links.set(key, opened)
+    const cached: CachedLink = { opened }
+    this.#links.set(key, cached)
     opened.then(
       (link) => {
+        cached.link = link
         this.#cache.reached.add(key)
         this.#cache.failed.delete(key)
         link.peer.whenClosed(() => {
-          this.#links.delete(key)
+          if (this.#links.get(key) === cached) this.#links.delete(key)
           this.#markFailed(key)
           // With acks=0, a closed connection is the only sign that a leader has moved.
           if (link.hasSentWithoutAcks && !this.#isClosed) this.#cache.topics.clear()

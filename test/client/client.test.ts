@@ -49,6 +49,22 @@ test('skips a dead bootstrap address, and falls back to an older ApiVersions ver
   expect(cluster.requested.at(-1)).toBe('0 3v4')
 })
 
+test.each([
+  [1, 'any'],
+  [3, 'any'],
+  [3, 'controller'],
+  [3, 1],
+] as const)('replaces a connection that closed in this tick (%i brokers, to %s)', async (n, to) => {
+  const { cluster, client } = await start(n)
+  await cluster.run(client.metadata([]))
+  const closed = await cluster.run(client.link(to))
+  closed.peer.close()
+  const opening = client.link(to)
+  const response = await cluster.run(client.send(Metadata, { topics: [] }, { to }))
+  expect(response.brokers).toHaveLength(n)
+  expect(await cluster.run(client.link(to))).toBe(await opening)
+})
+
 test('records produced to partitions with different leaders are consumed in order', async () => {
   const { cluster, client } = await start(3)
   const partitions = cluster.topic('words', [0, 1, 2])
