@@ -1,5 +1,6 @@
 // Tests that state is rebuilt or reported when its log, its offsets or the topology have changed.
 import { describe, expect, test, vi } from 'vitest'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { StreamsBuilder, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { Consumer } from '../../../src/client/index.ts'
@@ -7,9 +8,9 @@ import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
-function limiting() {
+function limiting(serdes = text) {
   const builder = new StreamsBuilder()
-  const limits = builder.globalTable('limits', text)
+  const limits = builder.globalTable('limits', serdes)
   builder
     .stream('in', text)
     .leftJoin(limits, String, (_value, limit) => limit ?? 'null')
@@ -27,6 +28,32 @@ function concatenating() {
     .to('out', text)
   return builder
 }
+
+test('input waits until a failing reload of a global table succeeds', async () => {
+  const { kafka, client, run, results } = await stage({ in: 1, limits: 1, out: 1 })
+  // The serde blocks the table's consumer until its next record is deleted and the fault is in place.
+  let resume
+  const prepare = () => (resume ? undefined : new Promise<void>((resolve) => (resume = resolve)))
+  await run(limiting({ ...text, value: { ...text.value, prepare } }))
+  const old = { key: 'k', value: '100' }
+  await kafka.produce('limits', old)
+  await vi.waitUntil(() => resume, PATIENT.timeoutMs)
+  await kafka.produce('limits', old, { key: 'k', value: '50' })
+  const topics = [{ name: 'limits', partitions: [{ partitionIndex: 0, offset: 2 }] }]
+  await client.send(DeleteRecords, { topics, ...PATIENT })
+  const fault = kafka.faults.add({
+    api: 'ListOffsets',
+    topic: 'limits',
+    then: { error: 'UNKNOWN_SERVER_ERROR' },
+  })
+  const firing = (count) => vi.waitUntil(() => fault.fired >= count, PATIENT.timeoutMs)
+  resume()
+  await firing(2)
+  await kafka.produce('in', { key: 'k', value: '70' })
+  await firing(fault.fired + 2)
+  fault.remove()
+  expect(await results(1)).toEqual(['k=50'])
+})
 
 describe('after a reset', () => {
   test('a saved global table is rebuilt, although its topic has the same offsets', async () => {

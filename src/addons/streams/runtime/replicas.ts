@@ -137,7 +137,7 @@ export class Replica {
     return this.#state === 'foreign' ? new MemoryEntries() : this.#entries
   }
 
-  /** Returns false if the topic has lost the applied records. The next `take` then starts anew. */
+  /** Returns false if the topic has lost the applied records. `take` then discards this state. */
   async verify(
     { client, codecs }: { client: Client; codecs: Codecs },
     topic: string,

@@ -1,5 +1,6 @@
 // Restores stores from their changelogs, and keeps global tables up to date.
 import { isError } from '../../../../base/built-in-types.ts'
+import { retry, type RetryOptions } from '../../../../base/retry.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'
 import { type Client, consume, EARLIEST, LAST_STABLE, listOffsets } from '../../../client/index.ts'
 import { StreamsError } from '../errors.ts'
@@ -8,7 +9,11 @@ import type { Serialized, StateStore } from '../state/state-store.ts'
 import type { Prepare } from './preparation.ts'
 import type { Replica } from './replicas.ts'
 
-const RETRY_MS = 500
+const RETRIES: RetryOptions = {
+  initialMs: 500,
+  maxMs: 500,
+  isRetriable: (error) => !(error instanceof StreamsError),
+}
 const PREPARED_ENTRIES = 1000
 
 export interface Changelog {
@@ -109,7 +114,7 @@ export interface GlobalUpdates {
   /** Delays the processing of further input until `reload` has settled. */
   pauseDuring(reload: Promise<void>): Promise<void>
   warn(message: string): void
-  /** Called when the store fails, which stops the updates. */
+  /** Stops the application and aborts `signal`. Does nothing if it has already stopped. */
   fail(error: unknown): void
   /** Called with the error when reading stalls, and with null when it resumes. */
   onRetriableError(error: unknown): void
@@ -162,29 +167,29 @@ export async function follow(client: Client, topic: string, to: GlobalUpdates): 
     isOutOfRange = false
     await read(false, to.signal)
   }
+  const update = async () => {
+    if (isOutOfRange) return
+    round = new AbortController()
+    const end = () => round!.abort()
+    const alarm = client.clock.at(client.clock.monotonic() + to.metadataMaxAgeMs, end)
+    to.signal.addEventListener('abort', end)
+    try {
+      if (isStalled) await read(false, to.signal).then(() => onRetriableError(null))
+      await read(true, round.signal)
+      if (!isOutOfRange) await addNew(client, topic, positions)
+    } finally {
+      alarm.cancel()
+      to.signal.removeEventListener('abort', end)
+    }
+  }
+  const retrying = { ...RETRIES, signal: to.signal, onRetry: onRetriableError }
+  const run = (step: () => Promise<void>) =>
+    retry(client.clock, step, retrying).catch((error: unknown) => to.fail(error))
   await addNew(client, topic, positions)
   await read(false, to.signal)
   const forever = async () => {
-    while (!to.signal.aborted) {
-      round = new AbortController()
-      const end = () => round!.abort()
-      const alarm = client.clock.at(client.clock.monotonic() + to.metadataMaxAgeMs, end)
-      to.signal.addEventListener('abort', end)
-      try {
-        if (isOutOfRange) await to.pauseDuring(reload())
-        if (isStalled) await read(false, to.signal).then(() => onRetriableError(null))
-        await read(true, round.signal)
-        if (!isOutOfRange) await addNew(client, topic, positions)
-      } catch (error) {
-        if (to.signal.aborted) return
-        if (error instanceof StreamsError) return to.fail(error)
-        onRetriableError(error)
-        await client.sleep(RETRY_MS)
-      } finally {
-        alarm.cancel()
-        to.signal.removeEventListener('abort', end)
-      }
-    }
+    // The pause covers all attempts, because a failed reload leaves the table incomplete.
+    while (!to.signal.aborted) await (isOutOfRange ? to.pauseDuring(run(reload)) : run(update))
   }
   void forever()
 }
