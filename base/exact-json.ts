@@ -100,6 +100,24 @@ export interface JsonMember {
  */
 export function membersOf(json: string): JsonMember[] {
   const members: JsonMember[] = []
+  forEachMember(json, (member) => members.push(member))
+  return members
+}
+
+/**
+ * Returns the source text of an object's member, or of the array item whose index is `name`. If a
+ * name is repeated, the last value wins, as in JSON.parse. No other member is kept in memory.
+ */
+export function findMember(json: string, name: string): string | undefined {
+  let found: string | undefined
+  let index = 0
+  forEachMember(json, (member) => {
+    if ((member.name ?? String(index++)) === name) found = member.text
+  })
+  return found
+}
+
+function forEachMember(json: string, visit: (member: JsonMember) => void): void {
   let [depth, from] = [0, 0]
   let name: string | undefined
   for (let at = 0; at < json.length; at++) {
@@ -114,11 +132,10 @@ export function membersOf(json: string): JsonMember[] {
       from = at + 1
     } else if (char === ',' || char === '}' || char === ']') {
       const text = json.slice(from, at).trim()
-      if (text !== '') members.push({ name, text })
+      if (text !== '') visit({ name, text })
       from = at + 1
     }
   }
-  return members
 }
 
 /**
@@ -126,7 +143,7 @@ export function membersOf(json: string): JsonMember[] {
  * have that member.
  */
 export function memberText(object: string, name: string): string {
-  return compactJson(membersOf(object).findLast((member) => member.name === name)?.text ?? '')
+  return compactJson(findMember(object, name) ?? '')
 }
 
 /** Returns whether the text is an integer outside the safe range of a JavaScript number. */

@@ -1,7 +1,7 @@
 // Extracts a field from JSON text without changing its numbers. JSON.parse would round
 // 9007199254740993001 and turn 21.0 into 21, which could give two devices the same key. All input
 // must already have been validated with JSON.parse.
-import { compactJson, membersOf } from '../../../base/exact-json.ts'
+import { compactJson, findMember } from '../../../base/exact-json.ts'
 
 /**
  * Returns the field at a path: a string without its quotes, or any other value as compact JSON. If
@@ -10,10 +10,9 @@ import { compactJson, membersOf } from '../../../base/exact-json.ts'
 export function fieldText(json: string, field: readonly string[]): string | { depth: number } {
   let text = json.trim()
   for (const [depth, name] of field.entries()) {
-    // If a name is repeated, the last value wins, as in JSON.parse.
-    const found = membersOf(text).findLast((member, i) => (member.name ?? String(i)) === name)
+    const found = findMember(text, name)
     if (found === undefined) return { depth }
-    text = found.text
+    text = found
   }
   if (text.startsWith('"')) return JSON.parse(text) as string
   // Strings are normalized with JSON.stringify, so that equal strings produce equal text.
