@@ -63,7 +63,8 @@ function checkKey({ key: [key, ...rest], filter }: Route): string | undefined {
   const name = key.replace(/^\$?\.?/, '')
   if (!/^[\w.]*$/.test(name) && FOREIGN_VARIABLE.test(key)) return undefined
   if (name === key && wildcardsOf(filter) === 0) return undefined
-  let advice = `key=$.${name || 'FIELD'} for a field of the payload, or key={1} for a wildcard`
+  const field = /^$|\[/.test(name) ? 'FIELD' : name
+  let advice = `key=$.${field} for a field of the payload, or key={1} for a wildcard`
   if (name === 'topic') advice = 'key={topic} for the MQTT topic'
   else if (/^\d+$/.test(name)) advice = `key={${name}} for a wildcard of the filter`
   return `every record gets the same key '${key}'. Use ${advice}`
@@ -89,7 +90,7 @@ function checkFields({ keyField, field }: Route): string | undefined {
   )
   return (
     name &&
-    `'${name}' is read as the name of one field. A path has only names and dots, as in $.position.lat`
+    `'${name}' is read as the name of one field. A path has only names and dots, as in $.position.lat or $.items.0`
   )
 }
 

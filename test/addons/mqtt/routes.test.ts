@@ -151,6 +151,7 @@ const warningsOf = (...routes: string[]) =>
 test.each([
   [['a/+ => t key=id'], "the same key 'id'. Use key=$.id for a field of the payload"],
   [['a/+ => t key=$id'], 'Use key=$.id for'],
+  [['a/+ => t key=$["id"]'], 'Use key=$.FIELD for'],
   [['a/+ => t key=$1'], 'Use key={1} for'],
   [['a/# => t key=topic'], 'Use key={topic} for'],
   [['a/+ => t key=${topic}'], "the '$' in '${topic}' is kept as text. Write {topic} without it"],
