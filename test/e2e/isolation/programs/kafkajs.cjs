@@ -28,16 +28,27 @@ async function forwardInTransaction({ topic, partition, message }) {
   }
 }
 
-async function main() {
-  consumer.on(consumer.events.CRASH, ({ payload }) => payload.restart || process.exit(1))
-  await producer.connect()
-  await consumer.connect()
-  await consumer.subscribe({ topic: input })
-  await consumer.run(
+function consume() {
+  return consumer.run(
     isTransactional
       ? { autoCommit: false, eachMessage: forwardInTransaction }
       : { eachMessage: forward },
   )
+}
+
+function onCrash({ payload: { error, restart } }) {
+  if (restart) return
+  // kafkajs does not restart the consumer if its only broker stops during FindCoordinator.
+  if ((error.cause ?? error).name === 'KafkaJSGroupCoordinatorNotFound') setTimeout(consume, 300)
+  else process.exit(1)
+}
+
+async function main() {
+  consumer.on(consumer.events.CRASH, onCrash)
+  await producer.connect()
+  await consumer.connect()
+  await consumer.subscribe({ topic: input })
+  await consume()
 }
 
 void main()
