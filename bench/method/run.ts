@@ -96,7 +96,10 @@ async function takeTurns(
       const { runs, discarded } = results[peer]!
       for (;;) {
         const before = options.steal()
-        const measured = await workload.measure(target, form.size)
+        const measured = await workload.measure(target, form.size).catch((error: unknown) => {
+          options.print(`    ${peer}: failed in round ${round + 1}`)
+          throw error
+        })
         const whole = stealShare(before, options.steal())
         const steal = Number.isNaN(measured.steal) ? whole : measured.steal
         // The quick run repeats nothing, because it compares CPU time and has to be short.
