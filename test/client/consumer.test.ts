@@ -268,8 +268,9 @@ test('a request on a lost connection is retriable, but not after the client is c
   const { client, pass } = await start()
   const send = () => pass(client.metadata([]).catch((error: unknown) => error))
   const link = await pass(client.link())
+  const sending = send()
   link.peer.close()
-  const lost = await send()
+  const lost = await sending
   expect([lost, isRetriableError(lost)]).toMatchObject([
     { name: 'PeerError', code: 'CLOSED' },
     true,
