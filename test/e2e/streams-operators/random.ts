@@ -27,6 +27,21 @@ const show = (records: Emitted[]) =>
 const emittedBy = (run: Emitted[], id: number, index: number) =>
   run.filter(({ step, input }) => step === id && input === index)
 
+/** Returns true if a record updates a session that starts and ends at the record's timestamp. */
+function updatesSessionInPlace(step: Step, index: number, run: Emitted[]): boolean {
+  if (step.variant !== 'session' || step.operator === 'suppress') return false
+  const windows = step.parents
+    .flatMap((id) => emittedBy(run, id, index))
+    .map(({ timestamp }) => `${timestamp}-${timestamp}`)
+  const rows = new Set<string>()
+  for (const { input, key, value } of run.filter((one) => one.step === step.id)) {
+    if (input === index && rows.has(key) && windows.includes(key.split('@')[1])) return true
+    if (value === null) rows.delete(key)
+    else rows.add(key)
+  }
+  return false
+}
+
 /** Explains why a step differs for this input record. See docs/reference/differences.md. */
 function reasonFor(plan: Plan, step: Step, index: number, run: Emitted[]): string | null {
   const [left, right = []] = step.parents.map((id) => emittedBy(run, id, index))
@@ -34,14 +49,16 @@ function reasonFor(plan: Plan, step: Step, index: number, run: Emitted[]): strin
   const tables = READS_OLD_VALUES.includes(step.operator) ? tablesBefore(plan, step) : []
   if (tables.some(({ operator }) => operator === 'suppress'))
     return 'Java uses a value that suppress has not emitted'
+  if (step.operator === 'joinTable') return null
+  // See KStreamSessionWindowAggregate.process().
+  if (tables.some((table) => updatesSessionInPlace(table, index, run)))
+    return 'Java updates a session without its old value'
   // That value is the initializer's, or that of the sliding window from which a new one is copied.
   const hasStartValue = tables.some(
     ({ operator, variant }) =>
       ['count', 'aggregate', 'cogroup'].includes(operator) || variant === 'sliding',
   )
-  return hasStartValue && step.operator !== 'joinTable'
-    ? 'Java gives a new aggregate an old value'
-    : null
+  return hasStartValue ? 'Java gives a new aggregate an old value' : null
 }
 
 /** Returns true if the newest window of an aggregation has only had null as its value. */
