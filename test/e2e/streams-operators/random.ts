@@ -42,7 +42,7 @@ function updatesSessionInPlace(step: Step, index: number, run: Emitted[]): boole
   return false
 }
 
-/** Explains why a step differs for this input record. See docs/reference/differences.md. */
+/** Explains why a step differs for this input record. See docs/reference/streams-semantics.md. */
 function reasonFor(plan: Plan, step: Step, index: number, run: Emitted[]): string | null {
   const [left, right = []] = step.parents.map((id) => emittedBy(run, id, index))
   if (right.length > 0 && left.length > 0) return 'one input record reaches both sides'
