@@ -122,6 +122,30 @@ test.each([0, 1, Infinity])(
   },
 )
 
+test.each([
+  [undefined, 'a=2'],
+  [9, 'a=1'],
+])(
+  'with retentionMs %s, a record at the end of a closing session gives %s',
+  (retentionMs, total) => {
+    const builder = new StreamsBuilder()
+    const windows = SessionWindows.ofInactivityGapAndGrace(5, 3)
+    const sessions = builder
+      .stream('in', text)
+      .groupByKey()
+      .windowedBy(windows)
+      .count({ retentionMs })
+    const perKey = sessions.groupBy(({ key }) => [key, ''], text).count()
+    perKey.mapValues(String, Serdes.string).toStream().to('out')
+    const { pipe, commit, sent } = cachingTask(builder.build(), 0)
+    pipe('in', 'a', '', 100)
+    pipe('in', 'b', '', 108)
+    pipe('in', 'a', '', 100)
+    commit()
+    expect(pairs(sent).at(-1)).toBe(total)
+  },
+)
+
 test.each([0, 1, Infinity])(
   'a sliding window that one record writes twice is counted once (cache size %s)',
   (maxBytes) => {

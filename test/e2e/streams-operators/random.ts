@@ -1,11 +1,13 @@
-// Compares random topologies with Kafka Streams, record by record at every step. Samsa must always
-// agree with the model. It may differ from Java only for the reasons that are named here.
+// Compares random topologies with Kafka Streams, record by record at every step. Samsa may differ
+// from Java, or together with Java from the model, only for the reasons that are named here.
 //
 //   npx tsx test/e2e/streams-operators/random.ts [--seed FIRST] [--seeds COUNT]
 import { parseArgs } from 'node:util'
 import { isModelled, violationOf } from '../../addons/streams/chains/model.ts'
 import {
   describePlan,
+  GAP_MS,
+  GRACE_MS,
   type Plan,
   planOf,
   type Step,
@@ -40,6 +42,24 @@ function updatesSessionInPlace(step: Step, index: number, run: Emitted[]): boole
     else rows.add(key)
   }
   return false
+}
+
+/**
+ * Returns true if a step first differs from the model when an expired session starts again. A session
+ * expires from its store 1 ms before a record at its end is late, and the model has no expiry.
+ */
+function restartsExpiredSession(plan: Plan, step: Step, run: Emitted[]): boolean {
+  const index = plan.input.findIndex(
+    (_, i) => violationOf({ ...plan, input: plan.input.slice(0, i + 1) }, step, run) !== null,
+  )
+  return tablesBefore(plan, step).some((table) => {
+    const earlier = run.filter((one) => one.step === table.id && one.input <= index)
+    const expiredAt = Math.max(...earlier.map(({ timestamp }) => timestamp)) - GAP_MS - GRACE_MS
+    return (
+      updatesSessionInPlace(table, index, run) &&
+      emittedBy(run, table.id, index).some(({ timestamp }) => timestamp === expiredAt)
+    )
+  })
 }
 
 /** Explains why a step differs for this input record. See docs/reference/streams-semantics.md. */
@@ -87,9 +107,11 @@ function compare({ seed, emitted: java, failure }: JavaRun): string[] {
   const different = new Set<number>()
   return plan.steps.map((step) => {
     const violation = isModelled(step) ? violationOf(plan, step, samsa) : null
-    if (violation !== null) throw new Error(`Samsa differs from the model: ${violation}`)
     const both = (index) => [samsa, java].map((run) => show(emittedBy(run, step.id, index)))
     const index = plan.input.findIndex((_, i) => new Set(both(i)).size > 1)
+    if (violation !== null && index < 0 && restartsExpiredSession(plan, step, samsa))
+      return 'an expired session starts again; both are wrong'
+    if (violation !== null) throw new Error(`Samsa differs from the model: ${violation}`)
     const hasOtherInput = step.parents.some((id) => different.has(id))
     if (index >= 0) different.add(step.id)
     if (index < 0) return 'equal'

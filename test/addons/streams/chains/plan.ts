@@ -15,6 +15,7 @@ export interface Step {
 export type Plan = ReturnType<typeof planOf>
 
 export const JOIN_MS = 5
+export const GAP_MS = 5
 export const GRACE_MS = 3
 const KEYS = ['x', 'y', 'z']
 const WINDOWS = ['tumbling', 'hopping', 'sliding', 'session']

@@ -1,6 +1,6 @@
 // Runs a plan on Samsa's TopologyTestDriver, and records what each step emits.
 import * as samsa from '../../../../src/addons/streams/index.ts'
-import { callbacksOf, GRACE_MS, JOIN_MS, type Plan, type Step, textOf } from './plan.ts'
+import { callbacksOf, GAP_MS, GRACE_MS, JOIN_MS, type Plan, type Step, textOf } from './plan.ts'
 
 export type Library = typeof samsa
 
@@ -20,7 +20,7 @@ const windowsOf = ({ SessionWindows, SlidingWindows, TimeWindows }: Library) => 
   tumbling: TimeWindows.ofSizeWithNoGrace(10),
   hopping: TimeWindows.ofSizeAndGrace(10, GRACE_MS).advanceBy(4),
   sliding: SlidingWindows.ofTimeDifferenceAndGrace(10, GRACE_MS),
-  session: SessionWindows.ofInactivityGapAndGrace(5, GRACE_MS),
+  session: SessionWindows.ofInactivityGapAndGrace(GAP_MS, GRACE_MS),
 })
 
 const grouped = (stream, windows) =>
