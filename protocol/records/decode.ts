@@ -48,6 +48,7 @@ const CODEC_REASONS = {
   MESSAGE_TOO_LARGE: 'The record batch exceeds the size limit after decompression.',
   CORRUPT_MESSAGE: 'The compressed records of the batch are corrupt.',
   UNSUPPORTED_COMPRESSION_TYPE: 'The batch uses an unknown compression type.',
+  UNKNOWN_SERVER_ERROR: 'There is not enough memory to decompress the batch.',
 } as const
 
 /**

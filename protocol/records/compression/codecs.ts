@@ -90,6 +90,17 @@ export class StreamingDecoder {
     return this.#scratch.bytes
   }
 
+  /** True after an lz4 frame with linked blocks, which Kafka's Java reader rejects. */
+  get hasLinkedBlocks(): boolean {
+    return this.#scratch.hasLinkedBlocks
+  }
+
+  /** Releases the decoder's memory. The output is invalid afterwards. */
+  close(): void {
+    this.#decoding.return(undefined)
+    this.#scratch.release()
+  }
+
   /**
    * Decodes one more block. Output before `used` may be dropped. Returns the number of bytes
    * dropped, by which all positions shift down. Returns -1 at the end of the input, or after an

@@ -117,6 +117,7 @@ function* readFrame(state: FrameState): Decoding {
   const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
   if (header === undefined) return 'CORRUPT_MESSAGE'
   const { flags, maxBlockBytes } = header
+  if (!(flags & INDEPENDENT_BIT)) state.scratch.hasLinkedBlocks = true
   let frameStart = state.produced
   for (;;) {
     const word = uint32LeAt(bytes, state.at)

@@ -13,7 +13,11 @@ const GROWN_BYTES = 256 * 1024
 const STREAMING_EXTRA_BYTES = 1.25 * 1024 * 1024
 
 /** Why bytes could not be decompressed, as the name of a Kafka error. */
-export type CodecFault = 'MESSAGE_TOO_LARGE' | 'CORRUPT_MESSAGE' | 'UNSUPPORTED_COMPRESSION_TYPE'
+export type CodecFault =
+  | 'UNKNOWN_SERVER_ERROR'
+  | 'MESSAGE_TOO_LARGE'
+  | 'CORRUPT_MESSAGE'
+  | 'UNSUPPORTED_COMPRESSION_TYPE'
 
 /**
  * A running decoder. It yields the end position of its output, and is resumed with the number of
@@ -31,6 +35,7 @@ export class Scratch {
   dropped = 0
   /** How far back the decoder's matches can refer. This much output must not be dropped. */
   window = 0
+  hasLinkedBlocks = false
   /** True if output is consumed and dropped while decoding is still in progress. */
   readonly isStreaming: boolean
 
