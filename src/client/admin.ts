@@ -108,7 +108,7 @@ export class Coordinator {
         if (!isRetriable || !(await backoff.wait())) return response
       } catch (error) {
         this.invalidate()
-        if (!this.#client.isTransient(error) || !(await backoff.wait())) throw error
+        if (!this.#client.isTransient(error) || !(await backoff.wait(error))) throw error
       }
     }
   }
@@ -118,7 +118,7 @@ export class Coordinator {
       try {
         return this.#nodeId ?? (this.#nodeId = await this.#lookUp())
       } catch (error) {
-        if (!this.#client.isTransient(error) || !(await backoff.wait())) throw error
+        if (!this.#client.isTransient(error) || !(await backoff.wait(error))) throw error
       }
     }
   }
@@ -143,7 +143,7 @@ export class Coordinator {
 
   #backoff(): Backoff {
     const { patienceMs = this.#client.requestTimeoutMs } = this.#options
-    return new Backoff(this.#client.clock, { timeoutMs: patienceMs })
+    return new Backoff(this.#client.clock, { ...this.#client.outageReport, timeoutMs: patienceMs })
   }
 }
 

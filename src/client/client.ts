@@ -33,7 +33,7 @@ export interface ClientOptions {
   readonly requestTimeoutMs?: number | undefined
   /** For a service that retries and reports outages itself: `sendToLeaders` then fails early. */
   readonly hasOwnRetries?: boolean
-  /** Called once if `retry` has repeated a request for several seconds. */
+  /** Called once if a request has been retried for several seconds. */
   readonly onOutage?: ((error: Error) => void) | undefined
   /**
    * How long a new connection may take to connect and negotiate API versions, in milliseconds. By
@@ -400,8 +400,12 @@ export class Client {
   /** Retries `attempt`, by default on retriable error codes and for the request timeout. */
   retry<Result>(attempt: () => Promise<Result>, options: RetryOptions = {}): Promise<Result> {
     const defaults = { timeoutMs: this.requestTimeoutMs, isRetriable: hasRetriableCode }
-    const reporting = { onOutage: this.#options.onOutage, outageMs: REPORT_OUTAGE_MS }
-    return retry(this.clock, attempt, { ...defaults, ...reporting, ...options })
+    return retry(this.clock, attempt, { ...defaults, ...this.outageReport, ...options })
+  }
+
+  /** The options with which a backoff notifies this client's `onOutage`. */
+  get outageReport(): RetryOptions {
+    return { onOutage: this.#options.onOutage, outageMs: REPORT_OUTAGE_MS }
   }
 
   /**

@@ -11,6 +11,7 @@ import {
   listGroups,
 } from '../../src/client/admin.ts'
 import { type Client, connectClient } from '../../src/client/client.ts'
+import { KafkaError } from '../../src/client/errors.ts'
 import { commitOffsets, committedOffsets } from '../../src/client/group-offsets.ts'
 import { clientPort } from '../../src/simulation/cluster.ts'
 import { ClusterHarness } from '../support/cluster-harness.ts'
@@ -90,4 +91,25 @@ test('lists the groups of all brokers, and finds a group again after its coordin
   expect(await run(coordinatorOf(client, groupId))).not.toBe(2)
   expect(await run(deleteGroup(client, groupId))).toMatchObject({ errorCode: errors.NONE })
   expect(await run(listGroups(client))).toHaveLength(2)
+})
+
+test('reports a coordinator that stays unavailable, once and long before the timeout', async () => {
+  const reports: number[] = []
+  const started = bench.clock.monotonic()
+  const reporting = await run(
+    connectClient({
+      network: bench.wires.shared,
+      clock: bench.clock,
+      bootstrap: [{ host: '127.0.0.1', port: clientPort(1) }],
+      onOutage: () => reports.push(bench.clock.monotonic() - started),
+    }),
+  )
+  const request = new Coordinator(reporting, 'group', 'a', { patienceMs: 8000 }).request({
+    send: () => Promise.reject(new KafkaError(errors.COORDINATOR_NOT_AVAILABLE, 'Failed')),
+    errorOf: () => undefined,
+  })
+  await expect(run(request)).rejects.toThrow('Failed')
+  expect(reports).toHaveLength(1)
+  expect(reports[0]).toBeLessThan(5000)
+  await reporting.close()
 })
