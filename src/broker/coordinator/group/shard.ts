@@ -92,7 +92,10 @@ export const groupMachine: StateMachine<GroupTypes> = {
   decide(state, input, environment) {
     const context = createContext(state, environment)
     route(context, input)
-    return { records: context.records, effects: context.effects, applied: () => eventsOf(context) }
+    const { records, effects, changes } = context
+    // Most inputs, such as heartbeats, change nothing and should not pay for events.
+    if (records.length + changes.length === 0) return { records, effects }
+    return { records, effects, applied: () => eventsOf(context) }
   },
   apply,
   read(views, input, environment) {

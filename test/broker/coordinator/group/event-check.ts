@@ -32,7 +32,7 @@ export function withEventCheck(
       const decision = machine.decide(state, input, context)
       const trigger = input.kind === 'timer' ? input.key.split(':')[0]! : input.kind
       function applied(): GroupEvent[] {
-        const reported = [...decision.applied!()] as GroupEvent[]
+        const reported = [...(decision.applied?.() ?? [])] as GroupEvent[]
         for (const event of reported) {
           events.push(event)
           if (event.kind === 'rebalanced') {
