@@ -3,9 +3,9 @@
 // memory.
 import { type BatchFault, BatchView, checkBatch, nextBatch } from './batch.ts'
 import type { Codecs } from './compression/codecs.ts'
-import { type DecodedRecord, decodeRecord, recordBytes } from './decode.ts'
+import { type DecodedRecord, decodeRecord, smallRecordBytes } from './decode.ts'
 import { RecordCursor } from './record.ts'
-import { canDecompressAtOnce, streamRecords } from './record-stream.ts'
+import { streamRecords } from './record-stream.ts'
 
 /** The approximate decompressed size of one part of a large batch. */
 const PART_BYTES = 1024 * 1024
@@ -54,9 +54,7 @@ export function* readParts(
     else {
       const damage = checkBatch(bytes, at, bytes.length)
       if (damage !== undefined) return damage
-      const fault = yield* canDecompressAtOnce(batch)
-        ? readSmall(batch, codecs, maxBytes)
-        : readLarge(batch, maxBytes)
+      const fault = yield* readBatch(batch, codecs, maxBytes)
       if (fault !== undefined) return fault
     }
     at += size
@@ -65,12 +63,13 @@ export function* readParts(
   return undefined
 }
 
-function* readSmall(
+function* readBatch(
   batch: BatchView,
   codecs: Codecs,
   maxBytes: number,
 ): Generator<RecordsPart, BatchFault | undefined> {
-  const inner = recordBytes(batch, codecs, maxBytes)
+  const inner = smallRecordBytes(batch, codecs, maxBytes)
+  if (inner === undefined) return yield* readLarge(batch, maxBytes)
   if (!ArrayBuffer.isView(inner)) return inner
   // Copy decompressed bytes, because the codecs overwrite their buffer.
   const bytes = batch.codec === 0 ? inner : Buffer.from(inner)

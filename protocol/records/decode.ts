@@ -1,6 +1,5 @@
 // Decodes whole batches to plain objects, for example for the client, the command line and
-// coordinators that replay their logs. Produce validates records in place instead (record.ts), and
-// decodes them only if it has to rebuild the batch.
+// coordinators that replay their logs. Produce validates records in place instead (record.ts).
 import {
   BatchView,
   type BatchFault,
@@ -43,6 +42,26 @@ export function recordBytes(batch: BatchView, codecs: Codecs, maxBytes: number):
   const bytes = codecs.decompress(batch.codec, compressed, maxBytes)
   return typeof bytes === 'string' ? { error: bytes, reason: CODEC_REASONS[bytes] } : bytes
 }
+
+/**
+ * Like `recordBytes`, but returns undefined if the records are too large to decompress without a
+ * pause. The caller then reads them with `streamRecords`.
+ */
+export function smallRecordBytes(
+  batch: BatchView,
+  codecs: Codecs,
+  maxBytes: number,
+): RecordBytes | undefined {
+  const budget = batch.codec === GZIP ? MAX_SMALL_GZIP_BYTES : MAX_SMALL_BYTES
+  const bytes = recordBytes(batch, codecs, Math.min(maxBytes, budget))
+  const isTooLarge = !ArrayBuffer.isView(bytes) && bytes.error === 'MESSAGE_TOO_LARGE'
+  return isTooLarge && budget < maxBytes ? undefined : bytes
+}
+
+const GZIP = 1
+const MAX_SMALL_BYTES = 1024 * 1024
+/** gzip is much faster in one call than in steps. */
+const MAX_SMALL_GZIP_BYTES = 4 * MAX_SMALL_BYTES
 
 const CODEC_REASONS = {
   MESSAGE_TOO_LARGE: 'The record batch exceeds the size limit after decompression.',

@@ -29,12 +29,14 @@ export interface LongFields {
   readonly headerCount: number
 }
 
+const NO_BYTES = new Uint8Array(0)
+
 /**
  * Reads records one by one. Call `at`, then `next` until it returns false, then check `fault`. The
  * fields describe the current record; positions are indexes in the bytes given to `at`.
  */
 export class RecordCursor {
-  bytes: Uint8Array = new Uint8Array(0)
+  bytes: Uint8Array = NO_BYTES
   /** Index of the record in the batch; -1 before the first `next`. */
   index = -1
   start = 0
@@ -57,7 +59,7 @@ export class RecordCursor {
   /** True if more input will follow, so that an incomplete record is not an error. */
   #isPartialInput = false
   #hasTaken = false
-  #takenKey: Uint8Array = new Uint8Array(0)
+  #takenKey: Uint8Array = NO_BYTES
   /**
    * The input buffer, saved while `bytes` points to the separately stored key of a large record.
    */
@@ -147,11 +149,14 @@ export class RecordCursor {
         return true
       }
       this.#leaveTaken()
+    }
+    const isShort = this.#stepShort()
+    if (!isShort && this.#isPartialInput) {
       const size = this.nextSize()
       if (size === undefined ? this.#end - this.#at < 5 : size > this.#end - this.#at) return false
     }
     this.index++
-    if (!this.#stepShort() && !this.#step()) return false
+    if (!isShort && !this.#step()) return false
     if (this.index + 1 === this.#count && this.#at !== this.#end) {
       return this.#fail('There are extra bytes after the last record.')
     }

@@ -1,4 +1,4 @@
-// Rewrites the records of a large batch, to change the codec, filter records or close offset gaps.
+// Rewrites the records of a batch, to change the codec, filter records or close offset gaps.
 // It works in chunks, which limits how much decompressed data is in memory at a time. The caller
 // decides which records to keep.
 import {
@@ -13,7 +13,8 @@ import {
   RECORD_BATCH_OVERHEAD,
   RECORD_COUNT_AT,
 } from './batch.ts'
-import { CHUNK_BYTES, createChunkEncoder } from './compression/chunk-encoder.ts'
+import { CHUNK_BYTES, type ChunkEncoder, createChunkEncoder } from './compression/chunk-encoder.ts'
+import type { Codecs } from './compression/codecs.ts'
 import type { CodecFault } from './compression/scratch.ts'
 import { putInt16, putInt32, putInt64 } from './int.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
@@ -23,6 +24,8 @@ import { putVarint, putVarlong, sizeOfVarint, sizeOfVarlong, skipVarint } from '
 export interface RecordRewrite {
   readonly codec: number
   readonly level?: number | undefined
+  /** If given, compresses records that fit in one chunk, which saves the framing of chunks. */
+  readonly codecs?: Codecs
   readonly maxBytes: number
   /** The new base timestamp. Default: the timestamp of the first record that is kept. */
   readonly baseTimestamp?: number | undefined
@@ -69,7 +72,7 @@ export function* rewriteRecords(
   let fault: CodecFault | undefined
   for (;;) {
     const step = steps.next()
-    yield* chunker.encode(CHUNK_BYTES)
+    yield* chunker.encode()
     if (step.done === true) {
       fault = step.value
       break
@@ -77,7 +80,6 @@ export function* rewriteRecords(
     yield
   }
   if (fault !== undefined || cursor.fault !== undefined) return fault ?? cursor.fault!
-  yield* chunker.encode(1)
   return { records: chunker.end(), count, baseTimestamp: baseTimestamp ?? -1 }
 }
 
@@ -114,12 +116,13 @@ export function batchWith(batch: BatchView, records: Uint8Array, change: HeaderC
 
 /** Buffers rewritten records until there are enough to compress a chunk. */
 class RecordChunker {
-  readonly #encoder: ReturnType<typeof createChunkEncoder>
-  #waiting = Buffer.allocUnsafe(2 * CHUNK_BYTES)
+  readonly #rewrite: RecordRewrite
+  #encoder: ChunkEncoder | undefined
+  #waiting = Buffer.allocUnsafe(1024)
   #end = 0
 
-  constructor({ codec, level }: RecordRewrite) {
-    this.#encoder = createChunkEncoder(codec, level)
+  constructor(rewrite: RecordRewrite) {
+    this.#rewrite = rewrite
   }
 
   /**
@@ -143,12 +146,13 @@ class RecordChunker {
     this.#end = at + end - rest
   }
 
-  /** Compresses one chunk per step, until fewer than `minBytes` bytes are buffered. */
-  *encode(minBytes: number): Generator<void, void> {
+  /** Compresses one full chunk per step. */
+  *encode(): Generator<void, void> {
     let at = 0
-    for (; this.#end - at >= minBytes; at = Math.min(this.#end, at + CHUNK_BYTES)) {
+    for (; this.#end - at >= CHUNK_BYTES; at += CHUNK_BYTES) {
       if (at > 0) yield
-      this.#encoder.add(this.#waiting.subarray(at, Math.min(this.#end, at + CHUNK_BYTES)))
+      this.#encoder ??= createChunkEncoder(this.#rewrite.codec, this.#rewrite.level)
+      this.#encoder.add(this.#waiting.subarray(at, at + CHUNK_BYTES))
     }
     if (at === 0) return
     this.#waiting.copyWithin(0, at, this.#end)
@@ -156,6 +160,11 @@ class RecordChunker {
   }
 
   end(): Uint8Array {
+    const { codec, level, codecs } = this.#rewrite
+    const rest = this.#waiting.subarray(0, this.#end)
+    if (this.#encoder === undefined && codecs) return codecs.compress(codec, rest, level)
+    this.#encoder ??= createChunkEncoder(codec, level)
+    if (rest.length > 0) this.#encoder.add(rest)
     return this.#encoder.end()
   }
 

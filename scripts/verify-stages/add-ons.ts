@@ -183,6 +183,7 @@ export const ADD_ONS: readonly Stage[] = [
       'src/broker/partition/',
       'storage/log/',
       'src/broker/handlers/00-produce.ts',
+      'src/broker/handlers/produce/',
       'src/broker/handlers/01-fetch.ts',
       'src/broker/broker.ts',
       'bench/',

@@ -4,7 +4,7 @@
 // read in chunks, and read a second time if it must be rewritten.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
-import { recordBytes } from '../../protocol/records/decode.ts'
+import { type RecordBytes, smallRecordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
 import { streamRecords } from '../../protocol/records/record-stream.ts'
 import { batchWith, rewriteRecords, timestampOf } from '../../protocol/records/rewrite.ts'
@@ -47,17 +47,22 @@ export class BatchFilter {
     this.#counts = counts
   }
 
+  /** Returns the records for `filter`, or undefined if the batch needs `filterInChunks`. */
+  smallRecordBytes(batch: BatchView): RecordBytes | undefined {
+    return smallRecordBytes(batch, this.#rules.codecs, this.#rules.maxDecompressedBytes)
+  }
+
   /**
    * Returns the bytes to keep (those of `batch` itself if unchanged), undefined to drop the batch,
    * or a string that says why its records cannot be read. Aborted transactions that still have
    * batches are added to `index`.
    */
-  filter(batch: BatchView, index: TxnIndex): Uint8Array | string | undefined {
+  filter(batch: BatchView, records: RecordBytes, index: TxnIndex): Uint8Array | string | undefined {
     const { isOver, horizon, dropsAll } = this.#transactionStatus(batch, index)
     const kept = this.#kept
     kept.clear()
     if (!dropsAll) {
-      const fault = this.#filterRecords(batch, horizon)
+      const fault = this.#filterRecords(batch, records, horizon)
       if (fault !== undefined) return fault
     }
     this.#counts.recordsKept += kept.count
@@ -139,9 +144,11 @@ export class BatchFilter {
     return { isOver, horizon, dropsAll }
   }
 
-  #filterRecords(batch: BatchView, horizon: number | undefined): string | undefined {
-    const { codecs, maxDecompressedBytes } = this.#rules
-    const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
+  #filterRecords(
+    batch: BatchView,
+    bytes: RecordBytes,
+    horizon: number | undefined,
+  ): string | undefined {
     if (!ArrayBuffer.isView(bytes)) return bytes.reason
     const cursor = this.#cursor.at(bytes, 0, bytes.length, batch.recordCount)
     while (cursor.next()) {

@@ -1,6 +1,5 @@
 // The second pass of a compaction, for one group of segments. It copies the surviving records into
 // one new segment in bounded steps, and then swaps that segment in for the group.
-import { canDecompressAtOnce } from '../../protocol/records/record-stream.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import type { BatchFilter } from './batch-filter.ts'
@@ -128,11 +127,12 @@ export class GroupPass {
     const { sizeInBytes, recordCount } = batch
     const { filter } = this.#options
     this.bytesRead += sizeInBytes
-    if (!canDecompressAtOnce(batch)) {
+    const records = filter.smallRecordBytes(batch)
+    if (records === undefined) {
       this.#largeBatchFilter = filter.filterInChunks(batch, this.#cleaned.txnIndex())
       return sizeInBytes
     }
-    this.#appendFiltered(reader, filter.filter(batch, this.#cleaned.txnIndex()))
+    this.#appendFiltered(reader, filter.filter(batch, records, this.#cleaned.txnIndex()))
     return sizeInBytes + recordCount * RECORD_WORK_BYTES
   }
 

@@ -3,9 +3,9 @@
 // the next compaction continues from there.
 import type { BatchView } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
-import { recordBytes } from '../../protocol/records/decode.ts'
+import { type RecordBytes, smallRecordBytes } from '../../protocol/records/decode.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import { canDecompressAtOnce, streamRecords } from '../../protocol/records/record-stream.ts'
+import { streamRecords } from '../../protocol/records/record-stream.ts'
 import type { Log } from '../log/log.ts'
 import type { Segment } from '../segment/segment.ts'
 import { BatchReader } from './batch-reader.ts'
@@ -123,11 +123,13 @@ export class KeyPass {
     let work = 0
     if (batch.isControl) this.#transactions.isObsoleteMarker(batch)
     else if (!this.#transactions.isAborted(batch)) {
-      if (!canDecompressAtOnce(batch)) {
+      const { codecs, maxDecompressedBytes } = this.#options
+      const bytes = smallRecordBytes(batch, codecs, maxDecompressedBytes)
+      if (bytes === undefined) {
         this.#largeBatch = { lastOffset, steps: this.#indexKeysInChunks(batch) }
         return 0
       }
-      work = this.#indexKeys(batch)
+      work = this.#indexKeys(batch, bytes)
     }
     this.#markCovered(lastOffset)
     return work
@@ -156,9 +158,7 @@ export class KeyPass {
     if (cursor.fault !== undefined) throw this.#fault(cursor.fault)
   }
 
-  #indexKeys(batch: BatchView): number {
-    const { codecs, maxDecompressedBytes } = this.#options
-    const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
+  #indexKeys(batch: BatchView, bytes: RecordBytes): number {
     if (!ArrayBuffer.isView(bytes)) throw this.#fault(bytes.reason)
     const cursor = this.#cursor.at(bytes, 0, bytes.length, batch.recordCount)
     this.#put(batch, cursor)

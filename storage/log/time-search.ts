@@ -5,10 +5,10 @@
 // the segment in the meantime, the search restarts.
 import { BASE_TIMESTAMP_AT, BatchView, MAX_TIMESTAMP_AT } from '../../protocol/records/batch.ts'
 import type { Codecs } from '../../protocol/records/compression/codecs.ts'
-import { recordBytes } from '../../protocol/records/decode.ts'
+import { type RecordBytes, smallRecordBytes } from '../../protocol/records/decode.ts'
 import { bigInt64At } from '../../protocol/records/int.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import { canDecompressAtOnce, streamRecords } from '../../protocol/records/record-stream.ts'
+import { streamRecords } from '../../protocol/records/record-stream.ts'
 import { timestampOf } from '../../protocol/records/rewrite.ts'
 import type { Log } from './log.ts'
 import { LogFailure } from '../segment/log-failure.ts'
@@ -149,8 +149,10 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
     let large: BatchView | undefined
     position = segment.scanWhole(position, Buffer.allocUnsafe(WINDOW_BYTES), (batch) => {
       if (!search.wants(batch)) return true
-      if (canDecompressAtOnce(batch)) found = searchBatch(batch, search)
-      else large = batch
+      const { codecs, maxDecompressedBytes } = search.decompression
+      const bytes = smallRecordBytes(batch, codecs, maxDecompressedBytes)
+      if (bytes === undefined) large = batch
+      else found = searchBatch(batch, bytes, search)
       return found === undefined && large === undefined
     })
     if (found !== undefined) return found
@@ -167,9 +169,11 @@ function* firstIn(segment: Segment, from: number, search: Search): Generator<voi
   return undefined
 }
 
-function searchBatch(batch: BatchView, search: Search): TimestampOffset | undefined {
-  const { codecs, maxDecompressedBytes } = search.decompression
-  const bytes = recordBytes(batch, codecs, maxDecompressedBytes)
+function searchBatch(
+  batch: BatchView,
+  bytes: RecordBytes,
+  search: Search,
+): TimestampOffset | undefined {
   if (!ArrayBuffer.isView(bytes)) throw unreadable(batch, search, bytes.reason)
   const cursor = new RecordCursor().at(bytes, 0, bytes.length, batch.recordCount)
   return firstAccepted(batch, cursor, search.accept)

@@ -34,7 +34,7 @@ export function shareGroups(
     },
     rulesOf: (groupId) => rulesOf(nodeNow(), groupId),
     resetOf: (groupId) => nodeNow().groupConfig(groupId)['share.auto.offset.reset'],
-    searches: { add: (steps) => nodeNow().partitions.prevalidations.add(steps) },
+    searches: { add: (steps) => nodeNow().partitions.largeBatches.add(steps) },
   })
   const limits = () => ({
     sessions: nodeNow().groups.settings().broker['group.share.max.share.sessions'],

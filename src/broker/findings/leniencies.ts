@@ -8,6 +8,7 @@ import type { LENIENCY_KINDS, Warning } from '../../telemetry/finding.ts'
 import { MAX_NAME_LENGTH, TOOLS } from '../consumers/peer.ts'
 import { RESOURCE_TOPIC } from '../controller/image.ts'
 import type {
+  AppendedBatch,
   Exchange,
   JoinFields,
   LeniencyObserver,
@@ -98,7 +99,7 @@ class Leniencies implements LeniencyObserver {
     })
   }
 
-  appended(exchange: Exchange, topic: string, batch: Uint8Array, baseOffset: number): void {
+  appended(exchange: Exchange, { topic, bytes: batch, baseOffset }: AppendedBatch): void {
     this.#topics.appended(exchange, topic)
     // A later batch may share its segment with newer records, which would keep it.
     if (baseOffset === 0) this.#warnIfExpired(exchange, topic, batch)

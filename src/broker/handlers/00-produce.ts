@@ -1,581 +1,299 @@
-// Produce: appends one record batch per partition. Batches are normally appended before the handler
-// returns, which fixes their order. A request with very many partitions is processed in time slices
-// and blocks its connection meanwhile. The response waits for the write at the end of this tick
-// (acks=1) or for the high watermark (acks=all). The order of the checks and their error codes
-// match Apache Kafka (KIP-98 batches, KIP-467 record errors).
-
-import { Produce } from '../../../protocol/api/00-produce.ts'
-import {
-  ATTRIBUTES_AT,
-  BatchView,
-  MAGIC_AT,
-  MAGIC_V2,
-  RECORD_BATCH_OVERHEAD,
-  TRANSACTIONAL_BIT,
-} from '../../../protocol/records/batch.ts'
-import { errorName, errors } from '../../../protocol/errors.ts'
-import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
+// Produce: appends one record batch per partition. `PendingProduce` has the six steps in order:
+// authorize, validate, verify the transaction, append, wait, respond. The first four normally
+// finish before the handler returns, which fixes the order of the records without locks. The error
+// codes and their precedence match Apache Kafka.
 import type { Deadline } from '../../../base/deadlines.ts'
-import { inSlices } from '../../../base/slices.ts'
-import {
-  type AppendResult,
-  checkFraming,
-  type PrevalidatedBatch,
-  isLarge,
-  needsPrevalidation,
-  type RecordError,
-} from '../partition/append.ts'
+import { SLICE_MS } from '../../../base/slices.ts'
+import { Produce } from '../../../protocol/api/00-produce.ts'
+import { errors } from '../../../protocol/errors.ts'
+import type { RequestOf } from '../../../protocol/schema/message.ts'
 import type { Partition } from '../partition/partition.ts'
-import type { AppendWaiter } from '../partition/purgatory.ts'
-import { lacksReplicas } from '../partition/settings.ts'
+import { validateBatch, validateInSteps } from '../partition/validate.ts'
+import { type DeferredResponse, handle } from './dispatch/handler.ts'
+import { authorizeTopic, authorizeTransaction } from './produce/authorization.ts'
 import {
-  type Admission,
-  admitWrites,
-  TRANSIENT_COORDINATOR_ERRORS,
-  type TxnWrite,
-} from './transactions/admit-writes.ts'
-import { copyOf } from './dispatch/frame-copy.ts'
-import { handle, type DeferredResponse, type RequestContext } from './dispatch/handler.ts'
-import { nodeEndpoint } from './metadata/endpoints.ts'
-import { isInternalTopic } from './metadata/internal-topics.ts'
-import { authorize } from './security/permissions.ts'
+  type Context,
+  hasError,
+  PartitionResponse,
+  recordUnsent,
+  type Response,
+  responseOf,
+  type TopicResponse,
+} from './produce/response.ts'
+import { createWrite, findPartition, notifyAppend, type Write } from './produce/write.ts'
+import { type Admission, admitWrites, type TxnWrite } from './transactions/admit-writes.ts'
 
-type Request = RequestOf<typeof Produce>
-type Response = ResponseDraft<typeof Produce>
-type TopicData = Request['topicData'][number]
-type PartitionData = TopicData['partitionData'][number]
-
-interface TopicResponse {
-  readonly name: string
-  readonly topicId: string
-  readonly partitionResponses: readonly PartitionResponse[]
-}
-
-/** The client id with which Apache Kafka's own tools may append to internal topics. */
-const ADMIN_CLIENT_ID = '__admin_client'
-
-/** A request with more partitions is appended in time slices, between other requests. */
-const MAX_UNSLICED_PARTITIONS = 100
+const ACKS_NONE = 0
+const ACKS_ALL = -1
+/** A request pauses when it has decompressed this much, so that other clients are served. */
+const BUDGET_BYTES = 4 * 1024 * 1024
+/** Every batch counts at least this much, so a request also pauses after 100 batches. */
+const MIN_BATCH_COST_BYTES = Math.ceil(BUDGET_BYTES / 100)
 
 /**
  * Versions 0-2 are advertised for old librdkafka clients, but the dispatcher rejects them
  * (KAFKA-18659).
  */
-export const produce = handle(Produce, '3-13', serve, { orderIsFixed: true })
+export const produce = handle(
+  Produce,
+  '3-13',
+  (context, request) => new PendingProduce(context, request).start(),
+  { orderIsFixed: true },
+)
 
-function serve(
-  context: RequestContext<Response>,
-  request: Request,
-): Response | DeferredResponse<Response> {
-  const pending = new PendingProduce(context, request.acks)
-  for (const topic of request.topicData) {
-    for (const { index, records } of topic.partitionData) {
-      if (records === null || !isLarge(records)) continue
-      const settings = partitionOf(context, topic, index)?.settings
-      if (settings !== undefined && needsPrevalidation(records, settings)) {
-        return pending.runPrevalidated(request)
-      }
-    }
-  }
-  return run(pending, request)
-}
-
-function run(pending: PendingProduce, request: Request): Response | DeferredResponse<Response> {
-  const { topicData, timeoutMs } = request
-  let rejection: number | undefined
-  if (hasTransactional(request)) {
-    const write = pending.transactionOf(request)
-    if (typeof write !== 'number') return pending.runInTransaction(request, write)
-    rejection = write
-  }
-  if (partitionsIn(topicData) > MAX_UNSLICED_PARTITIONS) {
-    return pending.runInSlices(topicData, rejection, timeoutMs)
-  }
-  pending.run(topicData, rejection)
-  return pending.start(timeoutMs)
-}
-
-function partitionsIn(topicData: readonly TopicData[]): number {
-  let count = 0
-  for (const { partitionData } of topicData) count += partitionData.length
-  return count
-}
-
-function* recordsIn(topicData: readonly TopicData[]): Generator<Buffer, void> {
-  for (const { partitionData } of topicData) {
-    for (const { records } of partitionData) if (records !== null) yield records
-  }
-}
-
-function hasTransactional({ topicData }: Request): boolean {
-  for (const { partitionData } of topicData) {
-    for (const { records } of partitionData) {
-      if (records !== null && isFirstBatchTransactional(records)) return true
-    }
-  }
-  return false
-}
-
-/** Checks only the first batch, because a partition with a second batch is rejected anyway. */
-function isFirstBatchTransactional(records: Uint8Array): boolean {
-  if (records.length < RECORD_BATCH_OVERHEAD || records[MAGIC_AT] !== MAGIC_V2) return false
-  return (records[ATTRIBUTES_AT + 1]! & TRANSACTIONAL_BIT) !== 0
-}
-
-/**
- * Returns the topic's name, or an error code if the topic ID is unknown or the client may not write
- * to the topic.
- */
-function topicName(context: RequestContext<Response>, name: string, id: string): string | number {
-  const byId = context.version >= 13
-  const topic = byId ? context.node.metadata.image().topicsById.get(id)?.name : name
-  if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
-  return authorize(context, 'WRITE', 'TOPIC', topic) ? topic : errors.TOPIC_AUTHORIZATION_FAILED
-}
-
-function partitionOf(
-  context: RequestContext<Response>,
-  { name, topicId }: Pick<TopicData, 'name' | 'topicId'>,
-  index: number,
-): Partition | undefined {
-  const topic = topicName(context, name, topicId)
-  return typeof topic === 'number' ? undefined : context.node.partitions.get(topic, index)
-}
-
-/**
- * Collects the transactional batches of a request, or returns an error code that applies to all of
- * its partitions.
- */
-function transactionOf(context: RequestContext<Response>, request: Request): TxnWrite | number {
-  const { version } = context
-  const { transactionalId } = request
-  // Transactional records require a transactional ID that the client is authorized to use.
-  if (
-    transactionalId === null ||
-    !authorize(context, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)
-  ) {
-    return errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-  }
-  const places: TxnWrite['places'][number][] = []
-  const producer = { producerId: -1, producerEpoch: -1 }
-  for (const { name, topicId, partitionData } of request.topicData) {
-    const topic = topicName(context, name, topicId)
-    for (const { index, records } of partitionData) {
-      if (typeof topic === 'number' || records === null || !isFirstBatchTransactional(records))
-        continue
-      const { producerId, producerEpoch, baseSequence } = new BatchView(records)
-      const isSame = producerId === producer.producerId && producerEpoch === producer.producerEpoch
-      // The coordinator verifies only one producer per request.
-      if (places.length > 0 && !isSame) return errors.INVALID_PRODUCER_ID_MAPPING
-      Object.assign(producer, { producerId, producerEpoch })
-      places.push({ topic, index, baseSequence })
-    }
-  }
-  const support = version >= 12 ? 'add' : version >= 11 ? 'abortable' : 'verify'
-  return { transactionalId, ...producer, places, support }
-}
-
-/**
- * Rejects a write that failed transaction verification. Producers handle few coordinator errors, so
- * transient ones become NOT_ENOUGH_REPLICAS, which producers retry without a metadata refresh.
- */
-function rejectUnverifiedWrite(response: PartitionResponse, errorCode: number): void {
-  const isTransient = TRANSIENT_COORDINATOR_ERRORS.has(errorCode)
-  response.reject(isTransient ? errors.NOT_ENOUGH_REPLICAS : errorCode)
-  if (isTransient) {
-    response.errorMessage = `The transaction coordinator could not verify the transaction: ${errorName(errorCode)}.`
-  } else if (errorCode === errors.INVALID_TXN_STATE) {
-    response.errorMessage = 'The partition has not been added to the transaction.'
-  }
-}
-
-/** Tracks one Produce request from its appends until its response. */
 class PendingProduce {
-  readonly #context: RequestContext<Response>
+  readonly #context: Context
   readonly #acks: number
-  #topics: readonly TopicResponse[] = NO_TOPICS
-  /** The number of appends that are still waiting to be written or replicated. */
-  #pendingAppends = 0
-  #deferred: DeferredResponse<Response> | null = null
-  #timeout: Deadline | null = null
-  /** The results of validating large batches in advance, keyed by the batch. */
-  #prevalidated: Map<Uint8Array, PrevalidatedBatch> | undefined
-  /** The result of transaction verification. Only transactional requests have one. */
+  readonly #timeoutMs: number
+  readonly #topics: readonly TopicResponse[]
+  /** Positions in the list of authorized writes, from which the steps continue after a pause. */
+  #nextToValidate: Write | undefined
+  #nextToAppend: Write | undefined
+  #transaction: TxnWrite | undefined
+  /** The transaction coordinator's decision. */
   #admission: Admission | undefined
+  #budgetBytes = BUDGET_BYTES
+  /** The end of the current time slice. Undefined if the request has never paused. */
+  #sliceEndMs: number | undefined
+  /** The number of batches that wait to be written or replicated, plus one until step 5. */
+  #unsettled = 1
+  #deferred: DeferredResponse<Response> | undefined
+  #timeout: Deadline | undefined
 
-  constructor(context: RequestContext<Response>, acks: number) {
+  constructor(context: Context, request: RequestOf<typeof Produce>) {
     this.#context = context
-    this.#acks = acks
+    this.#acks = request.acks
+    this.#timeoutMs = request.timeoutMs
+    this.#topics = this.#authorize(request)
   }
 
-  transactionOf(request: Request): TxnWrite | number {
-    return transactionOf(this.#context, request)
+  start(): Response | DeferredResponse<Response> {
+    this.#run()
+    // The response is ready now only if every batch was rejected.
+    return this.#deferred ?? responseOf(this.#context, this.#topics)
   }
 
-  /**
-   * Validates batches with a large decompressed size in time slices, between other requests, and
-   * then processes the request as usual.
-   */
-  runPrevalidated(request: Request): DeferredResponse<Response> {
-    const { node } = this.#context
-    const later = this.#deferResponse()
-    const copied = copyOf(recordsIn(request.topicData))
-    const topicData = request.topicData.map((topic) => ({
-      ...topic,
-      partitionData: topic.partitionData.map((partition) => ({
-        ...partition,
-        records: partition.records === null ? null : copied(partition.records),
-      })),
-    }))
-    node.partitions.prevalidations.add(this.#prevalidateAndRun({ ...request, topicData }, later))
-    return later
+  /** Runs steps 2 to 5. A step that pauses returns false, and `#resume` calls this again later. */
+  #run(): void {
+    if (this.#validate() && this.#verifyTransaction() && this.#append()) this.#wait()
   }
 
-  *#prevalidateAndRun(request: Request, later: DeferredResponse<Response>): Generator<void, void> {
-    const { node, version } = this.#context
-    try {
-      this.#prevalidated = new Map()
-      for (const topic of request.topicData) {
-        for (const { index, records } of topic.partitionData) {
-          const partition = partitionOf(this.#context, topic, index)
-          if (partition === undefined || records === null || !isLarge(records)) continue
-          if (!needsPrevalidation(records, partition.settings)) continue
-          const draft = { bytes: records, version, origin: 'client' } as const
-          const prevalidated = yield* partition.prevalidate(draft)
-          if (prevalidated !== undefined) this.#prevalidated.set(records, prevalidated)
+  /** Step 1. Creates a response for every batch, and a write for every authorized batch. */
+  #authorize(request: RequestOf<typeof Produce>): TopicResponse[] {
+    const context = this.#context
+    const transaction = authorizeTransaction(context, request)
+    const isDenied = typeof transaction === 'number'
+    if (!isDenied) this.#transaction = transaction
+    // Arrays of the final size and plain loops allocate much less than `push` or `map`.
+    const topics = Array<TopicResponse>(request.topicData.length)
+    let last: Write | undefined
+    for (let t = 0; t < topics.length; t++) {
+      const { name, topicId, partitionData } = request.topicData[t]!
+      const topic = isDenied ? transaction : authorizeTopic(context, name, topicId)
+      const partitionResponses = Array<PartitionResponse>(partitionData.length)
+      topics[t] = { name, topicId, partitionResponses }
+      for (let p = 0; p < partitionData.length; p++) {
+        const { index, records } = partitionData[p]!
+        const response = (partitionResponses[p] = new PartitionResponse(this, index))
+        if (typeof topic === 'number') {
+          response.reject(topic)
+          continue
         }
+        const write = createWrite(context, { topic, topicId, records }, response)
+        if (last === undefined) this.#nextToValidate = this.#nextToAppend = write
+        else last.next = write
+        last = write
       }
-      const response = run(this, request)
-      if (response !== later) later.respond(response as Response)
-    } catch (error) {
-      node.unexpected(error)
-      later.close('an unexpected error occurred while handling the request')
     }
+    return topics
   }
 
   /**
-   * Reserves the response slot. Later requests on the connection do not start until this one has
-   * its response.
+   * Step 2. Validates the batches of the partitions that this broker leads, and pauses if the
+   * budget runs out. An invalid batch is only rejected in step 4, because errors of its partition
+   * or transaction take precedence.
    */
-  #deferResponse(): DeferredResponse<Response> {
-    return (this.#deferred ??= this.#context.defer('effects to come'))
-  }
-
-  /** Appends to all partitions or, if an error code is given, fails all of them with that code. */
-  run(topicData: readonly TopicData[], rejection: number | undefined): void {
-    // Most requests have one topic and one partition, so that case avoids allocating closures.
-    this.#topics =
-      topicData.length === 1
-        ? [this.#runTopic(topicData[0]!, rejection)]
-        : topicData.map((topic) => this.#runTopic(topic, rejection))
+  #validate(): boolean {
+    while (this.#nextToValidate !== undefined) {
+      if (this.#mustYield()) return this.#pauseUntilNextTick()
+      const write = this.#nextToValidate
+      this.#nextToValidate = write.next
+      const partition = this.#context.node.partitions.get(write.topic, write.response.index)
+      let workBytes = 0
+      if (partition?.state === 'leader') {
+        const validation = validateBatch(partition, write, BUDGET_BYTES)
+        if (validation === undefined) return this.#pauseForLargeBatch(partition, write)
+        write.validation = validation
+        write.settings = partition.settings
+        // A rejection does not say how much was decompressed, so assume the worst.
+        workBytes = 'errorCode' in validation ? BUDGET_BYTES : (validation.workBytes ?? 0)
+      }
+      this.#budgetBytes -= Math.max(workBytes, MIN_BATCH_COST_BYTES)
+    }
+    return true
   }
 
   /**
-   * Appends after the transaction coordinator has confirmed that the producer may write to the
-   * partitions.
+   * Step 3. A transaction's first write to a partition needs the consent of the transaction
+   * coordinator (KIP-890). Pauses unless the decision is available at once.
    */
-  runInTransaction(request: Request, write: TxnWrite): Response | DeferredResponse<Response> {
-    const { topicData, timeoutMs } = request
-    const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
-    let later: DeferredResponse<Response> | undefined
-    let response: Response | DeferredResponse<Response> | undefined
-    admitWrites(this.#context.node, write, (admission) => {
+  #verifyTransaction(): boolean {
+    if (this.#transaction === undefined || this.#admission !== undefined) return true
+    return this.#askCoordinator(this.#transaction)
+  }
+
+  #askCoordinator(transaction: TxnWrite): boolean {
+    let isWaiting = false
+    admitWrites(this.#context.node, transaction, (admission) => {
       this.#admission = admission
-      const steps = this.#steps(topicData, undefined, of)
-      while (steps.next().done !== true);
-      response = this.start(timeoutMs)
-      if (later !== undefined && response !== later) later.respond(response as Response)
+      if (isWaiting) this.#resume()
     })
-    if (response !== undefined) return response
-    later = this.#deferResponse()
-    of.records = this.#retainRecords(topicData)
-    return later
+    isWaiting = this.#admission === undefined
+    if (isWaiting) this.#pause()
+    return !isWaiting
   }
 
   /**
-   * Appends to the partitions in time slices, starting now and continuing in later ticks. Later
-   * requests on the connection do not start until this one has its response.
+   * Step 4. Appends the batches to the logs in memory. Only a request that has paused before can
+   * pause here, and never a verified transaction, which could end in the meantime.
    */
-  runInSlices(
-    topicData: readonly TopicData[],
-    rejection: number | undefined,
-    timeoutMs: number,
-  ): DeferredResponse<Response> {
+  #append(): boolean {
+    const hasPaused = this.#sliceEndMs !== undefined
+    const mayPause = hasPaused && this.#transaction === undefined
+    while (this.#nextToAppend !== undefined) {
+      if (mayPause && this.#mustYield()) return this.#pauseUntilNextTick()
+      const write = this.#nextToAppend
+      this.#nextToAppend = write.next
+      // Permissions can change during a pause.
+      const topic = hasPaused
+        ? authorizeTopic(this.#context, write.topic, write.topicId)
+        : write.topic
+      if (typeof topic === 'number') write.response.reject(topic)
+      else this.#appendBatch(write)
+    }
+    return true
+  }
+
+  #appendBatch(write: Write): void {
     const { node } = this.#context
-    const later = this.#deferResponse()
-    // This extra count keeps the request from completing until all appends have been started.
-    this.#pendingAppends = 1
-    const of: { records: (view: Buffer) => Buffer } = { records: (view) => view }
-    let isRunning = true
-    inSlices(node.clock, this.#steps(topicData, rejection, of), (error) => {
-      isRunning = false
-      if (error !== undefined) {
-        node.unexpected(error)
-        later.close('an unexpected error occurred while handling the request')
-        return
-      }
-      this.#pendingAppends--
-      const response = this.start(timeoutMs)
-      if (response !== later) later.respond(response as Response)
-    })
-    if (isRunning) of.records = this.#retainRecords(topicData)
-    return later
-  }
-
-  /**
-   * Returns a function that maps a batch to bytes that stay valid after the request's frame is
-   * released.
-   */
-  #retainRecords(topicData: readonly TopicData[]): (view: Buffer) => Buffer {
-    return this.#prevalidated === undefined ? copyOf(recordsIn(topicData)) : (view) => view
-  }
-
-  *#steps(
-    topicData: readonly TopicData[],
-    rejection: number | undefined,
-    of: { readonly records: (view: Buffer) => Buffer },
-  ): Generator<void, void> {
-    const topics: TopicResponse[] = []
-    this.#topics = topics
-    for (const { name, topicId, partitionData } of topicData) {
-      const topic = rejection ?? topicName(this.#context, name, topicId)
-      const partitionResponses: PartitionResponse[] = []
-      topics.push({ name, topicId, partitionResponses })
-      for (const { index, records: view } of partitionData) {
-        const records = view === null ? null : of.records(view)
-        partitionResponses.push(this.#runPartition({ index, records }, topic))
-        yield
-      }
+    const { response } = write
+    // This broker must be the leader now, and acks=all also needs min.insync.replicas.
+    const partition = findPartition(this.#context, write, this.#acks)
+    if (partition === undefined) return
+    const verification = this.#admission?.of(write.topic, response.index)
+    if (typeof verification === 'number') return response.rejectUnverified(verification)
+    write.verification = verification
+    if (partition.settings !== write.settings) {
+      // The topic has changed during a pause. A batch that exceeds the budget keeps its result.
+      write.validation = validateBatch(partition, write, BUDGET_BYTES) ?? write.validation
     }
-  }
-
-  #runTopic(
-    { name, topicId, partitionData }: TopicData,
-    rejection: number | undefined,
-  ): TopicResponse {
-    const topic = rejection ?? topicName(this.#context, name, topicId)
-    const partitionResponses =
-      partitionData.length === 1
-        ? [this.#runPartition(partitionData[0]!, topic)]
-        : partitionData.map((partition) => this.#runPartition(partition, topic))
-    return { name, topicId, partitionResponses }
-  }
-
-  /** `topic` is the topic's name, or the error code with which to fail the partition. */
-  #runPartition({ index, records }: PartitionData, topic: string | number): PartitionResponse {
-    const response = new PartitionResponse(this, index)
-    if (typeof topic === 'number') response.reject(topic)
-    else this.#append(response, topic, records)
-    return response
-  }
-
-  /**
-   * Appends the batch and fills in the partition's response. `settled` may still turn that response
-   * into an error.
-   */
-  #append(response: PartitionResponse, topic: string, records: Uint8Array | null): void {
-    const { node, clientId, version } = this.#context
-    const { index } = response
-    const image = node.metadata.image().topicsByName.get(topic)?.partitions[index]
-    if (image === undefined) return response.reject(errors.UNKNOWN_TOPIC_OR_PARTITION)
-    if (isInternalTopic(topic) && clientId !== ADMIN_CLIENT_ID) {
-      return response.reject(errors.INVALID_TOPIC_EXCEPTION)
-    }
-    const partition = node.partitions.get(topic, index, image.topicId)
-    if (partition === undefined) {
-      response.reject(node.partitions.errorForMissing(topic, index))
-      node.telemetry?.produced(topic, response.errorCode)
-      if (version >= 10 && response.errorCode === errors.NOT_LEADER_OR_FOLLOWER) {
-        response.currentLeader = { leaderId: image.leader, leaderEpoch: image.leaderEpoch }
-      }
-      return
-    }
-    let failure = partition.check(-1)
-    if (failure === errors.NONE && this.#acks === -1 && lacksReplicas(image, partition.settings)) {
-      failure = errors.NOT_ENOUGH_REPLICAS
-    }
-    if (failure !== errors.NONE) {
-      node.telemetry?.produced(topic, failure)
-      return response.reject(failure)
-    }
-    const bytes = records ?? EMPTY
-    if (this.#acks < -1 || this.#acks > 1) {
-      const fault = checkFraming({ bytes, version })
-      return fault === undefined
-        ? response.reject(errors.INVALID_REQUIRED_ACKS)
-        : response.take(fault)
-    }
-    const verification = this.#admission?.of(topic, index)
-    if (typeof verification === 'number') return rejectUnverifiedWrite(response, verification)
-    const received = this.#context.connection
-    const prevalidated = this.#prevalidated?.get(bytes)
-    const origin = 'client'
-    const result = partition.append({
-      bytes,
-      version,
-      origin,
-      received,
-      verification,
-      prevalidated,
-    })
-    response.take(result)
-    // Maps find the partition's own string by identity, but must compare the one from the request.
-    const { topic: name } = partition
-    node.telemetry?.produced(name, result.errorCode)
-    if (result.errorCode !== errors.NONE) {
-      if (result.errorCode === errors.MESSAGE_TOO_LARGE && this.#acks !== 0) {
-        response.oversizedRecords = new BatchView(bytes).recordCount
-      }
-      return
-    }
-    if (node.telemetry !== undefined) {
-      const traffic = node.telemetry.trafficOf(name)
-      traffic.bytesIn += bytes.length
-      traffic.recordsIn += result.lastOffset - result.baseOffset + 1
-    }
-    const { baseOffset } = result
-    node.observer?.appended(this.#context, { topic: name, partition: index, baseOffset, bytes })
-    node.leniencies?.appended(this.#context, name, bytes, baseOffset)
+    response.take(partition.append(write))
+    notifyAppend(this.#context, partition, write, this.#acks)
+    if (response.errorCode !== errors.NONE) return
     if (verification !== undefined) node.verifications.end(partition, verification.producerId)
     node.scheduler.dirty(partition)
-    this.#pendingAppends++
-    partition.awaitAppend(response, this.#acks === -1)
-  }
-
-  start(timeoutMs: number): Response | DeferredResponse<Response> {
-    if (this.#pendingAppends === 0 && this.#acks !== 0) return this.#respond()
-    const later = this.#deferred ?? this.#context.defer()
-    this.#deferred = later
-    // With acks=0, finish now only if no append is pending. Otherwise the request stays pending
-    // until its records are written to the log, so that a following Fetch on this connection can
-    // read them.
-    if (this.#pendingAppends === 0) this.#finish()
-    if (this.#acks === -1) {
-      const { clock, deadlines } = this.#context.node
-      this.#timeout = deadlines.set(clock.monotonic() + timeoutMs, () => this.#timedOut())
-    }
-    return later
-  }
-
-  /** Called when one append has been written or replicated as required, or has failed. */
-  settled(): void {
-    this.#pendingAppends--
-    if (this.#pendingAppends === 0) this.#finish()
-  }
-
-  #timedOut(): void {
-    this.#pendingAppends = 0
-    for (const topic of this.#topics) {
-      for (const response of topic.partitionResponses) response.timedOut()
-    }
-    this.#finish()
-  }
-
-  #finish(): void {
-    if (this.#timeout !== null) this.#context.node.deadlines.cancel(this.#timeout)
-    if (this.#acks !== 0) this.#deferred?.respond(this.#respond())
-    else if (this.#hasFailed()) this.#failWithoutResponse()
-    else this.#deferred?.skip()
-  }
-
-  /** Records the errors that a producer with acks=0 never sees, and closes its connection. */
-  #failWithoutResponse(): void {
-    const { node, version, connection, clientId } = this.#context
-    const topicName = (id: string) => node.metadata.image().topicsById.get(id)?.name
-    const requester = { api: Produce, version, connection, clientId }
-    node.telemetry?.rejected({
-      ...requester,
-      request: undefined,
-      response: this.#respond(),
-      topicName,
-    })
-    this.#deferred?.close('a Produce request with acks=0 failed')
-  }
-
-  #respond(): Response {
-    if (this.#context.version < 10) return { responses: this.#topics }
-    let leaders: Set<number> | undefined
-    for (const topic of this.#topics) {
-      for (const { currentLeader } of topic.partitionResponses) {
-        if (currentLeader.leaderId !== -1) (leaders ??= new Set()).add(currentLeader.leaderId)
-      }
-    }
-    if (leaders === undefined) return { responses: this.#topics }
-    const nodeEndpoints = [...leaders].flatMap((id) => nodeEndpoint(this.#context, id) ?? [])
-    return { responses: this.#topics, nodeEndpoints }
+    this.#unsettled++
+    partition.awaitAppend(response, this.#acks === ACKS_ALL)
   }
 
   /**
-   * With acks=0 there is no response, so closing the connection is the only way to report a
-   * failure.
+   * Step 5. Waits until each appended batch has settled, or has failed, as after a leader change.
+   *
+   * - acks=1: the leader has written the batch to its log file, at the end of this tick. It waits
+   *   for an fsync only if flush.messages requires one.
+   * - acks=all: the high watermark has passed the batch, so all in-sync replicas have it. After the
+   *   request's timeout the batch fails with REQUEST_TIMED_OUT, but stays in the log.
+   * - acks=0: like acks=1, so that a following Fetch on this connection can read the batch.
+   *
+   * Waiting is not a pause: the connection's next Produce request may start meanwhile.
    */
-  #hasFailed(): boolean {
-    return this.#topics.some((topic) =>
-      topic.partitionResponses.some((partition) => partition.errorCode !== errors.NONE),
-    )
+  #wait(): void {
+    const isWaiting = this.#unsettled > 1
+    if (isWaiting || this.#acks === ACKS_NONE) this.#deferred ??= this.#context.defer()
+    if (isWaiting && this.#acks === ACKS_ALL) {
+      const { clock, deadlines } = this.#context.node
+      this.#timeout = deadlines.set(clock.monotonic() + this.#timeoutMs, this.#timeOut.bind(this))
+    }
+    this.settled()
+  }
+
+  #timeOut(): void {
+    for (const { partitionResponses } of this.#topics) {
+      for (const each of partitionResponses) each.settled(undefined, errors.REQUEST_TIMED_OUT)
+    }
+  }
+
+  /** Each appended batch calls this once, through its `PartitionResponse`. */
+  settled(): void {
+    if (--this.#unsettled === 0 && this.#deferred !== undefined) this.#respond(this.#deferred)
+  }
+
+  /** Step 6. acks=0 has no response, so only closing the connection can report an error. */
+  #respond(deferred: DeferredResponse<Response>): void {
+    const context = this.#context
+    if (this.#timeout !== undefined) context.node.deadlines.cancel(this.#timeout)
+    if (this.#acks !== ACKS_NONE) return deferred.respond(responseOf(context, this.#topics))
+    if (!this.#topics.some(hasError)) return deferred.skip()
+    recordUnsent(context, responseOf(context, this.#topics))
+    deferred.close('a Produce request with acks=0 failed')
+  }
+
+  /**
+   * Lets the broker serve other connections until `#resume`. This connection starts no further
+   * request until this one has completed, which keeps its records in order.
+   */
+  #pause(): void {
+    if (this.#deferred !== undefined) return
+    this.#deferred = this.#context.defer('effects to come')
+    // The connection reuses the request's memory when the handler returns.
+    for (let write = this.#nextToAppend; write !== undefined; write = write.next) {
+      write.bytes = Buffer.from(write.bytes)
+    }
+  }
+
+  #resume(): void {
+    this.#sliceEndMs = this.#context.node.clock.monotonic() + SLICE_MS
+    try {
+      this.#run()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  /** Bytes alone decide whether a request pauses. It then runs in time slices. */
+  #mustYield(): boolean {
+    if (this.#sliceEndMs === undefined) return this.#budgetBytes <= 0
+    return this.#context.node.clock.monotonic() >= this.#sliceEndMs
+  }
+
+  #pauseUntilNextTick(): false {
+    this.#pause()
+    this.#context.node.clock.endOfTurn(() => this.#resume())
+    return false
+  }
+
+  /**
+   * A batch that exceeds the whole budget starts again in a queue that runs one batch at a time, so
+   * that only one paused request holds a decoder's memory.
+   */
+  #pauseForLargeBatch(partition: Partition, write: Write): false {
+    this.#pause()
+    this.#context.node.partitions.largeBatches.add(this.#validateLargeBatch(partition, write))
+    return false
+  }
+
+  *#validateLargeBatch(partition: Partition, write: Write): Generator<void, void> {
+    try {
+      write.settings = partition.settings
+      write.validation = yield* validateInSteps(partition, write)
+      this.#resume()
+    } catch (error) {
+      this.#fail(error)
+    }
+  }
+
+  #fail(error: unknown): void {
+    this.#context.node.unexpected(error)
+    this.#deferred?.close('an unexpected error occurred while handling the request')
   }
 }
-
-/**
- * The response for one partition, which also waits for the partition's append to complete. One
- * object serves both purposes because it is allocated for every batch. A request may list a
- * partition twice.
- */
-class PartitionResponse implements AppendWaiter {
-  readonly index: number
-  errorCode: number = errors.NONE
-  baseOffset = -1
-  logAppendTimeMs = -1
-  logStartOffset = -1
-  recordErrors: readonly RecordError[] = NO_RECORD_ERRORS
-  errorMessage: string | null = null
-  currentLeader: { leaderId: number; leaderEpoch: number } = NO_LEADER
-  requiredOffset = -1
-  /** Not sent. Telemetry reads it to decide whether the producer can split a rejected batch. */
-  declare oversizedRecords?: number
-  readonly #request: PendingProduce
-  #isOpen = false
-
-  constructor(request: PendingProduce, index: number) {
-    this.#request = request
-    this.index = index
-  }
-
-  get isCompleted(): boolean {
-    return !this.#isOpen
-  }
-
-  take(result: AppendResult): void {
-    this.errorCode = result.errorCode
-    this.baseOffset = result.baseOffset
-    this.logAppendTimeMs = result.logAppendTimeMs
-    this.logStartOffset = result.logStartOffset
-    this.recordErrors = result.recordErrors
-    this.errorMessage = result.errorMessage
-    this.requiredOffset = result.lastOffset + 1
-    this.#isOpen = result.errorCode === errors.NONE
-  }
-
-  reject(errorCode: number): void {
-    this.errorCode = errorCode
-    this.baseOffset = this.logAppendTimeMs = this.logStartOffset = -1
-  }
-
-  settled(_: Partition, errorCode: number): void {
-    if (!this.#isOpen) return
-    this.#isOpen = false
-    if (errorCode !== errors.NONE) this.reject(errorCode)
-    this.#request.settled()
-  }
-
-  timedOut(): void {
-    if (!this.#isOpen) return
-    this.#isOpen = false
-    this.reject(errors.REQUEST_TIMED_OUT)
-  }
-}
-
-const EMPTY = new Uint8Array(0)
-const NO_TOPICS: readonly TopicResponse[] = []
-const NO_RECORD_ERRORS: readonly RecordError[] = []
-const NO_LEADER = { leaderId: -1, leaderEpoch: -1 }

@@ -62,7 +62,7 @@ export const listOffsets = handle(ListOffsets, '1-11', (context: Context, reques
   const step = steps.next()
   if (step.done === true) return step.value
   const later = context.defer()
-  context.node.partitions.prevalidations.add(partitionResponses(context, steps, later))
+  context.node.partitions.largeBatches.add(partitionResponses(context, steps, later))
   return later
 })
 
@@ -163,7 +163,9 @@ function* lookUp(
     }
     yield
     const changed = partition.check(requested.currentLeaderEpoch, servedBy(request))
-    if (changed !== errors.NONE) return rejected(requested, changed)
+    if (changed === errors.NONE) continue
+    search.return(undefined)
+    return rejected(requested, changed)
   }
   if (place === undefined || place.offset >= lastFetchable) {
     return behind ? rejected(requested, notAvailable) : rejected(requested, errors.NONE)

@@ -1,7 +1,8 @@
-// Validates the records of a produced batch on the leader, all at once or in chunks. It only
-// collects findings. append.ts decides what happens to the batch.
+// Validates the records of a produced batch on the leader, all at once or in chunks.
+import { errors } from '../../../protocol/errors.ts'
 import type { BatchView } from '../../../protocol/records/batch.ts'
 import { addTimestamp, type RecordCursor } from '../../../protocol/records/record.ts'
+import { type AppendResult, reject } from './append-result.ts'
 import type { PartitionSettings } from './settings.ts'
 
 /** The largest possible record size, which means no limit. */
@@ -9,9 +10,15 @@ const MAX_RECORD_BYTES = 0x7fff_ffff
 /** The maximum number of record errors that are reported for one batch. */
 const MAX_RECORD_ERRORS = 10_000
 
-export interface RecordFaultAt {
+const FAULT_TEXTS = {
+  key: 'The record has no key, but the topic is compacted and requires one.',
+  time: "The record's timestamp is outside the range that the topic allows.",
+  'time type': 'A producer may not set the timestamp type to LogAppendTime.',
+} as const
+
+interface RecordFaultAt {
   readonly index: number
-  readonly kind: 'key' | 'time' | 'time type'
+  readonly kind: keyof typeof FAULT_TEXTS
 }
 
 export class RecordChecks {
@@ -21,7 +28,8 @@ export class RecordChecks {
   hasGaps = false
   /** True if a record exceeds the size limit. The records after it were not checked. */
   isTooLarge = false
-  faults: RecordFaultAt[] | undefined
+  scannedBytes = 0
+  #faults: RecordFaultAt[] | undefined
   readonly #settings: PartitionSettings
   readonly #minAllowedTimestamp: number
   readonly #maxAllowedTimestamp: number
@@ -46,19 +54,19 @@ export class RecordChecks {
   /** Checks the cursor's remaining records. */
   check(cursor: RecordCursor): void {
     const { logAppendTime, compacted } = this.#settings
-    const [oldest, newest, base] = [
-      this.#minAllowedTimestamp,
-      this.#maxAllowedTimestamp,
-      this.#baseTimestamp,
-    ]
-    const [appendTime, maxRecordBytes] = [this.#appendTime, this.#maxRecordBytes]
+    const oldest = this.#minAllowedTimestamp
+    const newest = this.#maxAllowedTimestamp
+    const base = this.#baseTimestamp
+    const appendTime = this.#appendTime
+    const maxRecordBytes = this.#maxRecordBytes
     const wrongKind = appendTime !== undefined
-    let { maxTimestamp, hasGaps } = this
+    let { maxTimestamp, hasGaps, scannedBytes } = this
     while (cursor.next()) {
       if (cursor.sizeInBytes > maxRecordBytes && bodyBytes(cursor) > maxRecordBytes) {
         this.isTooLarge = true
         return
       }
+      scannedBytes += cursor.sizeInBytes
       const timestamp = appendTime ?? addTimestamp(base, cursor.timestampDelta)
       if (timestamp > maxTimestamp) maxTimestamp = timestamp
       if (cursor.offsetDelta !== cursor.index) hasGaps = true
@@ -72,11 +80,30 @@ export class RecordChecks {
     }
     this.maxTimestamp = maxTimestamp
     this.hasGaps = hasGaps
+    this.scannedBytes = scannedBytes
+  }
+
+  /** Returns the error for the batch after its last `check`, or undefined if it is valid. */
+  rejection({ fault }: RecordCursor, logStartOffset: number): AppendResult | undefined {
+    if (this.isTooLarge || fault !== undefined) return reject(errors.INVALID_RECORD, logStartOffset)
+    const faults = this.#faults
+    if (faults === undefined) return undefined
+    const time = faults.some((fault) => fault.kind !== 'key')
+    return {
+      ...reject(time ? errors.INVALID_TIMESTAMP : errors.INVALID_RECORD, logStartOffset),
+      errorMessage: time
+        ? 'One or more records have an invalid timestamp.'
+        : `The batch was rejected because ${faults.length} of its records failed validation.`,
+      recordErrors: faults.map(({ index, kind }) => ({
+        batchIndex: index,
+        batchIndexErrorMessage: FAULT_TEXTS[kind],
+      })),
+    }
   }
 
   #addFault(index: number, kind: RecordFaultAt['kind']): void {
-    this.faults ??= []
-    if (this.faults.length < MAX_RECORD_ERRORS) this.faults.push({ index, kind })
+    this.#faults ??= []
+    if (this.#faults.length < MAX_RECORD_ERRORS) this.#faults.push({ index, kind })
   }
 }
 

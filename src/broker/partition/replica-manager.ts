@@ -119,14 +119,14 @@ export class ReplicaManager {
    * Runs the validation of large batches and long offset searches one at a time, so that only one
    * of them uses memory.
    */
-  readonly prevalidations: SliceQueue
+  readonly largeBatches: SliceQueue
   readonly #withStaleRows = new Set<LogDirectory>()
   #state: 'open' | 'closed' = 'open'
 
   constructor(options: ReplicaManagerOptions) {
     this.#options = options
     this.#slices = new SliceQueue(options.clock, options.onError)
-    this.prevalidations = new SliceQueue(options.clock, options.onError)
+    this.largeBatches = new SliceQueue(options.clock, options.onError)
     const { clock, codecs, onError } = options
     const fenced = (partition: Partition): void => this.#fencing.fenced(partition)
     const { isrLimits } = options

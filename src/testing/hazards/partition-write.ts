@@ -93,10 +93,7 @@ export class PartitionWrite {
     const { isr = [], replicas = [] } = target.replicas?.assignment ?? {}
     const { minInsyncReplicas, segmentBytes } = target.settings
     if (acks === -1 && isr.length < Math.min(minInsyncReplicas, replicas.length)) return false
-    const steps = target.prevalidate({ bytes, version: arrived.version, origin: 'client' })
-    let step = steps.next()
-    while (step.done !== true) step = steps.next()
-    if (step.value === undefined || step.value.rejection !== undefined) return false
+    if (!target.isValid({ bytes, version: arrived.version, origin: 'client' })) return false
     if (bytes.length > segmentBytes) return false
     return target.log.producers.validate(new BatchView(bytes), 'client').kind === 'accepted'
   }

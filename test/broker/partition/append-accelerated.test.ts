@@ -32,7 +32,7 @@ function appended(bytes, settings) {
 }
 
 const foreign = goldenBatches()
-  .filter(({ batches }) => batches[0].magic === 2 && [0, 3].includes(batches[0].codec))
+  .filter(({ batches }) => batches[0].magic === 2 && batches[0].codec === 0)
   .map(({ bytes }) => bytes)
 
 /** Bytes of which some compress well, some not at all, and some repeat with a short period. */
@@ -60,7 +60,7 @@ function batchOf(random) {
         ? [{ key: 'h', value: valueOf(random, randomBelow(random, 9)) }]
         : [],
   }))
-  return buildBatch(records, { codec: randomBelow(random, 2) * 3 }, codecs)
+  return buildBatch(records, { codec: 0 }, codecs)
 }
 
 /** Corrupts some bytes at or after `from`, and usually updates the checksum to match. */

@@ -10,10 +10,6 @@ const BY_FILE: Record<string, Record<string, string>> = {
     'resigned: drop this.#tasks.delete(partition)':
       'The set is only read to cancel its tasks again. The call only frees memory.',
   },
-  'src/broker/partition/append.ts': {
-    'appendBatch: always !isValidated':
-      'The scan accepts every batch that the fast path accepts. The condition only saves time.',
-  },
   'src/broker/partition/checkpoints.ts': {
     '#startWrite: never !isWanted()':
       'The background write checks this before its first step. At worst, a later write is repeated.',

@@ -37,6 +37,8 @@ export interface AppendedBatch {
    * in place. The bytes are valid only during the call.
    */
   readonly bytes: Uint8Array
+  /** True for an lz4 frame with linked blocks, which Apache Kafka rejects. */
+  readonly hasLinkedBlocks?: boolean | undefined
 }
 
 /** The `records` of a partition in a Fetch response, unless an interceptor has replaced them. */
@@ -85,7 +87,7 @@ export interface JoinFields {
 /** Sees the requests that may work only because of Samsa's shortcuts. */
 export interface LeniencyObserver {
   joins(exchange: Exchange, request: JoinFields): void
-  appended(exchange: Exchange, topic: string, batch: Uint8Array, baseOffset: number): void
+  appended(exchange: Exchange, batch: AppendedBatch): void
   /** Called when a Metadata request of this version has created a topic, and waited for it. */
   created(exchange: Exchange, topic: string, version: number): void
   /** Called when a Fetch returns records before it has either `minBytes` or waited `maxWaitMs`. */
