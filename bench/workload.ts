@@ -5,8 +5,9 @@ import type { TlsListener } from './servers/settings.ts'
 
 /**
  * The servers that can be measured. Ratios compare the first two. The `samsa-*` peers are Samsa
- * with other settings, another Node version, or from another built checkout (`$BENCH_BEFORE`). The
- * rest show the machine's limit and the cost of other test brokers.
+ * with other settings, another Node version, without the native module (`samsa-portable`), or from
+ * another built checkout (`$BENCH_BEFORE`). The rest show the machine's limit and the cost of other
+ * test brokers.
  */
 export const PEERS = [
   'samsa',
@@ -14,6 +15,7 @@ export const PEERS = [
   'samsa-development',
   'samsa-node24',
   'samsa-memory',
+  'samsa-portable',
   'samsa-before',
   'sink',
   'mock',

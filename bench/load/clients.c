@@ -8,6 +8,7 @@
 //   --topic T        clients
 //   --partitions P   1; the producer uses them in turn, and consumers read all of them
 //   --bytes B        1000; the value of one record, half of it random (about 2:1 when compressed)
+//   --values V       random; or json, for orders of at most --bytes bytes
 //   --acks A         1; or all
 //   --rate R         records per second; 0: as fast as the queue accepts them
 //   --codec C        none; or gzip, snappy, lz4, zstd
@@ -23,12 +24,14 @@
 #include <pthread.h>
 
 #include "handshake.h"
+#include "orders.h"
 
 enum { MAX_PROPERTIES = 16, POOL_BYTES = 4 << 20, MAX_CONCURRENT = 10000, RECORDS_BETWEEN_POLLS = 500, RECORDS_BETWEEN_WAITS = 50 };
 
 static struct {
   const char *host;
   const char *codec, *acks;
+  bool isJson;
   int port;
   int64_t rate, records, bytes, consumers, timeoutSeconds;
   Topic topic;
@@ -58,13 +61,14 @@ static void readOptions(int count, char **arguments) {
       {"partitions", 1, 0, 'P'}, {"records", 1, 0, 'n'}, {"bytes", 1, 0, 'b'},
       {"timeout", 1, 0, 'T'},    {"codec", 1, 0, 'c'},   {"consumers", 1, 0, 'C'},
       {"acks", 1, 0, 'a'},       {"rate", 1, 0, 'r'},    {"conf", 1, 0, 'x'},
-      {0, 0, 0, 0}};
+      {"values", 1, 0, 'v'},     {0, 0, 0, 0}};
   for (int letter, i = 0; (letter = getopt_long(count - 1, arguments + 1, "", known, &i)) != -1;) {
     const char *name = known[i].name;
     switch (letter) {
       case 'h': options.host = optarg; break;
       case 't': options.topic.name = optarg; break;
       case 'c': options.codec = optarg; break;
+      case 'v': options.isJson = strcmp(optarg, "json") == 0; break;
       case 'a': options.acks = optarg; break;
       case 'r': options.rate = numberOf(name, optarg, 0); break;
       case 'C': options.consumers = numberOf(name, optarg, 1); break;
@@ -81,6 +85,7 @@ static void readOptions(int count, char **arguments) {
     }
   }
   if (options.port == 0 || options.records == 0) fail("--port or --records is missing");
+  if (options.isJson && options.bytes < MAX_ORDER_BYTES) fail("--bytes is too small for JSON");
 }
 
 static void setting(rd_kafka_conf_t *conf, const char *key, const char *value) {
@@ -147,10 +152,10 @@ static void onDelivered(rd_kafka_t *from, const rd_kafka_message_t *message, voi
   recordNs(&result.latency, us > 0 ? (uint64_t)us * 1000 : 0);
 }
 
-static void hand(int64_t index, void *value) {
+static void hand(int64_t index, void *value, size_t length) {
   int32_t partition = (int32_t)(index % options.topic.partitions);
   uint64_t lastProgress = monotonicNs();
-  while (rd_kafka_produce(topic, partition, 0, value, (size_t)options.bytes, NULL, 0, NULL) != 0) {
+  while (rd_kafka_produce(topic, partition, 0, value, length, NULL, 0, NULL) != 0) {
     if (rd_kafka_last_error() != RD_KAFKA_RESP_ERR__QUEUE_FULL) {
       fail("produce: %s", rd_kafka_err2str(rd_kafka_last_error()));
     }
@@ -173,8 +178,11 @@ static void produce(void) {
   int64_t pool = POOL_BYTES / options.bytes > 4 ? POOL_BYTES / options.bytes : 4;
   uint8_t *values = malloc((size_t)(pool * options.bytes));
   uint64_t seed = 0x9e3779b97f4a7c15u;
+  size_t *lengths = malloc((size_t)pool * sizeof(size_t));
   for (int64_t i = 0; i < pool; i++) {
-    fillHalfRandom(values + i * options.bytes, (size_t)options.bytes, &seed);
+    uint8_t *value = values + i * options.bytes;
+    if (options.isJson) lengths[i] = fillOrder((char *)value, (int)i);
+    else fillHalfRandom(value, lengths[i] = (size_t)options.bytes, &seed);
   }
   rd_kafka_conf_t *conf = rd_kafka_conf_new();
   setting(conf, "acks", options.acks);
@@ -188,7 +196,7 @@ static void produce(void) {
   openClient(RD_KAFKA_PRODUCER, conf);
   startClock();
   for (int64_t i = 0; i < options.records; i++) {
-    hand(i, values + (i % pool) * options.bytes);
+    hand(i, values + (i % pool) * options.bytes, lengths[i % pool]);
     if (i % RECORDS_BETWEEN_POLLS == 0) rd_kafka_poll(client, 0);
     if (i % RECORDS_BETWEEN_WAITS == 0) keepPace(i);
   }

@@ -139,7 +139,7 @@ function roundsOf(peer: PeerName, form: { rounds: number; otherRounds: number })
 }
 
 function isCounted(peer: PeerName): boolean {
-  return peer === 'samsa' || peer === 'apache' || peer === 'samsa-before'
+  return ['samsa', 'apache', 'samsa-portable', 'samsa-before'].includes(peer)
 }
 
 /**

@@ -23,6 +23,7 @@ const NAMES: Partial<Record<PeerName, string>> = {
   'samsa-node24': 'Samsa on Node 24',
   'samsa-development': 'Samsa, development profile',
   'samsa-memory': 'Samsa, in memory',
+  'samsa-portable': 'Samsa, without the native module',
   'samsa-before': 'Samsa, another checkout',
 }
 

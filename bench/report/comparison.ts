@@ -10,6 +10,9 @@ export const COLUMNS = ['Measurement', 'Samsa', 'Apache Kafka', 'Better result']
 export const LEGEND = `Each result is a median, with the lowest and highest run in parentheses. Overlapping ranges are a tie. The unit s/GB
 means seconds of CPU time per gigabyte of records.`
 
+export const NOT_AHEAD =
+  'Apache Kafka was not clearly ahead in any measurement of time, throughput, CPU or memory.'
+
 /** Maps each ratio of TLS to plaintext to the absolute result over TLS that it is computed from. */
 const TLS_RATIOS: Readonly<Record<string, string>> = { share: 'mbPerSecond', cpu: 'cpuPerGb' }
 
@@ -80,9 +83,7 @@ export function withAbsolute(one: Measured): Measured[] {
   return [...rows.map((row) => ({ workload, row })), one]
 }
 
-/** Returns the rows in which Apache Kafka has the better median. */
-export function ledByApache(all: readonly Measured[]): { wins: Measured[]; ties: Measured[] } {
-  const led = all.filter((one) => compare(one)?.leader === 'Apache Kafka')
-  const wins = led.filter((one) => compare(one)?.isTie === false)
-  return { wins, ties: led.filter((one) => !wins.includes(one)) }
+/** Returns the rows in which Apache Kafka is better, without ties. */
+export function wonByApache(all: readonly Measured[]): Measured[] {
+  return all.filter((one) => compare(one)?.leader === 'Apache Kafka' && !compare(one)?.isTie)
 }

@@ -13,11 +13,12 @@ import {
   isAboutClient,
   isTlsRatio,
   labelOf,
-  ledByApache,
   LEGEND,
   type Measured,
   measuredIn,
+  NOT_AHEAD,
   withAbsolute,
+  wonByApache,
 } from './comparison.ts'
 import { librariesPart } from './libraries.ts'
 import { markdownTable } from './markdown.ts'
@@ -54,19 +55,14 @@ export function pageOf(
 }
 
 function apacheAhead(all: readonly Measured[]): string[] {
-  const { wins, ties } = ledByApache(all)
+  const wins = wonByApache(all)
   const absolute = wins.filter((one) => !isTlsRatio(one))
-  const places = SECTIONS.filter(({ workloads }) =>
-    ties.some(({ workload }) => workloads.includes(workload.name)),
-  ).map(({ title }) => `- [${title}](#${title.toLowerCase().replaceAll(' ', '-')})`)
-  const tieText = `Apache Kafka also had the better median in ${ties.length} ties, which are in these sections:`
   return [
     '## Where Apache Kafka is ahead',
     absolute.length === 0
-      ? 'Apache Kafka was not clearly ahead in any measurement of time, throughput, CPU or memory.'
+      ? NOT_AHEAD
       : `Apache Kafka was clearly ahead in these measurements:\n\n${tableWithProfiles(absolute)}`,
     ...tlsRatios(wins.filter(isTlsRatio)),
-    ...(ties.length === 0 ? [] : [tieText, places.join('\n')]),
   ]
 }
 

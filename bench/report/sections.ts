@@ -1,5 +1,6 @@
 // The sections of the detailed results: their workloads, their charts, and the text that describes
 // the workloads. The text must not state results, because it is reused for every results file.
+import { compressedJson } from '../workloads/compressed-json.ts'
 
 export interface Section {
   readonly title: string
@@ -34,6 +35,7 @@ test. Each test includes a fixed 100 ms sleep in kafkajs.`,
   {
     title: 'Throughput',
     text: `A librdkafka client produces 1 KB records with \`acks=1\` to one partition, or consumes them from the page cache.
+Half of each record is random, and the other half is constant.
 With several consumers, each one reads the whole topic. The rows marked "relative to plaintext" divide a broker's
 result over TLS by the same broker's result without TLS.
 
@@ -50,6 +52,14 @@ If the client needs about as much CPU as the broker or more, the client limits t
       'consume-tls',
     ],
     pictures: ['cpu-per-gb'],
+  },
+  {
+    title: 'Compressed JSON',
+    text: `A librdkafka client produces JSON orders of about 450 bytes with \`acks=1\` to one partition. Both brokers decompress
+every batch to validate its records. Batch sizes and gigabytes count uncompressed bytes. The rows without the native
+module (\`SAMSA_NATIVE=0\`) run the code that macOS and Windows use, but were measured on Linux.`,
+    workloads: compressedJson.map(({ name }) => name),
+    pictures: [],
   },
   {
     title: 'Small requests',
@@ -113,6 +123,7 @@ export const PROFILES: Readonly<Record<string, string>> = {
   'requests-single': 'small-requests',
   'group-leave': 'consumer-groups',
   'produce-lz4': 'producing-with-lz4',
+  ...Object.fromEntries(compressedJson.map(({ name }) => [name, 'compressed-json'])),
   'consume-1': 'consuming',
   'consume-4': 'consuming',
   'consume-16': 'consuming',

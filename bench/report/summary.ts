@@ -1,25 +1,26 @@
 // Generates docs/performance.md, the summary of the detailed results.
-import type { Results } from '../results.ts'
+import { type Results, summaryOf } from '../results.ts'
 import type { SpringResults } from '../spring/results.ts'
 import type { TaskResults } from '../tasks/results.ts'
 import { taskSummary } from '../tasks/section.ts'
+import { JSON_BATCH_KB, JSON_CODECS, jsonWorkloadName } from '../workloads/compressed-json.ts'
 import type { Picture } from './charts.ts'
 import {
   cellsOf,
   COLUMNS,
   isTlsRatio,
-  ledByApache,
   LEGEND,
   type Measured,
   measuredIn,
-  withAbsolute,
+  NOT_AHEAD,
+  wonByApache,
 } from './comparison.ts'
 import { markdownTable } from './markdown.ts'
 import { SECTIONS } from './sections.ts'
 
 const DETAILS = '../bench/results/README.md'
-/** With five tasks, five headlines and three header rows, the page has at most 20 rows. */
-const MAX_APACHE_ROWS = 7
+/** With five tasks, five headlines, two batch sizes and four header rows, the page has at most 20 rows. */
+const MAX_APACHE_ROWS = 4
 
 /** The rows of the summary table: workload, figure, and a label that is clear out of context. */
 const HEADLINES = [
@@ -52,6 +53,7 @@ export function summaryPageOf(
     '## Under load',
     LEGEND,
     markdownTable(COLUMNS, headlines),
+    ...withoutNativeModule(all),
     '## Where Apache Kafka is ahead',
     `Samsa handles all requests on one thread, whereas Apache Kafka uses many. These results therefore do not predict how the
 brokers compare on a larger server.`,
@@ -60,22 +62,44 @@ brokers compare on a larger server.`,
   return `${parts.join('\n\n')}\n`
 }
 
-/** Lists Apache Kafka's clear wins, and then as many of the ties that it leads as fit. */
-function apacheAhead(all: readonly Measured[]): string[] {
-  const { wins, ties } = ledByApache(all)
-  const led = [wins, ties].flatMap((rows) =>
-    rows.toSorted((a, b) => Number(isTlsRatio(a)) - Number(isTlsRatio(b))),
+function withoutNativeModule(all: readonly Measured[]): string[] {
+  const portable = all.filter(({ row }) => row.side === 'samsa-portable')
+  if (portable.length === 0) return []
+  const ratioOf = (name: string): string => {
+    const found = portable.find(({ workload }) => workload.name === name)
+    const [own, apache] = (['samsa-portable', 'apache'] as const).map(
+      (peer) => found && summaryOf(found.workload, found.row, peer),
+    )
+    return own && apache ? (own.median / apache.median).toFixed(2) : ''
+  }
+  const rows = JSON_BATCH_KB.map((kilobytes) =>
+    [`${kilobytes} KB`].concat(
+      JSON_CODECS.map((codec) => ratioOf(jsonWorkloadName(codec, kilobytes))),
+    ),
   )
-  if (led.length === 0) return ['Apache Kafka did not have the better median in any measurement.']
-  const shown = led.filter(
-    (_, i) => cellsWithAbsolutes(led.slice(0, i + 1)).length <= MAX_APACHE_ROWS,
-  )
-  const omitted = led.length - shown.length
-  const rest = `Apache Kafka also had the better median in [${omitted} of the other measurements](${DETAILS}#where-apache-kafka-is-ahead).`
-  return [markdownTable(COLUMNS, cellsWithAbsolutes(shown)), ...(omitted === 0 ? [] : [rest])]
+  return [
+    '## On macOS and Windows',
+    `The results above use Samsa's optional native module, which exists only for Linux. Without it, validating records and large fetches
+need more CPU time. This table shows what to expect for [producing compressed JSON](${DETAILS}#compressed-json): Samsa's CPU
+time without the module, divided by Apache Kafka's. It was measured on Linux, and lower is better.`,
+    markdownTable(['Batch size', ...JSON_CODECS], rows),
+  ]
 }
 
-function cellsWithAbsolutes(measured: readonly Measured[]): string[][] {
-  const unique = new Map(measured.flatMap(withAbsolute).map((one) => [one.row, one]))
-  return [...unique.values()].map(cellsOf)
+/**
+ * Lists as many of Apache Kafka's clear wins as fit. A ratio of TLS to plaintext does not show
+ * which broker is faster, so only the detailed results have it.
+ */
+function apacheAhead(all: readonly Measured[]): string[] {
+  const wins = wonByApache(all)
+  const shown = wins.filter((one) => !isTlsRatio(one)).slice(0, MAX_APACHE_ROWS)
+  const omitted = wins.filter((one) => !shown.includes(one))
+  const link = `${DETAILS}#where-apache-kafka-is-ahead`
+  const rest = omitted.every(isTlsRatio)
+    ? `Turning on TLS costs Apache Kafka [a smaller share](${link}) of its plaintext performance.`
+    : `Apache Kafka was also ahead in [${omitted.length} of the other measurements](${link}).`
+  return [
+    shown.length === 0 ? NOT_AHEAD : markdownTable(COLUMNS, shown.map(cellsOf)),
+    ...(omitted.length === 0 ? [] : [rest]),
+  ]
 }

@@ -15,6 +15,7 @@ const VARIANTS: Partial<Record<PeerName, Readonly<Record<string, string>>>> = {
   'samsa-node24': { 'samsa.profile': 'kafka' },
   'samsa-development': { 'samsa.profile': 'development' },
   'samsa-memory': { 'samsa.profile': 'development' },
+  'samsa-portable': { 'samsa.profile': 'kafka' },
   'samsa-before': { 'samsa.profile': 'kafka' },
 }
 
@@ -33,7 +34,7 @@ export async function samsaPlace(
   const where = peer === 'samsa-memory' ? ['--memory'] : ['--data-dir', dataDir]
   const args = [path.join(checkoutOf(peer), 'bin/samsa'), 'start', '--port', String(port), ...where]
   // Listen on loopback, as Apache Kafka does here and Samsa does by default. Later settings win.
-  if (peer === 'samsa' || peer === 'samsa-before')
+  if (peer === 'samsa' || peer === 'samsa-portable' || peer === 'samsa-before')
     args.push('--set', `listeners=PLAINTEXT://127.0.0.1:${port}`)
   for (const [key, value] of Object.entries(settings)) args.push('--set', `${key}=${value}`)
   return {
@@ -41,7 +42,8 @@ export async function samsaPlace(
     port,
     dataDir,
     async start() {
-      const program = startProgram(node, args, { logFile: path.join(home, 'server.log') })
+      const env = peer === 'samsa-portable' ? { ...process.env, SAMSA_NATIVE: '0' } : process.env
+      const program = startProgram(node, args, { env, logFile: path.join(home, 'server.log') })
       const cluster: Cluster = {
         name: peer,
         bootstrap: { host: '127.0.0.1', port },

@@ -1,6 +1,7 @@
 // All workloads in the order in which they run and are printed: startup and restart times, then
 // memory, then the performance of a warmed-up broker.
 import type { Workload } from '../workload.ts'
+import { compressedJson } from './compressed-json.ts'
 import { consume, consumeBy16, consumeBy4 } from './consume.ts'
 import { groupIdle, groupLeave } from './groups.ts'
 import { memory } from './memory.ts'
@@ -30,6 +31,7 @@ export const WORKLOADS: readonly Workload[] = [
   produceFirst,
   produce,
   produceLz4,
+  ...compressedJson,
   consume,
   consumeBy4,
   consumeBy16,

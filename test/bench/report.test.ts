@@ -146,12 +146,12 @@ test('the published summary has one chart and at most 20 rows', () => {
   expect(page.match(/^\| (?!---)/gm).length).toBeLessThanOrEqual(20)
 })
 
-test("the summary lists Apache Kafka's wins before ties, and counts the rows that do not fit", () => {
+test("the summary lists Apache Kafka's wins but no ties, and counts the rows that do not fit", () => {
   const workloads = WORKLOADS.slice(0, 10).map(({ name }, i) =>
-    madeUpWorkload(name, { ...cpu }, { samsa: i === 9 ? [4] : [1, 3, 3], apache: [2] }),
+    madeUpWorkload(name, { ...cpu }, { samsa: i >= 3 ? [4] : [1, 3, 3], apache: [2] }),
   )
   const ahead = apacheAhead(summaryPageOf(madeUpResults(workloads), []))
-  expect(ahead.match(/2\.0×|Tie/g)).toEqual(['2.0×', ...Array(6).fill('Tie')])
+  expect(ahead.match(/2\.0×|Tie/g)).toEqual(Array(4).fill('2.0×'))
   expect(ahead).toContain('3 of the other measurements')
 })
 
