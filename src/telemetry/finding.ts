@@ -50,6 +50,7 @@ export const LENIENCY_KINDS = [
   'old-timestamp',
   'shortened-fetch-wait',
   'topic-not-ready',
+  'linked-lz4-blocks',
 ] as const
 
 export type WarningKind = (typeof WARNING_KINDS)[number]

@@ -10,7 +10,7 @@ test('the reference page lists the shortcuts', async () => {
   await expect(shortcutsPage()).toMatchFileSnapshot('../../docs/reference/shortcuts.md')
 })
 
-test('each warning belongs to a shortcut', () => {
+test('the table of leniencies has every kind of warning', () => {
   expect(new Set(LENIENCY_KEYS.keys())).toEqual(new Set(LENIENCY_KINDS))
 })
 

@@ -58,11 +58,11 @@ class Leniencies implements LeniencyObserver {
     this.#env = env
     this.#warn = warn
     this.#isIgnored = ignoredBy(config.get('samsa.findings.ignore'))
-    const applies = (kind: string): boolean =>
+    const applies = (kind: string, key = LENIENCY_KEYS.get(kind)): boolean =>
       config.get('samsa.findings.enable') &&
-      config.sourceOf(LENIENCY_KEYS.get(kind)!) === 'profile' &&
+      (key === undefined || config.sourceOf(key) === 'profile') &&
       !isAcceptedBy(config.get('samsa.like'), kind)
-    this.#unreportedKinds = new Set([...LENIENCY_KEYS.keys()].filter(applies))
+    this.#unreportedKinds = new Set([...LENIENCY_KEYS.keys()].filter((kind) => applies(kind)))
   }
 
   joins(exchange: Exchange, request: JoinFields): void {
@@ -99,7 +99,9 @@ class Leniencies implements LeniencyObserver {
     })
   }
 
-  appended(exchange: Exchange, { topic, bytes: batch, baseOffset }: AppendedBatch): void {
+  appended(exchange: Exchange, appended: AppendedBatch): void {
+    const { topic, bytes: batch, baseOffset, hasLinkedBlocks } = appended
+    if (hasLinkedBlocks === true) this.#warnOfLinkedBlocks(exchange, topic)
     this.#topics.appended(exchange, topic)
     // A later batch may share its segment with newer records, which would keep it.
     if (baseOffset === 0) this.#warnIfExpired(exchange, topic, batch)
@@ -116,6 +118,18 @@ class Leniencies implements LeniencyObserver {
       fix:
         'Correct the timestamp, or handle that error. To silence this warning, as for a test with ' +
         `fake timers, set the broker key ${LENIENCY_KEYS.get(kind)}=9223372036854775807.`,
+    })
+  }
+
+  #warnOfLinkedBlocks(exchange: Exchange, topic: string): void {
+    this.#report('linked-lz4-blocks', exchange, {
+      topic,
+      message:
+        `A batch in topic ${topic} is an lz4 frame with linked blocks. Samsa accepts this, but ` +
+        'Apache Kafka returns UNKNOWN_SERVER_ERROR, and Java consumers cannot read such a frame.',
+      fix:
+        "Make the producer's lz4 library write independent blocks. To silence this warning, set " +
+        'the broker key samsa.findings.ignore=linked-lz4-blocks.',
     })
   }
 

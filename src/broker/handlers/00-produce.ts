@@ -205,7 +205,7 @@ class PendingProduce {
    *   request's timeout the batch fails with REQUEST_TIMED_OUT, but stays in the log.
    * - acks=0: like acks=1, so that a following Fetch on this connection can read the batch.
    *
-   * Waiting is not a pause: the connection's next Produce request may start meanwhile.
+   * The connection's next Produce request may start meanwhile, unless this one has paused.
    */
   #wait(): void {
     const isWaiting = this.#unsettled > 1
@@ -284,8 +284,10 @@ class PendingProduce {
 
   *#validateLargeBatch(partition: Partition, write: Write): Generator<void, void> {
     try {
-      write.settings = partition.settings
-      write.validation = yield* validateInSteps(partition, write)
+      if (partition.check(-1) === errors.NONE) {
+        write.settings = partition.settings
+        write.validation = yield* validateInSteps(partition, write)
+      }
       this.#resume()
     } catch (error) {
       this.#fail(error)

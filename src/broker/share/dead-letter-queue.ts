@@ -83,7 +83,9 @@ export class DeadLetterWriter implements DeadLetterQueue {
     if (image === undefined) return this.#create(topic.name, delivery)
     const layers = node.configLayers()
     const config = topicConfig(layers, node.metadata.image().config(RESOURCE_TOPIC, topic.name))
-    const { originals, lastOffset } = this.#readOriginals(delivery)
+    const { originals, lastOffset, isOutOfMemory } = this.#readOriginals(delivery)
+    // The last attempt writes the dead letters without a copy, as for any unreadable batch.
+    if (isOutOfMemory === true && ++delivery.attempts < MAX_ATTEMPTS) return this.#retry(delivery)
     const source = { ...delivery, lastOffset: Math.min(lastOffset, delivery.lastOffset) }
     const limits = { maxBytes: config['max.message.bytes'], now: node.clock.now() }
     const { bytes, next } = deadLetterBatch(source, delivery.next, originals, limits)
@@ -162,14 +164,18 @@ export class DeadLetterWriter implements DeadLetterQueue {
   }
 
   #retryOrGiveUp(delivery: Delivery, errorCode: number): void {
-    const { clock, deadlines } = this.#node
     if (!RETRIABLE_ERRORS.has(errorCode) || ++delivery.attempts >= MAX_ATTEMPTS) {
       return this.#giveUp(delivery, errorName(errorCode))
     }
     // A newly created topic appears in the metadata almost immediately, so the first retry does not
     // wait.
     const isNew = errorCode === errors.LEADER_NOT_AVAILABLE && delivery.attempts === 1
-    const waitMs = isNew ? 0 : INITIAL_BACKOFF_MS * 2 ** (delivery.attempts - 1)
+    this.#retry(delivery, isNew)
+  }
+
+  #retry(delivery: Delivery, isImmediate = false): void {
+    const { clock, deadlines } = this.#node
+    const waitMs = isImmediate ? 0 : INITIAL_BACKOFF_MS * 2 ** (delivery.attempts - 1)
     deadlines.set(clock.monotonic() + waitMs, () => this.#write(delivery))
   }
 

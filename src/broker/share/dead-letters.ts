@@ -62,6 +62,7 @@ type OriginalRecord = Pick<NewRecord, 'key' | 'value'>
 export interface OriginalBatch {
   readonly originals: ReadonlyMap<number, OriginalRecord>
   readonly lastOffset: number
+  readonly isOutOfMemory?: boolean
 }
 
 const CAUSES: { readonly [Cause in DeadLetterCause]: string } = {
@@ -137,7 +138,10 @@ export function readOriginals(partition: Partition, offset: number): OriginalBat
   if (size === 0) return { originals, lastOffset: offset }
   const { isControl, lastOffset } = new BatchView(bytes, 0)
   const records = decodeRecords(bytes.subarray(0, size), codecs, settings.decompressedMaxBytes)
-  if (isControl || !Array.isArray(records)) return { originals, lastOffset }
+  if (isControl) return { originals, lastOffset }
+  if (!Array.isArray(records)) {
+    return { originals, lastOffset, isOutOfMemory: records.error === 'UNKNOWN_SERVER_ERROR' }
+  }
   for (const { offset: at, key, value } of records) originals.set(at, { key, value })
   return { originals, lastOffset }
 }

@@ -145,8 +145,9 @@ function withoutIgnored(observed: Observations, { kafkaOptions }: RunSettings): 
   const isIgnored = ignoredIn(kafkaOptions)
   const isShown = ({ kind }: Warning, index: number, all: readonly Warning[]): boolean => {
     const key = LENIENCY_KEYS.get(kind)
-    if (key === undefined) return true
-    if (key in config || isAcceptedBy(config['samsa.like'], kind)) return false
+    if (!LENIENCY_KEYS.has(kind)) return true
+    if ((key !== undefined && key in config) || isAcceptedBy(config['samsa.like'], kind))
+      return false
     return all.findIndex((one) => one.kind === kind) === index
   }
   return {

@@ -11,6 +11,7 @@ import { AclHarness } from '../../support/acl-harness.ts'
 import { batchOf, recordsIn } from '../../support/batches.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { changeConfig } from '../../support/configs.ts'
+import { denyDecoderMemory } from '../../support/decoder-memory.ts'
 import { append, createTopic, produced, produceDraft } from '../../support/requests.ts'
 import {
   enableShareGroups,
@@ -384,6 +385,25 @@ test('members keep their records while the disk is full', async () => {
   expect(b.fetch()).toEqual({ acquired: ['2-2 x1'], values: ['three'] })
   expect(a.acknowledge(0, 1)).toBe('NONE')
   await bench.stop()
+})
+
+test('retries the copy for a dead letter if the decoder has no memory', async () => {
+  const { bench, link, member } = await setUp({
+    set: ['errors.deadletterqueue.auto.create.topics.enable=true'],
+    group: {
+      'errors.deadletterqueue.topic.name': 'dlq.t',
+      'errors.deadletterqueue.copy.record.enable': 'true',
+    },
+  })
+  link.sendRequest(Produce, 9, produceDraft('t', batchOf(['a'], { codec: 4 })))
+  const a = member()
+  a.fetch()
+  const restore = denyDecoderMemory()
+  expect(a.acknowledge(0, 0, reject)).toBe('NONE')
+  bench.advance(3000)
+  restore()
+  bench.advance(20_000)
+  expect(lettersIn(link, 0).map(({ value }) => value)).toEqual(['a'])
 })
 
 test('copies rejected records of several batches after the last member has closed', async () => {

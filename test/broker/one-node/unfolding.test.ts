@@ -4,10 +4,18 @@ import { beforeEach, expect, test, vi } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { StreamingDecoder } from '../../../protocol/records/compression/codecs.ts'
 import { batchesIn, batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
-import { createTopic, fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
+import {
+  createTopic,
+  deleteTopic,
+  fetchDraft,
+  fetched,
+  produced,
+  produceDraft,
+} from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 
 const MB = 1024 * 1024
@@ -109,4 +117,42 @@ test('accepts a large transactional batch after validating it', () => {
   const draft = { ...produceDraft('large', records, { acks: -1 }), transactionalId: 'payments' }
   expect(produced(link.sendRequest(Produce, 9, draft))).toMatchObject({ errorCode: errors.NONE })
   expect(producer.end(true)).toBe('NONE')
+})
+
+test('paused requests hold one decoder in total, and every decoder is closed', () => {
+  using next = vi.spyOn(StreamingDecoder.prototype, 'next')
+  using close = vi.spyOn(StreamingDecoder.prototype, 'close')
+  const open = () => new Set(next.mock.contexts).size - new Set(close.mock.contexts).size
+  const links = [link, bench.link(), bench.link()]
+  const sent = [8, 25, 8].map((count, i) =>
+    links[i]!.send(Produce, 9, produceDraft('large', large(count, { codec: 3 }))),
+  )
+  let most = 0
+  while (bench.clock.runTick()) most = Math.max(most, open())
+  expect([most, open()]).toEqual([1, 0])
+  expect(sent.map(({ response }) => produced(response).baseOffset)).toEqual([0, -1, 8])
+})
+
+test('batches that exceed the budget only together pause, and keep their order', () => {
+  const draft = produceDraft('large', large(3, { codec: 3 }))
+  const otherLink = bench.link()
+  const topicData = Array(30).fill(draft.topicData[0])
+  const sent = link.send(Produce, 9, { ...draft, topicData })
+  const later = link.send(Produce, 9, draft)
+  const other = otherLink.send(Produce, 9, draft)
+  bench.settle()
+  expect(produced(other.response).baseOffset).toBe(0)
+  expect(sent.response!.responses.map((topic) => topic.partitionResponses[0]!.baseOffset)).toEqual(
+    topicData.map((_, i) => 3 + 3 * i),
+  )
+  expect(produced(later.response).baseOffset).toBe(93)
+})
+
+test('rejects a batch whose topic is deleted during its validation', () => {
+  const admin = bench.link()
+  const sent = link.send(Produce, 9, produceDraft('large', large(20, { codec: 3 })))
+  bench.clock.runTick()
+  deleteTopic(admin, 'large')
+  bench.settle()
+  expect(produced(sent.response).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
 })

@@ -1,5 +1,5 @@
 // Tests the warnings of `samsa run` and `samsa start` about requests that Apache Kafka rejects.
-import { Kafka, logLevel } from 'kafkajs'
+import kafkajs, { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { thisMachine } from '../../../src/cli/process/machine.ts'
 import { startKafka } from '../../../src/testing/index.ts'
@@ -147,4 +147,36 @@ test('samsa.shortcuts=false also applies to the fixtures of the command', async 
     const future = { value: '', timestamp: Date.now() + 2 * HOUR }
     await expect(kafka.produce('t', future)).rejects.toThrow('INVALID_TIMESTAMP')
   })
+})
+
+const LINKED = '04224d184040c0'
+const INDEPENDENT = '04224d18604082'
+
+test.each([
+  [LINKED, QUIET, 1],
+  [LINKED, '--set=samsa.shortcuts=false', 1],
+  [LINKED, `${QUIET},linked-lz4-blocks`, 0],
+  [INDEPENDENT, QUIET, 0],
+])('accepts the lz4 header %s under %s, with %i warnings', async (header, flag, count) => {
+  const { CompressionCodecs: codecs, CompressionTypes: types } = kafkajs
+  const original = codecs[types.LZ4]
+  onTestFinished(() => void (codecs[types.LZ4] = original))
+  // The frame has one stored block.
+  const compress = ({ buffer }) =>
+    Buffer.concat([
+      Buffer.from(header, 'hex'),
+      Buffer.of(buffer.length, 0, 0, 0x80),
+      buffer,
+      Buffer.alloc(4),
+    ])
+  codecs[types.LZ4] = () => ({ compress })
+  const printed = await run([flag], async ({ KAFKA_BROKERS }) => {
+    const producer = new Kafka({ brokers: [KAFKA_BROKERS], logLevel: logLevel.NOTHING }).producer()
+    await producer.connect()
+    for (const value of ['a', 'b'])
+      await producer.send({ topic: 't', compression: types.LZ4, messages: [{ value }] })
+    await producer.disconnect()
+  })
+  expect(printed.match(/UNKNOWN_SERVER_ERROR/g) ?? []).toHaveLength(count)
+  expect(printed).not.toMatch(/.{81}/)
 })
