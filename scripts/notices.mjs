@@ -1,6 +1,7 @@
 // Writes the licence texts of the npm packages whose code is bundled into dist/.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { EMBEDDED, WASM_CODE } from './wasm.mjs'
 
 const HEADING =
   'The files in this directory include code from the following packages, under these licences.\n'
@@ -12,6 +13,7 @@ const HEADING =
  */
 export function writeNotices(metafiles, directory) {
   const inputs = metafiles.flatMap((metafile) => Object.keys(metafile.inputs))
+  if (inputs.includes(WASM_CODE)) inputs.push(...EMBEDDED)
   const folders = inputs.flatMap(
     (input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [],
   )

@@ -21,7 +21,7 @@ const PAGES = {
     languages: 'src/addons/lab/languages',
     // Only `npm run sim -- --open` loads this file, so it does not count toward the limit.
     onDemand: 'simulated-run.js',
-    maxKilobytes: 500,
+    maxKilobytes: 540,
   },
   // Each trace file embeds this page (src/addons/trace/html.ts), so it has no index.html.
   trace: { source: 'src/addons/trace/page/main.tsx', maxKilobytes: 30 },

@@ -1,31 +1,36 @@
 // Synchronous compression and decompression of record batches, with a limit on the decompressed
 // size. docs/decisions/0001-compression-and-checksum.md explains the choice of each implementation.
 import { assert } from '../../../base/assert.ts'
-import { gzipBlocks, gzipBound, gzipCompress, gzipDecompress } from './gzip.ts'
-import { lz4Blocks, lz4Bound, lz4Compress, lz4Decompress } from './lz4.ts'
-import { type CodecFault, type Decoding, Scratch } from './scratch.ts'
-import { snappyBlocks, snappyBound, snappyCompress, snappyDecompress } from './snappy.ts'
-import { ZstdDecoder, zstdBound, zstdCompress } from './zstd.ts'
+import { gunzip, gzipChunks, gzipCompress } from './gzip.ts'
+import { lz4Chunks, lz4Compress } from './lz4.ts'
+import { type CodecFault, type Decoding, MAX_IDLE, NO_BYTES, STEP_BYTES } from './scratch.ts'
+import { snappyChunks, snappyCompress } from './snappy.ts'
+import { zstdChunks, zstdCompress } from './zstd.ts'
 
 /**
  * Compresses and decompresses with any of Kafka's codecs. Reuse one instance, because it keeps an
  * output buffer.
  */
 export class Codecs {
-  readonly #scratch = new Scratch()
-  readonly #zstd = new ZstdDecoder()
+  #lastDecoder: StreamingDecoder | undefined
 
   /**
    * Returns the decompressed bytes in a buffer that the next call may overwrite. For codec 0 it
    * returns `bytes` itself. It returns an error name instead of throwing: 'MESSAGE_TOO_LARGE' if
-   * the output exceeds `maxBytes`, 'CORRUPT_MESSAGE' for invalid input, or
-   * 'UNSUPPORTED_COMPRESSION_TYPE' for an unknown codec.
+   * the output exceeds `maxBytes`, 'CORRUPT_MESSAGE' for invalid input,
+   * 'UNSUPPORTED_COMPRESSION_TYPE' for an unknown codec, or 'UNKNOWN_SERVER_ERROR' if there is not
+   * enough memory.
    */
   decompress(codec: number, bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
-    this.#scratch.begin(maxBytes)
-    const result = this.#decompress(codec, bytes, maxBytes)
-    if (typeof result === 'string') this.#scratch.release()
-    return result
+    this.#lastDecoder?.close()
+    if (codec === 0) return bytes
+    // This call never pauses, so zlib can take gzip data of any size.
+    const whole = codec === 1 ? gunzip(bytes, maxBytes) : undefined
+    if (whole !== undefined) return whole
+    const decoder = (this.#lastDecoder = new StreamingDecoder(codec, bytes, maxBytes))
+    while (decoder.next(0) >= 0);
+    if (decoder.fault !== undefined) decoder.close()
+    return decoder.fault ?? decoder.bytes.subarray(0, decoder.end)
   }
 
   /**
@@ -47,136 +52,101 @@ export class Codecs {
         return zstdCompress(bytes, level)
     }
   }
-
-  #decompress(codec: number, bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
-    switch (codec) {
-      case 0:
-        return bytes
-      case 1:
-        return gzipDecompress(bytes, maxBytes)
-      case 2:
-        return snappyDecompress(bytes, this.#scratch)
-      case 3:
-        return lz4Decompress(bytes, this.#scratch)
-      case 4:
-        return this.#zstd.decompress(bytes, this.#scratch)
-      default:
-        return 'UNSUPPORTED_COMPRESSION_TYPE'
-    }
-  }
 }
 
+const MIN_BUFFER_BYTES = 64 * 1024
+const MAX_IDLE_BUFFER_BYTES = 4 * 1024 * 1024
+/** Output buffers are reused, because allocating one costs more than decoding a small batch. */
+const idleBuffers: Uint8Array[] = []
+
 /**
- * Decompresses large inputs one block at a time. Output that the caller has consumed is dropped, so
- * the buffer holds little more than the codec's window. Each instance has its own buffer.
+ * Decompresses one block at a time. Output that the caller has used is dropped, so the buffer holds
+ * little more than one block. Any number of decoders can be paused at the same time.
  */
 export class StreamingDecoder {
-  readonly #scratch = new Scratch(true)
-  readonly #decoding: Decoding
+  /** The output buffer. `next` may replace it. Bytes after `end` can be from earlier batches. */
+  bytes: Uint8Array = idleBuffers.pop() ?? NO_BYTES
   /** The position in `bytes` at which the output ends. */
   end = 0
   fault: CodecFault | undefined
+  /** True after an lz4 frame with linked blocks, which Kafka's Java reader rejects. */
+  hasLinkedBlocks = false
+  readonly #decoding: Decoding
+  #allowedBytes: number
 
   constructor(codec: number, bytes: Uint8Array, maxBytes: number) {
-    this.#scratch.begin(maxBytes)
-    this.#decoding = blocksOf(codec, bytes, this.#scratch)
+    this.#allowedBytes = maxBytes
+    if (codec === 1) this.#decoding = gzipChunks(bytes, maxBytes)
+    else if (codec === 2) this.#decoding = snappyChunks(bytes, maxBytes)
+    else if (codec === 3) this.#decoding = lz4Chunks(bytes, this)
+    else if (codec === 4) this.#decoding = zstdChunks(bytes, maxBytes)
+    else this.#decoding = storedChunks(codec, bytes)
   }
 
   /**
-   * The output buffer. Output that the caller has not yet marked as used in a call to `next` is
-   * never dropped from it.
-   */
-  get bytes(): Uint8Array {
-    return this.#scratch.bytes
-  }
-
-  /** True after an lz4 frame with linked blocks, which Kafka's Java reader rejects. */
-  get hasLinkedBlocks(): boolean {
-    return this.#scratch.hasLinkedBlocks
-  }
-
-  /** Releases the decoder's memory. The output is invalid afterwards. */
-  close(): void {
-    this.#decoding.return(undefined)
-    this.#scratch.release()
-  }
-
-  /**
-   * Decodes one more block. Output before `used` may be dropped. Returns the number of bytes
-   * dropped, by which all positions shift down. Returns -1 at the end of the input, or after an
-   * error, which is stored in `fault`.
+   * Decodes one more block, which may be empty, and drops the output before `used`. Returns the
+   * number of bytes dropped, by which all positions shift down. At the end of the input or after an
+   * error, which is stored in `fault`, it drops nothing and returns -1.
    */
   next(used: number): number {
-    const scratch = this.#scratch
-    const droppable = Math.min(used, this.end - scratch.window)
-    // Dropping requires moving the remaining output, so do it only when the buffer is nearly full
-    // and the gain is large.
-    const { length } = scratch.bytes
-    const isFull = length - this.end < MIN_DROP_BYTES && scratch.dropped + length < scratch.maxBytes
-    const dropped = isFull && droppable >= Math.max(MIN_DROP_BYTES, scratch.window) ? droppable : 0
-    if (dropped > 0) scratch.drop(dropped, this.end)
-    const step = this.#decoding.next(dropped)
-    if (step.done === true) {
-      this.fault = step.value
-      return -1
+    try {
+      const step = this.#decoding.next()
+      if (step.done === true) return this.#stop(step.value)
+      if (step.value.length > this.#allowedBytes) return this.#stop('MESSAGE_TOO_LARGE')
+      this.#append(step.value, used)
+      return used
+    } catch (error) {
+      const { name, code } = error as NodeJS.ErrnoException
+      if (name !== 'RangeError' && code !== 'ERR_MEMORY_ALLOCATION_FAILED') throw error
+      return this.#stop('UNKNOWN_SERVER_ERROR')
     }
-    this.end = step.value
-    return dropped
+  }
+
+  /** Lets other decoders reuse the memory, which invalidates the output. Closing is optional. */
+  close(): void {
+    this.#stop(undefined)
+    const isReusable = this.bytes !== NO_BYTES && this.bytes.length <= MAX_IDLE_BUFFER_BYTES
+    if (isReusable && idleBuffers.length < MAX_IDLE) idleBuffers.push(this.bytes)
+    this.bytes = NO_BYTES
+    this.end = 0
+  }
+
+  #stop(fault: CodecFault | undefined): number {
+    this.#decoding.return(undefined)
+    this.fault ??= fault
+    return -1
+  }
+
+  #append(chunk: Uint8Array, used: number): void {
+    const { bytes, end } = this
+    const size = end - used + chunk.length
+    if (size > bytes.length) {
+      const rounded = Math.max(2 ** Math.ceil(Math.log2(size)), MIN_BUFFER_BYTES)
+      this.bytes = Buffer.allocUnsafeSlow(Math.min(rounded, end - used + this.#allowedBytes))
+      this.bytes.set(bytes.subarray(used, end))
+    } else if (used > 0) {
+      bytes.copyWithin(0, used, end)
+    }
+    this.bytes.set(chunk, end - used)
+    this.end = size
+    this.#allowedBytes -= chunk.length
   }
 }
 
-const MIN_DROP_BYTES = 512 * 1024
-
-function blocksOf(codec: number, bytes: Uint8Array, scratch: Scratch): Decoding {
-  switch (codec) {
-    case 0:
-      return storedBytes(bytes, scratch)
-    case 1:
-      return gzipBlocks(bytes, scratch)
-    case 2:
-      return snappyBlocks(bytes, scratch)
-    case 3:
-      return lz4Blocks(bytes, scratch)
-    default:
-      assert(codec === 4, `unknown compression codec ${codec}`)
-      return new ZstdDecoder().blocks(bytes, scratch)
-  }
-}
-
-function* storedBytes(bytes: Uint8Array, scratch: Scratch): Decoding {
-  let end = 0
-  for (let at = 0; at < bytes.length; at += STORED_STEP_BYTES) {
-    const step = bytes.subarray(at, at + STORED_STEP_BYTES)
-    if (!scratch.reserve(end + step.length, end)) return 'MESSAGE_TOO_LARGE'
-    scratch.bytes.set(step, end)
-    end += step.length
-    end -= yield end
-  }
+function* storedChunks(codec: number, bytes: Uint8Array): Decoding {
+  if (codec !== 0) return 'UNSUPPORTED_COMPRESSION_TYPE'
+  for (let at = 0; at < bytes.length; at += STEP_BYTES) yield bytes.subarray(at, at + STEP_BYTES)
   return undefined
 }
 
-const STORED_STEP_BYTES = 128 * 1024
-
-/**
- * Returns true if the input may decompress to more than `maxBytes`. It estimates the size from the
- * codec's headers, which is much cheaper than decompressing. Invalid input may be
- * underestimated.
- */
+/** Returns true if the input decompresses to more than `maxBytes`. */
 export function mayDecompressToMoreThan(
   codec: number,
   bytes: Uint8Array,
   maxBytes: number,
 ): boolean {
-  switch (codec) {
-    case 1:
-      return gzipBound(bytes) > maxBytes
-    case 2:
-      return snappyBound(bytes, maxBytes) > maxBytes
-    case 3:
-      return lz4Bound(bytes) > maxBytes
-    case 4:
-      return zstdBound(bytes) > maxBytes
-    default:
-      return bytes.length > maxBytes
-  }
+  const decoder = new StreamingDecoder(codec, bytes, maxBytes)
+  while (decoder.next(decoder.end) >= 0);
+  decoder.close()
+  return decoder.fault === 'MESSAGE_TOO_LARGE'
 }

@@ -4,7 +4,7 @@
 import { uint32LeAt } from '../../../base/little-endian.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_MATCH_BYTES, DEFLATE_WINDOW_BYTES, Inflate } from './inflate.ts'
-import type { CodecFault, Decoding, Scratch } from './scratch.ts'
+import { type CodecFault, type Decoding, STEP_BYTES } from './scratch.ts'
 
 const MIN_CHUNK_BYTES = 4 * 1024
 const MAX_CHUNK_BYTES = 1024 * 1024
@@ -15,46 +15,43 @@ const MAGIC = Buffer.from([0x1f, 0x8b, 8])
 const HEADER_BYTES = 10
 const FLAGS_AT = 3
 const [HEADER_CHECKSUM_BIT, EXTRA_BIT, NAME_BIT, COMMENT_BIT, RESERVED_BITS] = [2, 4, 8, 16, 0xe0]
-const STEP_BYTES = 128 * 1024
-/** The maximum compression ratio of deflate. */
-const MAX_RATIO = 1032
+/** zlib decompresses this much in about 20 ms. */
+const MAX_ONE_STEP_BYTES = 4 * 1024 * 1024
 
-/**
- * Returns an upper bound on the decompressed size of valid input. The size in the trailer covers
- * only the last member, so it is used only if there is a single member.
- */
-export function gzipBound(bytes: Uint8Array): number {
-  const { buffer, byteOffset, length } = bytes
-  if (length < MIN_MEMBER_BYTES) return 0
-  const isOne = Buffer.from(buffer, byteOffset, length).indexOf(MAGIC, HEADER_BYTES) < 0
-  return isOne ? uint32LeAt(bytes, length - 4)! : length * MAX_RATIO
+export function* gzipChunks(bytes: Uint8Array, maxBytes: number): Decoding {
+  const limit = Math.min(maxBytes, MAX_ONE_STEP_BYTES)
+  const whole = limit === maxBytes || sizeHint(bytes) <= limit ? gunzip(bytes, limit) : undefined
+  if (whole === undefined || (whole === 'MESSAGE_TOO_LARGE' && limit < maxBytes)) {
+    return yield* inflateMembers(bytes)
+  }
+  if (typeof whole === 'string') return whole
+  yield whole
+  return undefined
 }
 
-/** Decodes every member. Like zlib, it ignores any bytes after the last member. */
-export function* gzipBlocks(bytes: Uint8Array, scratch: Scratch): Decoding {
-  scratch.window = DEFLATE_WINDOW_BYTES
-  const maxBytes = scratch.maxBytes
-  // Reserve room for one extra step, because only that step shows whether the stream ends exactly
-  // at the limit.
-  scratch.maxBytes += STEP_BYTES + DEFLATE_MATCH_BYTES
-  let end = 0
+/** Returns the size in the trailer, which covers only the last member. */
+function sizeHint(bytes: Uint8Array): number {
+  return bytes.length < MIN_MEMBER_BYTES ? 0 : uint32LeAt(bytes, bytes.length - 4)!
+}
+
+/** Decodes every member, and ignores any bytes after the last member. */
+function* inflateMembers(bytes: Uint8Array): Decoding {
+  const pause = DEFLATE_WINDOW_BYTES + STEP_BYTES
+  const out = Buffer.allocUnsafeSlow(pause + DEFLATE_MATCH_BYTES)
   let at = 0
   do {
     const start = skipHeader(bytes, at)
     if (start === undefined) return 'CORRUPT_MESSAGE'
     const inflate = new Inflate(bytes, start)
-    let [history, checksum, size] = [end, 0, 0]
+    let [end, checksum, size] = [0, 0, 0]
     while (!inflate.isEnded) {
-      const pause = end + STEP_BYTES
-      scratch.reserve(pause + DEFLATE_MATCH_BYTES, end)
-      const next = inflate.run(scratch.bytes, end, { pause, history })
+      const next = inflate.run(out, end, pause)
       if (next < 0) return 'CORRUPT_MESSAGE'
-      if (scratch.dropped + next > maxBytes) return 'MESSAGE_TOO_LARGE'
-      checksum = zlib().crc32(scratch.bytes.subarray(end, next), checksum)
+      if (next > end) checksum = zlib().crc32(out.subarray(end, next), checksum)
       size += next - end
-      const dropped = yield next
-      end = next - dropped
-      history = Math.max(0, history - dropped)
+      yield out.subarray(end, next)
+      end = next < pause ? next : DEFLATE_WINDOW_BYTES
+      if (end < next) out.copyWithin(0, next - end, next)
     }
     at = inflate.end + 8
     if (at > bytes.length) return 'CORRUPT_MESSAGE'
@@ -84,18 +81,23 @@ function skipHeader(bytes: Uint8Array, start: number): number | undefined {
   return at < bytes.length ? at : undefined
 }
 
-export function gzipDecompress(bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
+/** Decompresses in one step, into a new buffer. Returns undefined if inflate.ts must decide. */
+export function gunzip(bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault | undefined {
   if (bytes.length < MIN_MEMBER_BYTES) return 'CORRUPT_MESSAGE'
   // Use the size in the trailer as the chunk size, so that zlib does not have to concatenate
   // chunks.
-  const trailer = bytes.length - 4
-  const hint = bytes[trailer]! | (bytes[trailer + 1]! << 8) | (bytes[trailer + 2]! << 16)
+  const hint = sizeHint(bytes)
   const chunkSize = Math.min(Math.max(hint + 1, MIN_CHUNK_BYTES), MAX_CHUNK_BYTES)
   try {
     return zlib().gunzipSync(bytes, { maxOutputLength: Math.max(1, maxBytes), chunkSize })
   } catch (error) {
-    const code = (error as { code?: unknown }).code
-    return code === 'ERR_BUFFER_TOO_LARGE' ? 'MESSAGE_TOO_LARGE' : 'CORRUPT_MESSAGE'
+    const { code } = error as NodeJS.ErrnoException
+    if (code === 'ERR_BUFFER_TOO_LARGE') return 'MESSAGE_TOO_LARGE'
+    // zlib is stricter than inflate.ts, for example about stray bytes after the data. Logs can
+    // contain such batches if they look large or have several members.
+    const input = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+    const isPlain = hint <= MAX_CHUNK_BYTES && !input.includes(MAGIC, HEADER_BYTES)
+    return isPlain && code === 'Z_DATA_ERROR' ? 'CORRUPT_MESSAGE' : undefined
   }
 }
 

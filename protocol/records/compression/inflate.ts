@@ -1,13 +1,14 @@
 // An incremental deflate (RFC 1951) decoder for large gzip batches. It exists because node:zlib has
 // no synchronous API that can pause. It decodes the deflate stream of one gzip member; gzip.ts
 // handles the header and trailer.
-import { copyMatch, isLongMatch, NATIVE_FROM_BYTES } from './match.ts'
 
 /** The maximum distance of a match. */
 export const DEFLATE_WINDOW_BYTES = 32 * 1024
-/** The maximum length of a match, and so the most that one step can write past `pause`. */
-export const DEFLATE_MATCH_BYTES = 258
+/** The most that one step can write past `pause`: the longest match, copied in whole words. */
+export const DEFLATE_MATCH_BYTES = 260
 
+/** Shorter copies use a loop, which is cheaper than a native call. */
+const NATIVE_FROM_BYTES = 40
 const MAX_CODE_BITS = 15
 const END_OF_BLOCK = 256
 const LENGTH_CODES = 286
@@ -114,26 +115,16 @@ export class Inflate {
   }
 
   /**
-   * Writes output starting at `from` until it reaches `pause` or the stream ends. `out` must have
-   * room for one match after `pause`. Matches may refer back as far as `history`. Returns the end
-   * of the output, or -1 if the stream is malformed.
+   * Writes output starting at `from` until it reaches `pause` or a block ends. `out` must hold the
+   * earlier output before `from`, and have room for one match after `pause`. Returns the end of the
+   * output, or -1 if the stream is malformed.
    */
-  run(
-    out: Uint8Array,
-    from: number,
-    { pause, history }: { pause: number; history: number },
-  ): number {
-    let at = from
-    while (at < pause && this.#state !== 'ended') {
-      if (this.#state === 'header' && !this.#readHeader()) return -1
-      at =
-        this.#state === 'stored'
-          ? this.#copy(out, at, pause)
-          : this.#decode(out, at, { pause, history })
-      // Reads past the end of the input return zero bits, so truncation must be detected here.
-      if (at < 0 || this.end > this.#bytes.length) return -1
-    }
-    return at
+  run(out: Uint8Array, from: number, pause: number): number {
+    if (this.#state === 'header' && !this.#readHeader()) return -1
+    const isStored = this.#state === 'stored'
+    const at = isStored ? this.#copy(out, from, pause) : this.#decode(out, from, pause)
+    // Reads past the end of the input return zero bits, so truncation must be detected here.
+    return this.end > this.#bytes.length ? -1 : at
   }
 
   /** Consumes and returns the next `count` bits (at most 16). */
@@ -223,12 +214,9 @@ export class Inflate {
     return at + size
   }
 
-  #decode(
-    out: Uint8Array,
-    from: number,
-    { pause, history }: { pause: number; history: number },
-  ): number {
+  #decode(out: Uint8Array, from: number, pause: number): number {
     const bytes = this.#bytes
+    const words = new DataView(out.buffer, out.byteOffset, out.length)
     const { table: lengths, mask: lengthMask } = this.#lengths
     const { table: distances, mask: distanceMask } = this.#distances
     let [i, bits, count, o] = [this.#at, this.#bits, this.#count, from]
@@ -274,12 +262,14 @@ export class Inflate {
       const distance = DISTANCE_BASE[entry >> 4]! + (bits & ((1 << extra) - 1))
       bits >>= extra
       count -= extra
-      if (o - distance < history) return -1
+      if (distance > o) return -1
       if (distance === 1 && length >= NATIVE_FROM_BYTES) {
         out.fill(out[o - 1]!, o, o + length)
         o += length
-      } else if (isLongMatch(distance, length)) {
-        copyMatch(out, o, distance, length)
+      } else if (distance >= 4) {
+        for (let at = o; at < o + length; at += 4) {
+          words.setInt32(at, words.getInt32(at - distance, true), true)
+        }
         o += length
       } else {
         for (const end = o + length; o < end; o++) out[o] = out[o - distance]!

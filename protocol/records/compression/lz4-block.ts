@@ -1,8 +1,8 @@
-// Encodes and decodes one block in the lz4 block format (lz4_Block_format.md): sequences of
-// literals and matches. lz4.ts handles frames. Both directions stay within the buffers they are
-// given.
-import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
+// Encodes one block in the lz4 block format (lz4_Block_format.md): sequences of literals and
+// matches. lz4.ts handles frames, and blocks.wat decodes.
 
+/** Shorter copies use a loop, which is cheaper than a native call. */
+const NATIVE_FROM_BYTES = 40
 const MIN_MATCH = 4
 const MAX_DISTANCE = 0xffff
 /**
@@ -14,77 +14,13 @@ const LAST_LITERALS = 5
 const HASH_BITS = 14
 const HASH_PRIME = 0x9e37_79b1
 
-/** The input and output of one block. Encoding and decoding advance `outAt`. */
+/** The input and output of one block. Encoding advances `outAt`. */
 export interface Lz4Block {
   from: Uint8Array
   start: number
   end: number
   out: Uint8Array
   outAt: number
-  /** The exclusive end of the writable output. */
-  outEnd: number
-  /**
-   * The earliest position that a match may refer to: the start of the block, or of the frame if
-   * blocks are linked.
-   */
-  history: number
-}
-
-/** Decodes a block. Returns false if it is malformed or does not fit before `outEnd`. */
-export function lz4DecodeBlock(block: Lz4Block): boolean {
-  const { from, end, out, outEnd, history } = block
-  let i = block.start
-  let o = block.outAt
-  while (i < end) {
-    const token = from[i++]!
-    let length = token >> 4
-    if (length === 15) {
-      let more = 255
-      while (more === 255) {
-        if (i >= end) return false
-        more = from[i++]!
-        length += more
-      }
-    }
-    if (length > 0) {
-      const literalEnd = i + length
-      if (literalEnd > end || o + length > outEnd) return false
-      if (length >= NATIVE_FROM_BYTES) {
-        out.set(from.subarray(i, literalEnd), o)
-        o += length
-        i = literalEnd
-      } else {
-        while (i < literalEnd) out[o++] = from[i++]!
-      }
-    }
-    if (i === end) {
-      block.outAt = o
-      return true
-    }
-    if (i + 2 > end) return false
-    const distance = from[i]! | (from[i + 1]! << 8)
-    i += 2
-    let match = o - distance
-    if (distance === 0 || match < history) return false
-    length = (token & 15) + MIN_MATCH
-    if (length === 15 + MIN_MATCH) {
-      let more = 255
-      while (more === 255) {
-        if (i >= end) return false
-        more = from[i++]!
-        length += more
-      }
-    }
-    const matchEnd = o + length
-    if (matchEnd > outEnd) return false
-    if (isLongMatch(distance, length)) {
-      copyMatch(out, o, distance, length)
-      o = matchEnd
-    } else {
-      while (o < matchEnd) out[o++] = out[match++]!
-    }
-  }
-  return false
 }
 
 /** Returns the maximum compressed size of `length` bytes. */

@@ -3,14 +3,9 @@
 // checksum, because the batch CRC already covers the data. The writer produces independent 64 KB
 // blocks, as Kafka's Java reader requires.
 import { uint32LeAt } from '../../../base/little-endian.ts'
-import {
-  type Lz4Block,
-  lz4BlockBound,
-  lz4DecodeBlock,
-  lz4EncodeBlock,
-  lz4HashTable,
-} from './lz4-block.ts'
-import { type CodecFault, type Decoding, decodeAll, type Scratch } from './scratch.ts'
+import { lz4BlockBound, lz4EncodeBlock, lz4HashTable } from './lz4-block.ts'
+import { type Decoding, NO_BYTES } from './scratch.ts'
+import { type BlockDecoder, returnBlockDecoder, SPARE_BYTES, takeBlockDecoder } from './wasm.ts'
 import { xxh32 } from './xxh32.ts'
 
 const FRAME_MAGIC = 0x184d_2204
@@ -29,45 +24,30 @@ const WRITTEN_BLOCK_BYTES = 64 * 1024
  * The size of the window that matches can refer to. The maximum match distance is one byte less.
  */
 const WINDOW_BYTES = 64 * 1024
+/** The decoder's memory holds the window, the output of one block, and then its input. */
+const INPUT_AT = WINDOW_BYTES + 4 * 1024 * 1024 + SPARE_BYTES
 
-export function lz4Decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-  return decodeAll(lz4Blocks(bytes, scratch), scratch)
-}
-
-export function* lz4Blocks(bytes: Uint8Array, scratch: Scratch): Decoding {
-  scratch.window = WINDOW_BYTES
-  const state: FrameState = { bytes, at: 0, produced: 0, scratch }
-  do {
-    const fault = yield* readFrame(state)
-    if (fault !== undefined) return fault
-  } while (state.at < bytes.length)
-  return undefined
-}
-
-/**
- * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid
- * frame.
- */
-export function lz4Bound(bytes: Uint8Array): number {
-  const state = { bytes, at: 0 }
-  let bound = 0
-  while (state.at < bytes.length) {
-    const magic = uint32LeAt(bytes, state.at) ?? 0
-    if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-      state.at += 8 + (uint32LeAt(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
-      continue
+export function* lz4Chunks(bytes: Uint8Array, seen: { hasLinkedBlocks: boolean }): Decoding {
+  const input = { bytes, at: 0 }
+  const decoder = takeBlockDecoder()
+  try {
+    for (;;) {
+      const magic = uint32LeAt(bytes, input.at) ?? 0
+      if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
+        input.at += 8 + (uint32LeAt(bytes, input.at + MAGIC_BYTES) ?? bytes.length)
+      } else {
+        const header = magic === FRAME_MAGIC ? readHeader(input) : undefined
+        if (header === undefined) return 'CORRUPT_MESSAGE'
+        if (!(header.flags & INDEPENDENT_BIT)) seen.hasLinkedBlocks = true
+        const fault = yield* readBlocks(input, header, decoder)
+        if (fault !== undefined) return fault
+      }
+      if (input.at >= bytes.length) return input.at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
+      yield NO_BYTES
     }
-    const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
-    if (header === undefined) return bound
-    for (let word = -1; word !== 0;) {
-      word = uint32LeAt(bytes, state.at) ?? 0
-      const size = (word & ~UNCOMPRESSED_BIT) >>> 0
-      bound += word & UNCOMPRESSED_BIT ? size : Math.min(size * 255, header.maxBlockBytes)
-      state.at += 4 + size + (word !== 0 && header.flags & BLOCK_CHECKSUM_BIT ? 4 : 0)
-    }
-    if (header.flags & CONTENT_CHECKSUM_BIT) state.at += 4
+  } finally {
+    returnBlockDecoder(decoder)
   }
-  return bound
 }
 
 export function lz4Compress(bytes: Uint8Array): Uint8Array {
@@ -82,7 +62,7 @@ export function lz4Compress(bytes: Uint8Array): Uint8Array {
   for (let start = 0; start < bytes.length; start += WRITTEN_BLOCK_BYTES) {
     const end = Math.min(start + WRITTEN_BLOCK_BYTES, bytes.length)
     const body = at + 4
-    const block = { from: bytes, start, end, out, outAt: body, outEnd: out.length, history: body }
+    const block = { from: bytes, start, end, out, outAt: body }
     lz4EncodeBlock(block, table)
     const size = block.outAt - body
     if (size < end - start) {
@@ -95,11 +75,9 @@ export function lz4Compress(bytes: Uint8Array): Uint8Array {
   return out.subarray(0, out.writeUInt32LE(0, at))
 }
 
-interface FrameState {
+interface Input {
   readonly bytes: Uint8Array
   at: number
-  produced: number
-  readonly scratch: Scratch
 }
 
 interface FrameHeader {
@@ -107,53 +85,42 @@ interface FrameHeader {
   readonly maxBlockBytes: number
 }
 
-function* readFrame(state: FrameState): Decoding {
-  const { bytes } = state
-  const magic = uint32LeAt(bytes, state.at)
-  if (magic !== undefined && (magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-    state.at += 8 + (uint32LeAt(bytes, state.at + MAGIC_BYTES) ?? bytes.length)
-    return state.at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
-  }
-  const header = magic === FRAME_MAGIC ? readHeader(state) : undefined
-  if (header === undefined) return 'CORRUPT_MESSAGE'
+function* readBlocks(input: Input, header: FrameHeader, { wasm, heap }: BlockDecoder): Decoding {
+  const { bytes } = input
   const { flags, maxBlockBytes } = header
-  if (!(flags & INDEPENDENT_BIT)) state.scratch.hasLinkedBlocks = true
-  let frameStart = state.produced
-  for (;;) {
-    const word = uint32LeAt(bytes, state.at)
+  for (let out = 0; ;) {
+    const word = uint32LeAt(bytes, input.at)
     if (word === undefined) return 'CORRUPT_MESSAGE'
-    state.at += 4
     if (word === 0) break
-    const size = (word & ~UNCOMPRESSED_BIT) >>> 0
-    const end = state.at + size
+    const size = word & ~UNCOMPRESSED_BIT
+    const start = input.at + 4
+    const end = start + size
     if (size > maxBlockBytes || end > bytes.length) return 'CORRUPT_MESSAGE'
-    const history = flags & INDEPENDENT_BIT ? state.produced : frameStart
-    const fault =
-      word & UNCOMPRESSED_BIT
-        ? readStoredBlock(state, end)
-        : readCompressedBlock(state, end, maxBlockBytes, history)
-    if (fault !== undefined) return fault
-    if (flags & BLOCK_CHECKSUM_BIT) {
-      if (uint32LeAt(bytes, end) !== xxh32(bytes, state.at, end)) return 'CORRUPT_MESSAGE'
-      state.at = end + 4
-    } else {
-      state.at = end
-    }
-    const dropped = yield state.produced
-    state.produced -= dropped
-    frameStart = Math.max(0, frameStart - dropped)
+    const hasChecksum = (flags & BLOCK_CHECKSUM_BIT) !== 0
+    if (hasChecksum && uint32LeAt(bytes, end) !== xxh32(bytes, start, end)) return 'CORRUPT_MESSAGE'
+    input.at = hasChecksum ? end + 4 : end
+    const isStored = (word & UNCOMPRESSED_BIT) !== 0
+    heap.set(bytes.subarray(start, end), isStored ? out : INPUT_AT)
+    const outEnd = isStored
+      ? out + size
+      : wasm.lz4(INPUT_AT, INPUT_AT + size, 0, out, out + maxBlockBytes)
+    if (outEnd < 0) return 'CORRUPT_MESSAGE'
+    yield heap.subarray(out, outEnd)
+    if (flags & INDEPENDENT_BIT) continue
+    out = Math.min(outEnd, WINDOW_BYTES)
+    heap.copyWithin(0, outEnd - out, outEnd)
   }
-  if (flags & CONTENT_CHECKSUM_BIT) state.at += 4
-  return state.at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
+  input.at += flags & CONTENT_CHECKSUM_BIT ? 8 : 4
+  return undefined
 }
 
 /**
  * Reads the frame header and advances past it. Returns undefined if it is malformed or requires a
  * dictionary.
  */
-function readHeader(state: { bytes: Uint8Array; at: number }): FrameHeader | undefined {
-  const { bytes } = state
-  const start = state.at + MAGIC_BYTES
+function readHeader(input: Input): FrameHeader | undefined {
+  const { bytes } = input
+  const start = input.at + MAGIC_BYTES
   const flags = bytes[start] ?? 0
   const sizeCode = ((bytes[start + 1] ?? 0) >> 4) & 7
   if ((flags & 0xc0) !== VERSION_BITS || flags & DICTIONARY_BIT || sizeCode < 4) return undefined
@@ -164,45 +131,7 @@ function readHeader(state: { bytes: Uint8Array; at: number }): FrameHeader | und
   // both forms are accepted.
   const valid =
     ((xxh32(bytes, start, end) >> 8) & 0xff) === checksum ||
-    ((xxh32(bytes, state.at, end) >> 8) & 0xff) === checksum
-  state.at = end + 1
+    ((xxh32(bytes, input.at, end) >> 8) & 0xff) === checksum
+  input.at = end + 1
   return valid ? { flags, maxBlockBytes: 1 << (8 + 2 * sizeCode) } : undefined
-}
-
-function readStoredBlock(state: FrameState, end: number): CodecFault | undefined {
-  const { bytes, scratch, produced } = state
-  const size = end - state.at
-  if (!scratch.reserve(produced + size, produced)) return 'MESSAGE_TOO_LARGE'
-  scratch.bytes.set(bytes.subarray(state.at, end), produced)
-  state.produced += size
-  return undefined
-}
-
-/**
- * Decodes a compressed block. Its decompressed size is not stored, so this reserves room for the
- * worst case, up to the output limit.
- */
-function readCompressedBlock(
-  state: FrameState,
-  end: number,
-  maxBlockBytes: number,
-  history: number,
-): CodecFault | undefined {
-  const { bytes, scratch, produced } = state
-  const bound = Math.min(maxBlockBytes, (end - state.at) * 255)
-  const outEnd = scratch.reserveUpTo(produced + bound, produced)
-  const block: Lz4Block = {
-    from: bytes,
-    start: state.at,
-    end,
-    out: scratch.bytes,
-    outAt: produced,
-    outEnd,
-    history,
-  }
-  if (!lz4DecodeBlock(block)) {
-    return outEnd < produced + bound ? 'MESSAGE_TOO_LARGE' : 'CORRUPT_MESSAGE'
-  }
-  state.produced = block.outAt
-  return undefined
 }

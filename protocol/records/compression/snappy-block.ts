@@ -1,7 +1,5 @@
-// Encodes and decodes one raw snappy block (format_description.txt): the uncompressed length as a
-// varint, followed by literals and copies. Both directions stay within the buffers they are given.
-import { uintLeAt } from '../../../base/little-endian.ts'
-import { NATIVE_FROM_BYTES, copyMatch, isLongMatch } from './match.ts'
+// Encodes one raw snappy block (format_description.txt): the uncompressed length as a varint,
+// followed by literals and copies. blocks.wat decodes.
 
 const MIN_MATCH = 4
 /** The encoder does not look for matches within this many bytes of the end. */
@@ -15,109 +13,6 @@ export interface SnappyBlock {
   end: number
   out: Uint8Array
   outAt: number
-}
-
-/**
- * Reads the uncompressed length at the start of a block and advances past it. Returns undefined if
- * it is malformed.
- */
-export function snappyLength(block: SnappyBlock): number | undefined {
-  let length = 0
-  for (let shift = 0; shift < 35 && block.start < block.end; shift += 7) {
-    const byte = block.from[block.start++]!
-    length += (byte & 0x7f) * 2 ** shift
-    if (byte < 0x80) return length < 2 ** 32 ? length : undefined
-  }
-  return undefined
-}
-
-/**
- * Scans a block and returns the largest distance that its copies refer back. It does not validate
- * the block.
- */
-export function snappyWindow({ from, start, end }: SnappyBlock): number {
-  let largest = 0
-  for (let i = start; i < end;) {
-    const tag = from[i]!
-    const kind = tag & 3
-    if (kind === 0) {
-      const extra = Math.max(0, (tag >> 2) - 59)
-      i += 2 + extra + (extra === 0 ? tag >> 2 : (uintLeAt(from, i + 1, extra) ?? end))
-      continue
-    }
-    const distance =
-      kind === 1
-        ? ((tag >> 5) << 8) | from[i + 1]!
-        : (uintLeAt(from, i + 1, kind === 2 ? 2 : 4) ?? 0)
-    if (distance > largest) largest = distance
-    i += kind === 3 ? 5 : kind + 1
-  }
-  return largest
-}
-
-/**
- * Decodes from `start` (after the length) until the output reaches `pause` or the block ends.
- * Returns false if the block is malformed. Never writes at or after `outEnd`, and never reads
- * output before `history`.
- */
-export function snappyDecodeBlock(
-  block: SnappyBlock,
-  { history, pause, outEnd }: { history: number; pause: number; outEnd: number },
-): boolean {
-  const { from, end, out } = block
-  let i = block.start
-  let o = block.outAt
-  while (i < end && o < pause) {
-    const tag = from[i++]!
-    let length = (tag >> 2) + 1
-    let distance: number
-    switch (tag & 3) {
-      case 0: {
-        if (length > 60) {
-          const extra = length - 60
-          if (i + extra > end) return false
-          length = uintLeAt(from, i, extra)! + 1
-          i += extra
-        }
-        const literalEnd = i + length
-        if (literalEnd > end || o + length > outEnd) return false
-        if (length >= NATIVE_FROM_BYTES) {
-          out.set(from.subarray(i, literalEnd), o)
-          o += length
-          i = literalEnd
-        } else {
-          while (i < literalEnd) out[o++] = from[i++]!
-        }
-        continue
-      }
-      case 1:
-        if (i >= end) return false
-        length = ((tag >> 2) & 7) + 4
-        distance = ((tag >> 5) << 8) | from[i++]!
-        break
-      case 2:
-        if (i + 2 > end) return false
-        distance = from[i]! | (from[i + 1]! << 8)
-        i += 2
-        break
-      default:
-        if (i + 4 > end) return false
-        distance = uintLeAt(from, i, 4)!
-        i += 4
-    }
-    let match = o - distance
-    const matchEnd = o + length
-    if (distance === 0 || match < history || matchEnd > outEnd) return false
-    if (isLongMatch(distance, length)) {
-      copyMatch(out, o, distance, length)
-      o = matchEnd
-    } else {
-      while (o < matchEnd) out[o++] = out[match++]!
-    }
-  }
-  block.start = i
-  block.outAt = o
-  return true
 }
 
 /** Returns the maximum compressed size of `length` bytes. */

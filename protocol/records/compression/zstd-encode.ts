@@ -1,8 +1,9 @@
 // A small zstd encoder for Node.js versions whose zlib has no zstd. It uses greedy matching, raw
 // literals and the predefined sequence tables (RFC 8878). Any decoder can read its frames, but they
 // are larger than those of the reference encoder, which also entropy-codes the literals.
-import { FseTable, newCounts } from './zstd-entropy.ts'
 import {
+  fseTable,
+  type FseTable,
   LITERAL_LENGTH_BASE,
   LITERAL_LENGTH_BITS,
   LITERAL_LENGTH_DEFAULT,
@@ -237,14 +238,12 @@ function newCoders(): Coders {
  * leads to a given next state.
  */
 class FseCoder {
-  readonly #table = new FseTable()
+  readonly #table: FseTable
   readonly #states: Uint8Array
   #state = -1
 
   constructor(distribution: readonly number[], log: number) {
-    const counts = newCounts()
-    counts.normalized.set(distribution)
-    this.#table.build(counts, distribution.length, log)
+    this.#table = fseTable(distribution, log)
     this.#states = new Uint8Array(distribution.length << log)
     for (let state = 0; state < 1 << log; state++) {
       const first = this.#table.base[state]!

@@ -43,3 +43,27 @@ function baselines(bits: Uint8Array, first: number): Int32Array {
   }
   return base
 }
+
+/** State s decodes to symbols[s], and the next state is base[s] plus bits[s] bits of input. */
+export type FseTable = Record<'symbols' | 'bits' | 'base', Uint8Array> & { log: number }
+
+/** Builds the FSE decoding table (section 4.1.1) of a default distribution, with 2^log states. */
+export function fseTable(distribution: readonly number[], log: number): FseTable {
+  const size = 1 << log
+  const step = (size >> 1) + (size >> 3) + 3
+  const symbols = new Uint8Array(size)
+  let high = size - 1
+  for (const [symbol, count] of distribution.entries()) if (count === -1) symbols[high--] = symbol
+  let at = 0
+  for (const [symbol, count] of distribution.entries()) {
+    for (let i = count; i > 0; i--) {
+      symbols[at] = symbol
+      do at = (at + step) & (size - 1)
+      while (at > high)
+    }
+  }
+  const next = distribution.map((count) => Math.abs(count))
+  const sequels = symbols.map((symbol) => next[symbol]!++)
+  const bits = sequels.map((sequel) => log - (31 - Math.clz32(sequel)))
+  return { symbols, bits, log, base: sequels.map((sequel, s) => (sequel << bits[s]!) - size) }
+}

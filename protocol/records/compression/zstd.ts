@@ -1,20 +1,17 @@
-// The zstd frame format (RFC 8878, section 3.1.1). It supports concatenated frames, skippable
-// frames and all block types, but not dictionaries. The JavaScript decoder skips the frame
-// checksum, because the batch CRC already covers the data. If node:zlib supports zstd (Node.js
-// 22.15 and later), `decompress` passes it any single frame of at least NATIVE_FROM_BYTES, after
-// the same header checks.
+// The zstd frame format (RFC 8878, section 3.1.1), with concatenated and skippable frames but
+// without dictionaries. This file reads the headers, and libzstd decodes the blocks. The frame
+// checksum is skipped, because the batch CRC already covers the data.
 import { uintLeAt } from '../../../base/little-endian.ts'
-import { type CodecFault, type Decoding, decodeAll, type Scratch } from './scratch.ts'
-import { ZSTD_BLOCK_BYTES, type ZstdBlock, ZstdBlockDecoder } from './zstd-block.ts'
+import { Libzstd, ZSTD_BLOCK_BYTES } from './libzstd.ts'
+import { type Decoding, NO_BYTES } from './scratch.ts'
 import { zstdEncode } from './zstd-encode.ts'
-import { nativeZstdCompress, nativeZstdDecompress } from './zstd-native.ts'
+import { nativeZstdCompress } from './zstd-native.ts'
 
 const FRAME_MAGIC = 0xfd2f_b528
 const SKIPPABLE_MAGIC = 0x184d_2a50
 const CHECKSUM_BIT = 0x04
 const RESERVED_BIT = 0x08
 const SINGLE_SEGMENT_BIT = 0x20
-const RAW = 0
 const RLE = 1
 const COMPRESSED = 2
 /**
@@ -22,12 +19,8 @@ const COMPRESSED = 2
  * batch.
  */
 const MAX_WINDOW_BYTES = 2 ** 27
-/** Padding after the input, so that whole words can be read at its end. */
-const PADDING_BYTES = 8
-const MIN_INPUT_BYTES = 64 * 1024
-const RETAINED_INPUT_BYTES = 1024 * 1024
-/** For smaller inputs, setting up the native decoder costs more than decoding in JavaScript. */
-const NATIVE_FROM_BYTES = 2 * 1024
+/** Releases up to 0.4.0 accepted matches as far back as twice the window plus this. */
+const EXTRA_HISTORY_BYTES = 1.25 * 1024 * 1024
 
 /** Compresses to one frame. `level` has an effect only if node:zlib supports zstd. */
 export function zstdCompress(bytes: Uint8Array, level?: number): Uint8Array {
@@ -44,148 +37,67 @@ interface Frame {
   readonly maxBlockBytes: number
 }
 
-export class ZstdDecoder {
-  #input = Buffer.allocUnsafeSlow(0)
-  #words = new DataView(this.#input.buffer)
-  /** Created on first use, because it allocates 128 KB. */
-  #blocks: ZstdBlockDecoder | undefined
-
-  decompress(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-    if (bytes.length >= NATIVE_FROM_BYTES && isOneFrame(bytes, scratch.maxBytes)) {
-      const result = nativeZstdDecompress(bytes, scratch.maxBytes)
-      if (result !== undefined) return result
-    }
-    return this.decompressPortable(bytes, scratch)
-  }
-
-  /** Like `decompress`, but never uses node:zlib. */
-  decompressPortable(bytes: Uint8Array, scratch: Scratch): Uint8Array | CodecFault {
-    return decodeAll(this.blocks(bytes, scratch), scratch)
-  }
-
-  *blocks(bytes: Uint8Array, scratch: Scratch): Decoding {
-    const padded = this.#padded(bytes)
-    let produced = 0
-    let at = 0
-    do {
-      const magic = uintLeAt(bytes, at, 4)
-      if (magic !== undefined && (magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
+export function* zstdChunks(bytes: Uint8Array, maxBytes: number): Decoding {
+  const libzstd = Libzstd.take()
+  try {
+    for (let at = 0; ;) {
+      const magic = uintLeAt(bytes, at, 4) ?? 0
+      if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
         at += 8 + (uintLeAt(bytes, at + 4, 4) ?? bytes.length)
-        if (at > bytes.length) return 'CORRUPT_MESSAGE'
-        continue
-      }
-      const frame = magic === FRAME_MAGIC ? readFrame(bytes, at) : undefined
-      if (frame === undefined) return 'CORRUPT_MESSAGE'
-      const { contentBytes } = frame
-      scratch.window = frame.windowBytes
-      const frameStart = scratch.dropped + produced
-      if (contentBytes !== undefined && !scratch.expect(produced + contentBytes, produced)) {
-        return 'MESSAGE_TOO_LARGE'
-      }
-      const block: ZstdBlock = {
-        bytes: padded,
-        words: this.#words,
-        start: frame.start,
-        end: frame.start,
-        out: scratch.bytes,
-        outAt: produced,
-        outEnd: produced,
-        history: produced,
-      }
-      const fault = yield* this.#readBlocks(block, frame, scratch, bytes.length)
-      if (fault !== undefined) return fault
-      produced = block.outAt
-      const frameBytes = scratch.dropped + produced - frameStart
-      if (contentBytes !== undefined && frameBytes !== contentBytes) return 'CORRUPT_MESSAGE'
-      at = block.end + (frame.hasChecksum ? 4 : 0)
-      if (at > bytes.length) return 'CORRUPT_MESSAGE'
-    } while (at < bytes.length)
-    return undefined
-  }
-
-  /** Returns a copy of the input with trailing padding, because bits are read a word at a time. */
-  #padded(compressed: Uint8Array): Uint8Array {
-    const needed = compressed.length + PADDING_BYTES
-    if (this.#input.length < needed || this.#input.length > RETAINED_INPUT_BYTES) {
-      this.#input = Buffer.allocUnsafeSlow(Math.max(needed, MIN_INPUT_BYTES))
-      this.#words = new DataView(this.#input.buffer)
-    }
-    this.#input.set(compressed)
-    return this.#input
-  }
-
-  *#readBlocks(block: ZstdBlock, frame: Frame, scratch: Scratch, inputEnd: number): Decoding {
-    const { bytes } = block
-    const blocks = (this.#blocks ??= new ZstdBlockDecoder())
-    blocks.reset()
-    for (;;) {
-      if (block.end + 3 > inputEnd) return 'CORRUPT_MESSAGE'
-      const header = uintLeAt(bytes, block.end, 3)!
-      const kind = (header >> 1) & 3
-      const size = header >> 3
-      block.start = block.end + 3
-      block.end = block.start + (kind === RLE ? 1 : size)
-      if (block.end > inputEnd || size > frame.maxBlockBytes) return 'CORRUPT_MESSAGE'
-      const room = block.outAt + (kind === COMPRESSED ? frame.maxBlockBytes : size)
-      block.outEnd = scratch.reserveUpTo(room, block.outAt)
-      block.out = scratch.bytes
-      const fits = block.outEnd === room
-      if (kind === COMPRESSED) {
-        if (!blocks.decode(block)) return fits ? 'CORRUPT_MESSAGE' : 'MESSAGE_TOO_LARGE'
       } else {
-        if (kind > COMPRESSED) return 'CORRUPT_MESSAGE'
-        if (!fits) return 'MESSAGE_TOO_LARGE'
-        if (kind === RAW) block.out.set(bytes.subarray(block.start, block.end), block.outAt)
-        else block.out.fill(bytes[block.start]!, block.outAt, room)
-        block.outAt = room
+        const frame = magic === FRAME_MAGIC ? readFrame(bytes, at) : undefined
+        if (frame === undefined) return 'CORRUPT_MESSAGE'
+        if ((frame.contentBytes ?? 0) > maxBytes) return 'MESSAGE_TOO_LARGE'
+        const started = libzstd.decode(simpleHeader(bytes, frame, maxBytes))
+        if (typeof started === 'string') return started
+        let size = 0
+        at = frame.start
+        for (let isLast = false; !isLast;) {
+          const end = blockEnd(bytes, at, frame)
+          if (end > bytes.length) return 'CORRUPT_MESSAGE'
+          const chunk = libzstd.decode(bytes.subarray(at, end))
+          if (typeof chunk === 'string') return chunk
+          if (chunk.length > frame.maxBlockBytes) return 'CORRUPT_MESSAGE'
+          size += chunk.length
+          isLast = (bytes[at]! & 1) === 1
+          at = end
+          yield chunk
+        }
+        if (size !== (frame.contentBytes ?? size)) return 'CORRUPT_MESSAGE'
+        if (frame.hasChecksum) at += 4
       }
-      const dropped = yield block.outAt
-      block.outAt -= dropped
-      block.history = Math.max(0, block.history - dropped)
-      if (header & 1) return undefined
+      if (at >= bytes.length) return at > bytes.length ? 'CORRUPT_MESSAGE' : undefined
+      yield NO_BYTES
     }
+  } finally {
+    libzstd.release()
   }
+}
+
+/** Returns the end of the block at `at`, or Infinity if its header is invalid. */
+function blockEnd(bytes: Uint8Array, at: number, frame: Frame): number {
+  const header = uintLeAt(bytes, at, 3) ?? 0
+  const kind = (header >> 1) & 3
+  const size = header >> 3
+  if (size > frame.maxBlockBytes || (kind === COMPRESSED && size === 0)) return Infinity
+  return at + 3 + (kind === RLE ? 1 : size)
 }
 
 /**
- * Returns an upper bound on the decompressed size of the frames, stopping at the first invalid
- * frame.
+ * Returns the frame header that libzstd gets instead of the real one. It declares no checksum. Its
+ * window is no larger than the blocks can fill, because libzstd allocates the whole window, and a
+ * small batch may declare 128 MB.
  */
-export function zstdBound(bytes: Uint8Array): number {
-  let bound = 0
-  for (let at = 0; ;) {
-    const magic = uintLeAt(bytes, at, 4) ?? 0
-    if ((magic & 0xffff_fff0) === SKIPPABLE_MAGIC) {
-      at += 8 + (uintLeAt(bytes, at + 4, 4) ?? bytes.length)
-      continue
-    }
-    const frame = magic === FRAME_MAGIC ? readFrame(bytes, at) : undefined
-    if (frame === undefined) return bound
-    bound += frame.contentBytes ?? 0
-    at = frame.start
-    for (let isLast = false; !isLast;) {
-      const header = uintLeAt(bytes, at, 3) ?? 1
-      const [kind, size] = [(header >> 1) & 3, header >> 3]
-      if (frame.contentBytes === undefined)
-        bound += kind === COMPRESSED ? frame.maxBlockBytes : size
-      at += 3 + (kind === RLE ? 1 : size)
-      isLast = (header & 1) === 1
-    }
-    if (frame.hasChecksum) at += 4
+function simpleHeader(bytes: Uint8Array, frame: Frame, maxBytes: number): Uint8Array {
+  const limit = Math.min(2 * frame.windowBytes + EXTRA_HISTORY_BYTES, MAX_WINDOW_BYTES, maxBytes)
+  let window = ZSTD_BLOCK_BYTES
+  for (let at = frame.start; window < limit && at < bytes.length && !(bytes[at]! & 1);) {
+    at = blockEnd(bytes, at, frame)
+    window += ZSTD_BLOCK_BYTES
   }
-}
-
-/** Returns true if `bytes` is exactly one frame that does not declare a size above `maxBytes`. */
-function isOneFrame(bytes: Uint8Array, maxBytes: number): boolean {
-  const frame = uintLeAt(bytes, 0, 4) === FRAME_MAGIC ? readFrame(bytes, 0) : undefined
-  if (frame === undefined || (frame.contentBytes ?? 0) > maxBytes) return false
-  let at = frame.start
-  for (;;) {
-    const header = uintLeAt(bytes, at, 3)
-    if (header === undefined) return false
-    at += 3 + (((header >> 1) & 3) === RLE ? 1 : header >> 3)
-    if (header & 1) return at + (frame.hasChecksum ? 4 : 0) === bytes.length
-  }
+  const log = 31 - Math.clz32(window)
+  const eighths = Math.ceil(window / (1 << (log - 3))) - 8
+  return new Uint8Array([0x28, 0xb5, 0x2f, 0xfd, 0, ((log - 10) << 3) + eighths])
 }
 
 /**

@@ -100,13 +100,14 @@ describe('chunked decompression', () => {
     expect(mayDecompressToMoreThan(codec, packed, MB)).toBe(true)
   })
 
-  test('buffers twice the window size of a zstd frame plus one block', () => {
+  test('keeps the window of a zstd frame out of the output buffer', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
     // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default
     // level.
     packed[5] = 11 << 3
     const { fault, output, room } = inPieces(ZSTD, packed, 24 * MB)
-    expect([fault, output.length, room]).toEqual([undefined, 24 * MB, 5.25 * MB])
+    expect([fault, output.length]).toEqual([undefined, 24 * MB])
+    expect(room).toBeLessThanOrEqual(4 * MB)
   })
 
   test.each(COMPRESSING)('handles flipped bits and truncation (codec %i)', (codec) => {

@@ -12,7 +12,6 @@ vi.mock('../../../protocol/records/native.ts', async (original) => ({
 }))
 vi.mock('../../../protocol/records/compression/zstd-native.ts', () => ({
   nativeZstdCompress: () => undefined,
-  nativeZstdDecompress: () => undefined,
 }))
 
 const CAP = 16 * 1024 * 1024

@@ -3,11 +3,9 @@ import { readFileSync } from 'node:fs'
 import { gzipSync } from 'node:zlib'
 import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { Codecs } from '../../../../protocol/records/compression/codecs.ts'
-import { Scratch } from '../../../../protocol/records/compression/scratch.ts'
+import { Codecs, StreamingDecoder } from '../../../../protocol/records/compression/codecs.ts'
 import { xxh32 } from '../../../../protocol/records/compression/xxh32.ts'
 import { zstdEncode } from '../../../../protocol/records/compression/zstd-encode.ts'
-import { ZstdDecoder } from '../../../../protocol/records/compression/zstd.ts'
 import { runsOf } from '../../../support/seeds.ts'
 import { seededRandom } from '../../../../base/random.ts'
 import { STRIDE } from '../../../support/sample.ts'
@@ -54,19 +52,6 @@ describe('decompress', () => {
     expect(result.length).toBe(frame.length)
     expect(sha256(result)).toBe(frame.sha256)
   })
-
-  test.each(frames.filter((frame) => frame.codec === 4))(
-    'reads it with the portable zstd decoder: $name',
-    (frame) => {
-      const scratch = new Scratch()
-      scratch.begin(CAP)
-      const result = new ZstdDecoder().decompressPortable(
-        Buffer.from(frame.bytes, 'base64'),
-        scratch,
-      )
-      expect(typeof result === 'string' ? result : sha256(result)).toBe(frame.sha256)
-    },
-  )
 
   test('returns the input for codec 0 and rejects unknown codecs', () => {
     const bytes = Buffer.from('as it is')
@@ -232,13 +217,10 @@ describe('decompression bombs', () => {
   })
 
   test('releases a large scratch buffer', () => {
-    const scratch = new Scratch()
-    scratch.begin(CAP)
-    expect(scratch.reserve(CAP, 0)).toBe(true)
-    expect(scratch.reserve(CAP + 1, 0)).toBe(false)
-    expect(scratch.bytes.length).toBe(CAP)
-    scratch.release()
-    expect(scratch.bytes.length).toBe(0)
+    const own = new Codecs()
+    expect(own.decompress(4, zstdRunBomb(100), CAP).length).toBe(12.5 * MB)
+    own.decompress(0, zeros, CAP)
+    expect(new StreamingDecoder(0, zeros, CAP).bytes.length).toBeLessThanOrEqual(4 * MB)
   })
 })
 
