@@ -10,17 +10,11 @@ export interface Accelerator {
   /** Statistics of the last batch that checkBatch accepted, at the indexes in `SEEN`. */
   readonly seen: Float64Array
   /**
-   * Returns true if the record batch (magic 2) at bytes[start, start + length) has a correct CRC
-   * and well-formed records that decompress to at most `maxBytes`. False means that it is invalid
-   * or that the module cannot tell. The header is not validated.
+   * Returns true if the record batch (magic 2) at bytes[start, start + length) is uncompressed
+   * and has a correct CRC and well-formed records. False means that it is invalid or that the
+   * module cannot tell. The header is not validated.
    */
-  checkBatch(
-    this: void,
-    bytes: Uint8Array,
-    start: number,
-    length: number,
-    maxBytes: number,
-  ): boolean
+  checkBatch(this: void, bytes: Uint8Array, start: number, length: number): boolean
   /**
    * Sends bytes [position, position + length) of a file to a socket, both given as descriptors, as
    * far as possible without blocking. Returns the number of bytes sent, n. Returns -1 - n if the
@@ -35,17 +29,13 @@ export interface Accelerator {
 export const SEEN = {
   leastTimestampDelta: 0,
   greatestTimestampDelta: 1,
-  /** The size of the largest record, without its length prefix. */
-  largestRecord: 2,
   /** The number of records without a key. */
-  nullKeys: 3,
-  /** The number of records whose offset delta differs from their position in the batch. */
-  offsetGaps: 4,
+  nullKeys: 2,
 } as const
 
 const NO_ACCELERATOR: Accelerator = {
   isNative: false,
-  seen: new Float64Array(5),
+  seen: new Float64Array(3),
   checkBatch: () => false,
   sendFile: () => -1,
   useReno: () => undefined,

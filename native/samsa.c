@@ -8,8 +8,8 @@
 #include <netinet/tcp.h>
 #include <node_api.h>
 #include <stdint.h>
-#include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/sendfile.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -82,142 +82,6 @@ static uint32_t crc32c(const uint8_t *p, size_t n) {
   return ~crc_run(a, p, n);
 }
 
-// ---- lz4 decoding. It follows protocol/records/compression/lz4.ts but omits the rare forms.
-
-static uint32_t le32(const uint8_t *p) {
-  uint32_t value;
-  memcpy(&value, p, 4);
-  return value;
-}
-
-/** Spare bytes after the end of the output, because 16-byte copies may write past it. */
-#define SLACK 32
-
-/** Adds the continuation bytes of a length. Returns 0 if the input ends first. */
-static int add_length(const uint8_t **at, const uint8_t *end, size_t *length) {
-  uint8_t byte;
-  do {
-    if (*at >= end) return 0;
-    byte = *(*at)++;
-    *length += byte;
-  } while (byte == 255);
-  return 1;
-}
-
-/** Decodes the block [in, in_end) to [out, out_end). Matches reach back to `history`. Returns the end of the
- * output, or NULL. */
-static uint8_t *lz4_block(const uint8_t *in, const uint8_t *in_end, const uint8_t *history, uint8_t *out,
-                          uint8_t *out_end) {
-  while (in < in_end) {
-    unsigned token = *in++;
-    size_t length = token >> 4;
-    if (length == 15 && !add_length(&in, in_end, &length)) return NULL;
-    if (length > (size_t)(in_end - in) || length > (size_t)(out_end - out)) return NULL;
-    if (length <= 16 && in_end - in >= 16) memcpy(out, in, 16);
-    else memcpy(out, in, length);
-    in += length;
-    out += length;
-    if (in == in_end) return out;
-    if (in_end - in < 2) return NULL;
-    size_t distance = in[0] | in[1] << 8;
-    in += 2;
-    length = token & 15;
-    if (length == 15 && !add_length(&in, in_end, &length)) return NULL;
-    length += 4;
-    if (distance == 0 || distance > (size_t)(out - history)) return NULL;
-    if (length > (size_t)(out_end - out)) return NULL;
-    const uint8_t *from = out - distance;
-    uint8_t *stop = out + length;
-    if (distance < 16) {
-      // The match overlaps itself. Copy 16 bytes one by one, and the rest from whole periods earlier.
-      for (int i = 0; i < 16; i++) out[i] = from[i];
-      out += 16;
-      from = out - (16 + distance - 1) / distance * distance;
-    }
-    for (; out < stop; out += 16, from += 16) memcpy(out, from, 16);
-    out = stop;
-  }
-  return NULL;
-}
-
-static uint32_t rotate(uint32_t value, int bits) { return value << bits | value >> (32 - bits); }
-
-static uint32_t xxh32(const uint8_t *p, size_t n) {
-  const uint32_t A = 2654435761u, B = 2246822519u, C = 3266489917u, D = 668265263u, E = 374761393u;
-  const uint8_t *end = p + n;
-  uint32_t hash = E;
-  if (n >= 16) {
-    uint32_t lane[4] = {A + B, B, 0, 0u - A};
-    for (; end - p >= 16; p += 16)
-      for (int i = 0; i < 4; i++) lane[i] = rotate(lane[i] + le32(p + 4 * i) * B, 13) * A;
-    hash = rotate(lane[0], 1) + rotate(lane[1], 7) + rotate(lane[2], 12) + rotate(lane[3], 18);
-  }
-  hash += (uint32_t)n;
-  for (; end - p >= 4; p += 4) hash = rotate(hash + le32(p) * C, 17) * D;
-  for (; p < end; p++) hash = rotate(hash + *p * E, 11) * A;
-  hash = (hash ^ hash >> 15) * B;
-  hash = (hash ^ hash >> 13) * C;
-  return hash ^ hash >> 16;
-}
-
-/** The state of one Node environment, which is the main thread or a worker. */
-typedef struct {
-  /** Decompressed records; only used during a call. */
-  uint8_t *scratch;
-  size_t room;
-  /** The backing memory of the exported `seen` array. */
-  double *seen;
-  napi_ref seen_ref;
-} State;
-
-/** A scratch buffer larger than this is freed after the call. */
-#define KEPT_BYTES (4u << 20)
-
-static int reserve(State *state, size_t bytes) {
-  if (bytes + SLACK <= state->room) return 1;
-  size_t room = bytes + SLACK > 2 * state->room ? bytes + SLACK : 2 * state->room;
-  uint8_t *larger = realloc(state->scratch, room);
-  if (larger == NULL) return 0;
-  state->scratch = larger;
-  state->room = room;
-  return 1;
-}
-
-/** Decodes the single frame in [p, end) into scratch. Returns its size, at most `limit`, or -1. */
-static int64_t lz4_frame(State *state, const uint8_t *p, const uint8_t *end, size_t limit) {
-  if (end - p < 11 || le32(p) != 0x184d2204) return -1;
-  unsigned flags = p[4], size_code = p[5] >> 4 & 7;
-  ptrdiff_t header = 6 + (flags & 0x08 ? 8 : 0);
-  if ((flags & 0xc0) != 0x40 || flags & 0x01 || size_code < 4 || end - p < header + 5) return -1;
-  if ((xxh32(p + 4, header - 4) >> 8 & 255) != p[header]) return -1;
-  size_t most = (size_t)1 << (8 + 2 * size_code), made = 0;
-  for (p += header + 1;;) {
-    if (end - p < 4) return -1;
-    uint32_t word = le32(p), size = word & 0x7fffffff;
-    p += 4;
-    if (word == 0) break;
-    if (size > most || size > (size_t)(end - p)) return -1;
-    size_t room = limit - made < most ? limit - made : most;
-    if (!reserve(state, made + room)) return -1;
-    uint8_t *out = state->scratch + made;
-    if (word >> 31) {
-      if (size > room) return -1;
-      memcpy(out, p, size);
-      made += size;
-    } else {
-      uint8_t *to = lz4_block(p, p + size, flags & 0x20 ? out : state->scratch, out, out + room);
-      if (to == NULL) return -1;
-      made = to - state->scratch;
-    }
-    if (flags & 0x10) {
-      if ((size_t)(end - p) < (size_t)size + 4 || le32(p + size) != xxh32(p, size)) return -1;
-      p += 4;
-    }
-    p += size;
-  }
-  return end - p == (flags & 0x04 ? 4 : 0) ? (int64_t)made : -1;
-}
-
 // ---- Record parsing. It follows protocol/records/record.ts.
 
 static int long_varint(const uint8_t **at, const uint8_t *end, int longest, int64_t *value) {
@@ -254,7 +118,7 @@ static inline int skip(const uint8_t **at, const uint8_t *end, int64_t *length) 
 /** Whether [p, end) holds exactly `count` well-formed records. Writes their statistics to `seen`, in the
  * order of SEEN in base/accelerator.ts. */
 static int walk(const uint8_t *p, const uint8_t *end, int32_t count, double *seen) {
-  int64_t least = INT64_MAX, most = INT64_MIN, largest = 0, keyless = 0, gaps = 0;
+  int64_t least = INT64_MAX, most = INT64_MIN, keyless = 0;
   for (int32_t i = 0; i < count; i++) {
     int64_t size, time, offset, length, headers;
     if (!varint(&p, end, 5, &size) || size < 1 || size > end - p) return 0;
@@ -270,53 +134,37 @@ static int walk(const uint8_t *p, const uint8_t *end, int32_t count, double *see
     if (p != stop) return 0;
     if (time < least) least = time;
     if (time > most) most = time;
-    if (size > largest) largest = size;
-    gaps += offset != i;
   }
   seen[0] = least;
   seen[1] = most;
-  seen[2] = largest;
-  seen[3] = keyless;
-  seen[4] = gaps;
+  seen[2] = keyless;
   return count > 0 && p == end;
 }
 
 #define HEADER_BYTES 61
-enum { CRC_AT = 17, ATTRIBUTES_AT = 21, COUNT_AT = 57, PLAIN = 0, LZ4 = 3 };
+enum { CRC_AT = 17, ATTRIBUTES_AT = 21, COUNT_AT = 57 };
 
-static uint32_t be32(const uint8_t *p) { return __builtin_bswap32(le32(p)); }
+static uint32_t be32(const uint8_t *p) { return (uint32_t)p[0] << 24 | p[1] << 16 | p[2] << 8 | p[3]; }
 
-static int is_fine(State *state, const uint8_t *batch, size_t length, size_t limit) {
-  int codec = batch[ATTRIBUTES_AT + 1] & 7;
-  if (codec != PLAIN && codec != LZ4) return 0;
+static int is_fine(const uint8_t *batch, size_t length, double *seen) {
+  if (batch[ATTRIBUTES_AT + 1] & 7) return 0;
   if (crc32c(batch + ATTRIBUTES_AT, length - ATTRIBUTES_AT) != be32(batch + CRC_AT)) return 0;
-  int32_t count = (int32_t)be32(batch + COUNT_AT);
-  const uint8_t *records = batch + HEADER_BYTES, *end = batch + length;
-  if (codec == PLAIN) return walk(records, end, count, state->seen);
-  int64_t made = lz4_frame(state, records, end, limit);
-  int is_whole = made >= 0 && walk(state->scratch, state->scratch + made, count, state->seen);
-  if (state->room > KEPT_BYTES + SLACK) {
-    free(state->scratch);
-    state->scratch = NULL;
-    state->room = 0;
-  }
-  return is_whole;
+  return walk(batch + HEADER_BYTES, batch + length, (int32_t)be32(batch + COUNT_AT), seen);
 }
 
-/** checkBatch(bytes, start, length, limit) returns whether the checksum and the records are valid. */
+/** checkBatch(bytes, start, length) returns whether the batch is uncompressed, with a valid checksum and records. */
 static napi_value check_batch(napi_env env, napi_callback_info info) {
-  napi_value arg[4], result;
-  size_t count = 4, size;
-  void *bytes, *state;
-  int64_t start, length, limit;
+  napi_value arg[3], result;
+  size_t count = 3, size;
+  void *bytes, *seen;
+  int64_t start, length;
   int verdict = 0;
-  napi_get_cb_info(env, info, &count, arg, NULL, &state);
+  napi_get_cb_info(env, info, &count, arg, NULL, &seen);
   if (napi_get_buffer_info(env, arg[0], &bytes, &size) == napi_ok &&
       napi_get_value_int64(env, arg[1], &start) == napi_ok &&
-      napi_get_value_int64(env, arg[2], &length) == napi_ok &&
-      napi_get_value_int64(env, arg[3], &limit) == napi_ok && start >= 0 && length > HEADER_BYTES && limit >= 0 &&
+      napi_get_value_int64(env, arg[2], &length) == napi_ok && start >= 0 && length > HEADER_BYTES &&
       start <= (int64_t)size && length <= (int64_t)size - start) {
-    verdict = is_fine(state, (uint8_t *)bytes + start, length, limit);
+    verdict = is_fine((uint8_t *)bytes + start, length, seen);
   }
   napi_get_boolean(env, verdict, &result);
   return result;
@@ -326,13 +174,19 @@ static napi_value check_batch(napi_env env, napi_callback_info info) {
 
 #define PIECE_BYTES (256u << 10)
 
-/** Whether the piece is in the page cache, judging by its first and last byte. It uses a raw system
- * call, because older C libraries have no preadv2 function. */
-static int is_cached(int file, off_t from, size_t length) {
-  char byte;
+/** Whether the byte is in the page cache. It uses a raw system call, because older C libraries
+ * have no preadv2 function. */
+static int is_cached(int file, off_t at) {
+  unsigned char byte;
   struct iovec one = {&byte, 1};
-  return syscall(SYS_preadv2, file, &one, 1L, from, 0L, RWF_NOWAIT) == 1 &&
-         syscall(SYS_preadv2, file, &one, 1L, from + length - 1, 0L, RWF_NOWAIT) == 1;
+  long got = syscall(SYS_preadv2, file, &one, 1L, at, 0L, RWF_NOWAIT);
+  if (got >= 0 || errno != EOPNOTSUPP) return got == 1;
+  // tmpfs and overlayfs do not support RWF_NOWAIT. Mapping a page does not read it.
+  void *page = mmap(NULL, 1, PROT_READ, MAP_SHARED, file, at - at % getpagesize());
+  if (page == MAP_FAILED) return 0;
+  int is_resident = mincore(page, 1, &byte) == 0 && (byte & 1);
+  munmap(page, 1);
+  return is_resident;
 }
 
 /** sendFile(socket, file, position, length) sends n bytes without blocking. It returns n if all bytes were sent
@@ -352,7 +206,7 @@ static napi_value send_file(napi_env env, napi_callback_info info) {
   while (sent < length) {
     size_t piece = length - sent < PIECE_BYTES ? (size_t)(length - sent) : PIECE_BYTES;
     off_t from = position + sent;
-    is_read = !is_cached(file, from, piece);
+    is_read = !is_cached(file, from) || !is_cached(file, from + piece - 1);
     if (is_read) break;
     ssize_t took = sendfile(socket, file, &from, piece);
     if (took < 0 && errno == EINTR) continue;
@@ -377,27 +231,18 @@ static napi_value use_reno(napi_env env, napi_callback_info info) {
   return NULL;
 }
 
-static void release(napi_env env, void *state, void *hint) {
-  (void)env;
-  (void)hint;
-  free(((State *)state)->scratch);
-  free(state);
-}
-
 /** Exports nothing if the processor has no CRC instruction. */
 NAPI_MODULE_INIT() {
-  State *state = has_crc() ? calloc(1, sizeof *state) : NULL;
+  napi_ref keeps_memory_alive;
   void *memory;
   napi_value buffer, seen, function;
-  if (state == NULL) return exports;
+  if (!has_crc()) return exports;
   prepare_crc();
-  napi_set_instance_data(env, state, release, NULL);
-  napi_create_arraybuffer(env, 5 * sizeof(double), &memory, &buffer);
-  napi_create_typedarray(env, napi_float64_array, 5, buffer, 0, &seen);
-  napi_create_reference(env, buffer, 1, &state->seen_ref);
-  state->seen = memory;
+  napi_create_arraybuffer(env, 3 * sizeof(double), &memory, &buffer);
+  napi_create_typedarray(env, napi_float64_array, 3, buffer, 0, &seen);
+  napi_create_reference(env, buffer, 1, &keeps_memory_alive);
   napi_set_named_property(env, exports, "seen", seen);
-  napi_create_function(env, "checkBatch", NAPI_AUTO_LENGTH, check_batch, state, &function);
+  napi_create_function(env, "checkBatch", NAPI_AUTO_LENGTH, check_batch, memory, &function);
   napi_set_named_property(env, exports, "checkBatch", function);
   napi_create_function(env, "sendFile", NAPI_AUTO_LENGTH, send_file, NULL, &function);
   napi_set_named_property(env, exports, "sendFile", function);

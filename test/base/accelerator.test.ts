@@ -11,7 +11,7 @@ test('uses the native module if it is built, unless SAMSA_NATIVE=0', () => {
 
 test('reports failure for an out-of-range batch or an invalid file descriptor', () => {
   const { checkBatch, sendFile } = accelerator()
-  expect(checkBatch(Buffer.alloc(100), 50, 100, 1000)).toBe(false)
-  expect(checkBatch(Buffer.alloc(100), -1, 70, 1000)).toBe(false)
+  expect(checkBatch(Buffer.alloc(100), 50, 100)).toBe(false)
+  expect(checkBatch(Buffer.alloc(100), -1, 70)).toBe(false)
   expect(sendFile(-1, -1, 0, 100)).toBe(-1)
 })

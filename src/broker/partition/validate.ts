@@ -161,7 +161,7 @@ function confirmNatively(batch: BatchView, target: ValidationTarget): ValidBatch
   }
   const { settings } = target
   const { checkBatch, seen } = accelerator()
-  if (batch.isLogAppendTime || !checkBatch(buffer, 0, sizeInBytes, sizeInBytes)) return undefined
+  if (batch.isLogAppendTime || !checkBatch(buffer, 0, sizeInBytes)) return undefined
   if (settings.compacted && seen[SEEN.nullKeys]! > 0) return undefined
   const base = batch.baseTimestamp
   const newest = addTimestamp(base, seen[SEEN.greatestTimestampDelta]!)
