@@ -12,6 +12,7 @@ import { IS_FULL } from './test/support/sample.ts'
 /** These files mock modules or inspect the process's open handles, so each needs its own worker. */
 const ISOLATED = [
   'test/protocol/records/without-native.test.ts',
+  'test/protocol/records/compression/wasm.test.ts',
   'test/index.test.ts',
   'test/addons/mqtt/many-subscriptions.test.ts',
   'test/storage/fs/node-pin.test.ts',
@@ -55,6 +56,7 @@ const SLOW_FILES = [
   'test/protocol/api/hostile-bytes.test.ts',
   'test/protocol/api/round-trip.test.ts',
   'test/protocol/records/compression/codecs.test.ts',
+  'test/protocol/records/compression/decoders.test.ts',
   'test/protocol/records/pieces.test.ts',
   'test/protocol/records/record-walk.test.ts',
   'test/storage/cleaner/cleaning-readers.test.ts',

@@ -4,7 +4,7 @@ export * from './batch.ts'
 export { crc32c } from './crc32c.ts'
 export { type BatchFields, type NewRecord, buildBatch } from './builder.ts'
 export { Codecs } from './compression/codecs.ts'
-export type { CodecFault } from './compression/scratch.ts'
+export type { CodecFault } from './compression/decoding.ts'
 export * from './control.ts'
 export {
   type DecodedRecord,

@@ -3,7 +3,7 @@
 // only if the caller needs values.
 import { type BatchView, RECORD_BATCH_OVERHEAD } from './batch.ts'
 import { StreamingDecoder } from './compression/codecs.ts'
-import type { CodecFault } from './compression/scratch.ts'
+import type { CodecFault } from './compression/decoding.ts'
 import { LongRecord } from './long-record.ts'
 import type { RecordCursor } from './record.ts'
 

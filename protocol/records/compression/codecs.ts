@@ -3,7 +3,7 @@
 import { assert } from '../../../base/assert.ts'
 import { gunzip, gzipChunks, gzipCompress } from './gzip.ts'
 import { lz4Chunks, lz4Compress } from './lz4.ts'
-import { type CodecFault, type Decoding, MAX_IDLE, NO_BYTES, STEP_BYTES } from './scratch.ts'
+import { type CodecFault, type Decoding, MAX_IDLE, NO_BYTES, STEP_BYTES } from './decoding.ts'
 import { snappyChunks, snappyCompress } from './snappy.ts'
 import { zstdChunks, zstdCompress } from './zstd.ts'
 
@@ -137,16 +137,4 @@ function* storedChunks(codec: number, bytes: Uint8Array): Decoding {
   if (codec !== 0) return 'UNSUPPORTED_COMPRESSION_TYPE'
   for (let at = 0; at < bytes.length; at += STEP_BYTES) yield bytes.subarray(at, at + STEP_BYTES)
   return undefined
-}
-
-/** Returns true if the input decompresses to more than `maxBytes`. */
-export function mayDecompressToMoreThan(
-  codec: number,
-  bytes: Uint8Array,
-  maxBytes: number,
-): boolean {
-  const decoder = new StreamingDecoder(codec, bytes, maxBytes)
-  while (decoder.next(decoder.end) >= 0);
-  decoder.close()
-  return decoder.fault === 'MESSAGE_TOO_LARGE'
 }

@@ -4,7 +4,7 @@
 import { uint32LeAt } from '../../../base/little-endian.ts'
 import { zlib } from '../native.ts'
 import { DEFLATE_MATCH_BYTES, DEFLATE_WINDOW_BYTES, Inflate } from './inflate.ts'
-import { type CodecFault, type Decoding, STEP_BYTES } from './scratch.ts'
+import { type CodecFault, type Decoding, STEP_BYTES } from './decoding.ts'
 
 const MIN_CHUNK_BYTES = 4 * 1024
 const MAX_CHUNK_BYTES = 1024 * 1024

@@ -1,5 +1,5 @@
 // Calls the reference zstd decoder, which the zstddec package has compiled to WebAssembly.
-import { type CodecFault, MAX_IDLE } from './scratch.ts'
+import { type CodecFault, MAX_IDLE } from './decoding.ts'
 import { type Functions, instantiate, type Memory } from './wasm.ts'
 
 /** The maximum size of a block, before and after decompression. */

@@ -4,7 +4,7 @@
 // blocks, as Kafka's Java reader requires.
 import { uint32LeAt } from '../../../base/little-endian.ts'
 import { lz4BlockBound, lz4EncodeBlock, lz4HashTable } from './lz4-block.ts'
-import { type Decoding, NO_BYTES } from './scratch.ts'
+import { type Decoding, NO_BYTES } from './decoding.ts'
 import { type BlockDecoder, returnBlockDecoder, SPARE_BYTES, takeBlockDecoder } from './wasm.ts'
 import { xxh32 } from './xxh32.ts'
 

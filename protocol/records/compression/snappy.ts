@@ -4,7 +4,7 @@
 //
 // xerial: 82 53 4e 41 50 50 59 00, int32 version, int32 oldest reader; { int32 length, block }
 import { int32At, putInt32 } from '../int.ts'
-import { type Decoding, NO_BYTES, STEP_BYTES } from './scratch.ts'
+import { type Decoding, NO_BYTES, STEP_BYTES } from './decoding.ts'
 import {
   type SnappyBlock,
   snappyBlockBound,

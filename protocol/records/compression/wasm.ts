@@ -1,7 +1,7 @@
 // Creates the WebAssembly instances of the decoders on first use. A polyfill runs the same modules
 // if the process has no WebAssembly (`node --jitless`), or cannot reserve the 10 GB of address
 // space that V8 wants for each memory (`ulimit -v`).
-import { MAX_IDLE } from './scratch.ts'
+import { MAX_IDLE } from './decoding.ts'
 import { CODE, loadPolyfill } from './wasm-code.js'
 
 export interface Memory {

@@ -3,7 +3,7 @@
 // checksum is skipped, because the batch CRC already covers the data.
 import { uintLeAt } from '../../../base/little-endian.ts'
 import { Libzstd, ZSTD_BLOCK_BYTES } from './libzstd.ts'
-import { type Decoding, NO_BYTES } from './scratch.ts'
+import { type Decoding, NO_BYTES } from './decoding.ts'
 import { zstdEncode } from './zstd-encode.ts'
 import { nativeZstdCompress } from './zstd-native.ts'
 

@@ -7,11 +7,7 @@ import { describe, expect, test } from 'vitest'
 import { seededRandom } from '../../../base/random.ts'
 import { BatchView, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
 import { buildBatch } from '../../../protocol/records/builder.ts'
-import {
-  Codecs,
-  StreamingDecoder,
-  mayDecompressToMoreThan,
-} from '../../../protocol/records/compression/codecs.ts'
+import { Codecs, StreamingDecoder } from '../../../protocol/records/compression/codecs.ts'
 import { zstdEncode } from '../../../protocol/records/compression/zstd-encode.ts'
 import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
 import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
@@ -89,16 +85,8 @@ describe('chunked decompression', () => {
       const cut = inPieces(codec, packed, 10 * MB)
       expect(cut.fault).toBe('MESSAGE_TOO_LARGE')
       expect(cut.output.length).toBeLessThanOrEqual(10 * MB)
-      expect(mayDecompressToMoreThan(codec, packed, 23 * MB)).toBe(true)
-      expect(mayDecompressToMoreThan(codec, packed, 25 * MB)).toBe(false)
     },
   )
-
-  test.each([3, 4])('estimates the frames after a skippable frame (codec %i)', (codec) => {
-    const skippable = Buffer.from('502a4d1802000000abcd', 'hex')
-    const packed = Buffer.concat([skippable, codecs.compress(codec, Buffer.alloc(2 * MB))])
-    expect(mayDecompressToMoreThan(codec, packed, MB)).toBe(true)
-  })
 
   test('keeps the window of a zstd frame out of the output buffer', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
@@ -118,7 +106,6 @@ describe('chunked decompression', () => {
       packed[bit >> 3]! ^= 1 << (bit & 7)
     }
     for (let cut = 0; cut < packed.length; cut += STRIDE) {
-      mayDecompressToMoreThan(codec, packed.subarray(0, cut), MB)
       const { fault, output } = inPieces(codec, packed.subarray(0, cut), MB)
       if (fault === undefined) expect(output.length).toBeLessThan(9000)
     }

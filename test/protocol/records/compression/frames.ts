@@ -31,7 +31,7 @@ export function sample(random: Random, length: number): { plain: Buffer; snappy:
   for (; rest > 127; rest >>= 7) put(rest | 128, 1)
   put(rest, 1)
   const alphabet = sizeUpTo(random, 256)
-  for (let at = 0; at < length; ) {
+  for (let at = 0; at < length;) {
     const end = at + sizeUpTo(random, Math.min(length - at, random.float() < 0.9 ? 70 : 900))
     if (at === 0 || random.float() < 0.4) {
       const size = end - at - 1
@@ -115,6 +115,9 @@ export function checkMutations(seed: number, earlier?: Decode): void {
     assert(first !== 'UNKNOWN_SERVER_ERROR', `${where}: a decoder threw a RangeError`)
     assert(isSame(first!, second!), `${where}: the result depends on the previous batch`)
     const expected = earlier?.(codec, bytes)
-    assert(typeof expected !== 'object' || isSame(first!, expected), `${where}: the release differs`)
+    assert(
+      typeof expected !== 'object' || isSame(first!, expected),
+      `${where}: the release differs`,
+    )
   }
 }

@@ -1,0 +1,37 @@
+// Tests the decoders in processes that lack WebAssembly or memory.
+import { createHash } from 'node:crypto'
+import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+
+beforeEach(() => void vi.resetModules())
+afterEach(() => void vi.unstubAllGlobals().restoreAllMocks())
+
+function outOfMemory(): never {
+  throw new RangeError('Array buffer allocation failed')
+}
+
+test.each([
+  ['is missing', undefined],
+  ['cannot reserve memory', { Module: Object, Memory: outOfMemory, Instance: outOfMemory }],
+])('decodes with the polyfill if WebAssembly %s', async (_, engine) => {
+  const { checkMutations, goldenFrames, streamed } = await import('./frames.ts')
+  vi.stubGlobal('WebAssembly', engine)
+  for (const { codec, bytes, sha256 } of goldenFrames) {
+    expect(createHash('sha256').update(streamed(codec, bytes)).digest('hex')).toBe(sha256)
+  }
+  for (let seed = 1; seed < 8; seed++) checkMutations(seed)
+})
+
+test.each([
+  ...[1, 2, 3, 4].map((codec) => [codec, 'output'] as const),
+  ...[2, 3, 4].map((codec) => [codec, 'instance'] as const),
+])('codec %i fails only one call if there is no memory for its %s', async (codec, what) => {
+  const { Codecs } = await import('../../../../protocol/records/compression/codecs.ts')
+  const { streamed } = await import('./frames.ts')
+  const frame = new Codecs().compress(codec, Buffer.from('some text'))
+  if (what === 'output') vi.spyOn(Buffer, 'allocUnsafeSlow').mockImplementation(outOfMemory)
+  else vi.stubGlobal('WebAssembly', undefined).stubGlobal('ArrayBuffer', outOfMemory)
+  const result = streamed(codec, frame)
+  vi.unstubAllGlobals().restoreAllMocks()
+  expect(result).toBe('UNKNOWN_SERVER_ERROR')
+  expect(String(streamed(codec, frame))).toBe('some text')
+})
