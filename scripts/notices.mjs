@@ -1,7 +1,6 @@
 // Writes the licence texts of the npm packages whose code is bundled into dist/.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
-import { EMBEDDED, WASM_CODE } from './wasm.mjs'
 
 const HEADING =
   'The files in this directory include code from the following packages, under these licences.\n'
@@ -10,10 +9,10 @@ const HEADING =
  * Writes THIRD-PARTY-NOTICES.txt into `directory`. Throws if a bundled package has no licence file.
  * @param {readonly import('esbuild').Metafile[]} metafiles
  * @param {string} directory
+ * @param {readonly string[]} embedded bundled files that esbuild did not read itself
  */
-export function writeNotices(metafiles, directory) {
-  const inputs = metafiles.flatMap((metafile) => Object.keys(metafile.inputs))
-  if (inputs.includes(WASM_CODE)) inputs.push(...EMBEDDED)
+export function writeNotices(metafiles, directory, embedded = []) {
+  const inputs = metafiles.flatMap((metafile) => Object.keys(metafile.inputs)).concat(embedded)
   const folders = inputs.flatMap(
     (input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? [],
   )

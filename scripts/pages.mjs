@@ -21,7 +21,7 @@ const PAGES = {
     languages: 'src/addons/lab/languages',
     // Only `npm run sim -- --open` loads this file, so it does not count toward the limit.
     onDemand: 'simulated-run.js',
-    maxKilobytes: 540,
+    maxKilobytes: 500,
   },
   // Each trace file embeds this page (src/addons/trace/html.ts), so it has no index.html.
   trace: { source: 'src/addons/trace/page/main.tsx', maxKilobytes: 30 },
@@ -96,6 +96,21 @@ const WITHOUT_JOINS = {
   },
 }
 
+/**
+ * Keeps only the lz4 and snappy decoders, without the polyfill. The lab's clients do not compress,
+ * and its brokers cannot write zstd without node:zlib.
+ */
+const WITHOUT_ZSTD = {
+  name: 'without-zstd',
+  setup(build) {
+    build.onLoad({ filter: /wasm-code\.js$/ }, ({ path: file }) => {
+      const [blocks] = /blocks: .*/.exec(readFileSync(file, 'utf8'))
+      const absent = absentExports(['loadPolyfill'], 'This codec is not available in the lab')
+      return { contents: `export const CODE = { ${blocks} }\n${absent}` }
+    })
+  },
+}
+
 /** Returns the source of exports that throw an error with this message when they are called. */
 function absentExports(names, message) {
   return `function absent() { throw new Error(${JSON.stringify(message)}) }
@@ -103,7 +118,7 @@ function absentExports(names, message) {
 }
 
 export const WORKER_OPTIONS = {
-  plugins: [WITHOUT_NODE, WITHOUT_KEY_DOCS, WITHOUT_JOINS, versionOnly],
+  plugins: [WITHOUT_NODE, WITHOUT_KEY_DOCS, WITHOUT_JOINS, WITHOUT_ZSTD, versionOnly],
   inject: ['src/addons/lab/worker/node/globals.ts'],
 }
 

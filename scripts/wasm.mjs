@@ -1,8 +1,9 @@
 // Writes the WebAssembly of the decoders, and its polyfill, into a source file that Git ignores.
 // Strings need no file access, so they load in the same way in Node.js, in Jest and in a browser.
 import { readFileSync, writeFileSync } from 'node:fs'
+import { gzipSync } from 'node:zlib'
 
-export const WASM_CODE = 'protocol/records/compression/wasm-code.js'
+const WASM_CODE = 'protocol/records/compression/wasm-code.js'
 /** The embedded files. zstddec has no .wasm file, and its own loader is asynchronous. */
 export const EMBEDDED = [
   'node_modules/zstddec/dist/zstddec-stream.mjs',
@@ -13,20 +14,24 @@ export async function writeWasm(esbuild) {
   const { compile, parse } = await import('watr')
   const [zstddec, polywasm] = EMBEDDED.map((file) => readFileSync(file, 'utf8'))
   const blocks = readFileSync('protocol/records/compression/blocks.wat', 'utf8')
-  const base64 = (source) => Buffer.from(compile(source)).toString('base64')
   const { code } = await esbuild.transform(polywasm, {
     format: 'iife',
     globalName: 'all',
     minify: true,
   })
-  const text = `export const CODE = {
-    blocks: () => '${base64(blocks)}',
-    blocksWithoutVectors: () => '${base64(withoutVectors(parse(blocks)))}',
-    zstd: () => '${/AGFzbQ[\w+/=]+/.exec(zstddec)[0]}',
+  const text = `import { zlib } from '../native.ts'
+  export const CODE = {
+    blocks: () => ${literal(compile(blocks))},
+    blocksWithoutVectors: () => ${packed(compile(withoutVectors(parse(blocks))))},
+    zstd: () => ${packed(Buffer.from(/AGFzbQ[\w+/=]+/.exec(zstddec)[0], 'base64'))},
   }
-  export const loadPolyfill = () => Function(${JSON.stringify(`${code}return all.WebAssembly`)})()\n`
+  export const loadPolyfill = () => Function(${packed(`${code}return all.WebAssembly`)})()\n`
   writeFileSync(WASM_CODE, text)
 }
+
+const literal = (bytes) => `Buffer.from('${Buffer.from(bytes).toString('base64')}', 'base64')`
+/** Compresses the bytes, because every broker keeps its source text in memory. */
+const packed = (bytes) => `zlib().gunzipSync(${literal(gzipSync(bytes, { level: 9 }))})`
 
 /** Replaces each 16-byte copy with the equivalent memory.copy, because the polyfill has no SIMD. */
 function withoutVectors(node) {

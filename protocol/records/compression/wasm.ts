@@ -25,7 +25,7 @@ export function instantiate(name: 'blocks' | 'zstd', env: (engine: Engine) => ob
   // A failed attempt costs several garbage collections, so retry only if it has ever worked.
   if (polyfill === undefined || hasNativeInstance) {
     try {
-      const module = (modules[name] ??= new WebAssembly.Module(Buffer.from(CODE[name](), 'base64')))
+      const module = (modules[name] ??= new WebAssembly.Module(CODE[name]()))
       const { exports } = new WebAssembly.Instance(module, { env: env(WebAssembly) })
       hasNativeInstance = true
       return exports
@@ -33,7 +33,7 @@ export function instantiate(name: 'blocks' | 'zstd', env: (engine: Engine) => ob
       polyfill ??= loadPolyfill() as Engine
     }
   }
-  const code = Buffer.from(CODE[name === 'blocks' ? 'blocksWithoutVectors' : name](), 'base64')
+  const code = CODE[name === 'blocks' ? 'blocksWithoutVectors' : name]()
   const module = new polyfill.Module(new Uint8Array(code))
   return new polyfill.Instance(module, { env: env(polyfill) }).exports
 }
