@@ -211,6 +211,7 @@ export const TESTING: readonly Stage[] = [
       'docker/',
       '.dockerignore',
       'scripts/notices.mjs',
+      'scripts/wasm.mjs',
       'src/config/environment.ts',
       'src/config/image-security.ts',
       'src/config/node-role.ts',
