@@ -1,6 +1,7 @@
 // The actions that a user can perform in the lab, and their descriptions. Actions are plain data
 // that is stored in shared links, so their field names and values must not change.
 import { ownValue } from '../../../base/own-value.ts'
+import { type Concepts, EVERYTHING } from './concepts.ts'
 import { t } from './language.ts'
 
 export type Action =
@@ -149,10 +150,10 @@ const NODE_DESCRIPTIONS: Record<NodeAction, (node: number) => string> = {
   free: (node) => t`free the disk of node ${node}`,
 }
 
-export function describeAction(act: Action): string {
+export function describeAction(act: Action, concepts = EVERYTHING): string {
   switch (act.do) {
     case 'write':
-      return describeWrite(act)
+      return describeWrite(act, concepts)
     case 'flow':
       if (act.everyMs === 0) return t`stop the steady producer`
       if (act.hasHotKey) return t`write a record every ${act.everyMs} ms, with a hot key`
@@ -164,6 +165,7 @@ export function describeAction(act: Action): string {
     case 'abort':
       return t`abort transaction ${act.transaction}`
     case 'consume':
+      if (!concepts.has('groups')) return t`add ${act.name} to application ${act.group}`
       if (act.protocol !== 'consumer') return t`add ${act.name} to group ${act.group}`
       return t`add ${act.name} to group ${act.group} with the consumer protocol`
     case 'tune':
@@ -206,12 +208,14 @@ export function describeAction(act: Action): string {
   }
 }
 
-function describeWrite(act: Extract<Action, { readonly do: 'write' }>): string {
+function describeWrite(act: Extract<Action, { readonly do: 'write' }>, concepts: Concepts): string {
   const { key, value, more = [], acks, transaction } = act
-  const what =
+  const full =
     value === null
       ? t`delete ${key} (acks=${acks})`
       : t`write ${[value, ...more].join(', ')} (acks=${acks})`
+  // Shortening the translated text, instead of using another phrase, works with older phrase books.
+  const what = concepts.has('acks') ? full : full.replace(/ \(acks=all\)$/, '')
   const keyed = key === null || value === null ? what : t`${what}, key ${key}`
   return transaction === undefined ? keyed : t`${keyed}, in transaction ${transaction}`
 }

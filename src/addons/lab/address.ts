@@ -10,13 +10,16 @@ export interface SharedRun {
   readonly step: number
   readonly acts: readonly RecordedAction[]
   readonly time: number
+  /** Whether the lab showed only the step's concepts. Links from 0.4.0 show everything. */
+  readonly isFocused?: boolean
 }
 
 const MAX_ACTIONS = 1000
 
-export function encodeSharedRun({ version, lesson, step, acts, time }: SharedRun): string {
+export function encodeSharedRun(run: SharedRun): string {
+  const { version, lesson, step, acts, time, isFocused } = run
   const rows = acts.map(({ event, at, act }) => [event, at, act])
-  const text = JSON.stringify([version, lesson, step, Math.round(time), rows])
+  const text = JSON.stringify([version, lesson, step, Math.round(time), rows, isFocused])
   return btoa(
     Array.from(new TextEncoder().encode(text), (byte) => String.fromCharCode(byte)).join(''),
   )
@@ -30,12 +33,13 @@ export function decodeSharedRun(text: string): SharedRun | undefined {
   try {
     const bytes = atob(text.replaceAll('-', '+').replaceAll('_', '/'))
     const whole = new TextDecoder().decode(Uint8Array.from(bytes, (char) => char.charCodeAt(0)))
-    const [version, lesson, step, time, rows] = JSON.parse(whole) as unknown[]
+    const [version, lesson, step, time, rows, isFocused] = JSON.parse(whole) as unknown[]
     if (typeof version !== 'string' || typeof lesson !== 'string') return undefined
     if (!isCount(step) || !isCount(time) || !Array.isArray(rows)) return undefined
     const acts = rows.slice(0, MAX_ACTIONS).map((row) => readRecordedAction(row))
     if (acts.includes(undefined)) return undefined
-    return { version, lesson, step, time, acts: acts as RecordedAction[] }
+    const run = { version, lesson, step, time, acts: acts as RecordedAction[] }
+    return isFocused === true ? { ...run, isFocused } : run
   } catch {
     return undefined
   }

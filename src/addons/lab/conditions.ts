@@ -317,14 +317,18 @@ function groupConditions(): (readonly [RegExp, Test])[] {
       const members = Object.keys(view.groups.get(name)?.members ?? {})
       return members.length > 0 && members.every((member) => living.has(member))
     }),
+    group('has finished rebalancing', hasRebalanced),
     group('has a new coordinator', (view, name) => {
       const { epoch = 0, leader = -1 } = offsetsPartitionOf(view, name) ?? {}
       return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
     }),
-    group('has read "(.+?)"( twice)?', (view, name, value, twice) => {
-      const seen = consumersOf(view, name).flatMap((one) => one.seen)
-      return seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2)
-    }),
+    defineCondition(
+      `(?:group|application) ${NAME} has read "(.+?)"( twice)?`,
+      (view, name, value, twice) => {
+        const seen = consumersOf(view, name).flatMap((one) => one.seen)
+        return seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2)
+      },
+    ),
     group('has not read "(.+?)"', (view, name, value) =>
       consumersOf(view, name).every(({ seen }) => !seen.includes(value)),
     ),
@@ -417,6 +421,20 @@ function consumerConditions(): (readonly [RegExp, Test])[] {
       return waits && state === 'reading' && settings?.onlyCommitted === true
     }),
   ]
+}
+
+/** Returns whether all running consumers have joined, and read even shares of all partitions. */
+function hasRebalanced(view: View, group: string): boolean {
+  const living = consumersOf(view, group).filter(isAlive)
+  const members = view.groups.get(group)?.members ?? {}
+  const read = living.flatMap(({ reads }) => Object.keys(reads))
+  const topics = new Set(read.flatMap((name) => partition(view, name)?.topic ?? []))
+  const count = [...topics].flatMap((topic) => partitionsOf(view, topic)).length
+  const readsItsShare = ({ name, reads }: ClientRow): boolean => {
+    const { length } = Object.keys(reads)
+    return members[name]?.length === length && Math.abs(length - count / living.length) < 1
+  }
+  return count > 0 && new Set(read).size === count && living.every(readsItsShare)
 }
 
 function hasProcessingTime({ settings }: ClientRow, _view: View, ms: string): boolean {

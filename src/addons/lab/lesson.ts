@@ -1,5 +1,6 @@
 // Parses lesson files. docs/reference/lesson-files.md describes the format for teachers.
 import { isError } from '../../../base/built-in-types.ts'
+import { applyShow, type Concepts, EVERYTHING } from './concepts.ts'
 import { holds } from './conditions.ts'
 import type { Setup, TopicSetup } from './events.ts'
 import { actOf } from './instructions.ts'
@@ -22,6 +23,8 @@ export interface Step {
    * The `answer:` text, or an empty string. It is hidden until the step is done or it is requested.
    */
   readonly answer: string
+  /** The concepts that the lab shows during this step. */
+  readonly concepts: Concepts
 }
 
 export interface Lesson {
@@ -65,7 +68,9 @@ export function hasInstructions(file: string): boolean {
 const SETTINGS = new Set(['topic', 'broker', 'producer', 'seed', 'begin', 'show'])
 const STEP_DIRECTIVES = new Set(['do', 'check', 'ask', 'answer', 'shows'])
 
-type Draft = { -readonly [Field in keyof Step]: Step[Field] extends string ? string : string[] }
+type Draft = {
+  -readonly [Field in keyof Step]: Step[Field] extends readonly string[] ? string[] : Step[Field]
+}
 
 class LessonReader {
   #title = ''
@@ -74,6 +79,7 @@ class LessonReader {
   #isReady = true
   #producer: Pick<Setup, 'batchBytes'> = {}
   #showsQuorum = false
+  #concepts = EVERYTHING
   readonly #topics: TopicSetup[] = []
   readonly #settings: string[] = []
   readonly #steps: Draft[] = []
@@ -87,7 +93,7 @@ class LessonReader {
     if (line.kind === 'fence') this.#isNew = true
     else if (heading?.level === 1 && this.#title === '') this.#title = heading.title
     else if (heading?.level === 2) {
-      const lists = { text: [], does: [], checks: [], shows: [] }
+      const lists = { text: [], does: [], checks: [], shows: [], concepts: this.#concepts }
       this.#steps.push({ title: heading.title, question: '', answer: '', ...lists })
       this.#isNew = true
     } else if (directive === undefined || !this.#readDirective(directive, line)) {
@@ -123,6 +129,12 @@ class LessonReader {
   #readDirective(directive: Directive, line: Line): boolean {
     const { word, rest, isExact } = directive
     const step = this.#steps.at(-1)
+    const concepts = word === 'show' && isExact ? applyShow(this.#concepts, rest) : undefined
+    if (concepts !== undefined) {
+      this.#concepts = concepts
+      if (step !== undefined) step.concepts = concepts
+      return true
+    }
     if (step === undefined) {
       if (isExact) this.#readSetup(word, rest)
       return isExact
@@ -216,6 +228,8 @@ function adviceFor(
     return `To use it, write “${meant}: ${rest}” at the start of a line in a step.`
   }
   if (isCode(line)) return undefined
+  if (word === 'show' && /^(only|also|everything) /.test(rest))
+    return 'See docs/reference/lesson-files.md for the concepts that “show: ” accepts.'
   if (SETTINGS.has(word))
     return `A setting starts with “${word}: ” and comes before the first step.`
   if (!isKeyword) return undefined

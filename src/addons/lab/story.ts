@@ -2,6 +2,7 @@
 // lost records.
 import { isAborted } from './aborted.ts'
 import { type Action, describeAction } from './acts.ts'
+import { type Concepts, EVERYTHING, showsLog } from './concepts.ts'
 import { controllerOf } from './conditions.ts'
 import type { LabEvent } from './events.ts'
 import {
@@ -40,14 +41,16 @@ export interface Moment {
 
 type Tone = 'act' | 'good' | 'bad' | 'plain'
 
-/** Returns the narration for an event. `view` is the state after the event. */
-export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] {
+/** Narrates an event, using only the given concepts. `view` is the state after the event. */
+export function momentsOf(event: LabEvent, view: View, concepts = EVERYTHING): Moment[] {
+  const { act, at, changes } = event
   const moments: Moment[] = []
   const report: Report = (text, tone = 'plain', isNews = false) => {
     moments.push({ at, text, tone, isNews })
   }
+  report.concepts = concepts
   if (act !== undefined && act.do !== 'nothing')
-    report(t`You: ${describeWithTopic(act, view)}`, 'act')
+    report(t`You: ${describeWithTopic(act, view, concepts)}`, 'act')
   if (act?.do === 'tear' && !changes.some(({ table }) => table === 'batches')) {
     report(t`Node ${act.node} had no unflushed batch, so no write was torn`)
   }
@@ -59,15 +62,18 @@ export function momentsOf({ act, at, changes }: LabEvent, view: View): Moment[] 
 }
 
 /** Describes an action. A write names its topic if there is more than one topic. */
-function describeWithTopic(act: Action, view: View): string {
-  const words = describeAction(act)
+function describeWithTopic(act: Action, view: View, concepts: Concepts): string {
+  const words = describeAction(act, concepts)
   if (act.do !== 'write') return words
   const topics = [...view.partitions.values()].map(({ topic }) => topic)
   const hasOthers = topics.some((topic) => topic !== act.topic && !isInternal(topic))
   return hasOthers ? t`${words}, to ${act.topic}` : words
 }
 
-type Report = (text: string, tone?: Tone, isNews?: boolean) => void
+interface Report {
+  (text: string, tone?: Tone, isNews?: boolean): void
+  concepts: Concepts
+}
 type Narrator = (change: Change, view: View, report: Report) => void
 type Rows<Name extends keyof Tables> = {
   readonly key: string
@@ -97,7 +103,9 @@ const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
   records: ({ key, before, after }: Rows<'records'>, view: View, report: Report): void => {
     if (before === undefined) return
     const [node, name, offset] = key.split('/')
+    if (!showsLog(report.concepts, view, Number(node), name!)) return
     if (name !== METADATA) return narrateRemovedRecord(key, before, after, { view, report })
+    if (!report.concepts.has('elections')) return
     // A snapshot replaces the records before the log start offset.
     if (Number(offset) < (view.logs.get(`${node}/${name}`)?.start ?? 0)) return
     report(
@@ -140,7 +148,7 @@ const NARRATORS: Partial<Record<keyof Tables, unknown>> = {
   },
   groups: ({ key, after }: Rows<'groups'>, _view: View, report: Report): void => {
     const isFirst = after?.generation === 0 || Object.keys(after?.members ?? {}).length === 0
-    if (after !== undefined && !isFirst)
+    if (after !== undefined && !isFirst && report.concepts.has('groups'))
       report(t`Group ${key} has a new partition assignment: ${describeAssignment(after)}`)
   },
   clients: ({ before, after }: Rows<'clients'>, view: View, report: Report): void => {
@@ -229,7 +237,7 @@ function narrateClient(
   for (const [partition, next] of Object.entries(after.reads)) {
     if (partition in before.reads) continue
     const committed = after.committed?.[partition]
-    if (committed !== undefined && committed !== next) {
+    if (!report.concepts.has('commits') || (committed !== undefined && committed !== next)) {
       report(t`${name} starts reading ${partition} at offset ${next}`)
     } else if (committed !== undefined && committed < (leadersLog(view, partition)?.start ?? 0)) {
       report(
@@ -262,10 +270,16 @@ function narrateSkipped(name: string, view: View, report: Report): void {
 }
 
 function narrateCoordinator(partition: PartitionRow, view: View, report: Report): void {
+  if (!report.concepts.has('coordinator')) return
   for (const group of groupsIn(view)) {
     if (offsetsPartitionOf(view, group) !== partition) continue
     if (partition.leader < 0) report(t`Group ${group} has no coordinator`, 'bad')
-    else report(t`Node ${partition.leader} is the coordinator of group ${group}`)
+    else
+      report(
+        t`Node ${partition.leader} is the coordinator of group ${group}`,
+        'plain',
+        partition.epoch > 0,
+      )
   }
 }
 
@@ -279,6 +293,7 @@ function narrateNode(
     report(t`Node ${id} is ready to serve clients`, 'good')
   if (after.state === 'failed' && before.state !== 'failed')
     report(t`Node ${id} stopped after a fatal error`, 'bad')
+  if (!report.concepts.has('elections')) return
   const { failedVotes = 0, votes } = after
   if (failedVotes > (before.failedVotes ?? 0)) narrateFailedRound(id, before, view, report)
   // A starting node also requests votes until it discovers the controller, which is not news.
@@ -343,6 +358,12 @@ function narratePartition(
   if (leader !== before.leader) {
     const why = reasonOf(before.leader, after, view)
     if (why === undefined && leader < 0) report(t`${name} has no leader`, 'bad', true)
+    else if (leader >= 0 && !(report.concepts.has('epochs') && report.concepts.has('controller')))
+      report(
+        t`Node ${leader} is now the leader of ${name}`,
+        'good',
+        report.concepts.has('replicas'),
+      )
     else if (why === undefined)
       report(t`Node ${leader} is now the leader of ${name} (leader epoch ${epoch})`, 'good', true)
     else if (leader < 0)
@@ -356,6 +377,7 @@ function narratePartition(
       report(text, 'good', true)
     }
   }
+  if (!report.concepts.has('replicas')) return
   for (const node of before.inSync) {
     // A partition without a leader takes no writes, and the message above has explained why.
     if (leader < 0 || after.inSync.includes(node)) continue
@@ -404,11 +426,12 @@ function narrateLog(
   report: Report,
 ): void {
   const [node = '', name = ''] = key.split('/')
-  if (after.start > before.start) {
+  if (after.start > before.start && showsLog(report.concepts, view, Number(node), name)) {
     report(t`Node ${node} deleted the records of ${name} before offset ${after.start}`)
   }
   if (after.state === 'leader' && before.state !== 'leader')
     narrateLostWrites(node, name, view, report)
+  if (!report.concepts.has('replicas')) return
   // Narrate only the leader's high watermark, because the followers learn it later.
   if (after.state !== 'leader' || after.highWatermark <= before.highWatermark) return
   const last = view.records.get(`${key}/${after.highWatermark - 1}`)

@@ -37,7 +37,7 @@ const valuesOf = (view: View, partition: string) => Object.values(logOf(view, pa
 /** Claims that the text makes beyond the step's own checks, by lesson and step. */
 const CLAIMS: Record<string, Record<string, Claim>> = {
   '01-log.md': {
-    'Add a second group': (view) => {
+    'Add a second application': (view) => {
       expect(seenBy(view, 'billing')).toEqual([['coffee', 'tea', 'cake']])
       expect(logOf(view, 'orders-0')).toEqual({ 0: 'coffee', 1: 'tea', 2: 'cake' })
     },
@@ -56,14 +56,6 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
     'Crash a consumer': (view) => {
       const shares = Object.values(view.groups.get('readers')!.members)
       expect(shares.map(String).toSorted()).toEqual(['orders-0', 'orders-1'])
-    },
-    'Kill the group coordinator': (view, story) => {
-      const { leader, replicas } = offsetsPartitionOf(view, 'readers')!
-      expect(replicas).toHaveLength(3)
-      expect(story).toContain(`Node ${leader} is the coordinator of group readers`)
-    },
-    'Watch an incremental rebalance': (view) => {
-      expect(Object.keys(view.groups.get('readers')!.members)).toHaveLength(2)
     },
   },
   '04-offsets.md': {
@@ -129,6 +121,15 @@ const CLAIMS: Record<string, Record<string, Claim>> = {
       expect(story.at(-1)).toMatch(
         /1 of 3 pre-votes\. Without a majority, no metadata can be committed$/,
       )
+    },
+    'Kill the group coordinator': (view, story) => {
+      const { leader, replicas } = offsetsPartitionOf(view, 'readers')!
+      expect(replicas).toHaveLength(3)
+      expect(story).toContain(`Node ${leader} is the coordinator of group readers`)
+    },
+    'Watch an incremental rebalance': (view) => {
+      const shares = consumersOf(view, 'modern').map(({ reads }) => Object.keys(reads).join())
+      expect(shares.toSorted()).toEqual(['orders-0', 'orders-1'])
     },
   },
   '11-transactions.md': {

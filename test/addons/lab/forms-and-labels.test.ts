@@ -11,7 +11,7 @@ test.each([
   ['13-nothing.md', 'Cause 1: auto.offset.reset is latest', 'shop'],
   ['14-auto-commit.md', 'Enable auto commit', 'auto'],
   ['14-auto-commit.md', 'The commit gets ahead of processing', 'pool'],
-  ['03-groups.md', 'Use the consumer protocol', 'modern'],
+  ['10-raft.md', 'Use the consumer protocol', 'modern'],
   ['14-auto-commit.md', 'Use auto commit safely', 'readers'],
 ])('in %s, the step "%s" offers the group %s', (file, title, group) => {
   const { steps } = readLesson(new Map(lessonFiles()).get(file))

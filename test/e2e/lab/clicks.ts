@@ -19,20 +19,30 @@ export async function until<Result>(
   }
 }
 
+/** `onUse` is called with each control just before it is used. */
+export const observer: { onUse?: (control: HTMLElement) => void } = {}
+
 export async function click(query: string) {
   const button = await until(query, () => {
     const found = find(query)
     return found?.disabled === true ? null : found
   })
+  observer.onUse?.(button)
   button.click()
   await pause(30)
 }
 
 async function type(name: string, value: string) {
   const field = await until(`the field ${name}`, () => find(`[name="${name}"]`))
+  observer.onUse?.(field)
   field.value = value
   field.dispatchEvent(new Event(field.tagName === 'SELECT' ? 'change' : 'input', { bubbles: true }))
   await pause(20)
+}
+
+/** Sets a field that a lesson may hide, as long as the lesson needs only its default value. */
+async function choose(name: string, value: string, byDefault: string) {
+  if (value !== byDefault || find(`[name="${name}"]`) !== null) await type(name, value)
 }
 
 const press = (name: string) => click(`[data-act="${name}"]`)
@@ -57,9 +67,9 @@ export async function letPass(seconds: number) {
 }
 
 async function write(act: Extract<Action, { readonly do: 'write' }>) {
-  await type('key', act.key ?? '')
+  await choose('key', act.key ?? '', '')
   if (find('[name="topic"]') !== null) await type('topic', act.topic)
-  await type('acks', act.acks)
+  await choose('acks', act.acks, 'all')
   if (act.value === null) await click('[name="deletes"]')
   else await type('value', act.value)
   if (act.transaction !== undefined) await type('transaction', act.transaction)
@@ -84,7 +94,7 @@ async function flow({ everyMs, hasHotKey }: Extract<Action, { readonly do: 'flow
   if (find('[data-act="flow"]') !== null) await press('flow')
   const field = await until('the steady producer', () => find('[name="every-ms"]'))
   if (field.value !== String(everyMs)) await type('every-ms', String(everyMs))
-  await tick('hot-key', hasHotKey)
+  if (hasHotKey || find('[name="hot-key"]') !== null) await tick('hot-key', hasHotKey)
 }
 
 async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<PollSettings>) {
@@ -96,13 +106,17 @@ async function setPace({ workMs, pollRecords, pollIntervalMs }: Partial<PollSett
 async function consume(act: Extract<Action, { readonly do: 'consume' }>) {
   await open('consumer')
   await type('group', act.group)
-  await type('commits', act.commits)
-  await click('.panel summary')
+  await choose('commits', act.commits, 'after')
+  if (find('.panel summary') !== null) await click('.panel summary')
   await setPace(act)
-  await type('protocol', act.protocol ?? 'classic')
-  await type('starts-at', act.startsAt ?? 'earliest')
-  await type('isolation', act.onlyCommitted ? 'read_committed' : 'read_uncommitted')
-  await tick('aside', act.worksAside === true)
+  await choose('protocol', act.protocol ?? 'classic', 'classic')
+  await choose('starts-at', act.startsAt ?? 'earliest', 'earliest')
+  await choose(
+    'isolation',
+    act.onlyCommitted ? 'read_committed' : 'read_uncommitted',
+    'read_committed',
+  )
+  if (act.worksAside === true) await tick('aside', true)
   await press('consume')
 }
 
@@ -165,7 +179,7 @@ export async function doAct(act: Action) {
       await open(`node ${act.from}`)
       return press(`${act.do} ${act.from} ${act.to}`)
     case 'find':
-      await press(`disk ${act.node}`)
+      if (find('[name="directory"]') === null) await press(`disk ${act.node}`)
       await type('directory', act.partition)
       await type('offset', String(act.offset))
       return press('find')
@@ -182,7 +196,8 @@ export async function doAct(act: Action) {
       return press(`start ${act.node}`)
     case 'pause':
       // A lesson may pause a node that is already paused.
-      return find(`[data-act="pause ${act.node}"]`)?.click()
+      if (find(`.node.paused[data-node="${act.node}"]`) !== null) return
+      return press(`pause ${act.node}`)
     case 'clean':
       return press('clean')
     default: {

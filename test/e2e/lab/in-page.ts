@@ -1,6 +1,7 @@
 // The part of the browser tests that runs in the lab page. It replays random runs, follows the
 // steps of each lesson, runs a cluster for ten simulated minutes, and runs random learners. It
 // reports to test/e2e/lab/main.ts.
+import type { Action } from '../../../src/addons/lab/acts.ts'
 import type { LabEvent } from '../../../src/addons/lab/events.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import type { Step } from '../../../src/addons/lab/lesson.ts'
@@ -8,9 +9,10 @@ import { readLibrary } from '../../../src/addons/lab/library.ts'
 import type { WorkerCommand, WorkerReport } from '../../../src/addons/lab/worker-protocol.ts'
 import { Recording } from '../../../src/addons/lab/recording.ts'
 import { TableStore } from '../../../src/addons/lab/tables.ts'
-import { click, doAct, find, letPass, pause, setSpeed, speedUp, until } from './clicks.ts'
+import { click, doAct, find, letPass, observer, pause, setSpeed, speedUp, until } from './clicks.ts'
 import { digestOf } from './digest.ts'
 import { learn } from './random-learner.ts'
+import { StepAudit } from './step-audit.ts'
 import { viewNow } from './worker-view.ts'
 
 const request = new URLSearchParams(location.search)
@@ -66,9 +68,11 @@ function isTheSameAgain(events: readonly LabEvent[]) {
   return moments.every((moment, i) => look(moment) === seen[i])
 }
 
+/** Performs the step, and returns its last action. */
 async function doStep(step: Step) {
+  let last: Action | undefined
   const lesson = () => find('.lesson')!.dataset
-  if (step.checks.length === 0) return
+  if (step.checks.length === 0) return last
   // A step that only waits for time to pass may be complete before the test reaches it.
   const needsHands = step.does.some((line) => !line.startsWith('pause'))
   if (needsHands && lesson()['done'] === 'true') throw new Error('it is done before')
@@ -78,33 +82,58 @@ async function doStep(step: Step) {
     // `doAct` finds the message in the page, before its ID is known here.
     if (line.startsWith('drop')) await doAct({ do: 'lose', message: 0 })
     else {
-      await doAct(await until(line, () => actOf(line, viewNow())))
+      const act = await until(line, () => actOf(line, viewNow()))
+      if (act.do !== 'nothing') last = act
+      await doAct(act)
       if (step.does.every((one) => !one.startsWith('drop'))) await letPass(0.4)
     }
   }
   await speedUp()
   await until(step.checks.join(', '), () => lesson()['done'] === 'true')
   await setSpeed('0.1×')
+  return last
 }
 
 async function playLessons() {
+  // The layout depends on the size of this element, and not on the window's.
+  const [width, height] = request.get('screen')!.split('x')
+  find('#page')!.style.cssText = `width: ${width}px; height: ${height}px`
   for (const [index, { name, steps }] of lessons.entries()) {
-    if (!name.startsWith(request.get('only') ?? '')) continue
+    if (
+      !request
+        .get('only')!
+        .split(',')
+        .some((start) => name.startsWith(start))
+    )
+      continue
     await choose(index)
     for (const [i, step] of steps.entries()) {
       try {
-        await doStep(step)
-        await tell({ kind: 'step', lesson: name, step: step.title, isDone: true })
+        const audit = new StepAudit(lessons, index, i)
+        observer.onUse = (control) => audit.use(control)
+        audit.finish(await doStep(step))
+        const why = [...audit.problems].join('; ')
+        const counts = `${audit.controls} controls, unexplained: ${[...audit.earlyTerms].join(', ') || 'none'}`
+        await tell({
+          kind: 'step',
+          lesson: name,
+          step: `${step.title} (${counts})`,
+          isDone: why === '',
+          why,
+        })
       } catch (error) {
         const why = `${error.message}; ${find('.checks')?.textContent}`
         await tell({ kind: 'step', lesson: name, step: step.title, isDone: false, why })
         break
+      } finally {
+        delete observer.onUse
       }
       if (i === steps.length - 1) continue
       await click('[data-act="next"]')
       await until('the next step', () => find('.lesson')!.dataset['step'] === String(i + 1))
     }
   }
+  find('#page')!.style.cssText = ''
 }
 
 async function choose(lesson: number) {

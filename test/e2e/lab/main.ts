@@ -1,11 +1,12 @@
 // Tests the lab in real browsers.
 //
 //   npx tsx test/e2e/lab/main.ts [chromium] [firefox] [--only page|runs|lessons|long|learner]
-//     [--seed N] [--check WORDS] [--runs N] [--lesson 08] [--learners N] [--minutes N]
+//     [--seed N] [--check WORDS] [--runs N] [--lesson 08,09] [--learners N] [--minutes N]
+//     [--screen 390x664]
 //
 //   page     The checks in page-checks.ts pass.
 //   runs     Runs with random actions produce the same events in the browser as in Node.
-//   lessons  Each lesson can be completed by clicking as its text says.
+//   lessons  Each lesson can be completed by clicking as its text says, and passes step-audit.ts.
 //   long     Measures the page's pauses and memory use during ten simulated minutes.
 //   learner  A learner who clicks at random can still complete each lesson.
 import { readFileSync } from 'node:fs'
@@ -40,6 +41,7 @@ const { values, positionals } = parseArgs({
     runs: { type: 'string', default: '200' },
     seed: { type: 'string', default: '1' },
     lesson: { type: 'string', default: '' },
+    screen: { type: 'string', default: '1366x768' },
     check: { type: 'string', default: '' },
     learners: { type: 'string' },
     minutes: { type: 'string' },
@@ -149,6 +151,7 @@ function queryOf(browser: BrowserName): string {
     do: only,
     only: lesson,
     lang: 'en',
+    screen: values.screen,
     first: seed,
     count: learners ?? 'Infinity',
     minutes: minutes ?? String(learners === undefined ? LEARNER_MINUTES[browser] : Infinity),

@@ -16,6 +16,7 @@ const atStep = (page: Page, step: number, isDone = false) =>
   page.locator(`.lesson[data-step="${step}"][data-done="${isDone}"]`).waitFor()
 const says = (page: Page, text: RegExp) => page.getByText(text).first().waitFor()
 const plays = (page: Page, is: boolean) => page.locator(`[data-playing="${is}"]`).waitFor()
+const showEverything = (page: Page) => page.check('[name="everything"]')
 
 const CHECKS: Record<string, Check> = {
   async 'Space pauses after a click and after Enter, and presses what Tab has reached'(
@@ -35,6 +36,30 @@ const CHECKS: Record<string, Check> = {
     await page.keyboard.press('Tab')
     await page.keyboard.press('Space')
     await page.locator('.writes b').nth(2).waitFor()
+  },
+  async 'one switch shows everything, in the picture and in the narration'(page, visit) {
+    await visit('lesson=01&step=2')
+    assert.equal(await page.locator('.node').count(), 1)
+    assert.doesNotMatch(await page.innerText('.stage'), /acks|replica|epoch/)
+    await showEverything(page)
+    await says(page, /replicated to all 3 in-sync replicas/)
+    assert.equal(await page.locator('.cell button.value').count(), 3)
+  },
+  async 'links and progress from 0.4.0 follow the moved steps'(page, visit) {
+    await visit('lesson=03&step=5')
+    assert.equal(await page.innerText('.step h2'), 'Kill the group coordinator')
+    const saved = JSON.stringify({
+      last: '03-groups',
+      steps: { '01-log': 0, '03-groups': 5 },
+      finished: [],
+    })
+    await page.evaluate(`localStorage.setItem('samsa.lab', '${saved}')`)
+    for (let i = 0; i < 2; i++) {
+      await visit('')
+      assert.equal(await page.innerText('.step h2'), 'Use the consumer protocol')
+    }
+    await visit('lesson=03')
+    assert.equal(await page.innerText('.step h1'), 'Consumer groups')
   },
   async 'Show me sets the acks menu to what it wrote with'(page, visit) {
     await visit('lesson=08&step=5')
@@ -130,6 +155,7 @@ const CHECKS: Record<string, Check> = {
   },
   async 'another lesson begins with empty forms'(page, visit) {
     await visit('lesson=01&step=2')
+    await showEverything(page)
     await page.fill('[name="key"]', 'anna')
     await page.selectOption('[name="acks"]', '0')
     await page.locator('.cell button.value').first().click()
@@ -183,6 +209,7 @@ const CHECKS: Record<string, Check> = {
   },
   async 'Show me ends with the choice of another run'(page, visit) {
     await visit('lesson=11&step=5')
+    await showEverything(page)
     await page.evaluate(`(${SEEK})(0)`)
     await page.click('[data-act="kill 2"]')
     await page.click('[data-act="kill 3"]')
@@ -227,6 +254,7 @@ const CHECKS: Record<string, Check> = {
   },
   async 'a click just after an open panel has gone with its cluster does no harm'(page, visit) {
     await visit('lesson=01')
+    await showEverything(page)
     const errors: Error[] = []
     page.on('pageerror', (error) => errors.push(error))
     await page.click('[data-open="consumer"]')
@@ -315,6 +343,7 @@ const CHECKS: Record<string, Check> = {
  * after 20 simulated seconds.
  */
 async function showsInVain(page: Page) {
+  await showEverything(page)
   for (const node of [2, 3]) await page.locator(`[data-act="kill ${node}"]`).last().click()
   for (let i = 0; i < 3; i++) await page.click('[data-act="faster"]')
   await page.click('[data-act="show"]')

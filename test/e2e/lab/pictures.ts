@@ -90,7 +90,7 @@ const MOMENTS: Record<string, Moment> = {
   committed: { lesson: '11-transactions', steps: 6 },
   streams: { lesson: '12-streams', steps: 3 },
   batch: { lesson: '01-log', steps: 5 },
-  coordinator: { lesson: '03-groups', steps: 5 },
+  coordinator: { lesson: '10-raft', steps: 6 },
   missed: { lesson: '04-offsets', steps: 5 },
   older: {
     lesson: '05-retention',
@@ -172,7 +172,7 @@ async function placeOf({ lesson, steps, then = [] }: Moment): Promise<string> {
   }
   const { version } = JSON.parse(readFileSync('package.json', 'utf8'))
   const step = Math.min(steps, all.length - 1)
-  return encodeSharedRun({ version, lesson, step, acts, time: lab.now })
+  return encodeSharedRun({ version, lesson, step, acts, time: lab.now, isFocused: true })
 }
 
 /** Plays the run once per language. Each look changes only the viewport and the color scheme. */

@@ -3,6 +3,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks'
 import { isAlive } from '../group-facts.ts'
 import type { View } from '../tables.ts'
 import { centresIn, connector } from './geometry.ts'
+import { useConcepts } from './shown.tsx'
 
 interface Assignment {
   /** The client's id. */
@@ -28,7 +29,7 @@ export function Assignments({ view }: { readonly view: View }) {
       observer.observe(part)
     }
     return () => observer.disconnect()
-  }, [signature])
+  }, [signature, useConcepts()])
   return (
     <svg class="links assignments" aria-hidden="true" ref={layer}>
       {assignments.map(({ client, partition, isRead }) => (

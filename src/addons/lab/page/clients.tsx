@@ -12,6 +12,7 @@ import { Popover } from './popover.tsx'
 import { SteadyCard, DEFAULT_INTERVAL_MS } from './steady-card.tsx'
 import { topicsOf } from './topics.ts'
 import { PRODUCER, Writer } from './writer.tsx'
+import { Shown, useConcepts } from './shown.tsx'
 
 const MAX_SEEN = 6
 
@@ -86,16 +87,21 @@ export function Consumers({ view, act }: ClientsProps) {
 
 function MoreClients({ view, act }: ClientsProps) {
   const clients = [...view.clients.values()]
+  const concepts = useConcepts()
   const [topic] = topicsOf(view)
   return (
     <div class="more-clients">
-      <Popover name="consumer" label={t`+ Consumer`}>
-        {(close) => <NewConsumer {...{ view, act, close }} />}
-      </Popover>
-      <Popover name="stream" class="button plain" label={t`+ Stream`}>
-        {(close) => <NewStream {...{ view, act, close }} />}
-      </Popover>
-      {clients.every(({ name }) => name !== 'payment') && (
+      <Shown with="consumers">
+        <Popover name="consumer" label={t`+ Consumer`}>
+          {(close) => <NewConsumer {...{ view, act, close }} />}
+        </Popover>
+      </Shown>
+      <Shown with="streams">
+        <Popover name="stream" class="button plain" label={t`+ Stream`}>
+          {(close) => <NewStream {...{ view, act, close }} />}
+        </Popover>
+      </Shown>
+      {concepts.has('transactions') && clients.every(({ name }) => name !== 'payment') && (
         <button
           type="button"
           class="button plain"
@@ -105,16 +111,20 @@ function MoreClients({ view, act }: ClientsProps) {
           {t`+ Transaction`}
         </button>
       )}
-      {topic !== undefined && clients.every(({ kind }) => kind !== 'steady') && (
-        <button
-          type="button"
-          class="button plain"
-          data-act="flow"
-          onClick={() => act({ do: 'flow', topic, everyMs: DEFAULT_INTERVAL_MS, hasHotKey: false })}
-        >
-          {t`+ Steady producer`}
-        </button>
-      )}
+      {concepts.has('groups') &&
+        topic !== undefined &&
+        clients.every(({ kind }) => kind !== 'steady') && (
+          <button
+            type="button"
+            class="button plain"
+            data-act="flow"
+            onClick={() =>
+              act({ do: 'flow', topic, everyMs: DEFAULT_INTERVAL_MS, hasHotKey: false })
+            }
+          >
+            {t`+ Steady producer`}
+          </button>
+        )}
     </div>
   )
 }
@@ -126,6 +136,7 @@ interface CardProps extends ClientsProps {
 
 function ClientCard({ id, client, view, act }: CardProps) {
   const { name, kind, group, state, reads, seen, table } = client
+  const concepts = useConcepts()
   const lives = isAlive(client)
   const lags = group === null ? undefined : lagsOf(view, group)
   const labels = lives ? settingLabelsOf(client) : []
@@ -141,7 +152,9 @@ function ClientCard({ id, client, view, act }: CardProps) {
       {Object.entries(reads).map(([partition, next]) => (
         <p key={partition} class="reads">
           <span class="mono">{partition}</span>{' '}
-          {t`position ${next}, lag ${lags?.get(partition) ?? 0}`}
+          {concepts.has('lag')
+            ? t`position ${next}, lag ${lags?.get(partition) ?? 0}`
+            : t`position ${next}`}
         </p>
       ))}
       {table !== null && lives && <Table rows={table} />}
@@ -155,7 +168,9 @@ function ClientCard({ id, client, view, act }: CardProps) {
       {kind === 'producer' && (
         <TransactionActions name={name} isOpen={state === 'open'} act={act} />
       )}
-      {kind === 'consumer' && lives && <ConsumerActions name={name} act={act} />}
+      {kind === 'consumer' && lives && concepts.has('groups') && (
+        <ConsumerActions name={name} act={act} />
+      )}
     </article>
   )
 }

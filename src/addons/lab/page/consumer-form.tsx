@@ -12,6 +12,7 @@ import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { topicsOf } from './topics.ts'
+import { Shown, useConcepts } from './shown.tsx'
 
 type Draft = Required<Omit<Extract<Action, { readonly do: 'consume' }>, 'do' | 'name'>>
 
@@ -28,6 +29,7 @@ interface NewConsumerProps {
 
 export function NewConsumer({ view, act, close }: NewConsumerProps) {
   const topics = topicsOf(view)
+  const concepts = useConcepts()
   const does = useContext(StepInstructions) ?? []
   const [draft, setDraft] = useState<Draft>({
     ...DEFAULT_POLL_SETTINGS,
@@ -49,7 +51,7 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
     <form class="settings" onSubmit={add}>
       <h3>{t`New consumer`}</h3>
       <label>
-        {t`Group (group.id)`}
+        {concepts.has('groups') ? t`Group (group.id)` : t`Application`}
         <input
           class="field"
           name="group"
@@ -71,16 +73,18 @@ export function NewConsumer({ view, act, close }: NewConsumerProps) {
           {topics.map((name) => [name, name])}
         </Choice>
       )}
-      <Choice
-        label={t`Commit offsets`}
-        name="commits"
-        value={draft.commits}
-        choose={(commits) => change({ commits: commits as CommitStrategy })}
-      >
-        {commitChoices()}
-      </Choice>
-      <WorkTime {...{ draft, change }} />
-      <MoreSettings {...{ draft, change }} />
+      <Shown with="commits">
+        <Choice
+          label={t`Commit offsets`}
+          name="commits"
+          value={draft.commits}
+          choose={(commits) => change({ commits: commits as CommitStrategy })}
+        >
+          {commitChoices()}
+        </Choice>
+        <WorkTime {...{ draft, change }} />
+      </Shown>
+      {concepts.has('tuning') && <MoreSettings {...{ draft, change }} />}
       <button type="submit" class="button main" data-act="consume" disabled={topics.length === 0}>
         {t`Add`}
       </button>

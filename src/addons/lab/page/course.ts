@@ -1,10 +1,12 @@
 // Tracks the learner's position in the lessons. A completed step stays completed. The learner can
 // always restart or skip a step, because replaying the `do:` lines reaches its start or its end.
+import { type Concepts, EVERYTHING } from '../concepts.ts'
 import { holds } from '../conditions.ts'
 import type { Setup } from '../events.ts'
 import { t } from '../language.ts'
 import type { Lesson, Step } from '../lesson.ts'
 import { indexOfLesson, type Library, type NamedLesson } from '../library.ts'
+import { findStep, numberOfStep } from '../moved-steps.ts'
 import { type NearMiss, nearMiss } from '../near-miss.ts'
 import type { BookmarkStore } from './bookmark-store.ts'
 import {
@@ -39,6 +41,8 @@ export class Course {
   /** The number of clusters opened so far. Forms and selections reset when it changes. */
   openings = 0
   language: string
+  /** Whether the learner has chosen to see the concepts that the step hides. */
+  showsEverything = false
   /** Returns a message that explains why the page is not showing what was requested. */
   notice: (() => string) | undefined
   /**
@@ -68,7 +72,11 @@ export class Course {
     this.language = urlOptions.language
     this.#isEmbedded = urlOptions.form === 'embed'
     this.#openInitialLesson(urlOptions)
-    player.listen(() => this.#evaluateChecks())
+    player.listen(() => {
+      this.#evaluateChecks()
+      const { concepts } = this
+      for (const run of player.runs) if (run.concepts !== concepts) run.rebuildNarration(concepts)
+    })
   }
 
   /** The current lesson in the page's language. */
@@ -78,6 +86,10 @@ export class Course {
 
   get name(): string {
     return this.#named?.name ?? ''
+  }
+
+  get concepts(): Concepts {
+    return this.showsEverything ? EVERYTHING : (this.#current?.concepts ?? EVERYTHING)
   }
 
   get isDone(): boolean {
@@ -116,15 +128,19 @@ export class Course {
   }
 
   get address(): string {
-    const { version } = this.library
-    return addressOf(this.#player, { version, lesson: this.name, step: this.step })
+    const { version, lessons } = this.library
+    const [step, isFocused] = [numberOfStep(lessons, this.index, this.step), !this.showsEverything]
+    return addressOf(this.#player, { version, lesson: this.name, step, isFocused })
   }
 
   /** Opens a lesson at its saved step. */
   choose(index: number): void {
     const name = this.library.lessons[index]?.name ?? ''
     const { steps } = this.bookmarks.now
-    this.startAt(Object.hasOwn(steps, name) ? steps[name]! : 0, index)
+    this.#startAtNumber(Object.hasOwn(steps, name) ? steps[name]! : 0, index)
+    // Follow a moved step only once, so that its former lesson can still be opened.
+    if (this.index !== index)
+      this.bookmarks.change({ steps: { ...this.bookmarks.now.steps, [name]: 0 } })
   }
 
   /** Opens a new cluster for the lesson `index`, and replays the steps before step `wanted`. */
@@ -228,7 +244,9 @@ export class Course {
     const place = sharedRunInUrl()
     if (typeof place === 'object') {
       const index = indexOfLesson(this.library, place.lesson)
-      const step = this.#clampStep(index, place.step)
+      // The actions need the cluster of their own lesson, even if the step has left that lesson.
+      const step = this.#clampStep(index, findStep(this.library.lessons, index, place.step).step)
+      this.showsEverything = place.isFocused !== true
       this.#open(index, { acts: place.acts, until: place.time })
       this.step = this.reached = step
       this.#player.isPlaying = false
@@ -248,11 +266,18 @@ export class Course {
     const found = indexOfLesson(this.library, name)
     const index = found < 0 && name !== NO_LESSON ? 0 : found
     if (urlOptions.step === undefined) this.choose(index)
-    else this.startAt(urlOptions.step, index)
+    else this.#startAtNumber(urlOptions.step, index)
     if (index !== found && urlOptions.lesson !== undefined) this.#reportMissing(urlOptions.lesson)
     if (place === 'damaged') {
       this.notice = () => t`This link is incomplete or damaged, so the shared run cannot be shown.`
     }
+  }
+
+  #startAtNumber(number: number, index: number): void {
+    const found = findStep(this.library.lessons, index, number)
+    this.startAt(found.step, found.index)
+    if (found.index !== index)
+      this.notice = () => t`This step has moved here from lesson ${index + 1}.`
   }
 
   #reportMissing(lesson: string): void {
@@ -302,7 +327,7 @@ export class Course {
     const step = isOver ? 0 : this.#clampStep(this.index, this.reached)
     bookmarks.change({
       last: name,
-      steps: { ...steps, [name]: step },
+      steps: { ...steps, [name]: numberOfStep(this.library.lessons, this.index, step) },
       finished: isOver ? [...new Set([...finished, name])] : finished,
     })
   }

@@ -5,6 +5,7 @@ import type { RecordRow } from '../tables.ts'
 import { CloseButton } from './close-button.tsx'
 import type { Player } from './player.ts'
 import type { Content, Run } from './run.ts'
+import { Shown } from './shown.tsx'
 
 export function MessageView({ player }: { readonly player: Player }) {
   const { run, message } = player.selected ?? {}
@@ -79,16 +80,22 @@ export function RecordView({ place, record, close }: RecordProps) {
         <p>{t`Node ${node} does not have this record at this moment.`}</p>
       ) : (
         <dl>
-          <dt>{t`Key`}</dt>
-          <dd class="mono">{record.key ?? t`none`}</dd>
+          <Shown with="keys">
+            <dt>{t`Key`}</dt>
+            <dd class="mono">{record.key ?? t`none`}</dd>
+          </Shown>
           <dt>{t`Value`}</dt>
           <dd class="mono">{record.value ?? t`null (tombstone)`}</dd>
           <dt>{t`Timestamp`}</dt>
           <dd>{new Date(record.timestamp).toISOString().replace('T', ' ').replace('Z', ' UTC')}</dd>
-          <dt>{t`Leader epoch`}</dt>
-          <dd>{record.epoch}</dd>
-          <dt>{t`Producer ID`}</dt>
-          <dd>{record.producer < 0 ? t`none` : record.producer}</dd>
+          <Shown with="epochs">
+            <dt>{t`Leader epoch`}</dt>
+            <dd>{record.epoch}</dd>
+          </Shown>
+          <Shown with="transactions">
+            <dt>{t`Producer ID`}</dt>
+            <dd>{record.producer < 0 ? t`none` : record.producer}</dd>
+          </Shown>
         </dl>
       )}
     </section>

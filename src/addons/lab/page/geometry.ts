@@ -42,19 +42,19 @@ export function pathOf({ from, bend, to }: Curve): string {
 }
 
 const LANES = 4
-const LANE_PX = 6
+const LANE_PX = 5
 
 /**
- * Returns the SVG path from a consumer to a log. On a narrow stage the consumers are below the
- * nodes, and the path runs up the left margin in one of several lanes.
+ * Returns the SVG path from a consumer to a log. If the consumers are below the
+ * nodes, the path runs up the left margin in one of several lanes.
  */
 export function connector(from: Point, to: Point, index: number): string {
   if (from.x < to.x) {
     const middle = (from.x + to.x) / 2
     return `M${from.x} ${from.y} C${middle} ${from.y} ${middle} ${to.y} ${to.x} ${to.y}`
   }
-  const lane = to.x - LANE_PX * (2 + (index % LANES))
-  return `M${from.x} ${from.y} v-4 H${lane} V${to.y} H${to.x}`
+  const lane = to.x - LANE_PX * (4 + (index % LANES))
+  return `M${from.x} ${from.y} v${-4 - 3 * (index % LANES)} H${lane} V${to.y} H${to.x}`
 }
 
 /** Returns the centres of the elements with the attribute `data-NAME`, by its value. */

@@ -13,6 +13,7 @@ import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { GroupForm } from './consumer-form.tsx'
 import { Popover } from './popover.tsx'
+import { Shown, useConcepts } from './shown.tsx'
 
 /** The lag at which the badge is highlighted. */
 const HIGH_LAG = 5
@@ -24,6 +25,7 @@ interface GroupProps {
 }
 
 export function GroupCard({ group, view, act }: GroupProps) {
+  const concepts = useConcepts()
   const pace = consumersOf(view, group).findLast(isAlive)?.settings
   const coordinator = offsetsPartitionOf(view, group)?.leader ?? -1
   const lag = lagOf(view, group)
@@ -32,22 +34,30 @@ export function GroupCard({ group, view, act }: GroupProps) {
   return (
     <section class="group" data-group={group}>
       <h2>
-        <span class="name">{t`group ${group}`}</span>
-        <span class={`badge ${lag >= HIGH_LAG ? 'warn' : ''}`}>{t`lag ${lag}`}</span>
-        <Popover
-          name={`group ${group}`}
-          class="button icon"
-          label="⋯"
-          title={t`Actions for group ${group}`}
-        >
-          {(close) => <GroupForm {...{ group, pace, act, close }} />}
-        </Popover>
+        <span class="name">{concepts.has('groups') ? t`group ${group}` : group}</span>
+        <Shown with="lag">
+          <span class={`badge ${lag >= HIGH_LAG ? 'warn' : ''}`}>{t`lag ${lag}`}</span>
+        </Shown>
+        <Shown with="tuning">
+          <Popover
+            name={`group ${group}`}
+            class="button icon"
+            label="⋯"
+            title={t`Actions for group ${group}`}
+          >
+            {(close) => <GroupForm {...{ group, pace, act, close }} />}
+          </Popover>
+        </Shown>
       </h2>
       <p class="signs">
-        <span class="faint">
-          {coordinator < 0 ? t`no coordinator` : t`coordinator: node ${coordinator}`}
-        </span>
-        {lags.length > 1 && <span class="faint">{t`lag by partition: ${lags.join(', ')}`}</span>}
+        <Shown with="coordinator">
+          <span class="faint">
+            {coordinator < 0 ? t`no coordinator` : t`coordinator: node ${coordinator}`}
+          </span>
+        </Shown>
+        {concepts.has('lag') && lags.length > 1 && (
+          <span class="faint">{t`lag by partition: ${lags.join(', ')}`}</span>
+        )}
         {twice > 0 && <span class="badge warn">{t`duplicates: ${twice}`}</span>}
         {missed > 0 && <span class="badge bad">{t`${missed} skipped`}</span>}
         {overtaken > 0 && <span class="badge bad">{t`${overtaken} out of order`}</span>}

@@ -10,6 +10,7 @@ import { assignmentsIn } from './assignments.tsx'
 import { colourOf } from './colours.ts'
 import { Word } from './lesson-text.tsx'
 import { problemLabelOf, type PlacedSign, placeSigns, signsOf } from './log-signs.ts'
+import { Shown, useConcepts } from './shown.tsx'
 
 /** The length of the longest note that still leaves room for the offset above a narrow record. */
 const MAX_SHORT_NOTE = 4
@@ -36,6 +37,7 @@ interface LogProps {
 
 export function LogView(props: LogProps) {
   const { view, node, name, from, to, hasOlder, pinned, isDown, select, selected } = props
+  const concepts = useConcepts()
   const key = `${node}/${name}`
   const log = view.logs.get(key)
   if (log === undefined) return null
@@ -44,7 +46,7 @@ export function LogView(props: LogProps) {
   const lost = lostFrom(name, view, node)
   // Consumers read from the leader.
   const isRead = partition?.leader === node
-  const signs = placeSigns(isRead ? signsOf(view, name) : [], props)
+  const signs = placeSigns(isRead ? signsOf(view, name, concepts) : [], props)
   const isAssigned = isRead && assignmentsIn(view).some((assignment) => assignment.log === key)
   const lanes = Math.max(0, ...signs.map(({ lane }) => lane + 1))
   const groups = isRead ? groupsIn(view) : []
@@ -73,12 +75,16 @@ export function LogView(props: LogProps) {
       <div class="log-name">
         {isAssigned && <span class="socket" data-socket={key} />}
         <span class="mono">{isMetadata ? t`metadata` : name}</span>
-        <Role
-          leads={log.state === 'leader'}
-          isInSync={partition?.inSync.includes(node)}
-          isDown={isDown}
-        />
-        <span class="epoch">{isMetadata ? t`term ${log.epoch}` : t`epoch ${log.epoch}`}</span>
+        {(concepts.has('partitions') || concepts.has('replicas')) && (
+          <Role
+            leads={log.state === 'leader'}
+            isInSync={partition?.inSync.includes(node)}
+            isDown={isDown}
+          />
+        )}
+        <Shown with="epochs">
+          <span class="epoch">{isMetadata ? t`term ${log.epoch}` : t`epoch ${log.epoch}`}</span>
+        </Shown>
       </div>
       <ol
         class={`records ${props.isDense ? 'dense' : ''} ${groups.length > 0 ? 'is-read' : ''}`}
@@ -178,13 +184,14 @@ interface CellProps {
 
 function Cell(props: CellProps) {
   const { offset, log, record, before, mishap, signs, isSelected, select } = props
-  const isWatermark = offset === log.highWatermark && offset > log.start
+  const concepts = useConcepts()
+  const isWatermark = concepts.has('replicas') && offset === log.highWatermark && offset > log.start
   const begins = log.segments.includes(offset) && offset > log.start ? 'segment' : ''
   const edge = `${isWatermark ? 'watermark' : ''} ${begins}`
   if (record === undefined) return <OffsetGap {...props} edge={edge} />
   const isOpen = record.isTransactional && offset >= log.lastStable
   const states = [
-    offset < log.highWatermark ? 'committed' : 'pending',
+    offset < log.highWatermark || !concepts.has('replicas') ? 'committed' : 'pending',
     record.value === null && record.marker === null ? 'tombstone' : '',
     record.marker === null ? '' : 'marker',
     isOpen ? 'open' : '',
@@ -192,7 +199,8 @@ function Cell(props: CellProps) {
     record.batch < offset ? 'batched' : '',
     isSelected ? 'selected' : '',
   ]
-  const isNewEpoch = before !== undefined && before.epoch !== record.epoch
+  const isNewEpoch = concepts.has('epochs') && before !== undefined && before.epoch !== record.epoch
+  const title = concepts.has('epochs') ? titleOf(offset, record) : textOf(record)
   const note = props.isAborted ? t`aborted` : mishap
   return (
     <li
@@ -204,7 +212,7 @@ function Cell(props: CellProps) {
         {isNewEpoch && <b> e{record.epoch}</b>}
         {note !== undefined && <b class="note"> {note}</b>}
       </span>
-      <button type="button" class="value" onClick={select} title={titleOf(offset, record)}>
+      <button type="button" class="value" onClick={select} title={title}>
         {textOf(record)}
       </button>
       <Signs signs={signs} />

@@ -1,5 +1,6 @@
 // Computes the annotations on a leader's log: consumer positions, committed offsets, and processing
 // problems.
+import type { Concepts } from '../concepts.ts'
 import { processingStatusOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { type LabelPosition, placeLabels } from '../sign-layout.ts'
@@ -13,7 +14,7 @@ export interface Sign {
   readonly offset: number
 }
 
-export function signsOf(view: View, partition: string): Sign[] {
+export function signsOf(view: View, partition: string, concepts: Concepts): Sign[] {
   const signs: Sign[] = []
   for (const { name, reads } of view.clients.values()) {
     const offset = reads[partition]
@@ -21,7 +22,8 @@ export function signsOf(view: View, partition: string): Sign[] {
   }
   for (const [key, offset] of view.offsets) {
     const [name = '', own] = key.split('/')
-    if (own === partition) signs.push({ kind: 'committed', name, offset })
+    if (own === partition && concepts.has('commits'))
+      signs.push({ kind: 'committed', name, offset })
   }
   return signs
 }

@@ -1,12 +1,14 @@
 // Animates the messages that are in flight. Clicking a message opens its details.
 import type { RefObject } from 'preact'
 import { useLayoutEffect, useRef } from 'preact/hooks'
+import { showsMessage } from '../concepts.ts'
 import { translated } from '../language.ts'
 import type { Message, View } from '../tables.ts'
 import { colourOf } from './colours.ts'
 import { arc, centresIn, type Curve, line, pathOf, type Point, pointAt } from './geometry.ts'
 import { isMain } from './pace.ts'
 import { PRODUCER } from './writer.tsx'
+import { useConcepts } from './shown.tsx'
 
 const MAX_LABEL_LENGTH = 26
 /**
@@ -26,8 +28,11 @@ interface MessagesProps {
 
 export function Messages({ view, time, selected, select, ...shows }: MessagesProps) {
   const layer = useRef<HTMLDivElement>(null)
-  const shown = [...view.messages.values()].filter((message) => isShown(message, shows))
-  const nodes = [...view.nodes.keys()]
+  const concepts = useConcepts()
+  const shown = [...view.messages.values()].filter(
+    (message) => isShown(message, shows) && showsMessage(concepts, view, message),
+  )
+  const nodes = concepts.has('replicas') || shows.showsQuorum ? [...view.nodes.keys()] : []
   useMessagePositions(layer, (places) => {
     for (const element of layer.current!.querySelectorAll<HTMLElement>('[data-message]')) {
       const message = view.messages.get(element.dataset['message']!)
@@ -137,7 +142,7 @@ function useMessagePositions(
       observer.observe(part)
     }
     return () => observer.disconnect()
-  }, [])
+  }, [useConcepts()])
 }
 
 function drawLinks(stage: Element, places: ReadonlyMap<number, Point>): void {

@@ -3,6 +3,7 @@ import type { Action, NodeAction } from '../acts.ts'
 import { phrase, t, translated } from '../language.ts'
 import type { NodeRow, View } from '../tables.ts'
 import { Popover } from './popover.tsx'
+import { useConcepts } from './shown.tsx'
 
 interface MenuProps {
   readonly act: (act: Action) => void
@@ -40,7 +41,7 @@ const PROCESS_ACTIONS: readonly (readonly [NodeAction, string, string])[] = [
 
 export function NodeMenu({ act, id, node, view, showDisk }: MenuProps) {
   const does = (what: Action) => () => act(what)
-  const disk = showDisk && (
+  const disk = useConcepts().has('disk') && showDisk && (
     <button type="button" class="button" data-act={`disk ${id}`} onClick={() => showDisk(id)}>
       {t`Disk`}
     </button>
@@ -72,7 +73,7 @@ export function NodeMenu({ act, id, node, view, showDisk }: MenuProps) {
         onClick={does({ do: isPaused ? 'resume' : 'pause', node: id })}
         title={t`A paused node does nothing, but its connections stay open`}
       >
-        {isPaused ? t`Resume` : t`Pause`}
+        {isPaused ? t`Resume` : <span class="capitalized">{t`pause node ${id}`}</span>}
       </button>
       <button
         type="button"

@@ -1,5 +1,6 @@
 // Renders a lane for each node, with its state and its logs.
 import type { Action } from '../acts.ts'
+import { showsLog, showsNode } from '../concepts.ts'
 import { controllerOf } from '../conditions.ts'
 import { divergenceOf } from '../divergence.ts'
 import { groupsIn, offsetsPartitionOf } from '../group-facts.ts'
@@ -8,6 +9,7 @@ import { METADATA, isInternal, type NodeRow, type View } from '../tables.ts'
 import { Word } from './lesson-text.tsx'
 import { LogView } from './log-row.tsx'
 import { NodeMenu } from './node-menu.tsx'
+import { Shown, useConcepts } from './shown.tsx'
 
 /** The number of segment gaps that add up to the width of one record. */
 const GAPS_PER_CELL = 4
@@ -30,11 +32,14 @@ interface NodesProps {
 }
 
 export function Nodes({ view, act, columns, showsQuorum, selected, select, showDisk }: NodesProps) {
+  const concepts = useConcepts()
+  const nodes = [...view.nodes].filter(([id]) => showsNode(concepts, view, Number(id)))
   const names = [...view.partitions.keys()].filter((name) => !isInternal(name))
   const logs = showsQuorum ? [...names, METADATA] : names
+  const logsOf = (id: string) => logs.filter((name) => showsLog(concepts, view, Number(id), name))
   return (
     <div class="nodes">
-      {[...view.nodes].map(([id, node]) => (
+      {nodes.map(([id, node]) => (
         <article
           key={id}
           class={`node ${node.state}`}
@@ -47,10 +52,12 @@ export function Nodes({ view, act, columns, showsQuorum, selected, select, showD
             </span>
             <h2>{t`Node ${id}`}</h2>
             <NodeSigns id={Number(id)} node={node} view={view} />
-            <NodeMenu act={act} id={Number(id)} node={node} view={view} showDisk={showDisk} />
+            <Shown with="failures">
+              <NodeMenu act={act} id={Number(id)} node={node} view={view} showDisk={showDisk} />
+            </Shown>
           </header>
-          <ElectionVotes node={node} view={view} />
-          {logs.map((name) => (
+          {concepts.has('elections') && <ElectionVotes node={node} view={view} />}
+          {logsOf(id).map((name) => (
             <LogView
               key={name}
               {...{ view, name, selected, select }}
@@ -70,31 +77,39 @@ function Legend({ view }: { readonly view: View }) {
   const clients = [...view.clients.values()]
   return (
     <ul class="legend" aria-label={t`Legend`}>
-      <li>
-        <i class="committed" /> {t`replicated`}
-      </li>
-      <li>
-        <i class="pending" /> {t`written, not yet known to be replicated`}
-      </li>
+      <Shown with="replicas">
+        <li>
+          <i class="committed" /> {t`replicated`}
+        </li>
+        <li>
+          <i class="pending" /> {t`written, not yet known to be replicated`}
+        </li>
+      </Shown>
       {clients.some(({ state }) => state === 'open') && (
         <li>
           <i class="open" /> {t`in an open transaction`}
         </li>
       )}
-      <li>
-        <i class="watermark" /> <Word name="high watermark" />
-      </li>
+      <Shown with="replicas">
+        <li>
+          <i class="watermark" /> <Word name="high watermark" />
+        </li>
+      </Shown>
       {clients.some(({ group }) => group !== null) && (
         <>
           <li>
             <span class="sign reads" /> {t`consumer position`}
           </li>
-          <li>
-            <i class="assignment" /> {t`assigned partition`}
-          </li>
-          <li>
-            <span class="sign committed" /> <Word name="committed offset" />
-          </li>
+          <Shown with="groups">
+            <li>
+              <i class="assignment" /> {t`assigned partition`}
+            </li>
+          </Shown>
+          <Shown with="commits">
+            <li>
+              <span class="sign committed" /> <Word name="committed offset" />
+            </li>
+          </Shown>
         </>
       )}
     </ul>
@@ -108,6 +123,7 @@ interface SignsProps {
 }
 
 function NodeSigns({ id, node, view }: SignsProps) {
+  const concepts = useConcepts()
   const state = {
     down: t`down`,
     failed: t`failed`,
@@ -121,13 +137,13 @@ function NodeSigns({ id, node, view }: SignsProps) {
     <p class="signs">
       {state !== undefined && <span class="badge bad">{state}</span>}
       {node.diskIsFull && <span class="badge bad">{t`disk full`}</span>}
-      {node.state !== 'down' && node.role === 'leader' && (
+      {node.state !== 'down' && node.role === 'leader' && concepts.has('controller') && (
         <span class="badge controller">
           {t`controller`}
-          <span>, {t`term ${node.epoch}`}</span>
+          {concepts.has('elections') && <span>, {t`term ${node.epoch}`}</span>}
         </span>
       )}
-      {node.state !== 'down' && own.length > 0 && (
+      {node.state !== 'down' && own.length > 0 && concepts.has('coordinator') && (
         <span class="badge coordinator" title={own.join(', ')}>
           {own.length === 1 ? t`coordinator of ${own[0]}` : t`coordinator of ${own.length} groups`}
         </span>

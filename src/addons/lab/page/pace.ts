@@ -1,4 +1,5 @@
 // Decides which messages are important to show, and when the cluster is idle.
+import { type Concepts, showsMessage } from '../concepts.ts'
 import { isInternal, type Message, type View } from '../tables.ts'
 
 /**
@@ -20,8 +21,10 @@ const MAIN = new Set([
   'WriteTxnMarkers',
 ])
 
-export function isQuiet(view: View): boolean {
-  for (const message of view.messages.values()) if (isMain(message)) return false
+export function isQuiet(view: View, concepts: Concepts): boolean {
+  for (const message of view.messages.values())
+    if (isMain(message) && showsMessage(concepts, view, message)) return false
+  if (!concepts.has('replicas')) return true
   for (const [name, { leader }] of view.partitions) {
     if (isInternal(name)) continue
     const log = view.logs.get(`${leader}/${name}`)

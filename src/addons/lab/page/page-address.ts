@@ -7,7 +7,7 @@ import type { Player } from './player.ts'
 export interface UrlOptions {
   /** A lesson's name, or `none` for the sandbox. */
   readonly lesson: string | undefined
-  /** The zero-based step index. The URL counts from 1. */
+  /** The zero-based step number. The URL counts from 1. */
   readonly step: number | undefined
   readonly language: string | undefined
   readonly form: 'page' | 'embed' | 'handout'
@@ -66,7 +66,7 @@ export function sharedRunInUrl(): SharedRun | 'damaged' | undefined {
 /** Returns a link to the displayed moment, including all actions that led to it. */
 export function addressOf(
   player: Player,
-  where: Pick<SharedRun, 'version' | 'lesson' | 'step'>,
+  where: Pick<SharedRun, 'version' | 'lesson' | 'step' | 'isFocused'>,
 ): string {
   const { time, run } = player
   const acts = run.acts.filter(({ at }) => at <= time)

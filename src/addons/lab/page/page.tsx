@@ -15,6 +15,7 @@ import { Stage } from './stage.tsx'
 import { Failure } from './start-over.tsx'
 import { Timeline } from './timeline.tsx'
 import { EmbeddedBar, TopBar } from './top-bar.tsx'
+import { ShownConcepts } from './shown.tsx'
 
 interface PageProps {
   readonly player: Player
@@ -72,10 +73,12 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
       <main>
         {steps}
         <StepInstructions.Provider value={lesson?.steps[step]?.does}>
-          <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+          <ShownConcepts.Provider value={course.concepts}>
+            <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+          </ShownConcepts.Provider>
         </StepInstructions.Provider>
       </main>
-      <Timeline player={player} />
+      <Timeline player={player} course={course} />
     </div>
   )
 }

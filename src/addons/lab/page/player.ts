@@ -244,7 +244,7 @@ export class Player {
     const shown = this.shown.filter(({ failure }) => failure === undefined)
     if (!this.isPlaying || shown.length === 0 || this.#isWaiting) return
     const chosen = SPEEDS[this.speed]!
-    const isNothing = shown.every(({ recording }) => isQuiet(recording.view))
+    const isNothing = shown.every(({ recording, concepts }) => isQuiet(recording.view, concepts))
     const isSkipping = this.skipsQuiet && chosen < QUIET_SPEED && isNothing
     const maxMs = standardAction(this.#pendingLines[0] ?? '').startsWith('drop ')
       ? MAX_DROP_FRAME_MS

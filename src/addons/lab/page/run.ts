@@ -1,5 +1,6 @@
 // The page's side of one run: its recording, and the worker that executes it.
 import type { Action, RecordedAction } from '../acts.ts'
+import { EVERYTHING } from '../concepts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { t } from '../language.ts'
 import type { Step } from '../lesson.ts'
@@ -37,6 +38,8 @@ export class Run {
   readonly hasPast: boolean
   readonly recording = new Recording()
   moments: Moment[] = []
+  /** The concepts that the narration uses. */
+  concepts = EVERYTHING
   /**
    * Whether the display follows the end of the run. If so, the recording is at most a few frames
    * ahead.
@@ -113,11 +116,12 @@ export class Run {
   }
 
   /** Rebuilds the narration in the page's current language. */
-  rebuildNarration(): void {
+  rebuildNarration(concepts = this.concepts): void {
+    this.concepts = concepts
     const tableStore = new TableStore()
     this.moments = this.recording.events.flatMap((event) => {
       tableStore.play(event.changes)
-      return event.number > 0 ? momentsOf(event, tableStore.view) : []
+      return event.number > 0 ? momentsOf(event, tableStore.view, concepts) : []
     })
   }
 
@@ -178,7 +182,8 @@ export class Run {
   #applyEvent(received: WorkerEvent): LabEvent {
     const event = { ...received, changes: this.#tableStore.learn(received.changes) }
     if (event.number > 0)
-      for (const one of momentsOf(event, this.#tableStore.view)) this.moments.push(one)
+      for (const one of momentsOf(event, this.#tableStore.view, this.concepts))
+        this.moments.push(one)
     return event
   }
 }

@@ -13,6 +13,7 @@ import { Nodes } from './nodes.tsx'
 import type { Player } from './player.ts'
 import type { Run } from './run.ts'
 import { StoryView } from './story-view.tsx'
+import { useSubjectInView } from './subject.ts'
 import { TopicBar } from './topic-bar.tsx'
 
 const GAP_PX = 4
@@ -27,12 +28,16 @@ interface StageProps {
 }
 
 export function Stage({ player, run, selected, select }: StageProps) {
-  const { time, showsAll, showsQuorum } = player
+  const { time, showsAll } = player
+  const { concepts } = run
+  const showsQuorum = player.showsQuorum && concepts.has('elections')
+  const layout = concepts.has('replicas') ? '' : 'leaders-only'
   const { recording } = run
   const { view, shown } = recording
   const [field, columns] = useColumns()
   const act = (what: Action): void => player.act(what, run)
   const [place, show] = useDiskPlace(player, run)
+  useSubjectInView(run, player.other === undefined)
   const showDisk = (node: number): void => show({ node })
   const disk = useMemo(
     () => place && <DiskView {...{ view, place, act, show }} />,
@@ -59,8 +64,8 @@ export function Stage({ player, run, selected, select }: StageProps) {
       {player.other !== undefined && <RunHeader player={player} run={run} />}
       <Caption run={run} time={time} />
       {disk}
-      {topics}
-      <div class={`field-of-play ${hasKeys ? 'with-keys' : ''}`} ref={field}>
+      {concepts.has('settings') && topics}
+      <div class={`field-of-play ${layout} ${hasKeys ? 'with-keys' : ''}`} ref={field}>
         {cluster}
         <Messages
           {...{ view, time, showsAll, showsQuorum }}
@@ -82,7 +87,7 @@ function RunHeader({ player, run }: { readonly player: Player; readonly run: Run
   const { parent, forkedAt, ownActs } = run
   const [first] = ownActs
   const since = t`branched at ${(forkedAt / 1000).toFixed(2)} s`
-  const what = first === undefined ? since : `${since}: ${describeAction(first.act)}`
+  const what = first === undefined ? since : `${since}: ${describeAction(first.act, run.concepts)}`
   return (
     <header class="run-head">
       <b class="run-name">{run.name}</b>

@@ -4,6 +4,7 @@ import type { Action } from '../acts.ts'
 import { t } from '../language.ts'
 import type { ClientRow } from '../tables.ts'
 import { Choice } from './choice.tsx'
+import { Shown } from './shown.tsx'
 
 export const DEFAULT_INTERVAL_MS = 1000
 const INTERVALS_MS = [2000, DEFAULT_INTERVAL_MS, 500]
@@ -56,15 +57,17 @@ export function SteadyCard({ id, flow, topics, act }: SteadyProps) {
           </Choice>
         )}
       </div>
-      <label class="box">
-        <input
-          type="checkbox"
-          name="hot-key"
-          checked={hasHotKey}
-          onChange={() => change({ hasHotKey: !hasHotKey, everyMs })}
-        />{' '}
-        {t`one hot key`}
-      </label>
+      <Shown with="lag">
+        <label class="box">
+          <input
+            type="checkbox"
+            name="hot-key"
+            checked={hasHotKey}
+            onChange={() => change({ hasHotKey: !hasHotKey, everyMs })}
+          />{' '}
+          {t`one hot key`}
+        </label>
+      </Shown>
     </article>
   )
 }

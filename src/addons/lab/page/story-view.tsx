@@ -17,6 +17,7 @@ export function StoryView({ player, run }: StoryProps) {
   while (count > 0 && moments[count - 1]!.at > player.time) count--
   const isAlone = player.other === undefined
   return useMemo(() => {
+    if (count === 0 && !run.concepts.has('failures')) return null
     const known = moments.slice(Math.max(0, count - MAX_MOMENTS), count)
     return (
       <section class="story" aria-label={t`What happened`}>
@@ -34,5 +35,5 @@ export function StoryView({ player, run }: StoryProps) {
         </ol>
       </section>
     )
-  }, [run, count, isAlone])
+  }, [moments, count, isAlone])
 }

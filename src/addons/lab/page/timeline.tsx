@@ -1,6 +1,8 @@
 // The playback controls: play, pause, step, speed and the time slider.
 import { useMemo, useRef } from 'preact/hooks'
+import { EVERYTHING } from '../concepts.ts'
 import { phrase, t, translated } from '../language.ts'
+import type { Course } from './course.ts'
 import { Popover } from './popover.tsx'
 import { type Player, SPEEDS } from './player.ts'
 import type { Run } from './run.ts'
@@ -8,7 +10,8 @@ import type { Run } from './run.ts'
 type Options = Partial<Pick<Player, 'speed' | 'skipsQuiet' | 'showsAll' | 'showsQuorum'>>
 type Change = (what: Options) => void
 
-export function Timeline({ player }: { readonly player: Player }) {
+export function Timeline({ player, course }: { readonly player: Player; readonly course: Course }) {
+  const showsTime = course.concepts.has('time')
   const { shown, runs } = player
   const { time, end } = useClock(player)
   const change: Change = (what) => {
@@ -17,8 +20,8 @@ export function Timeline({ player }: { readonly player: Player }) {
   }
   return (
     <footer class="timeline">
-      <Buttons {...{ player, change }} />
-      <div class="track">
+      <Buttons {...{ player, change, showsTime }} />
+      <div class="track" hidden={!showsTime}>
         {shown.map((run) => (
           <Marks key={run.name} run={run} end={end} isAlone={shown.length === 1} />
         ))}
@@ -36,9 +39,25 @@ export function Timeline({ player }: { readonly player: Player }) {
         {(time / 1000).toFixed(2)} s
       </output>
       {runs.length > 1 && <Runs player={player} />}
-      <Popover name="view" label={t`View`} side="end">
-        {() => <View {...{ player, change }} />}
-      </Popover>
+      {(course.lesson?.steps[course.step]?.concepts ?? EVERYTHING) !== EVERYTHING && (
+        <label class="box">
+          <input
+            type="checkbox"
+            name="everything"
+            checked={course.showsEverything}
+            onChange={() => {
+              course.showsEverything = !course.showsEverything
+              player.changed()
+            }}
+          />
+          {t`Show everything`}
+        </label>
+      )}
+      {showsTime && (
+        <Popover name="view" label={t`View`} side="end">
+          {() => <View {...{ player, change }} />}
+        </Popover>
+      )}
     </footer>
   )
 }
@@ -75,7 +94,7 @@ interface PartProps {
   readonly change: Change
 }
 
-function Buttons({ player, change }: PartProps) {
+function Buttons({ player, change, showsTime }: PartProps & { readonly showsTime: boolean }) {
   const { isPlaying, speed } = player
   return (
     <div class="buttons">
@@ -83,6 +102,7 @@ function Buttons({ player, change }: PartProps) {
         type="button"
         class="button icon"
         data-act="back"
+        hidden={!showsTime}
         aria-label={t`Back`}
         title={t`Go back to the previous event (←)`}
         onClick={() => player.back()}
@@ -103,6 +123,7 @@ function Buttons({ player, change }: PartProps) {
         type="button"
         class="button"
         data-act="step"
+        hidden={!showsTime}
         onClick={() => player.step()}
         title={t`Advance to the next event (→)`}
       >
@@ -144,7 +165,9 @@ const CHOICES = [
 function View({ player, change }: PartProps) {
   return (
     <div class="settings">
-      {CHOICES.map(([name, text]) => (
+      {CHOICES.filter(
+        ([name]) => name !== 'showsQuorum' || player.run.concepts.has('elections'),
+      ).map(([name, text]) => (
         <label key={name} class="box">
           <input
             type="checkbox"
@@ -209,7 +232,7 @@ function Marks({ run, end, isAlone }: MarksProps) {
     return important
       .slice(-MAX_MARKS)
       .map(({ at, tone }, i) => <i key={i} class={tone} style={{ '--at': at }} />)
-  }, [run, moments.length])
+  }, [moments, moments.length])
   return (
     <div class="marks" aria-hidden="true" style={{ '--end': end }}>
       {!isAlone && <b>{run.name}</b>}

@@ -6,6 +6,7 @@ import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { Popover } from './popover.tsx'
+import { useConcepts } from './shown.tsx'
 import { topicsOf } from './topics.ts'
 
 const TOPIC_SETTINGS = [
@@ -83,7 +84,9 @@ interface SettingsProps extends BarProps {
 }
 
 function Settings({ owner, view, act, close }: SettingsProps) {
-  const known = owner === null ? BROKER_SETTINGS : TOPIC_SETTINGS
+  const showsReplicas = useConcepts().has('replicas')
+  const all = owner === null ? BROKER_SETTINGS : TOPIC_SETTINGS
+  const known = all.filter((key) => showsReplicas || !/replicas|election/.test(key))
   const [name, setName] = useState(known[0]!)
   const [other, setOther] = useState('')
   const [value, setValue] = useState('')

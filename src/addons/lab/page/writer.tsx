@@ -7,6 +7,7 @@ import type { View, WriteRow } from '../tables.ts'
 import { AS_TYPED, Choice } from './choice.tsx'
 import { colourOf } from './colours.ts'
 import { topicsOf } from './topics.ts'
+import { Shown, useConcepts } from './shown.tsx'
 
 export const PRODUCER = 101
 const MAX_WRITES = 5
@@ -23,7 +24,13 @@ interface WriterProps {
 }
 
 export function Writer({ view, act }: WriterProps) {
-  const [draft, setDraft] = useState(EMPTY)
+  const concepts = useConcepts()
+  const [typed, setDraft] = useState(EMPTY)
+  // A hidden field has no effect, even if it was changed while everything was shown.
+  const draft = { ...typed }
+  if (!concepts.has('keys')) draft.key = EMPTY.key
+  if (!concepts.has('acks')) draft.acks = EMPTY.acks
+  if (!concepts.has('settings')) draft.deletes = EMPTY.deletes
   const change = (what: Partial<Draft>): void => setDraft((now) => ({ ...now, ...what }))
   const ownWrites = useShownAcks(view, (acks) => change({ acks }))
   const example = EXAMPLES[view.writes.size % EXAMPLES.length]!
@@ -59,7 +66,7 @@ export function Writer({ view, act }: WriterProps) {
         </button>
       </div>
       <Options {...{ draft, change, topics, transactions }} />
-      {draft.key.trim() !== '' && (
+      {draft.key.trim() !== '' && concepts.has('settings') && (
         <label class="box">
           <input
             type="checkbox"
@@ -103,30 +110,34 @@ interface OptionsProps {
 function Options({ draft, change, topics, transactions }: OptionsProps) {
   return (
     <div class="options">
-      <label>
-        {t`key`}
-        <input
-          class="field"
-          name="key"
-          {...AS_TYPED}
-          maxLength={1000}
-          placeholder={t`none`}
-          value={draft.key}
-          onInput={({ currentTarget }) => change({ key: currentTarget.value })}
-        />
-      </label>
-      <Choice
-        label="acks"
-        name="acks"
-        value={draft.acks}
-        choose={(acks) => change({ acks, transaction: '' })}
-      >
-        {[
-          ['all', 'all'],
-          ['1', t`1 (leader)`],
-          ['0', t`0 (none)`],
-        ]}
-      </Choice>
+      <Shown with="keys">
+        <label>
+          {t`key`}
+          <input
+            class="field"
+            name="key"
+            {...AS_TYPED}
+            maxLength={1000}
+            placeholder={t`none`}
+            value={draft.key}
+            onInput={({ currentTarget }) => change({ key: currentTarget.value })}
+          />
+        </label>
+      </Shown>
+      <Shown with="acks">
+        <Choice
+          label="acks"
+          name="acks"
+          value={draft.acks}
+          choose={(acks) => change({ acks, transaction: '' })}
+        >
+          {[
+            ['all', 'all'],
+            ['1', t`1 (leader)`],
+            ['0', t`0 (none)`],
+          ]}
+        </Choice>
+      </Shown>
       {topics.length > 1 && (
         <Choice
           label={t`to`}

@@ -1,0 +1,33 @@
+// `?step=`, shared links and saved progress identify a step by a zero-based number. A step keeps
+// its number when a built-in lesson is rearranged, so the number can differ from its position.
+import type { NamedLesson } from './library.ts'
+
+type Lessons = readonly Pick<NamedLesson, 'name' | 'steps'>[]
+
+/** The numbers of the steps of each rearranged lesson, in their current order. */
+const NUMBERS = { '03-groups': [0, 1, 2, 3, 7], '10-raft': [0, 1, 2, 3, 8, 5, 6, 7, 4] }
+/** The steps that moved from 03-groups to 10-raft: their new positions by their old numbers. */
+const MOVED: Readonly<Record<number, number>> = { 4: 5, 5: 6, 6: 7 }
+
+export function numberOfStep(lessons: Lessons, index: number, step: number): number {
+  return numbersOf(lessons, index)[step] ?? step
+}
+
+/** Returns the lesson and the position of the step that has `number` in the lesson `index`. */
+export function findStep(lessons: Lessons, index: number, number: number) {
+  const numbers = numbersOf(lessons, index)
+  const moved = numbers === NUMBERS['03-groups'] ? MOVED[number] : undefined
+  const target = indexOfBuiltIn(lessons, '10-raft')
+  if (moved !== undefined && target >= 0) return { index: target, step: moved }
+  return { index, step: numbers.includes(number) ? numbers.indexOf(number) : number }
+}
+
+function numbersOf(lessons: Lessons, index: number): readonly number[] {
+  const found = Object.entries(NUMBERS).find(([name]) => indexOfBuiltIn(lessons, name) === index)
+  return found !== undefined && found[1].length === lessons[index]?.steps.length ? found[1] : []
+}
+
+/** A teacher's lesson with the same name comes first, and the built-in lesson then ends in `+`. */
+function indexOfBuiltIn(lessons: Lessons, name: string): number {
+  return lessons.findLastIndex((lesson) => lesson.name.replace(/\++$/, '') === name)
+}

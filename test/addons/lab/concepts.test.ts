@@ -1,0 +1,87 @@
+// Tests `show:` lines, the narration without hidden concepts, and the numbers of moved steps.
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { EVERYTHING } from '../../../src/addons/lab/concepts.ts'
+import { Lab } from '../../../src/addons/lab/lab.ts'
+import { readLesson } from '../../../src/addons/lab/lesson.ts'
+import { readLibrary } from '../../../src/addons/lab/library.ts'
+import { findStep, numberOfStep } from '../../../src/addons/lab/moved-steps.ts'
+import { playSteps } from '../../../src/addons/lab/script.ts'
+import { momentsOf } from '../../../src/addons/lab/story.ts'
+import { lessonFiles } from './lesson-files.ts'
+
+const files = lessonFiles().map(([name, text]) => ({ name: name.replace('.md', ''), text }))
+const { lessons } = readLibrary({ version: '1', files })
+const released = (name: string) => readFileSync(`test/release/67f899a0/lessons/${name}.md`, 'utf8')
+
+test('a show: line applies from its step onwards, and the default is everything', () => {
+  const { steps } = readLesson(
+    '# A\nshow: the quorum\n## 1\n## 2\nshow: only keys\n## 3\nshow: also acks\n## 4',
+  )
+  expect(steps.map(({ concepts }) => [...concepts])).toEqual([
+    [...EVERYTHING],
+    ['keys'],
+    ['keys', 'acks'],
+    ['keys', 'acks'],
+  ])
+})
+
+test('an unknown concept is an error in the settings, and text with a warning in a step', () => {
+  expect(() => readLesson('# A\nshow: only kees\n## 1')).toThrow(/^Line 2: .*kees/)
+  const warnings: string[] = []
+  const { steps } = readLesson('# A\n## 1\nshow: only the slides', (one) => warnings.push(one))
+  expect(steps[0]!.text).toEqual(['show: only the slides'])
+  expect(warnings).toEqual([expect.stringContaining('concepts')])
+})
+
+const WORDS = {
+  groups: /group/i,
+  commits: /commit/,
+  replicas: /replica(?!tion factor)|ISR/,
+  acks: /acks/,
+  controller: /controller/,
+  epochs: /epoch/,
+  elections: /vote|\bterm\b/,
+  coordinator: /coordinator/,
+}
+
+test.for(lessons.slice(0, 10))(
+  'the narration of $name names no hidden concept',
+  async ({ setup, steps }) => {
+    const lab = await Lab.start(setup)
+    for (const step of steps) {
+      let story = ''
+      await playSteps(lab, [step], (event) => {
+        for (const { text } of momentsOf(event, lab.view, step.concepts)) story += `${text}\n`
+      })
+      const hidden = [...EVERYTHING].filter((concept) => !step.concepts.has(concept))
+      expect(
+        hidden.filter((concept) => WORDS[concept]?.test(story)),
+        story,
+      ).toEqual([])
+    }
+  },
+)
+
+test('every step is found by its number', () => {
+  for (const [index, { steps }] of lessons.entries())
+    for (const step of steps.keys())
+      expect(findStep(lessons, index, numberOfStep(lessons, index, step))).toEqual({ index, step })
+})
+
+test.for([
+  [2, 4, 'Kill the group coordinator'],
+  [2, 5, 'Use the consumer protocol'],
+  [2, 6, 'Watch an incremental rebalance'],
+  [2, 7, 'Try it in a terminal'],
+  [9, 4, 'Try it in a terminal'],
+] as const)('lesson index %i, step number %i is still "%s"', ([lesson, number, title]) => {
+  const { index, step } = findStep(lessons, lesson, number)
+  expect(lessons[index]!.steps[step]!.title).toBe(title)
+})
+
+test("the steps of a teacher's copy of a lesson do not move", () => {
+  const copy = { name: '03-groups', text: released('03-groups') }
+  const library = readLibrary({ version: '1', files: [copy, ...files] })
+  expect(findStep(library.lessons, 0, 4)).toEqual({ index: 0, step: 4 })
+})
