@@ -18,7 +18,7 @@ const ELECTIONS: Condition[] = [
   [
     /^Node (\d) missed its heartbeats, /,
     (run, id) =>
-      brokerOf(run, id).fenced && brokerOf(run, id).epoch === run.imageBefore.brokers.get(id).epoch,
+      wasFenced(run, id) && brokerOf(run, id).epoch === run.imageBefore.brokers.get(id).epoch,
   ],
   [/^Node (\d) gave up leadership, /, (run, id) => isActive(run, id) && run.filledDisks.has(id)],
   [
@@ -365,4 +365,11 @@ function fetchedOffset(run, consumer, name) {
   const { topics } = run.lastBody(consumer, 'OffsetFetch', false).groups[0]
   const topic = topics.find((one) => one.topicId === topicId || `${one.name}-${index}` === name)
   return topic?.partitions.find((one) => one.partitionIndex === index)?.committedOffset ?? -1
+}
+
+/** One commit can fence a broker and unfence it again, which only the metadata log shows. */
+function wasFenced(run, id) {
+  const isFencing = ([key, { value }]) =>
+    Number(key.split('/')[2]) >= run.imageBefore.offset && value === `broker ${id} fenced`
+  return brokerOf(run, id).fenced || [...run.lab.view.records].some(isFencing)
 }
