@@ -55,7 +55,12 @@ export class SliceQueue {
     this.#tasks.push(steps)
     if (this.#running) return
     this.#running = true
-    this.#runNextTask()
+    inSlices(this.#clock, this.#steps(), (error) => {
+      this.#running = false
+      // Only `onError` itself can have thrown this.
+      if (error !== undefined) throw error
+      for (const done of this.#waiting.splice(0)) done()
+    })
   }
 
   /** Calls `done` when the queue is empty, or immediately if it is already idle. */
@@ -64,16 +69,16 @@ export class SliceQueue {
     else done()
   }
 
-  #runNextTask(): void {
-    const work = this.#tasks.shift()
-    if (work === undefined) {
-      this.#running = false
-      for (const done of this.#waiting.splice(0)) done()
-      return
+  /** The tasks share their time slices, because many short tasks can take as long as a long one. */
+  *#steps(): Generator<void, void> {
+    while (this.#tasks.length > 0) {
+      const task = this.#tasks.shift()!
+      try {
+        while (task.next().done !== true) yield
+      } catch (error) {
+        this.#onError(error)
+      }
+      if (this.#tasks.length > 0) yield
     }
-    inSlices(this.#clock, work, (error) => {
-      if (error !== undefined) this.#onError(error)
-      this.#runNextTask()
-    })
   }
 }

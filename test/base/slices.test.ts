@@ -70,3 +70,16 @@ test('a queue runs tasks in order, continues after a failure, and reports when i
   expect(said).toEqual(['idle at once', ...first, 'second', 'Error: broken', '0', 'idle'])
   expect(queue.isIdle).toBe(true)
 })
+
+test('short tasks in a queue share one time slice', () => {
+  const { clock, virtual, step } = worked()
+  const queue = new SliceQueue(clock, (error) => expect.unreachable(String(error)))
+  function* task(left: number): Generator<void> {
+    yield step()
+    if (left > 1) queue.add(task(left - 1))
+  }
+  queue.add(task(100))
+  expect(clock.monotonic()).toBe(SLICE_MS)
+  virtual.settle()
+  expect([clock.monotonic(), queue.isIdle]).toEqual([100, true])
+})
