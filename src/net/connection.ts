@@ -495,14 +495,14 @@ export class Connection implements SocketEvents, BudgetHolder {
   /**
    * Starts a short grace period after the peer has closed its side. If the peer only stopped
    * sending, it can still receive prompt responses. If it is gone, its parked requests must be
-   * dropped.
+   * dropped. A paused Produce request is kept, because the next one would overtake it.
    */
   #scheduleHalfCloseTimeout(): void {
     if (this.#halfCloseTimeout !== null) return
     const { clock, deadlines } = this.#context
     this.#halfCloseTimeout = deadlines.set(clock.monotonic() + HALF_CLOSED_MS, () => {
       this.#halfCloseTimeout = null
-      if (!this.isServing()) return
+      if (!this.isServing() || this.#blockedBy?.hasEffectsToCome === true) return
       this.#blockedBy = null
       this.#responses.abandonParked()
       this.#queueFlush()

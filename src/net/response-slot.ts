@@ -16,6 +16,8 @@ export interface SlotOwner<Owner extends SlotOwner<Owner>> {
 
 export class ResponseSlot<Owner extends SlotOwner<Owner>> {
   readonly connection: Owner
+  /** True if later requests must wait for this one even after the peer has closed its side. */
+  hasEffectsToCome = false
   /** The following fields are for use by the connection and its queue only. */
   next: ResponseSlot<Owner> | null = null
   state: SlotState = 'waiting'

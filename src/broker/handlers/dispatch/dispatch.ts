@@ -356,7 +356,10 @@ class PendingRequest implements RequestContext<unknown>, DeferredResponse<unknow
 
   defer(order?: 'effects to come'): DeferredResponse<unknown> {
     this.#state = 'waiting'
-    if (order !== undefined) this.#isOrderFixed = false
+    if (order !== undefined) {
+      this.#isOrderFixed = false
+      this.#slot.hasEffectsToCome = true
+    }
     return this
   }
 
