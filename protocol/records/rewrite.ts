@@ -70,14 +70,19 @@ export function* rewriteRecords(
     },
   )
   let fault: CodecFault | undefined
-  for (;;) {
-    const step = steps.next()
-    yield* chunker.encode()
-    if (step.done === true) {
-      fault = step.value
-      break
+  try {
+    for (;;) {
+      const step = steps.next()
+      yield* chunker.encode()
+      if (step.done === true) {
+        fault = step.value
+        break
+      }
+      yield
     }
-    yield
+  } finally {
+    // Closes the decoder if the caller stops early.
+    steps.return(undefined)
   }
   if (fault !== undefined || cursor.fault !== undefined) return fault ?? cursor.fault!
   return { records: chunker.end(), count, baseTimestamp: baseTimestamp ?? -1 }

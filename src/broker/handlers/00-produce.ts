@@ -38,6 +38,7 @@ export const produce = handle(
   Produce,
   '3-13',
   (context, request) => new PendingProduce(context, request).start(),
+  // The connection may start its next Produce request before this one has its response.
   { orderIsFixed: true },
 )
 
@@ -124,6 +125,7 @@ class PendingProduce {
         const validation = validateBatch(partition, write, BUDGET_BYTES)
         if (validation === undefined) return this.#pauseForLargeBatch(partition, write)
         write.validation = validation
+        write.partition = partition
         write.settings = partition.settings
         // A rejection does not say how much was decompressed, so assume the worst.
         workBytes = 'errorCode' in validation ? BUDGET_BYTES : (validation.workBytes ?? 0)
@@ -177,15 +179,18 @@ class PendingProduce {
   #appendBatch(write: Write): void {
     const { node } = this.#context
     const { response } = write
-    // This broker must be the leader now, and acks=all also needs min.insync.replicas.
+    // Checks the leadership, min.insync.replicas for acks=all, and that acks is 0, 1 or all.
     const partition = findPartition(this.#context, write, this.#acks)
     if (partition === undefined) return
     const verification = this.#admission?.of(write.topic, response.index)
     if (typeof verification === 'number') return response.rejectUnverified(verification)
     write.verification = verification
-    if (partition.settings !== write.settings) {
-      // The topic has changed during a pause. A batch that exceeds the budget keeps its result.
-      write.validation = validateBatch(partition, write, BUDGET_BYTES) ?? write.validation
+    if (partition !== write.partition || partition.settings !== write.settings) {
+      // During a pause, this broker became the leader, or the topic was recreated or reconfigured.
+      // A batch that exceeds the budget keeps its result for this partition, or the client retries.
+      const earlier = partition === write.partition ? write.validation : undefined
+      write.validation = validateBatch(partition, write, BUDGET_BYTES) ?? earlier
+      if (write.validation === undefined) return response.reject(errors.NOT_LEADER_OR_FOLLOWER)
     }
     response.take(partition.append(write))
     notifyAppend(this.#context, partition, write, this.#acks)
@@ -240,7 +245,8 @@ class PendingProduce {
 
   /**
    * Lets the broker serve other connections until `#resume`. This connection starts no further
-   * request until this one has completed, which keeps its records in order.
+   * request until this one has completed, which keeps its records in order. The request continues
+   * even if its client disconnects.
    */
   #pause(): void {
     if (this.#deferred !== undefined) return
@@ -260,7 +266,7 @@ class PendingProduce {
     }
   }
 
-  /** Bytes alone decide whether a request pauses. It then runs in time slices. */
+  /** The budget decides the first pause. After any pause, the request runs in time slices. */
   #mustYield(): boolean {
     if (this.#sliceEndMs === undefined) return this.#budgetBytes <= 0
     return this.#context.node.clock.monotonic() >= this.#sliceEndMs
@@ -284,7 +290,8 @@ class PendingProduce {
 
   *#validateLargeBatch(partition: Partition, write: Write): Generator<void, void> {
     try {
-      if (partition.check(-1) === errors.NONE) {
+      if (partition.state === 'leader') {
+        write.partition = partition
         write.settings = partition.settings
         write.validation = yield* validateInSteps(partition, write)
       }

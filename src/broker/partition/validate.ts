@@ -49,7 +49,7 @@ export interface ValidBatch {
   /** The batch to append instead, if the records had to be re-encoded. */
   readonly rebuilt?: Uint8Array | undefined
   /** The part of the budget that decompressing and re-encoding used. */
-  readonly workBytes?: number
+  workBytes?: number
   readonly hasLinkedBlocks?: boolean
 }
 
@@ -58,6 +58,8 @@ const ZSTD = 4
 const MIN_MESSAGE_BYTES = 14
 /** Re-encoding a byte takes about as long as decompressing this many. */
 const REBUILD_COST = 16
+/** Decoding a block takes time even if the block is empty. */
+const MIN_STEP_COST_BYTES = 4 * 1024
 /** Up to this size, an invalid record is reported even if the rebuilt batch would be too large. */
 const MIN_SCANNED_BYTES = 256 * 1024
 /**
@@ -81,9 +83,15 @@ export function validateBatch(
   const validation = validateInPlace(target, incoming)
   if (validation !== undefined) return validation
   const steps = validateStream(target, incoming, budgetBytes)
-  let step = steps.next()
-  while (step.done !== true) step = steps.next()
-  return step.value
+  for (let cost = 0; cost <= budgetBytes; cost += MIN_STEP_COST_BYTES) {
+    const { done, value } = steps.next()
+    if (done !== true) continue
+    if (value === undefined || 'errorCode' in value) return value
+    value.workBytes = Math.max(value.workBytes ?? 0, cost)
+    return value
+  }
+  steps.return(undefined)
+  return undefined
 }
 
 /** Validates a batch of any size, one block per step. The bytes must stay valid until the end. */

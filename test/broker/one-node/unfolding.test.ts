@@ -3,8 +3,12 @@
 import { beforeEach, expect, test, vi } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { BatchView } from '../../../protocol/records/batch.ts'
 import { StreamingDecoder } from '../../../protocol/records/compression/codecs.ts'
+import { batchWith } from '../../../protocol/records/rewrite.ts'
 import { batchesIn, batchOf } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
@@ -13,6 +17,8 @@ import {
   deleteTopic,
   fetchDraft,
   fetched,
+  newTopic,
+  offsetAt,
   produced,
   produceDraft,
 } from '../../support/requests.ts'
@@ -155,4 +161,68 @@ test('rejects a batch whose topic is deleted during its validation', () => {
   deleteTopic(admin, 'large')
   bench.settle()
   expect(produced(sent.response).errorCode).toBe(errors.UNKNOWN_TOPIC_OR_PARTITION)
+})
+
+/** Builds a snappy batch of one record, with more xerial blocks after the record's block. */
+function withBlocks(hex: string) {
+  const batch = new BatchView(batchOf(['a'], { codec: 2 }))
+  const { attributes, baseTimestamp, maxTimestamp } = batch
+  const records = Buffer.concat([batch.buffer.subarray(61), Buffer.from(hex, 'hex')])
+  const header = { attributes, baseTimestamp, maxTimestamp, count: 1, lastOffsetDelta: 0 }
+  return batchWith(batch, records, header)
+}
+
+function repeated(records: Uint8Array, count: number, acks = 1) {
+  const draft = produceDraft('large', records, { acks })
+  return { ...draft, topicData: Array(count).fill(draft.topicData[0]) }
+}
+
+test('rejects thousands of oversized batches in one request, and accepts a later large batch', () => {
+  const sent = link.send(Produce, 9, repeated(withBlocks('00000005ffffffff07'), 6000))
+  while (bench.clock.runTick());
+  expect(produced(sent.response).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
+  expect(send(large(5, { codec: 3 })).baseOffset).toBe(0)
+})
+
+test.each([
+  [1, 5000],
+  [10, 500],
+])('pauses for %i batches of %i empty blocks', (batches, blocks) => {
+  using next = vi.spyOn(StreamingDecoder.prototype, 'next')
+  const sent = link.send(Produce, 9, repeated(withBlocks('0000000100'.repeat(blocks)), batches))
+  do {
+    expect(next.mock.calls.length).toBeLessThan(4500)
+    next.mockClear()
+  } while (bench.clock.runTick())
+  expect(produced(sent.response).baseOffset).toBe(0)
+})
+
+test.each(['large', 'new'])(
+  'does not append a large batch to a topic that is created during the pause (%s)',
+  (name) => {
+    const admin = bench.link()
+    const draft = produceDraft(name, large(5, { codec: 3 }))
+    const slow = produceDraft('small', large(20, { codec: 3 })).topicData
+    const sent = link.send(Produce, 9, { ...draft, topicData: [...draft.topicData, ...slow] })
+    bench.clock.runTick()
+    admin.send(DeleteTopics, 5, { topicNames: [name], timeoutMs: 1000 })
+    const topics = [newTopic(name, 1, { 'cleanup.policy': 'compact' })]
+    admin.sendRequest(CreateTopics, 5, { topics, timeoutMs: 1000, validateOnly: false })
+    expect(produced(sent.response).errorCode).toBe(errors.NOT_LEADER_OR_FOLLOWER)
+    expect(offsetAt(admin, name, -1).offset).toBe(0)
+  },
+)
+
+test('keeps the order of requests with acks=0 if their client disconnects during a pause', () => {
+  const { clock } = bench
+  link.send(Produce, 9, repeated(large(20, { codec: 3 }), 1, 0))
+  link.send(Produce, 9, repeated(batchOf(['b']), 1, 0))
+  // Closing a link would otherwise run the whole validation before any time has passed.
+  vi.spyOn(clock, 'settle').mockImplementationOnce(() => undefined)
+  link.close()
+  for (let ticks = 0; ticks < 5; ticks++) clock.runTick()
+  for (const end = clock.now() + 1000; clock.now() < end;) clock.fireNext()
+  bench.settle()
+  const { records } = fetched(bench.link().sendRequest(Fetch, 12, fetchDraft('large')))
+  expect(batchesIn(records).map(({ recordCount }) => recordCount)).toEqual([20, 1])
 })

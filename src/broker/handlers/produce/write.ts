@@ -16,7 +16,8 @@ export interface Write extends Mutable<AppendRequest> {
   readonly topic: string
   readonly topicId: string
   readonly response: PartitionResponse
-  /** The topic's settings at the time of the validation. */
+  /** The partition and its settings at the time of the validation. */
+  partition: Partition | undefined
   settings: PartitionSettings | undefined
   /** The request's next write. */
   next: Write | undefined
@@ -38,6 +39,7 @@ export function createWrite(
     version,
     origin: 'client',
     received: connection,
+    partition: undefined,
     settings: undefined,
     validation: undefined,
     verification: undefined,
