@@ -37,9 +37,14 @@ export type RecordBytes = Uint8Array | BatchFault
  * Returns the uncompressed record bytes of a validated batch. The result is a view of the batch, or
  * of the buffer in `codecs`, which the next call overwrites.
  */
-export function recordBytes(batch: BatchView, codecs: Codecs, maxBytes: number): RecordBytes {
+export function recordBytes(
+  batch: BatchView,
+  codecs: Codecs,
+  maxBytes: number,
+  maxBlocks?: number,
+): RecordBytes {
   const compressed = batch.buffer.subarray(batch.start + RECORD_BATCH_OVERHEAD, batch.end)
-  const bytes = codecs.decompress(batch.codec, compressed, maxBytes)
+  const bytes = codecs.decompress(batch.codec, compressed, maxBytes, maxBlocks)
   return typeof bytes === 'string' ? { error: bytes, reason: CODEC_REASONS[bytes] } : bytes
 }
 
@@ -53,12 +58,15 @@ export function smallRecordBytes(
   maxBytes: number,
 ): RecordBytes | undefined {
   const budget = batch.codec === GZIP ? MAX_SMALL_GZIP_BYTES : MAX_SMALL_BYTES
-  const bytes = recordBytes(batch, codecs, Math.min(maxBytes, budget))
+  if (maxBytes <= budget) return recordBytes(batch, codecs, maxBytes)
+  const bytes = recordBytes(batch, codecs, budget, MAX_SMALL_BLOCKS)
   const isTooLarge = !ArrayBuffer.isView(bytes) && bytes.error === 'MESSAGE_TOO_LARGE'
-  return isTooLarge && budget < maxBytes ? undefined : bytes
+  return isTooLarge ? undefined : bytes
 }
 
 const GZIP = 1
+/** Decoding a block takes time even if the block is empty. */
+const MAX_SMALL_BLOCKS = 1024
 const MAX_SMALL_BYTES = 1024 * 1024
 /** gzip is much faster in one call than in steps. */
 const MAX_SMALL_GZIP_BYTES = 4 * MAX_SMALL_BYTES

@@ -17,18 +17,25 @@ export class Codecs {
   /**
    * Returns the decompressed bytes in a buffer that the next call may overwrite. For codec 0 it
    * returns `bytes` itself. It returns an error name instead of throwing: 'MESSAGE_TOO_LARGE' if
-   * the output exceeds `maxBytes`, 'CORRUPT_MESSAGE' for invalid input,
+   * the output exceeds `maxBytes` or `maxBlocks`, 'CORRUPT_MESSAGE' for invalid input,
    * 'UNSUPPORTED_COMPRESSION_TYPE' for an unknown codec, or 'UNKNOWN_SERVER_ERROR' if there is not
    * enough memory.
    */
-  decompress(codec: number, bytes: Uint8Array, maxBytes: number): Uint8Array | CodecFault {
+  decompress(
+    codec: number,
+    bytes: Uint8Array,
+    maxBytes: number,
+    maxBlocks = Infinity,
+  ): Uint8Array | CodecFault {
     this.#lastDecoder?.close()
     if (codec === 0) return bytes
     // This call never pauses, so zlib can take gzip data of any size.
     const whole = codec === 1 ? gunzip(bytes, maxBytes) : undefined
     if (whole !== undefined) return whole
     const decoder = (this.#lastDecoder = new StreamingDecoder(codec, bytes, maxBytes))
-    while (decoder.next(0) >= 0);
+    for (let blocks = 1; decoder.fault === undefined && decoder.next(0) >= 0; blocks++) {
+      if (blocks > maxBlocks) decoder.fault = 'MESSAGE_TOO_LARGE'
+    }
     if (decoder.fault !== undefined) decoder.close()
     return decoder.fault ?? decoder.bytes.subarray(0, decoder.end)
   }

@@ -9,7 +9,7 @@ import { BatchView, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batc
 import { buildBatch } from '../../../protocol/records/builder.ts'
 import { Codecs, StreamingDecoder } from '../../../protocol/records/compression/codecs.ts'
 import { zstdEncode } from '../../../protocol/records/compression/zstd-encode.ts'
-import { decodeRecords, recordBytes } from '../../../protocol/records/decode.ts'
+import { decodeRecords, recordBytes, smallRecordBytes } from '../../../protocol/records/decode.ts'
 import { batchWith, rewriteRecords } from '../../../protocol/records/rewrite.ts'
 import { streamRecords } from '../../../protocol/records/record-stream.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
@@ -268,4 +268,15 @@ describe('chunked batch rewriting', () => {
       if (to === 1) expect(gunzipSync(packed).equals(whole)).toBe(true)
     }
   })
+})
+
+test('a batch with thousands of empty blocks is readable, but does not count as small', () => {
+  const codecs = new Codecs()
+  const plain = buildBatch([{ timestamp: 1, key: null, value: null }], { codec: 2 }, codecs)
+  const empty = Buffer.from('0000000100'.repeat(5000), 'hex')
+  const records = Buffer.concat([plain.subarray(RECORD_BATCH_OVERHEAD), empty])
+  const header = { attributes: 2, baseTimestamp: 1, maxTimestamp: 1, count: 1, lastOffsetDelta: 0 }
+  const padded = batchWith(new BatchView(plain), records, header)
+  expect(decodeRecords(padded, codecs, 8 * MB)).toHaveLength(1)
+  expect(smallRecordBytes(new BatchView(padded), codecs, 8 * MB)).toBeUndefined()
 })
