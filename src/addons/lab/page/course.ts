@@ -119,7 +119,7 @@ export class Course {
   }
 
   /**
-   * Whether to show the unmet checks, which tell the learner what is missing. In a step with a
+   * Whether to show the checks, which tell the learner what is missing. In a step with a
    * question they would reveal the answer, so they stay hidden until the learner acts or the answer
    * is shown.
    */

@@ -200,7 +200,7 @@ function Checks({ course, step }: StepProps) {
     <ul class="checks">
       {step.checks.map((check, i) => {
         const isTrue = course.isDone || course.truths[i] === true
-        if (!isTrue && !course.showsOpenChecks) return null
+        if (!course.isDone && !course.showsOpenChecks) return null
         return (
           <li key={i} class={isTrue ? 'true' : ''}>
             <span aria-label={isTrue ? t`done` : t`not yet`}>{isTrue ? '✓' : '○'}</span>{' '}

@@ -1,5 +1,5 @@
 // The panel that shows one replica's files, the way to an offset in them, and the batch at its end.
-import { useEffect, useRef, useState } from 'preact/hooks'
+import { useEffect, useLayoutEffect, useRef, useState } from 'preact/hooks'
 import type { Action } from '../../acts.ts'
 import {
   batchesOf,
@@ -86,7 +86,8 @@ interface FindProps {
 
 function OffsetForm({ offset, find }: FindProps) {
   const [typed, setTyped] = useState('')
-  useEffect(() => setTyped(String(offset ?? '')), [offset])
+  // A passive effect would run a frame later, and could erase what was typed in the meantime.
+  useLayoutEffect(() => setTyped(String(offset ?? '')), [offset])
   const submit = (event: Event): void => {
     event.preventDefault()
     find(Number(typed))
