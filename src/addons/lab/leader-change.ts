@@ -9,5 +9,6 @@ export function causeOf(
   if (election !== undefined) return election
   if (before.leader < 0) return 'in sync'
   if (cause === 'fenced' || cause === 'restarted' || cause === 'unfit') return 'fenced'
-  return cause === undefined || cause === 'shutdown' || cause === 'preferred' ? cause : 'resigned'
+  if (cause === undefined) return undefined
+  return cause === 'shutdown' || cause === 'preferred' ? cause : 'resigned'
 }

@@ -217,9 +217,10 @@ function* validateStream(
   const mustRebuild = checks.hasGaps || storedCodec(batch, settings) !== batch.codec
   const workBytes = Math.max(checks.scannedBytes, bytes.length) * (mustRebuild ? REBUILD_COST : 1)
   if (workBytes > budgetBytes) return undefined
-  const rebuilt = mustRebuild ? yield* rebuild(batch, target, maxBytes) : undefined
-  if (rebuilt !== undefined && !ArrayBuffer.isView(rebuilt)) return rebuilt
-  return { maxTimestamp: checks.maxTimestamp, rebuilt, workBytes, hasLinkedBlocks }
+  const valid = { maxTimestamp: checks.maxTimestamp, workBytes, hasLinkedBlocks }
+  if (!mustRebuild) return valid
+  const rebuilt = yield* rebuild(batch, target, maxBytes)
+  return ArrayBuffer.isView(rebuilt) ? { ...valid, rebuilt } : rebuilt
 }
 
 function storedCodec(batch: BatchView, { targetCodec }: PartitionSettings): number {

@@ -82,7 +82,7 @@ export class ShardHarness {
   cluster: ClusterView = NO_TOPICS
   #settings: GroupCoordinatorConfig
   readonly events: GroupEvent[] = []
-  readonly losses: GroupTypes['message'][] = []
+  readonly losses = []
   readonly #host: StateMachineHost<GroupTypes>
   readonly #waiting = new Map<number, (outcome: Outcome) => void>()
   #nextToken = 1
