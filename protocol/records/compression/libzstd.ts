@@ -38,7 +38,12 @@ export class Libzstd {
     const input = this.#address + 4 * FIELDS
     const output = input + ROOM_BYTES
     this.#heap.set(bytes, input)
-    this.#fields.set([input, bytes.length, 0, output, ROOM_BYTES, 0])
+    const fields = this.#fields
+    fields[0] = input
+    fields[1] = bytes.length
+    fields[3] = output
+    fields[4] = ROOM_BYTES
+    fields[2] = fields[5] = 0
     // The polyfill throws if it cannot grow the memory.
     this.#status = OUT_OF_MEMORY
     this.#status = this.#wasm.ZSTD_decompressStream(

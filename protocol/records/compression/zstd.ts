@@ -21,6 +21,8 @@ const COMPRESSED = 2
 const MAX_WINDOW_BYTES = 2 ** 27
 /** Releases up to 0.4.0 accepted matches as far back as twice the window plus this. */
 const EXTRA_HISTORY_BYTES = 1.25 * 1024 * 1024
+/** The magic number, no flags, and a window descriptor that `simpleHeader` fills in. */
+const sharedHeader = Uint8Array.of(0x28, 0xb5, 0x2f, 0xfd, 0, 0)
 
 /** Compresses to one frame. `level` has an effect only if node:zlib supports zstd. */
 export function zstdCompress(bytes: Uint8Array, level?: number): Uint8Array {
@@ -97,7 +99,8 @@ function simpleHeader(bytes: Uint8Array, frame: Frame, maxBytes: number): Uint8A
   }
   const log = 31 - Math.clz32(window)
   const eighths = Math.ceil(window / (1 << (log - 3))) - 8
-  return new Uint8Array([0x28, 0xb5, 0x2f, 0xfd, 0, ((log - 10) << 3) + eighths])
+  sharedHeader[5] = ((log - 10) << 3) + eighths
+  return sharedHeader
 }
 
 /**

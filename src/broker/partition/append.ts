@@ -41,9 +41,10 @@ export interface AppendTarget extends ValidationTarget {
 
 /**
  * From this batch size on, the log may keep the request's receive buffer instead of copying the
- * batch. Smaller batches are copied, so that the log holds them in few blocks.
+ * batch. Smaller batches often arrive within one socket read and must then be copied. Keeping the
+ * others would leave the blocks between them half empty.
  */
-const KEPT_FROM_BYTES = 64 * 1024
+const KEPT_FROM_BYTES = 256 * 1024
 
 const view = new BatchView(new Uint8Array(0))
 
