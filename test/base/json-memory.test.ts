@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { LOAD_SOURCE } from '../support/source-process.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const specifierOf = (file) => JSON.stringify(new URL(`../../${file}`, import.meta.url))
 
@@ -17,7 +18,7 @@ test('compacts 12 MB of short strings within a heap of 96 MB', () => {
   expect(runInSmallHeap(program)).toMatch('true')
 })
 
-test('finds a field in an MQTT payload of 8 MB within a heap of 96 MB', () => {
+fullTest('finds a field in an MQTT payload of 8 MB within a heap of 96 MB', () => {
   const program = `import { fieldText } from ${specifierOf('src/addons/mqtt/json-text.ts')}
     console.log(fieldText('[' + '1,'.repeat(4_000_000) + '"last"]', ['4000000']))`
   expect(runInSmallHeap(program)).toMatch('last')

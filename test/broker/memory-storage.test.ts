@@ -2,19 +2,24 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { connectAsync } from 'mqtt'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../base/clock.ts'
 import { createLogger, silentLogger } from '../../base/logger.ts'
 import { Produce } from '../../protocol/api/00-produce.ts'
 import { errors } from '../../protocol/errors.ts'
 import { buildBatch } from '../../protocol/records/index.ts'
 import { startBroker as startLocalBroker } from '../../src/broker/local-broker.ts'
 import { defaultMaxBytes } from '../../src/broker/memory-storage.ts'
+import { commitOffsets } from '../../src/client/group-offsets.ts'
+import { connectClient } from '../../src/client/index.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { startBroker } from '../../src/index.ts'
+import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { MemoryFileSystem } from '../../storage/fs/memory-fs.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { createTopic, produced, produceDraft } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
 const MIB = 2 ** 20
 const config = { 'samsa.memory.max.bytes': String(12 * MIB) }
@@ -51,30 +56,33 @@ async function fill(servers: string) {
   return count
 }
 
-test.each([1, 3])('warns, rejects records and recovers with %d brokers', async (brokers) => {
-  const { kafka, warnings } = await start(brokers)
-  const count = await fill(kafka.bootstrapServers)
-  expect(count * brokers).toBeGreaterThan(16)
-  expect(count * brokers).toBeLessThanOrEqual(24)
-  expect(warnings.filter((line) => line.includes('samsa.memory.max.bytes'))).toEqual([
-    expect.stringContaining('uses 6.0 MB of'),
-    expect.stringContaining('has reached its limit of 12.0 MB'),
-  ])
-  expect(await kafka.records('loop')).toHaveLength(count)
-  await kafka.reset()
-  expect(await fill(kafka.bootstrapServers)).toBeGreaterThanOrEqual(count - 1)
-})
+test.each(sampleAt([0], [1, 3]))(
+  'warns, rejects records and recovers with %d brokers',
+  async (brokers) => {
+    const { kafka, warnings } = await start(brokers)
+    const count = await fill(kafka.bootstrapServers)
+    expect(count * brokers).toBeGreaterThan(16)
+    expect(count * brokers).toBeLessThanOrEqual(24)
+    expect(warnings.filter((line) => line.includes('samsa.memory.max.bytes'))).toEqual([
+      expect.stringContaining('uses 6.0 MB of'),
+      expect.stringContaining('has reached its limit of 12.0 MB'),
+    ])
+    expect(await kafka.records('loop')).toHaveLength(count)
+    await kafka.reset()
+    expect(await fill(kafka.bootstrapServers)).toBeGreaterThanOrEqual(count - 1)
+  },
+)
 
 test('accepts commits when full, and records again after retention or a deletion', async () => {
   const { kafka } = await start()
   const admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
   onTestFinished(() => admin.disconnect())
   await fill(kafka.bootstrapServers)
-  await admin.setOffsets({
-    groupId: 'app',
-    topic: 'loop',
-    partitions: [{ partition: 0, offset: '3' }],
-  })
+  const [host, port] = kafka.bootstrapServers.split(':')
+  const bootstrap = [{ host, port: Number(port) }]
+  const client = await connectClient({ network: tcpNetwork(), clock: systemClock(), bootstrap })
+  onTestFinished(() => client.close())
+  await commitOffsets(client, 'app', new Map([['loop', new Map([[0, 3]])]]))
   expect((await admin.fetchOffsets({ groupId: 'app' }))[0].partitions[0].offset).toBe('3')
   await kafka.clock.advance('8d')
   await expect.poll(() => fill(kafka.bootstrapServers), { timeout: 60_000 }).toBeGreaterThan(16)
@@ -82,10 +90,15 @@ test('accepts commits when full, and records again after retention or a deletion
   await expect.poll(() => fill(kafka.bootstrapServers), { timeout: 60_000 }).toBeGreaterThan(16)
 })
 
-test.each([
-  ['deletion', ['a', 'b', 'c']],
-  ['reset', ['c']],
-])('holds back MQTT messages until a %s frees space', async (remedy, expected) => {
+test.each(
+  sampleAt(
+    [1],
+    [
+      ['deletion', ['a', 'b', 'c']],
+      ['reset', ['c']],
+    ],
+  ),
+)('holds back MQTT messages until a %s frees space', async (remedy, expected) => {
   const { kafka, warnings } = await start(1, { mqttRoutes: ['up => readings'] })
   const admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
   onTestFinished(() => admin.disconnect())

@@ -4,6 +4,7 @@ import { errors } from '../../protocol/errors.ts'
 import { Codecs } from '../../protocol/records/index.ts'
 import { type Client, consume, Consumer, Link, TopicFollower } from '../../src/client/index.ts'
 import { startHarness } from './cluster-harness.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
 const codecs = new Codecs()
 const T0 = { topic: 't', partition: 0 }
@@ -64,21 +65,24 @@ async function startWithBacklog(letters: string) {
   return harness
 }
 
-test.each(NAMES)('%s fetches two responses ahead of a blocked caller, not more', async (name) => {
-  const { cluster, newClient } = await startWithBacklog('abcdef')
-  const offsets = watchFetches()
-  let seen = ''
-  let release: (() => void) | undefined
-  void READERS[name](newClient(), async (letters) => {
-    seen += letters
-    if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
-  })
-  await cluster.pass(3000)
-  expect([seen, offsets()]).toEqual(['a', [0, 1, 2]])
-  release!()
-  await cluster.pass(3000)
-  expect(seen).toBe('abcdef')
-})
+test.each(sampleAt([0], NAMES))(
+  '%s fetches two responses ahead of a blocked caller, not more',
+  async (name) => {
+    const { cluster, newClient } = await startWithBacklog('abcdef')
+    const offsets = watchFetches()
+    let seen = ''
+    let release: (() => void) | undefined
+    void READERS[name](newClient(), async (letters) => {
+      seen += letters
+      if (release === undefined) await new Promise<void>((resolve) => (release = resolve))
+    })
+    await cluster.pass(3000)
+    expect([seen, offsets()]).toEqual(['a', [0, 1, 2]])
+    release!()
+    await cluster.pass(3000)
+    expect(seen).toBe('abcdef')
+  },
+)
 
 test('nothing is prefetched while fetchMaxBytes are buffered, and a seek discards the buffer', async () => {
   const { cluster, newClient, pass } = await startWithBacklog('abcdef')

@@ -6,6 +6,8 @@ import type { ProducerOptions } from '../../src/client/index.ts'
 import type { Network, SocketEvents } from '../../src/net/network.ts'
 import { BrokerHarness } from '../support/broker-harness.ts'
 import { clientOf, passing, recordsOf } from '../support/broker-client.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
 function passedOn(events: SocketEvents): SocketEvents {
   return {
@@ -76,7 +78,7 @@ test('records with several keys arrive once and in order, and each callback is c
   }
 })
 
-test.each([1, 2, 3, 4])(
+test.each(sampleAt([0], [1, 2, 3, 4]))(
   'lost responses do not lose, duplicate or reorder records (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
@@ -131,7 +133,7 @@ function forgetting({ network, clock }: BrokerHarness, forgets: () => boolean): 
   }
 }
 
-test.each([1, 2, 3])(
+test.each(sampleAt([0], [1, 2, 3]))(
   'a producer whose state the broker lost keeps all records in order (seed %i)',
   async (seed) => {
     const random = seededRandom(seed)
@@ -190,7 +192,7 @@ test('close fails pending records and all later ones', async () => {
   ])
 })
 
-test('close fails each of 200,000 records that are queued for one partition', async () => {
+fullTest('close fails each of 200,000 records that are queued for one partition', async () => {
   const { bench, client } = await start(['num.partitions=1'])
   const producer = new Producer({ client })
   await passing(bench, sendAll(producer, 't', [['k', 'v']]))

@@ -100,9 +100,10 @@ class Side implements SocketEvents {
 }
 
 function pattern(length: number): Buffer {
-  const bytes = Buffer.alloc(length)
-  for (let at = 0; at < length; at++) bytes[at] = (at * 31 + (at >>> 8)) & 0xff
-  return bytes
+  // The pattern repeats after 64 KB.
+  const bytes = Buffer.alloc(65_536)
+  for (let at = 0; at < bytes.length; at++) bytes[at] = (at * 31 + (at >>> 8)) & 0xff
+  return Buffer.alloc(length, bytes)
 }
 
 describe.each([

@@ -19,6 +19,7 @@ import { CleanerKit } from '../storage/cleaner/cleaner-kit.ts'
 import { collect } from '../storage/log/log-kit.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { stepUntil, tick } from '../support/until.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-send-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))
@@ -122,7 +123,7 @@ function sliceOf(kit: CleanerKit, offset: number, options: ReadOptions): LogSlic
 
 const ALL = { minOneMessage: true, isFinal: true }
 
-test.each(['deleted', 'compacted'])(
+test.each(sampleAt([0], ['deleted', 'compacted']))(
   'a slow reader still receives all of a segment that is %s',
   async (how) => {
     const kit = logOnDisk(how)

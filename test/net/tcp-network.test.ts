@@ -18,14 +18,15 @@ import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FakeRegion } from './fake-region.ts'
 import { request } from './kit.ts'
 import { counter } from '../support/counter.ts'
+import { sampleSize } from '../support/sample.ts'
 
 const LOOPBACK = { host: '127.0.0.1', port: 0 }
 
 /** Returns a non-repeating byte pattern, so that a misplaced chunk is detected. */
 function pattern(length: number): Buffer {
   const bytes = Buffer.alloc(length)
-  for (let at = 0; at + 4 <= length; at += 4)
-    bytes.writeUInt32LE(Math.imul(at, 2_654_435_761) >>> 0, at)
+  const words = new Uint32Array(bytes.buffer, bytes.byteOffset, length >> 2)
+  for (let i = 0; i < words.length; i++) words[i] = Math.imul(4 * i, 2_654_435_761)
   return bytes
 }
 
@@ -89,7 +90,8 @@ describe.each(['scratch', 'data'] as const)('a TCP listener in %s read mode', (r
     })
     const client = connect(listener.address().port, '127.0.0.1')
     const sent = [request(1, 'park')]
-    for (let i = 0; i < 300; i++) sent.push(request(3, `${i} `.padEnd(i % 3 === 0 ? 300_000 : 50)))
+    for (let i = 0; i < sampleSize(300, 60); i++)
+      sent.push(request(3, `${i} `.padEnd(i % 3 === 0 ? 300_000 : 50)))
     client.write(Buffer.concat(sent))
     await parked
     for (let i = 0; i < 100; i++) await new Promise((resolve) => setImmediate(resolve))
@@ -141,13 +143,14 @@ test.each([
 ])(
   'sends buffers and regions read %s in order, without reading far ahead of a slow reader',
   async (_, mayWait) => {
-    const region = new FakeRegion(pattern(20_000_000), { mayWait })
+    const content = pattern(20_000_000)
+    const region = new FakeRegion(Buffer.from(content), { mayWait })
     const large = pattern(100_000)
     const parts: Part[] = []
     for (let i = 0; i < 100; i++) parts.push(Buffer.from(`small ${i};`))
     parts.push(large, Buffer.from('|'), region, Buffer.from('end'))
     const expected = Buffer.concat(
-      parts.map((part) => (part instanceof Uint8Array ? part : pattern(part.byteLength))),
+      parts.map((part) => (part instanceof Uint8Array ? part : content)),
     )
     const network = tcpNetwork()
     let sentCalls = 0

@@ -9,6 +9,7 @@ import { compileReader, compileWriter } from '../../protocol/schema/compile.ts'
 import { interpretReader, interpretWriter } from '../../protocol/schema/interpret.ts'
 import type { Message } from '../../protocol/schema/message.ts'
 import { once } from './once.ts'
+import { sampleOf, SHORT_STRIDE } from '../support/sample.ts'
 
 const DIRECTORY = path.resolve('test', 'golden', 'messages')
 
@@ -65,7 +66,7 @@ for (const way of ['compiled', 'interpreted'] as const) {
     for (const [name, list] of vectors) {
       test(`reads and writes ${name} as Apache Kafka does`, () => {
         const message = messages.get(name)!
-        for (const vector of list) {
+        for (const vector of sampleOf(list, SHORT_STRIDE)) {
           const at = `${name} v${vector.version} ${vector.case}`
           const bytes = Buffer.from(vector.bytes, 'base64')
           const expected = plain(vector.value, name)

@@ -4,8 +4,10 @@ import { expect, test } from 'vitest'
 import { scenes } from './scenes/scenes.ts'
 import { playShortRun } from './short-run.ts'
 import { seedsOf } from '../support/seeds.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
-test.each(seedsOf(1, 4 * scenes.length, scenes.length))(
+test.each(sampleAt([0, 4, 5], seedsOf(1, 4 * scenes.length, scenes.length)))(
   'seed %i: clients recover automatically',
   async (seed) => {
     const { failure, timeline } = await playShortRun(seed)
@@ -14,7 +16,7 @@ test.each(seedsOf(1, 4 * scenes.length, scenes.length))(
   },
 )
 
-test('the same seed reproduces the same short run', async () => {
+fullTest('the same seed reproduces the same short run', async () => {
   const { timeline } = await playShortRun(1)
   expect((await playShortRun(1)).timeline).toEqual(timeline)
 })

@@ -4,8 +4,10 @@ import { expect, test } from 'vitest'
 import { playLastingRun } from './lasting/lasting-run.ts'
 import { lastingScenes } from './lasting/scenes.ts'
 import { seedsOf } from '../support/seeds.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleAt } from '../support/sample-at.ts'
 
-test.each(seedsOf(0, lastingScenes.length, 4))(
+test.each(sampleAt([3], seedsOf(0, lastingScenes.length, 4)))(
   'seed %i: the cluster keeps working while the faults last',
   async (seed) => {
     const { failure, timeline } = await playLastingRun(seed)
@@ -14,7 +16,7 @@ test.each(seedsOf(0, lastingScenes.length, 4))(
   },
 )
 
-test('the same seed reproduces the same run with lasting faults', async () => {
+fullTest('the same seed reproduces the same run with lasting faults', async () => {
   const { timeline } = await playLastingRun(4)
   expect((await playLastingRun(4)).timeline).toEqual(timeline)
 })

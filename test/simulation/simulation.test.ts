@@ -3,39 +3,38 @@
 import { expect, test } from 'vitest'
 import { seedsOf } from '../support/seeds.ts'
 import { simulate, type SimulationOptions } from '../../src/simulation/simulation.ts'
-import { IS_FULL } from '../support/sample.ts'
+import { sampleSize } from '../support/sample.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const MINUTES = 0.2
-/** The sample has one run with all options, at the end of this file, instead of runs for each. */
-const perOption = test.runIf(IS_FULL)
 
-test.each(seedsOf(1, 30, 1))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
+// The sample has one run with all options, at the end of this file, instead of runs for each.
+fullTest.each(seedsOf(1, 30))('seed %i: a cluster keeps its guarantees under faults', (seed) =>
   play({ seed, minutes: MINUTES }),
 )
 
-perOption.each(seedsOf(31, 5))(
+fullTest.each(seedsOf(31, 5))(
   'seed %i: a cluster keeps its guarantees during partition reassignments',
   (seed) => play({ seed, minutes: MINUTES, nodes: 5, moves: true }),
 )
 
-perOption.each(seedsOf(41, 5))(
+fullTest.each(seedsOf(41, 5))(
   'seed %i: a cluster keeps its guarantees with eligible leader replicas',
   (seed) => play({ seed, minutes: MINUTES, elr: true }),
 )
 
-perOption.each(seedsOf(51, 5))(
+fullTest.each(seedsOf(51, 5))(
   'seed %i: a cluster keeps its guarantees while voters are added and removed',
   (seed) => play({ seed, minutes: MINUTES, voters: true }),
 )
 
-perOption.each(seedsOf(61, 3))(
+fullTest.each(seedsOf(61, 3))(
   'seed %i: a cluster keeps its guarantees with two log directories',
   (seed) => play({ seed, minutes: MINUTES, dirs: true }),
 )
 
-test.runIf(IS_FULL).each([2002])(
-  'seed %i: a cluster keeps its guarantees for a whole minute',
-  (seed) => play({ seed, minutes: 1, moves: true }),
+fullTest.each([2002])('seed %i: a cluster keeps its guarantees for a whole minute', (seed) =>
+  play({ seed, minutes: 1, moves: true }),
 )
 
 async function play(options: SimulationOptions): Promise<void> {
@@ -49,14 +48,14 @@ async function play(options: SimulationOptions): Promise<void> {
 let plain: ReturnType<typeof simulate> | undefined
 const plainRun = () => (plain ??= simulate({ seed: 7, minutes: MINUTES }))
 
-test('a seed produces the same run regardless of how often the checker runs', async () => {
+fullTest('a seed produces the same run regardless of how often the checker runs', async () => {
   const first = await plainRun()
   const second = await simulate({ seed: 7, minutes: MINUTES, lookMs: 7 })
   expect(eventsOf(second)).toEqual(eventsOf(first))
   expect(second.records).toBe(first.records)
 })
 
-test('an extra action changes the timeline but not the injected faults', async () => {
+fullTest('an extra action changes the timeline but not the injected faults', async () => {
   let isDone = false
   const first = await plainRun()
   const second = await simulate({
@@ -79,10 +78,17 @@ function eventsOf({ timeline }) {
   return timeline.filter((line) => !/ node \d leads /.test(line))
 }
 
-test('enables eligible leader replicas in a cluster whose voters change', async () => {
+fullTest('enables eligible leader replicas in a cluster whose voters change', async () => {
   const { failure } = await simulate({ seed: 950_149, minutes: 0.05, elr: true, voters: true })
   expect(failure).toBeUndefined()
 })
 
 test('a cluster keeps its guarantees with all options together', () =>
-  play({ seed: 71, minutes: MINUTES, moves: true, elr: true, voters: true, dirs: true }))
+  play({
+    seed: 71,
+    minutes: sampleSize(MINUTES, 0.1),
+    moves: true,
+    elr: true,
+    voters: true,
+    dirs: true,
+  }))

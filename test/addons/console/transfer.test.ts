@@ -4,6 +4,7 @@ import { recordsIn } from '../../../src/addons/console/page/produce/import-uploa
 import { bytesOf } from '../../../src/addons/console/previews.ts'
 import { CSV_HEAD, csvLineOf, jsonLineOf } from '../../../src/addons/console/transfer.ts'
 import { ConsoleHarness } from './console-harness.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 let harness: ConsoleHarness
 
@@ -55,7 +56,7 @@ test('exported records are imported with the same bytes', async () => {
       const csv = records.map((record) => `${csvLineOf(record)}\n`).join('')
       expect(bytesIn(await read('x.csv', `${CSV_HEAD}\n${csv}`))).toEqual(drafts)
     }),
-    { seed: 1, numRuns: 300 },
+    { seed: 1, numRuns: sampleSize(300) },
   )
 })
 

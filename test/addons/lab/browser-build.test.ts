@@ -5,6 +5,8 @@ import { build } from 'esbuild'
 import { expect, test } from 'vitest'
 import { WORKER_OPTIONS } from '../../../scripts/pages.mjs'
 import { playRandom } from '../../e2e/lab/random-acts.ts'
+import { sampleOf } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PROGRAM = `
 import { Serdes } from './src/addons/streams/serdes.ts'
@@ -42,12 +44,16 @@ test('a stream aggregation works in the build for browsers', async () => {
   ])
 })
 
-test('random actions have the same events in the build for browsers', async () => {
-  const play = (await resultsOf(
-    "export { playRandom as results } from './test/e2e/lab/random-acts.ts'",
-  )) as typeof playRandom
-  for (const seed of [1, 2, 3]) expect(await play(seed)).toEqual(await playRandom(seed))
-}, 120_000)
+fullTest(
+  'random actions have the same events in the build for browsers',
+  async () => {
+    const play = (await resultsOf(
+      "export { playRandom as results } from './test/e2e/lab/random-acts.ts'",
+    )) as typeof playRandom
+    for (const seed of sampleOf([1, 2, 3])) expect(await play(seed)).toEqual(await playRandom(seed))
+  },
+  120_000,
+)
 
 test('a Buffer copies to a plain Uint8Array in the build for browsers', async () => {
   const results = await resultsOf(`export const results = new Uint8Array(5)

@@ -9,6 +9,7 @@ import { findStep, numberOfStep } from '../../../src/addons/lab/moved-steps.ts'
 import { playSteps } from '../../../src/addons/lab/script.ts'
 import { momentsOf } from '../../../src/addons/lab/story.ts'
 import { lessonFiles } from './lesson-files.ts'
+import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
 
 const files = lessonFiles().map(([name, text]) => ({ name: name.replace('.md', ''), text }))
 const { lessons } = readLibrary({ version: '1', files })
@@ -45,7 +46,7 @@ const WORDS = {
   coordinator: /coordinator/,
 }
 
-test.for(lessons.slice(0, 10))(
+test.for(sampleOf(lessons.slice(0, 10), SHORT_STRIDE))(
   'the narration and the tooltips of $name name no hidden concept',
   async ({ setup, steps }) => {
     const lab = await Lab.start(setup)

@@ -14,8 +14,8 @@ import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { playSteps } from '../../../src/addons/lab/script.ts'
 import { momentsOf } from '../../../src/addons/lab/story.ts'
 import type { View } from '../../../src/addons/lab/tables.ts'
-import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
 import { lessonFiles } from './lesson-files.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 /** `story` holds the messages that the lab showed during this step. */
 type Claim = (view: View, story: readonly string[]) => void
@@ -291,7 +291,7 @@ const SEQUELS: Record<
   ],
 }
 
-test.each(sampleOf(lessonFiles(), SHORT_STRIDE))(
+test.each(sampleAt([0, 5, 10], lessonFiles()))(
   '%s can be completed, and its claims hold',
   async (name, text) => {
     const { setup, steps } = readLesson(text)

@@ -11,12 +11,15 @@ import { seedsOf } from '../../support/seeds.ts'
 import { learn, Learner, playFreely } from './learner.ts'
 import { lessonFiles } from './lesson-files.ts'
 import { StoryChecker } from './story-checker.ts'
+import { sampleOf } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const LESSONS = lessonFiles().map(([, text]) => readLesson(text))
 
 // Two consecutive seeds play the same lesson, so each lesson gets both learners who make mistakes
 // and learners who act at random.
-test.each(seedsOf(1, 2))(
+fullTest.each(seedsOf(1, 2))(
   'the learner with seed %i completes a lesson',
   { timeout: 120_000 },
   async (seed) => {
@@ -26,7 +29,7 @@ test.each(seedsOf(1, 2))(
 
 // The fixed seeds have a torn write on an in-sync follower, two leader changes in one commit, and
 // a controller that resigns after its disk was full.
-test.each([...seedsOf(1, 8), 630_197, 854_601_266, 854_601_351, 854_601_363])(
+test.each(sampleAt([0], [...seedsOf(1, 8), 630_197, 854_601_266, 854_601_351, 854_601_363]))(
   'the story of free play with seed %i is true',
   { timeout: 120_000 },
   async (seed) => {
@@ -37,35 +40,50 @@ test.each([...seedsOf(1, 8), 630_197, 854_601_266, 854_601_351, 854_601_363])(
 describe('after a common mistake', () => {
   const six = ['a', 'b', 'c', 'd', 'e', 'f'].map((value) => `write "${value}"`)
   const eager = 'add a consumer to eager, isolation.level=read_uncommitted'
-  test.each([
-    { lesson: 2, step: 1, does: ['write "coffee"'], isDone: false },
-    { lesson: 5, step: 1, does: six, isDone: true },
-    { lesson: 11, step: 1, does: ['write "coffee"', 'write "coffee"'], isDone: false },
-    {
-      lesson: 11,
-      step: 2,
-      does: ['begin payment', 'write "debit"', 'write "credit"'],
-      isDone: false,
-    },
-    {
-      lesson: 13,
-      step: 7,
-      does: ['begin payment', 'write "debit" in payment', 'write "juice" in payment'],
-      isDone: false,
-    },
-    { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
-    { lesson: 3, step: 4, does: ['crash consumer-3', 'clean', 'clean', 'clean'], isDone: false },
-    {
-      lesson: 6,
-      step: 1,
-      does: ['write "3 euros" with key coffee', 'write "2 euros" with key coffee'],
-      isDone: false,
-    },
-    { lesson: 7, step: 2, does: ['pause node 3', 'clean', 'clean', 'write "tea"'], isDone: false },
-    { lesson: 7, step: 2, does: ['write "tea"', 'pause node 3'], isDone: false },
-    { lesson: 11, step: 4, does: ['commit payment', eager, 'clean'], isDone: false },
-    { lesson: 17, step: 4, does: ['give orders 2 partitions'], isDone: false },
-  ])(
+  test.each(
+    sampleOf(
+      [
+        { lesson: 2, step: 1, does: ['write "coffee"'], isDone: false },
+        { lesson: 5, step: 1, does: six, isDone: true },
+        { lesson: 11, step: 1, does: ['write "coffee"', 'write "coffee"'], isDone: false },
+        {
+          lesson: 11,
+          step: 2,
+          does: ['begin payment', 'write "debit"', 'write "credit"'],
+          isDone: false,
+        },
+        {
+          lesson: 13,
+          step: 7,
+          does: ['begin payment', 'write "debit" in payment', 'write "juice" in payment'],
+          isDone: false,
+        },
+        { lesson: 1, step: 4, does: ['add a consumer to readers'], isDone: false },
+        {
+          lesson: 3,
+          step: 4,
+          does: ['crash consumer-3', 'clean', 'clean', 'clean'],
+          isDone: false,
+        },
+        {
+          lesson: 6,
+          step: 1,
+          does: ['write "3 euros" with key coffee', 'write "2 euros" with key coffee'],
+          isDone: false,
+        },
+        {
+          lesson: 7,
+          step: 2,
+          does: ['pause node 3', 'clean', 'clean', 'write "tea"'],
+          isDone: false,
+        },
+        { lesson: 7, step: 2, does: ['write "tea"', 'pause node 3'], isDone: false },
+        { lesson: 11, step: 4, does: ['commit payment', eager, 'clean'], isDone: false },
+        { lesson: 17, step: 4, does: ['give orders 2 partitions'], isDone: false },
+      ],
+      6,
+    ),
+  )(
     'lesson $lesson, step $step is checked correctly and the lesson can be completed',
     async (slip) => {
       const lesson = LESSONS[slip.lesson - 1]!
@@ -78,36 +96,41 @@ describe('after a common mistake', () => {
     },
   )
 
-  test.each([
-    {
-      lesson: 4,
-      from: 3,
-      step: 3,
-      does: [
-        'add a consumer to forgetful',
-        'clean',
-        'add a consumer to forgetful, it commits never',
+  test.each(
+    sampleOf(
+      [
+        {
+          lesson: 4,
+          from: 3,
+          step: 3,
+          does: [
+            'add a consumer to forgetful',
+            'clean',
+            'add a consumer to forgetful, it commits never',
+          ],
+        },
+        {
+          lesson: 8,
+          from: 7,
+          step: 8,
+          does: ['write "cake"', 'set min.insync.replicas=3 of orders', 'write "cake"'],
+        },
+        {
+          lesson: 14,
+          from: 3,
+          step: 3,
+          does: [
+            'stop writing',
+            'clean',
+            'leave all of auto',
+            'add a consumer to auto, it commits by time',
+            'crash a consumer of auto',
+          ],
+        },
       ],
-    },
-    {
-      lesson: 8,
-      from: 7,
-      step: 8,
-      does: ['write "cake"', 'set min.insync.replicas=3 of orders', 'write "cake"'],
-    },
-    {
-      lesson: 14,
-      from: 3,
-      step: 3,
-      does: [
-        'stop writing',
-        'clean',
-        'leave all of auto',
-        'add a consumer to auto, it commits by time',
-        'crash a consumer of auto',
-      ],
-    },
-  ])('earlier actions do not complete step $step of lesson $lesson', async (slip) => {
+      3,
+    ),
+  )('earlier actions do not complete step $step of lesson $lesson', async (slip) => {
     const lesson = LESSONS[slip.lesson - 1]!
     const learner = new Learner(lesson)
     await learner.startAt(slip.from - 1)
@@ -192,7 +215,7 @@ describe('in free play', () => {
     ])
   })
 
-  test('the story does not describe an uncleanly elected leader as in sync', async () => {
+  fullTest('the story does not describe an uncleanly elected leader as in sync', async () => {
     const { story } = await play(
       [
         'create topic teas with 1 partition and 2 replicas',

@@ -2,79 +2,85 @@
 import { expect, test } from 'vitest'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
 import { freeLearner } from './learner.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const LOSE_LAST_REPLICA =
   'kill node 1; write "cake"; clean; kill node 2; start node 1; clean; clean; clean'
 
-test.each([
-  {
-    about: 'the last known leader',
-    setup: '2 replicas',
-    does: `${LOSE_LAST_REPLICA}; start node 2; clean`,
-    says: 'node 2 was the last known leader',
-  },
-  {
-    about: 'an eligible leader replica',
-    setup: '2 replicas, min.insync.replicas=2',
-    does: 'stop node 2; clean; kill node 1; start node 2; clean; clean; clean',
-    says: 'node 2 is an eligible leader replica',
-  },
-  {
-    about: 'the last known leader after a crash of the eligible replica',
-    setup: '2 replicas, min.insync.replicas=2',
-    does: 'kill node 1; clean; kill node 2; start node 2; clean; clean; clean; start node 1; clean',
-    says: 'node 2 was the last known leader',
-  },
-  {
-    about: 'a preferred election despite a cut link',
-    setup: '3 replicas\nbroker: leader.imbalance.check.interval.seconds=10',
-    does: 'stop node 1; clean; start node 1; cut 2 to 3; clean; clean',
-    says: 'Node 1 is the preferred leader',
-  },
-  {
-    about: 'a stopped high watermark',
-    setup: '3 replicas, min.insync.replicas=3',
-    does: 'kill node 3; clean; write "a"; write "b"',
-    says: 'the high watermark stops',
-    never: '“b” was rejected',
-  },
-  {
-    about: 'a retry with acks=1',
-    does: 'write "a" with acks=1; kill node 1; write "b" with acks=1',
-    says: 'the acknowledgment for “b”',
-  },
-  {
-    about: 'the error of a former leader',
-    does: 'write "a"; pause node 1; clean; clean; resume node 1; write "b"',
-    says: 'got NOT_LEADER_OR_FOLLOWER for “b”',
-  },
-  {
-    about: 'no duplicate at a reused offset',
-    setup: '2 replicas, unclean.leader.election.enable=true',
-    does: `add a consumer to r; clean; ${LOSE_LAST_REPLICA}; write "soup"; clean; clean`,
-    says: 'unclean leader election',
-    never: 'processed “soup”',
-  },
-  {
-    about: 'the compaction of an aborted record',
-    setup: '3 replicas, cleanup.policy=compact, segment.ms=100, min.cleanable.dirty.ratio=0.01',
-    does: 'begin t; write "a" with key a in t; abort t; write "b" with key b; write "c" with key c; clean',
-    says: 'removed “a” because its transaction was aborted',
-  },
-  {
-    about: 'a transaction that has failed',
-    setup: '3 replicas, cleanup.policy=compact',
-    does: 'begin t; write "a" in t; write "b" with key b in t; commit t; begin t; write "c" with key c in t; commit t',
-    says: 'Transaction t is committed',
-    never: '“b” failed: a compacted',
-  },
-  {
-    about: 'a committed offset that retention has deleted',
-    setup: '3 replicas, retention.ms=1',
-    does: 'add a consumer to r; write "a"; leave all of r; write "b"; clean; add a consumer to r',
-    says: 'resets its position',
-  },
-])(
+test.each(
+  sampleAt(
+    [0, 1, 4, 8, 10],
+    [
+      {
+        about: 'the last known leader',
+        setup: '2 replicas',
+        does: `${LOSE_LAST_REPLICA}; start node 2; clean`,
+        says: 'node 2 was the last known leader',
+      },
+      {
+        about: 'an eligible leader replica',
+        setup: '2 replicas, min.insync.replicas=2',
+        does: 'stop node 2; clean; kill node 1; start node 2; clean; clean; clean',
+        says: 'node 2 is an eligible leader replica',
+      },
+      {
+        about: 'the last known leader after a crash of the eligible replica',
+        setup: '2 replicas, min.insync.replicas=2',
+        does: 'kill node 1; clean; kill node 2; start node 2; clean; clean; clean; start node 1; clean',
+        says: 'node 2 was the last known leader',
+      },
+      {
+        about: 'a preferred election despite a cut link',
+        setup: '3 replicas\nbroker: leader.imbalance.check.interval.seconds=10',
+        does: 'stop node 1; clean; start node 1; cut 2 to 3; clean; clean',
+        says: 'Node 1 is the preferred leader',
+      },
+      {
+        about: 'a stopped high watermark',
+        setup: '3 replicas, min.insync.replicas=3',
+        does: 'kill node 3; clean; write "a"; write "b"',
+        says: 'the high watermark stops',
+        never: '“b” was rejected',
+      },
+      {
+        about: 'a retry with acks=1',
+        does: 'write "a" with acks=1; kill node 1; write "b" with acks=1',
+        says: 'the acknowledgment for “b”',
+      },
+      {
+        about: 'the error of a former leader',
+        does: 'write "a"; pause node 1; clean; clean; resume node 1; write "b"',
+        says: 'got NOT_LEADER_OR_FOLLOWER for “b”',
+      },
+      {
+        about: 'no duplicate at a reused offset',
+        setup: '2 replicas, unclean.leader.election.enable=true',
+        does: `add a consumer to r; clean; ${LOSE_LAST_REPLICA}; write "soup"; clean; clean`,
+        says: 'unclean leader election',
+        never: 'processed “soup”',
+      },
+      {
+        about: 'the compaction of an aborted record',
+        setup: '3 replicas, cleanup.policy=compact, segment.ms=100, min.cleanable.dirty.ratio=0.01',
+        does: 'begin t; write "a" with key a in t; abort t; write "b" with key b; write "c" with key c; clean',
+        says: 'removed “a” because its transaction was aborted',
+      },
+      {
+        about: 'a transaction that has failed',
+        setup: '3 replicas, cleanup.policy=compact',
+        does: 'begin t; write "a" in t; write "b" with key b in t; commit t; begin t; write "c" with key c in t; commit t',
+        says: 'Transaction t is committed',
+        never: '“b” failed: a compacted',
+      },
+      {
+        about: 'a committed offset that retention has deleted',
+        setup: '3 replicas, retention.ms=1',
+        does: 'add a consumer to r; write "a"; leave all of r; write "b"; clean; add a consumer to r',
+        says: 'resets its position',
+      },
+    ],
+  ),
+)(
   'the story reports $about',
   { timeout: 120_000 },
   async ({ setup = '3 replicas', does, says, never }) => {

@@ -27,6 +27,7 @@ import {
 } from '../../support/requests.ts'
 import { committedValues, readCommitted, TxnProducer } from '../../support/txn-producer.ts'
 import { MirrorHarness } from './mirror-harness.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 function send(link: RawLink, topic: string, batch: Uint8Array) {
   return produced(link.sendRequest(Produce, 9, produceDraft(topic, batch)))
@@ -207,13 +208,18 @@ test('an administrator cannot end a source transaction in a mirrored topic', asy
   await run.stop()
 })
 
-test.each([
-  ['fewer records', 3, 0],
-  ['one record fewer', 19, 0],
-  ['as many records as before', 13, 7],
-  ['more records than before', 13, 20],
-  ['only new records', 0, 30],
-])('recovers when the source has lost records and now has %s', async (_, kept, added) => {
+test.each(
+  sampleOf(
+    [
+      ['fewer records', 3, 0],
+      ['one record fewer', 19, 0],
+      ['as many records as before', 13, 7],
+      ['more records than before', 13, 20],
+      ['only new records', 0, 30],
+    ],
+    2,
+  ),
+)('recovers when the source has lost records and now has %s', async (_, kept, added) => {
   const { bench, source, there } = await MirrorHarness.withSource()
   createTopic(there, 't')
   for (let n = 0; n < 20; n++) append(there, 't', [`old ${n}`])

@@ -8,7 +8,7 @@ import { produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { MAX_QUEUED_BYTES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
-import { sampleOf } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const ROUTES = ['d/{key}/cmd <= commands', 'd/+/ack => answers key={1}']
 const KEPT = { clean: false }
@@ -263,7 +263,7 @@ test('sessions survive invalid records in their topic, and its deletion', async 
   expect(payloads(a)).toEqual(['1'])
 })
 
-test.each(sampleOf([2, 3]))(
+fullTest.each([2, 3])(
   'random kills and disconnects lose nothing and preserve order, %i',
   async (seed) => {
     const random = seededRandom(seed)

@@ -5,6 +5,7 @@ import { MAX_QUEUED_MESSAGES, MAX_WAITING_MESSAGES } from '../../../src/addons/m
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
 import type { TestDevice } from './test-device.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const HOUR = { sessionExpiryInterval: 3600 }
 const exactlyOnce = (topic: string) => ({ topic, qos: 2 as const })
@@ -98,7 +99,7 @@ describe.each([4, 5] as const)('protocol level %i', (version) => {
     expect(third.received).toHaveLength(1)
   })
 
-  test('delivers a backlog exactly once and in order while connections break', async () => {
+  fullTest('delivers a backlog exactly once and in order while connections break', async () => {
     const { resume, publisher, pass, bench } = await setUp(version)
     const random = seededRandom(version)
     const receiver = new Receiver()

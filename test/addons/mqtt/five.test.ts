@@ -5,6 +5,7 @@ import { MAX_USER_PROPERTIES } from '../../../src/addons/mqtt/limits.ts'
 import { produce } from '../../../src/client/index.ts'
 import { passing, recordsOf, until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const ROUTES = ['d/{key}/cmd <= commands', 'd/+/ack => answers key={1}']
 const HOUR = { sessionExpiryInterval: 3600 }
@@ -229,7 +230,7 @@ test('an invalid payload format indicator closes the connection', async () => {
   expect(await one.packet('disconnect')).toMatchObject({ reasonCode: 0x82 })
 })
 
-test('small packets that become large records wait for room', async () => {
+fullTest('small packets that become large records wait for room', async () => {
   const { bench, port, device, pass } = await start(['d/+ => answers'])
   const a = await device().connectFive('a')
   await bench.stop()

@@ -1,6 +1,7 @@
 import { assert, constantFrom, dictionary, jsonValue, property, string } from 'fast-check'
 import { expect, test } from 'vitest'
 import { fieldText } from '../../../src/addons/mqtt/json-text.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 test.each([
   ['{"id":9007199254740993001}', 'id', '9007199254740993001'],
@@ -33,6 +34,6 @@ test('extracts the same fields as JSON.parse for values that JavaScript can repr
         expect(typeof expected === 'string' ? text : JSON.parse(text)).toEqual(expected)
       }
     }),
-    { seed: 1, numRuns: 300 },
+    { seed: 1, numRuns: sampleSize(300) },
   )
 })

@@ -4,6 +4,7 @@ import { MAX_QUEUED_MESSAGES } from '../../../src/addons/mqtt/limits.ts'
 import { passing, until } from '../../support/broker-client.ts'
 import { failRequests } from '../../support/failing-requests.ts'
 import { start } from './own-port.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const warningsIn = (lines: string[]) => lines.filter((line) => line.startsWith('Cannot read from'))
 
@@ -57,7 +58,7 @@ test.each(['Metadata', 'ListOffsets'])('warns once when %s blocks a subscription
   expect(warningsIn(said)).toEqual([expect.stringContaining(`${api} failed`)])
 })
 
-test('a message survives an outage of two hours, and is written once', async () => {
+fullTest('a message survives an outage of two hours, and is written once', async () => {
   const { bench, device, values, pass, said } = await start()
   const car = await device().connect('car', { keepalive: 0 })
   car.publish('cars/a/obd', 'before')

@@ -7,6 +7,8 @@ import { passing, until } from '../../support/broker-client.ts'
 import { recordsFrom, start } from './own-port.ts'
 import type { On } from './statements.ts'
 import type { TestDevice } from './test-device.ts'
+import { sampleOf } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const flagged = (device: TestDevice) =>
   device.published().map(({ payload, retain }) => `${String(payload)}${retain ? ' retained' : ''}`)
@@ -72,7 +74,10 @@ test('an empty message clears in publishing order, even if it is a dead letter',
 
 describe('a retained message that races a subscription arrives once', () => {
   /** The subscription is sent this many ticks after the message, or before it if negative. */
-  const DELAYS = Array.from({ length: 20 }, (_, i) => i - 6)
+  const DELAYS = sampleOf(
+    Array.from({ length: 20 }, (_, i) => i - 6),
+    2,
+  )
 
   async function race(on: On, publish: (topic: string) => void, qos: 0 | 2): Promise<string[][]> {
     const results: string[][] = []
@@ -96,12 +101,14 @@ describe('a retained message that races a subscription arrives once', () => {
     return results
   }
 
-  test.each([
-    [0, 'nobody else subscribes', '# => all'],
-    [0, 'the topic is already being read', '# => all'],
-    [2, 'the topic is already being read', '# => all'],
-    [0, 'the Kafka topic is new', 'race/+ => race{1}'],
-  ] as const)('with QoS %i, when %s', async (qos, when, route) => {
+  test.each(
+    sampleAt([2, 3], [
+      [0, 'nobody else subscribes', '# => all'],
+      [0, 'the topic is already being read', '# => all'],
+      [2, 'the topic is already being read', '# => all'],
+      [0, 'the Kafka topic is new', 'race/+ => race{1}'],
+    ] as const),
+  )('with QoS %i, when %s', async (qos, when, route) => {
     const on = await start([route])
     const one = await on.device().connect('one')
     if (when !== 'nobody else subscribes') await one.subscribe({ topic: 'other', qos: 0 })

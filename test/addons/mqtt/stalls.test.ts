@@ -2,15 +2,25 @@
 import { expect, test } from 'vitest'
 import { TransactionalProducer } from '../../../src/client/transactional-producer.ts'
 import { prepareBridge } from './faulty-bridge.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const only = (pattern) => [expect.stringMatching(pattern)]
 
-test.each([
-  ['ApiVersions', 'hang', /in\/doors\/\+.*commands wait: Kafka is not responding/],
-  ['ApiVersions', 'disconnect', /commands wait: No broker is reachable/],
-  ['OffsetFetch', 'disconnect', /Cannot read Kafka topic commands/],
-  ['OffsetCommit', { error: 'GROUP_AUTHORIZATION_FAILED' }, /commit for group bridge.*Add an ACL/],
-] as const)('warns once if %s meets %j, and reports the end', async (api, then, pattern) => {
+test.each(
+  sampleOf(
+    [
+      ['ApiVersions', 'hang', /in\/doors\/\+.*commands wait: Kafka is not responding/],
+      ['ApiVersions', 'disconnect', /commands wait: No broker is reachable/],
+      ['OffsetFetch', 'disconnect', /Cannot read Kafka topic commands/],
+      [
+        'OffsetCommit',
+        { error: 'GROUP_AUTHORIZATION_FAILED' },
+        /commit for group bridge.*Add an ACL/,
+      ],
+    ] as const,
+    2,
+  ),
+)('warns once if %s meets %j, and reports the end', async (api, then, pattern) => {
   const world = await prepareBridge()
   world.faults.add({ api, then })
   await world.command('d', 'open')

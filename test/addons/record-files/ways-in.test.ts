@@ -4,6 +4,7 @@ import { beforeEach, expect, test } from 'vitest'
 import { ConsoleHarness } from '../console/console-harness.ts'
 import { lines } from '../seed/harness.ts'
 import { readEveryWay } from './ways-in.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 let harness: ConsoleHarness
 
@@ -102,7 +103,7 @@ const dump = fc
     return { records, encode, bytes: encode(records) }
   })
 const chunkBytes = fc.integer({ min: 3, max: 300 })
-const RUNS = { seed: 1, numRuns: 150 }
+const RUNS = { seed: 1, numRuns: sampleSize(150) }
 const [RECORD] = fc.sample(record, { seed: 1, numRuns: 1 })
 
 test('restores the records of every dump', async () => {
@@ -120,7 +121,7 @@ test('restores a dump that is longer than the sample from which its layout is de
       const long = [...records, { ...RECORD, value: '€'.repeat(33_000) }, ...records]
       expect(await read(encode(long), {}, 1000 + size * 250)).toMatchObject({ records: long })
     }),
-    { ...RUNS, numRuns: 20 },
+    { ...RUNS, numRuns: sampleSize(20) },
   )
 })
 
@@ -170,7 +171,7 @@ test('reads joined CSV files like the separate files, in any order of columns', 
       const { records } = await read(content, { format: 'table' }, size)
       expect(records.map(({ value }) => JSON.parse(value))).toMatchObject(rows)
     }),
-    { ...RUNS, numRuns: 40 },
+    { ...RUNS, numRuns: sampleSize(40) },
   )
 })
 

@@ -5,6 +5,7 @@ import { expect, test } from 'vitest'
 import { parseExact } from '../../../base/exact-json.ts'
 import { recordMatcher } from '../../../src/addons/record-search/matcher.ts'
 import { pickMembers } from '../../../src/addons/record-search/member-picker.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const NAMES = ['a', 'ab']
 const SAMPLE = String.raw`{"a":1, "x":[-0.5e+3,true,false,null,{"a":"\u00e9\n"},[],{}],"ab":9007199254740993,"a":"é"}`
@@ -19,7 +20,7 @@ test('picks the members of generated objects', () => {
   const objects = fc.dictionary(names, fc.jsonValue({ maxDepth: 4, stringUnit: 'binary' }), {
     minKeys: 1,
   })
-  for (const [i, object] of fc.sample(objects, { seed: 1, numRuns: 300 }).entries()) {
+  for (const [i, object] of fc.sample(objects, { seed: 1, numRuns: sampleSize(300) }).entries()) {
     const text = JSON.stringify(object, null, i % 2)
     assert.deepEqual(pickMembers(Buffer.from(text), NAMES), parsed(text), text)
   }

@@ -3,6 +3,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { recordMatcher } from '../../../src/addons/record-search/matcher.ts'
 import { codecOfFile } from '../../../src/addons/registry/serde/index.ts'
+import { sampleOf, sampleSize } from '../../support/sample.ts'
 
 const CODECS = [
   codecOfFile({
@@ -93,7 +94,7 @@ test('a search agrees with the values in every serialization', () => {
       ]).toEqual([criteria, found.map(() => expected), []])
     }
   })
-  fc.assert(agrees, { seed: 1, numRuns: 200 })
+  fc.assert(agrees, { seed: 1, numRuns: sampleSize(200) })
 })
 
 test.each([
@@ -122,14 +123,17 @@ test('rejects a date without quotes', () => {
   expect(() => recordMatcher({ expression: 'time > 2099-11-11' })).toThrow('date in quotes')
 })
 
-test.each(['ab', '😀é', '", ', 'a.\n'])('finds a text of any length that repeats %j', (part) => {
-  for (const count of [999, 1000, 2000, 2001, 30_000]) {
-    const text = `${part.repeat(count)}end`
-    const matcher = recordMatcher({ text })
-    expect(matcher.matches(recordOf(part + text.toUpperCase().replaceAll(' ', '')))).toBe(true)
-    if (count < 3000) expect(matcher.matches(recordOf(text.replace('end', '-end')))).toBe(false)
-  }
-})
+test.each(sampleOf(['ab', '😀é', '", ', 'a.\n'], 3))(
+  'finds a text of any length that repeats %j',
+  (part) => {
+    for (const count of [999, 1000, 2000, 2001, 30_000]) {
+      const text = `${part.repeat(count)}end`
+      const matcher = recordMatcher({ text })
+      expect(matcher.matches(recordOf(part + text.toUpperCase().replaceAll(' ', '')))).toBe(true)
+      if (count < 3000) expect(matcher.matches(recordOf(text.replace('end', '-end')))).toBe(false)
+    }
+  },
+)
 
 test.each([
   ['2026-03-01T10:00+01:00[Europe/Paris]', "value.x >= '2026-02-01'", true, /^$/],

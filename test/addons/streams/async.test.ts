@@ -5,7 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from '../../../src/addons/streams/index.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { topologies } from './topologies.ts'
 
 const turn = () => new Promise((resolve) => setImmediate(resolve))
@@ -173,7 +173,7 @@ test('rejects invalid options', () => {
   )
 })
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'a record whose call was aborted is not committed (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })

@@ -8,7 +8,10 @@ import {
   StreamsBuilder,
   TimeWindows,
 } from '../../../src/addons/streams/index.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { sampleOf } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 /** Without a grace period, any record that is overtaken at the end of a window is lost. */
 const WINDOWS = TimeWindows.ofSizeWithNoGrace(10)
@@ -52,21 +55,29 @@ async function expectCounted(kafka, streams, count: number) {
 
 const throughTable = (stream) => stream.toTable({ as: 'pages' }).toStream()
 
-describe.each(GUARANTEES)('with %s', (processingGuarantee) => {
-  test.each<[string, (stream, builder) => unknown, object?]>([
-    ['one repartition topic', (stream) => stream],
-    ['two repartition topics', (stream) => stream.repartition()],
-    ["a topic of the user's", (stream, builder) => (stream.to('by'), builder.stream('by', text))],
-    ['a cached table', throughTable, { stateStoreCacheMaxBytes: 10_000_000 }],
-    ['asynchronous calls', (stream) => stream.mapValuesAsync(async (page) => page, text)],
-  ])('no record of a backlog is late after %s', async (_, before, options = {}) => {
+describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
+  test.each<[string, (stream, builder) => unknown, object?]>(
+    sampleOf(
+      [
+        ['one repartition topic', (stream) => stream],
+        ['two repartition topics', (stream) => stream.repartition()],
+        [
+          "a topic of the user's",
+          (stream, builder) => (stream.to('by'), builder.stream('by', text)),
+        ],
+        ['a cached table', throughTable, { stateStoreCacheMaxBytes: 10_000_000 }],
+        ['asynchronous calls', (stream) => stream.mapValuesAsync(async (page) => page, text)],
+      ],
+      2,
+    ),
+  )('no record of a backlog is late after %s', async (_, before, options = {}) => {
     const { kafka, run } = await stage({ in: 4, by: 3, out: 1 }, KEPT)
     await kafka.produce('in', ...backlog(3600))
     const streams = await run(counting(before), { processingGuarantee, ...options })
     await expectCounted(kafka, streams, 3600)
   })
 
-  test('no record is late if the partitions are on different brokers', async () => {
+  fullTest('no record is late if the partitions are on different brokers', async () => {
     const { kafka, run } = await stage({ in: 4, out: 1 }, { ...KEPT, brokers: 3 })
     await kafka.produce('in', ...backlog(9000))
     const builder = counting((stream) => stream.repartition())
@@ -89,7 +100,7 @@ describe.each(GUARANTEES)('with %s', (processingGuarantee) => {
   })
 })
 
-test.each(['Produce', 'TxnOffsetCommit', 'EndTxn'] as const)(
+test.each(sampleAt([2], ['Produce', 'TxnOffsetCommit', 'EndTxn'] as const))(
   'exactly-once counts each record once after a crash at %s',
   async (api) => {
     const { kafka, run } = await stage({ in: 4, out: 1 }, KEPT)

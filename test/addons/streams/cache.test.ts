@@ -10,7 +10,9 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { input } from '../../e2e/streams-operators/main.ts'
 import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-results.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
+import { IS_FULL } from '../../support/sample.ts'
 
 const CACHED = { stateStoreCacheMaxBytes: 1_000_000 }
 const pairs = (sent) => sent.splice(0).map(({ key, value }) => `${key}=${value}`)
@@ -25,6 +27,8 @@ function counting(after = (stream) => stream) {
 test.each(COMPARABLE)('%s: the final results are the same with and without a cache', (name) => {
   let compared = 0
   for (const seed of [1, 2, 3, 4]) {
+    // The sample ends with the first seed that has results.
+    if (!IS_FULL && compared > 0) break
     const lines = input(seed)
     const { results } = finalResults(name, lines, 0, seed)
     compared += results.length
@@ -76,10 +80,15 @@ test('a cache that is too small warns once, and stays in use', () => {
   expect(warnings).toEqual([expect.stringContaining('cache of 10000 bytes is too small')])
 })
 
-test.each([
-  ['is full but combines half of the updates', 10_000, (i) => i >> 1],
-  ['is emptied only by commits', Infinity, (i) => i],
-])('a cache that %s does not warn', (_, maxBytes, keyOf) => {
+test.each(
+  sampleAt(
+    [0],
+    [
+      ['is full but combines half of the updates', 10_000, (i) => i >> 1],
+      ['is emptied only by commits', Infinity, (i) => i],
+    ],
+  ),
+)('a cache that %s does not warn', (_, maxBytes, keyOf) => {
   const { pipe, commit, warnings } = cachingTask(counting().build(), maxBytes)
   for (let i = 0; i < 25_000; i++) pipe('in', `${keyOf(i)}`, '')
   commit()
@@ -184,7 +193,7 @@ test.each([
   },
 )
 
-test.each([[['x', null]], [[null]]])(
+test.each(sampleAt([0], [[['x', null]], [[null]]]))(
   'forwards the deletion of a row that an earlier run may have emitted (input %j)',
   async (values) => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })
@@ -261,17 +270,20 @@ test('a table upstream of an asynchronous operator emits every update', async ()
   expect(pairs(sent)).toEqual(['a=1', 'a=2'])
 })
 
-test.each(GUARANTEES)('a commit includes the cached updates (%s)', async (processingGuarantee) => {
-  const { kafka, run, results } = await stage({ in: 1, out: 1 })
-  await kafka.produce('in', ...Array.from('abaab', (key) => ({ key, value: '' })))
-  const first = await run(counting(), { ...CACHED, processingGuarantee })
-  await kafka.waitForNoLag('app', PATIENT)
-  expect(await results(2)).toEqual(['a=3', 'b=2'])
-  await first.close()
-  await kafka.produce('in', ...Array.from('aa', (key) => ({ key, value: '' })))
-  await run(counting(), { ...CACHED, processingGuarantee })
-  expect(await results(3)).toEqual(['a=3', 'b=2', 'a=5'])
-})
+test.each(SAMPLED_GUARANTEES)(
+  'a commit includes the cached updates (%s)',
+  async (processingGuarantee) => {
+    const { kafka, run, results } = await stage({ in: 1, out: 1 })
+    await kafka.produce('in', ...Array.from('abaab', (key) => ({ key, value: '' })))
+    const first = await run(counting(), { ...CACHED, processingGuarantee })
+    await kafka.waitForNoLag('app', PATIENT)
+    expect(await results(2)).toEqual(['a=3', 'b=2'])
+    await first.close()
+    await kafka.produce('in', ...Array.from('aa', (key) => ({ key, value: '' })))
+    await run(counting(), { ...CACHED, processingGuarantee })
+    expect(await results(3)).toEqual(['a=3', 'b=2', 'a=5'])
+  },
+)
 
 test.each([
   [250, 1],

@@ -5,7 +5,7 @@ import { Codecs } from '../../../protocol/records/index.ts'
 import { StreamsBuilder, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { Consumer } from '../../../src/client/index.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { GUARANTEES, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
 function limiting(serdes = text) {
@@ -80,7 +80,7 @@ describe('after a reset', () => {
     expect(await results(1)).toEqual(['k=null'])
   })
 
-  test.each(GUARANTEES)(
+  test.each(SAMPLED_GUARANTEES)(
     'a running store follows its changelog (%s)',
     async (processingGuarantee) => {
       const { kafka, run, results } = await stage({ in: 1, out: 1 })

@@ -4,17 +4,23 @@ import { deleteTopics } from '../../../src/client/admin.ts'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
+import { virtualStage } from './virtual-stage.ts'
 
 const CHANGELOG = 'app-counts-changelog'
 const soon = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
 const gone = (topic) =>
   expect.objectContaining({ code: 'MISSING_TOPIC', message: expect.stringContaining(topic) })
 
+function defineCounts(builder: StreamsBuilder) {
+  const counts = builder.stream('in', text).groupByKey().count({ as: 'counts' })
+  counts.mapValues(String, Serdes.string).toStream().to('out')
+}
+
 async function counting(options = {}) {
   const staged = await stage({ in: 2, out: 1 })
   const builder = new StreamsBuilder()
-  const counts = builder.stream('in', text).groupByKey().count({ as: 'counts' })
-  counts.mapValues(String, Serdes.string).toStream().to('out')
+  defineCounts(builder)
   const failed = vi.fn()
   const streams = await staged.run(builder, { failed, ...options })
   const count = () => staged.kafka.produce('in', { key: 'a', value: '', partition: 1 })
@@ -23,10 +29,12 @@ async function counting(options = {}) {
   return { ...staged, builder, streams, failed, count }
 }
 
-test.each([
-  { processingGuarantee: 'at_least_once', groupProtocol: 'classic' },
-  { processingGuarantee: 'exactly_once_v2', groupProtocol: 'streams' },
-] as const)(
+test.each(
+  sampleAt([1], [
+    { processingGuarantee: 'at_least_once', groupProtocol: 'classic' },
+    { processingGuarantee: 'exactly_once_v2', groupProtocol: 'streams' },
+  ] as const),
+)(
   'a cluster reset stops the application before stale state produces a result (%o)',
   async (options) => {
     const { kafka, run, results, builder, streams, failed, count } = await counting(options)
@@ -42,11 +50,19 @@ test.each([
 test.each(GUARANTEES)(
   'a deleted changelog stops the application and is not auto-created (%s)',
   async (processingGuarantee) => {
-    const { client, failed, count } = await counting({ processingGuarantee })
-    await deleteTopics(client, [CHANGELOG])
-    await count()
-    await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone(CHANGELOG)))
-    expect((await client.metadata(null)).topics.map(({ name }) => name)).not.toContain(CHANGELOG)
+    const { admin, cluster, failures, pass, remove, run, send } = await virtualStage(
+      { in: 2, out: 1 },
+      ['auto.create.topics.enable=true'],
+    )
+    await send('in', [''])
+    await run(defineCounts, { processingGuarantee })
+    await remove(CHANGELOG)
+    await send('in', [''])
+    await cluster.pass(20_000)
+    expect(failures).toEqual([gone(CHANGELOG)])
+    expect((await pass(admin.metadata(null))).topics.map(({ name }) => name)).not.toContain(
+      CHANGELOG,
+    )
   },
 )
 

@@ -8,8 +8,9 @@ import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampleAt } from '../../support/sample-at.ts'
+import { SAMPLED_GUARANTEES } from './stage.ts'
 
-const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
 const PATIENT = { timeoutMs: 300_000 }
 const ABORTABLE = { error: 'TRANSACTION_ABORTABLE' } as const
 const text = { key: Serdes.string, value: Serdes.string }
@@ -41,7 +42,7 @@ async function valuesOf(kafka, topic, count) {
   return (await kafka.records(topic)).map(({ value }) => value)
 }
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   "results for two partitions arrive after one moves to the other's leader (%s)",
   async (processingGuarantee) => {
     const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 2 } })
@@ -160,7 +161,7 @@ function punctuating(value) {
   return builder
 }
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'a punctuator result that Kafka rejects stops the application (%s)',
   async (processingGuarantee) => {
     const out = { config: { 'max.message.bytes': '100' } }
@@ -170,7 +171,13 @@ test.each(GUARANTEES)(
   },
 )
 
-test.each(['NOT_COORDINATOR', 'INVALID_PRODUCER_EPOCH', 'INVALID_PRODUCER_ID_MAPPING'] as const)(
+test.each(
+  sampleAt([0, 1], [
+    'NOT_COORDINATOR',
+    'INVALID_PRODUCER_EPOCH',
+    'INVALID_PRODUCER_ID_MAPPING',
+  ] as const),
+)(
   "a task resumes without new input after its punctuator's transaction fails with %s",
   async (error) => {
     const kafka = await cluster({ topics: { in: 1, out: 1 } })

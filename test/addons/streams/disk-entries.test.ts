@@ -16,6 +16,8 @@ import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { sampleSize } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const DIRECTORY = '/state'
 const entry = (number: number, bytes = 8) => ({
@@ -90,7 +92,7 @@ test.each(seedsOf(1, 3))(
     const random = seededRandom(seed)
     const saved = [new Map<string, number>()]
     let [sure, mostRuns] = [0, 0]
-    for (let life = 0; life < 40; life++) {
+    for (let life = 0; life < sampleSize(40, 10); life++) {
       const fs = new FaultyFileSystem(memory)
       const entries = open(fs)
       const offset = entries.place?.offsets[0]![1] ?? 0
@@ -114,7 +116,7 @@ test.each(seedsOf(1, 3))(
       memory.crash(() => (['synced', 'written', 'torn'] as const)[randomBelow(random, 3)]!)
       mostRuns = Math.max(mostRuns, memory.readdir(DIRECTORY).length)
     }
-    expect(saved.length).toBeGreaterThan(50)
+    expect(saved.length).toBeGreaterThan(sampleSize(50, 12))
     expect(mostRuns).toBeLessThan(16)
   },
 )
@@ -244,12 +246,17 @@ test('entries that were removed from the front are not scanned repeatedly', () =
   expect([take(), take()]).toEqual(['0', '1099'])
 })
 
-test.each([
-  ['memory', 20, 40],
-  ['disk', 20, 40],
-  // These values do not all fit into memory, so lookups combine memory and disk.
-  ['disk', 100_000, 150],
-])('windows in %s with %i bytes each behave like a sorted map', (kind, bytes, retentionMs) => {
+test.each(
+  sampleAt(
+    [0, 1],
+    [
+      ['memory', 20, 40],
+      ['disk', 20, 40],
+      // These values do not all fit into memory, so lookups combine memory and disk.
+      ['disk', 100_000, 150],
+    ],
+  ),
+)('windows in %s with %i bytes each behave like a sorted map', (kind, bytes, retentionMs) => {
   const { clock, open } = machine()
   const random = seededRandom(bytes)
   let entries = kind === 'disk' ? open() : new MemoryEntries()
@@ -368,10 +375,15 @@ test('the Bloom filter of a run has the bits that earlier releases read', () => 
   expect(readFile(memory, `${DIRECTORY}/1.run`)!.includes(filter)).toBe(true)
 })
 
-test.each([
-  ['short', 256, 60, 72],
-  ['long', 257, 3, 10],
-])('the write buffers of all stores are limited (%s values)', (_kind, bytes, minMb, maxMb) => {
+test.each(
+  sampleAt(
+    [1],
+    [
+      ['short', 256, 60, 72],
+      ['long', 257, 3, 10],
+    ],
+  ),
+)('the write buffers of all stores are limited (%s values)', (_kind, bytes, minMb, maxMb) => {
   const { clock, memory } = machine()
   const directory = { fs: memory, pathOf: (name) => `${DIRECTORY}/${name}` }
   const replicas = new Replicas({ directory: directory as never, clock, warn: expect.unreachable })

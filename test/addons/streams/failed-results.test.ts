@@ -1,6 +1,6 @@
 // Checks that one failed result never causes another to be lost when `failedRecords` is 'skip' or a
 // dead letter topic.
-import { describe, expect, test } from 'vitest'
+import { describe, expect, test, vi } from 'vitest'
 import {
   type ErrorPolicy,
   JoinWindows,
@@ -572,6 +572,7 @@ describe('a store whose serde cannot read its entries', () => {
   })
 
   test('fails only the lookups of that row if it is a global table', () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
     const { send, read, records } = drive((builder) => {
       const world = builder.globalTable('world', { ...text, value })
       builder
@@ -584,5 +585,9 @@ describe('a store whose serde cannot read its entries', () => {
     expect(read()).toEqual(['b=y/1'])
     const message = records('dead')[0].headers.find(({ key }) => key.endsWith('.message')).value
     expect(Buffer.from(message).toString()).toContain('global table of topic world')
+    expect(warn).toHaveBeenCalledExactlyOnceWith(
+      expect.stringContaining('offset 0 of world-0 cannot be read'),
+      'SamsaWarning',
+    )
   })
 })

@@ -9,6 +9,7 @@ import { RecordCounts } from '../../../src/addons/streams/record-counts.ts'
 import { Task } from '../../../src/addons/streams/task.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleSize } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 /** A row's value is its foreign key and a version. '-' is no foreign key, and '!' throws. */
 function foreignKey(value: string): string | null {
@@ -123,19 +124,18 @@ test.each([
   }
 })
 
-test.each([
-  [GUARANTEES[0], 'classic'],
-  [GUARANTEES[1], 'streams'],
-] as const)(
-  'the tombstone arrives on a cluster (%s, %s)',
-  async (processingGuarantee, protocol) => {
-    const { kafka, run, results } = await stage({ orders: 2, customers: 3, out: 1 })
-    await run(joining(), { processingGuarantee, groupProtocol: protocol })
-    await kafka.produce('customers', { key: 'a', value: 'Ann' })
-    await kafka.produce('orders', { key: '1', value: 'a0' })
-    await results(1)
-    await kafka.waitForNoLag('app', PATIENT)
-    await kafka.produce('orders', { key: '1', value: 'b1' }, { key: '1', value: 'b2' })
-    expect(await results(2)).toEqual(['1=a0/Ann', '1=null'])
-  },
-)
+test.each(
+  sampleAt([1], [
+    [GUARANTEES[0], 'classic'],
+    [GUARANTEES[1], 'streams'],
+  ] as const),
+)('the tombstone arrives on a cluster (%s, %s)', async (processingGuarantee, protocol) => {
+  const { kafka, run, results } = await stage({ orders: 2, customers: 3, out: 1 })
+  await run(joining(), { processingGuarantee, groupProtocol: protocol })
+  await kafka.produce('customers', { key: 'a', value: 'Ann' })
+  await kafka.produce('orders', { key: '1', value: 'a0' })
+  await results(1)
+  await kafka.waitForNoLag('app', PATIENT)
+  await kafka.produce('orders', { key: '1', value: 'b1' }, { key: '1', value: 'b2' })
+  expect(await results(2)).toEqual(['1=a0/Ann', '1=null'])
+})

@@ -11,16 +11,22 @@ import {
 } from '../../../src/addons/streams/index.ts'
 import { raiseRetention } from '../../../src/addons/streams/runtime/changelog-retention.ts'
 import { PATIENT, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const HOUR = 3_600_000
 const DAY = 24 * HOUR
 
 type Stream = KStream<string, string>
 
-test.each([
-  ['groupBy', (stream: Stream) => stream.groupBy((key) => key, text), '0000000002'],
-  ['groupByKey', (stream: Stream) => stream.groupByKey(), '0000000001'],
-])(
+test.each(
+  sampleAt(
+    [0],
+    [
+      ['groupBy', (stream: Stream) => stream.groupBy((key) => key, text), '0000000002'],
+      ['groupByKey', (stream: Stream) => stream.groupByKey(), '0000000001'],
+    ],
+  ),
+)(
   'following the advice after a source gains partitions keeps the counts of %s',
   async (_name, group, number) => {
     const { kafka, client, run, results } = await stage({ in: 2, out: 1 })

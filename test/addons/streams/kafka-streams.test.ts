@@ -13,6 +13,7 @@ import {
   StreamsBuilder,
   type Topology,
 } from '../../../src/addons/streams/index.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
 
@@ -95,7 +96,7 @@ function wordCount(): Topology {
   return builder.build()
 }
 
-test.each(GUARANTEES)(
+test.each(sampleAt([1], GUARANTEES))(
   'counts words through a repartition topic, and continues after a restart (%s)',
   async (processingGuarantee) => {
     const on = await cluster({ lines: 2, words: 1 })
@@ -115,7 +116,7 @@ test.each(GUARANTEES)(
   },
 )
 
-test.each(GUARANTEES)(
+test.each(sampleAt([0], GUARANTEES))(
   'a second instance takes over tasks with their state, and hands them back (%s)',
   async (processingGuarantee) => {
     const on = await cluster({ lines: 2, words: 1 })
@@ -139,23 +140,26 @@ test.each(GUARANTEES)(
   },
 )
 
-test.each(GUARANTEES)('a broker restart loses nothing (%s)', async (processingGuarantee) => {
-  const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
-  onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
-  const on = await cluster({ lines: 1, words: 1 }, dataDir)
-  let again: RunningBroker | undefined
-  // These hooks run in reverse order, so the application leaves its group before the broker
-  // stops.
-  onTestFinished(() => again?.stop())
-  await run(on, wordCount(), { processingGuarantee })
-  await send(on, 'lines', [['1', 'to be']])
-  await take(on, 'words', 2)
-  await on.broker.stop()
-  const port = Number(on.bootstrapServers.split(':')[1])
-  again = await startBroker({ port, dataDir })
-  await send(on, 'lines', [['2', 'not to be']])
-  expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
-})
+test.each(sampleAt([1], GUARANTEES))(
+  'a broker restart loses nothing (%s)',
+  async (processingGuarantee) => {
+    const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-streams-'))
+    onTestFinished(() => rmSync(dataDir, { recursive: true, force: true }))
+    const on = await cluster({ lines: 1, words: 1 }, dataDir)
+    let again: RunningBroker | undefined
+    // These hooks run in reverse order, so the application leaves its group before the broker
+    // stops.
+    onTestFinished(() => again?.stop())
+    await run(on, wordCount(), { processingGuarantee })
+    await send(on, 'lines', [['1', 'to be']])
+    await take(on, 'words', 2)
+    await on.broker.stop()
+    const port = Number(on.bootstrapServers.split(':')[1])
+    again = await startBroker({ port, dataDir })
+    await send(on, 'lines', [['2', 'not to be']])
+    expect((await take(on, 'words', 5)).slice(2).sort()).toEqual(['be=2', 'not=1', 'to=2'])
+  },
+)
 
 test('existing table rows are loaded before the first stream record is processed', async () => {
   const on = await cluster({ prices: 1, orders: 1, names: 3, bills: 1 })
@@ -196,7 +200,8 @@ test('an unreadable record goes to the dead letter topic, with the reason', asyn
     .mapValues(({ n }) => ({ n: n * 2 }), Serdes.json<{ n: number }>())
     .to('doubled')
   const dead = { deadLetterTopic: 'dead' }
-  const options = { unreadableRecords: dead, failedRecords: dead }
+  const warn = vi.fn()
+  const options = { unreadableRecords: dead, failedRecords: dead, warn }
   const streams = await run(on, builder.build(), options)
   await send(on, 'numbers', [
     ['a', '{"n":1}'],
@@ -207,6 +212,10 @@ test('an unreadable record goes to the dead letter topic, with the reason', asyn
   expect(await take(on, 'doubled', 2)).toEqual(['a={"n":2}', 'd={"n":8}'])
   expect(await take(on, 'dead', 2)).toEqual(['b=n=2', 'c=null'])
   expect(streams.dropped()).toMatchObject({ unreadable: 1, failed: 1 })
+  expect(warn.mock.calls).toEqual([
+    [expect.stringContaining('offset 1 of numbers-0 cannot be read')],
+    [expect.stringContaining('offset 2 of numbers-0 could not be processed')],
+  ])
 })
 
 test('by default an unreadable record stops the application, and the error locates it', async () => {

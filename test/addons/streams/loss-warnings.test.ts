@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest'
 import { JoinWindows, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const matching = (...patterns: RegExp[]) => patterns.map((one) => expect.stringMatching(one))
 const write = (table) =>
@@ -119,13 +120,18 @@ test('a key that a table lacks, and a tombstone, cause no warning', async () => 
   expect(messages).toEqual([])
 })
 
-test.each([
-  ['count', (stream) => stream.groupByKey().count()],
-  ['windows', (stream) => hourly(stream).count()],
-  ['repartition', (stream) => stream.repartition()],
-  ['toTable', (stream) => stream.toTable()],
-  ['join', (stream, builder) => stream.join(builder.table('rows', text), String)],
-])('%s warns once about records without a key', async (_, define) => {
+test.each(
+  sampleOf(
+    [
+      ['count', (stream) => stream.groupByKey().count()],
+      ['windows', (stream) => hourly(stream).count()],
+      ['repartition', (stream) => stream.repartition()],
+      ['toTable', (stream) => stream.toTable()],
+      ['join', (stream, builder) => stream.join(builder.table('rows', text), String)],
+    ],
+    2,
+  ),
+)('%s warns once about records without a key', async (_, define) => {
   const { send, run, messages } = await virtualStage({ in: 2, rows: 2 })
   for (const partition of [0, 1]) await send('in', ['a', 'b'], { key: null, partition })
   await run((builder) => define(builder.stream('in', text), builder))

@@ -11,7 +11,7 @@ import {
   TimeWindows,
   TopologyTestDriver,
 } from '../../../src/addons/streams/index.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 
 const slash = (one, other) => `${one}/${other}`
 /**
@@ -20,7 +20,7 @@ const slash = (one, other) => `${one}/${other}`
  */
 const T = Math.floor(Date.now() / 60_000) * 60_000 - 60_000
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'a foreign-key join finds rows in any partition, and tracks them after a restart (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ orders: 3, customers: 2, out: 1 })
@@ -73,7 +73,7 @@ test('joins two rekeyed streams with different partition counts, across a restar
   expect((await results(5)).sort()).toEqual(all)
 })
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'a window has one final result, even if a restart is followed by a late record (%s)',
   async (processingGuarantee) => {
     const { kafka, run, results } = await stage({ in: 1, out: 1 })

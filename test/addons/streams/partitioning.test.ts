@@ -2,8 +2,11 @@
 import { expect, test } from 'vitest'
 import { SessionWindows, StreamsBuilder, TimeWindows } from '../../../src/addons/streams/index.ts'
 import { PATIENT, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
-test.each([TimeWindows.ofSizeWithNoGrace(10), SessionWindows.ofInactivityGapAndGrace(10, 0)])(
+test.each(
+  sampleAt([0], [TimeWindows.ofSizeWithNoGrace(10), SessionWindows.ofInactivityGapAndGrace(10, 0)]),
+)(
   'all windows of a key go to the partition of that key, except in repartition topics (%#)',
   async (windows) => {
     const config = { 'log.initial.task.delay.ms': 86_400_000 }

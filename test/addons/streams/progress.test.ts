@@ -3,7 +3,8 @@ import { describe, expect, test, vi } from 'vitest'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { commitOffsets } from '../../../src/client/index.ts'
-import { GUARANTEES, impatientClock, PATIENT, stage, text } from './stage.ts'
+import { impatientClock, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const WAIT = { timeout: 100_000 }
 const START = Date.now()
@@ -13,7 +14,7 @@ const at = (ms: number, value = 'x', partition = 0) => {
   return { key: 'key', value, partition, timestamp: START + ms }
 }
 
-describe.each(GUARANTEES)('with %s', (processingGuarantee) => {
+describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
   test('a record that circles in a retry topic does not block later records', async () => {
     const { kafka, run, results } = await stage({ in: 1, retry: 1, prices: 1, out: 1 })
     await kafka.produce('in', at(0))
@@ -32,10 +33,15 @@ describe.each(GUARANTEES)('with %s', (processingGuarantee) => {
     expect(await results(1)).toEqual(['key=7'])
   })
 
-  test.each([
-    ['one repartition topic', (stream) => stream],
-    ['two repartition topics', (stream) => stream.repartition()],
-  ])('steady older records before %s do not block another input', async (_, through) => {
+  test.each(
+    sampleAt(
+      [0],
+      [
+        ['one repartition topic', (stream) => stream],
+        ['two repartition topics', (stream) => stream.repartition()],
+      ],
+    ),
+  )('steady older records before %s do not block another input', async (_, through) => {
     const { kafka, run } = await stage({ in: 1, other: 1, out: 1 })
     await kafka.produce('in', at(0))
     let rounds = 0

@@ -4,6 +4,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { TransactionalProducer } from '../../../src/client/index.ts'
 import { PATIENT, impatientClock, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const WAIT = { timeout: 100_000 }
 const EXACTLY_ONCE = { processingGuarantee: 'exactly_once_v2' } as const
@@ -67,10 +68,12 @@ test("the group can reject a punctuator's output in the transaction of another t
   expect(await results(1)).toEqual(['attempt=2'])
 })
 
-describe.each([
-  ['classic', 'Heartbeat'],
-  ['streams', 'StreamsGroupHeartbeat'],
-] as const)('an instance that gets its tasks back (%s protocol)', (groupProtocol, api) => {
+describe.each(
+  sampleAt([0], [
+    ['classic', 'Heartbeat'],
+    ['streams', 'StreamsGroupHeartbeat'],
+  ] as const),
+)('an instance that gets its tasks back (%s protocol)', (groupProtocol, api) => {
   async function start() {
     const config = { 'group.streams.min.heartbeat.interval.ms': 100 }
     const staged = await stage(TOPICS, {

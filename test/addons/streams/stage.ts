@@ -10,8 +10,11 @@ import {
   type StreamsBuilder,
 } from '../../../src/addons/streams/index.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 export const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
+/** For expensive tests. Tests without a list of guarantees already run with at-least-once. */
+export const SAMPLED_GUARANTEES = sampleAt([1], GUARANTEES)
 export const PATIENT = { timeoutMs: 300_000 }
 export const text = { key: Serdes.string, value: Serdes.string }
 

@@ -1,8 +1,9 @@
 // Tests the warnings about waiting input. random/silent-stalls.test.ts combines more causes.
 import { expect, test, vi } from 'vitest'
 import { Link } from '../../../src/client/index.ts'
-import { GUARANTEES, text } from './stage.ts'
+import { GUARANTEES, SAMPLED_GUARANTEES, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const copy = (builder) => builder.stream('in', text).to('out')
 const resolved = (pattern: RegExp) =>
@@ -87,7 +88,7 @@ test.each([
   expect(messages).toEqual(expected)
 })
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'instances that join, idle and leave print nothing (%s)',
   async (processingGuarantee) => {
     const { send, run, cluster, messages, pass } = await virtualStage({ in: 1 }, [
@@ -100,7 +101,7 @@ test.each(GUARANTEES)(
       instances.push(await run(counting, { processingGuarantee, standbyReplicas: 1 }))
     }
     await pass(instances[0].close())
-    await cluster.pass(330_000)
+    await cluster.pass(sampleSize(330_000))
     expect(messages).toEqual([])
   },
 )

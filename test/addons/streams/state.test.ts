@@ -16,7 +16,8 @@ import {
 import { Replicas } from '../../../src/addons/streams/runtime/replicas.ts'
 import { StateDirectory } from '../../../src/addons/streams/runtime/state-directory.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
-import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
+import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const PROTOCOLS = ['classic', 'streams'] as const
 const CHANGELOG = 'app-counts-changelog'
@@ -59,7 +60,7 @@ function watchFetches(kafka, topicId) {
       .flatMap(({ partitions }) => partitions.map(({ fetchOffset }) => fetchOffset))
 }
 
-test.each(GUARANTEES)(
+test.each(SAMPLED_GUARANTEES)(
   'a restart resumes from disk, and reads only new changelog records (%s)',
   async (processingGuarantee) => {
     const { kafka, client, run } = await stage({ in: 2, out: 1 })
@@ -277,7 +278,7 @@ test('an unusable file in the state directory fails with STATE', async () => {
   await expect(run(counting(), { stateDir })).rejects.toMatchObject({ code: 'STATE' })
 })
 
-test.each(PROTOCOLS)(
+test.each(sampleAt([0], PROTOCOLS))(
   'an instance removes its crashed predecessor from the group (%s)',
   async (groupProtocol) => {
     const { kafka, run } = await stage({ in: 2, out: 1 })
@@ -293,7 +294,7 @@ test.each(PROTOCOLS)(
   },
 )
 
-test.each(PROTOCOLS)(
+test.each(sampleAt([1], PROTOCOLS))(
   'a standby takes over without reading the changelog (%s)',
   async (groupProtocol) => {
     const config = { 'group.streams.num.standby.replicas': '1' }

@@ -2,6 +2,8 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { PATIENT, skippingClock, stage, text } from './stage.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 function copying(): StreamsBuilder {
   const builder = new StreamsBuilder()
@@ -35,10 +37,12 @@ test('a first start is silent while its coordinator and leaders become ready', a
   expect([faults.map(({ fired }) => fired), warn.mock.calls]).toEqual([[8, 2], []])
 })
 
-test.each([
-  { api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' } },
-  { api: 'Produce', topic: 'out', then: { error: 'NOT_LEADER_OR_FOLLOWER' } },
-] as const)('$then.error is reported if it persists', async (rule) => {
+test.each(
+  sampleAt([0], [
+    { api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' } },
+    { api: 'Produce', topic: 'out', then: { error: 'NOT_LEADER_OR_FOLLOWER' } },
+  ] as const),
+)('$then.error is reported if it persists', async (rule) => {
   const { kafka, run, results } = await stage({ in: 1, out: 1 })
   await kafka.produce('in', { key: 'a', value: '1' })
   const fault = kafka.faults.add(rule)
@@ -54,7 +58,7 @@ test.each([
   expect(await results(1)).toEqual(['a=1'])
 })
 
-test('many tasks that retry at the same time cause no process warning', async () => {
+fullTest('many tasks that retry at the same time cause no process warning', async () => {
   const { kafka, run, results } = await stage({ in: 12, out: 1 })
   const records = Array.from({ length: 12 }, (_, partition) => ({ value: '', partition }))
   await kafka.produce('in', ...records)

@@ -7,6 +7,8 @@ import { seededRandom } from '../../../base/random.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const NODES = [1, 2, 3]
 const PARTITIONS = 6
@@ -68,9 +70,12 @@ test('writes resume within one second of virtual time after any node is killed',
   expect(Math.max(...(await pauses(1)))).toBeLessThan(1000)
 })
 
-test('writes resume within one second when the kill follows a controller failover', async () => {
-  expect(Math.max(...(await pauses(1, true)))).toBeLessThan(1000)
-})
+fullTest(
+  'writes resume within one second when the kill follows a controller failover',
+  async () => {
+    expect(Math.max(...(await pauses(1, true)))).toBeLessThan(1000)
+  },
+)
 
 test("only the paused controller's own broker is fenced after a controller failover", async () => {
   const bench = await ClusterHarness.start({ nodes: 4, voters: 3 })
@@ -103,7 +108,7 @@ test('the controller logs why it fences a broker', async () => {
   ])
 })
 
-test.each([1, 2, 3, 4, 5, 6, 7, 8])(
+test.each(sampleOf([1, 2, 3, 4, 5, 6, 7, 8], SHORT_STRIDE))(
   "seed %i: a fetch from a paused controller does not delay its successor's first commit",
   async (seed) => {
     const cluster = await ClusterHarness.start({ seed })

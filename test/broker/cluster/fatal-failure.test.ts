@@ -7,6 +7,7 @@ import { startBrokerOn } from '../../../src/broker/broker.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 function machine(hasClusterId = true) {
   const clock = new VirtualClock()
@@ -78,20 +79,23 @@ test('fails a start that is waiting for the controller if its directory is lost'
   expect(await fs.isHeld('/a')).toBe(false)
 })
 
-test.each([true, false])('names a voter with a wrong port (cluster ID set: %s)', async (hasId) => {
-  const { start, after, warnings } = machine(hasId)
-  const failures = [1, 2, 3].map((id) =>
-    start(id, [
-      'process.roles=broker,controller',
-      `log.dirs=/node${id}`,
-      'controller.quorum.voters=1@127.0.0.1:9999,2@127.0.0.1:9502,3@127.0.0.1:9503',
-      `listeners=PLAINTEXT://127.0.0.1:940${id},CONTROLLER://127.0.0.1:950${id}`,
-      `initial.broker.registration.timeout.ms=${id === 2 ? 15_000 : 70_000}`,
-    ]).catch(String),
-  )
-  const named = /Cannot connect to 1@127.0.0.1:9999 \(ECONNREFUSED\)\. .*needs all voters/
-  expect(await after(14_000, failures[1])).toBe('pending')
-  expect(warnings.filter((line) => named.test(line))).toHaveLength(3)
-  expect(await after(50_000, failures[1])).toMatch(named)
-  await after(60_000, Promise.all(failures))
-})
+test.each(sampleAt([0], [true, false]))(
+  'names a voter with a wrong port (cluster ID set: %s)',
+  async (hasId) => {
+    const { start, after, warnings } = machine(hasId)
+    const failures = [1, 2, 3].map((id) =>
+      start(id, [
+        'process.roles=broker,controller',
+        `log.dirs=/node${id}`,
+        'controller.quorum.voters=1@127.0.0.1:9999,2@127.0.0.1:9502,3@127.0.0.1:9503',
+        `listeners=PLAINTEXT://127.0.0.1:940${id},CONTROLLER://127.0.0.1:950${id}`,
+        `initial.broker.registration.timeout.ms=${id === 2 ? 15_000 : 70_000}`,
+      ]).catch(String),
+    )
+    const named = /Cannot connect to 1@127.0.0.1:9999 \(ECONNREFUSED\)\. .*needs all voters/
+    expect(await after(14_000, failures[1])).toBe('pending')
+    expect(warnings.filter((line) => named.test(line))).toHaveLength(3)
+    expect(await after(50_000, failures[1])).toMatch(named)
+    await after(60_000, Promise.all(failures))
+  },
+)

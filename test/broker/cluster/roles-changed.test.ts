@@ -8,6 +8,7 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { batchOf } from '../../support/batches.ts'
 import { produceDraft, produced } from '../../support/requests.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const LATEST = -1
 
@@ -40,7 +41,7 @@ test('a new leader exposes acknowledged records without any further write', asyn
   await bench.until(() => endOf(bench, 3) === 2, 5000)
 })
 
-test('topics created while a node is starting are replicated to it', async () => {
+fullTest('topics created while a node is starting are replicated to it', async () => {
   const bench = await ClusterHarness.start()
   await bench.kill(3)
   bench.wires.delayMs = () => 10

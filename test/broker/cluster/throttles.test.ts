@@ -11,6 +11,8 @@ import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const [TOPIC, BROKER] = [2, 4]
 
@@ -52,13 +54,18 @@ async function moveMs(bench, throttled) {
   return bench.clock.monotonic() - startedAt
 }
 
-test.each([
-  ['leader', '0:1', true],
-  ['leader', '*', true],
-  ['leader', '0:2', false],
-  ['follower', '0:2', true],
-  ['follower', '1:2,0:1', false],
-])(
+test.each(
+  sampleAt(
+    [0, 3, 4],
+    [
+      ['leader', '0:1', true],
+      ['leader', '*', true],
+      ['leader', '0:2', false],
+      ['follower', '0:2', true],
+      ['follower', '1:2,0:1', false],
+    ],
+  ),
+)(
   '%s throttle with throttled replicas %s slows a reassignment: %s',
   async (side, named, isSlow) => {
     // Room for two batches.
@@ -75,7 +82,7 @@ test.each([
   },
 )
 
-test.each(['leader', 'follower'])('the %s throttle can be a cluster default', async (side) => {
+fullTest.each(['leader', 'follower'])('the %s throttle can be a cluster default', async (side) => {
   const bench = await ClusterHarness.start({ set: ['replica.fetch.max.bytes=20500'] })
   await alter(bench, BROKER, '', { [`${side}.replication.throttled.rate`]: '10000' })
   const ms = await moveMs(bench, { [`${side}.replication.throttled.replicas`]: '*' })

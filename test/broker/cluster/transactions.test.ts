@@ -13,6 +13,7 @@ import { committedValues } from '../../support/txn-producer.ts'
 import { fetchDraft, fetched, newTopic } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { Links, TxnClient } from '../../support/txn-client.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const PARTITIONS = 3
 const STEPS = 50
@@ -183,12 +184,17 @@ async function simulate(seed: number, nodes: number, transactionVersion: number)
   await new Simulation(bench, links, { random, isNew: transactionVersion >= 2 }).run(nodes)
 }
 
-describe.each([
-  [1, 0],
-  [1, 2],
-  [3, 0],
-  [3, 2],
-])('on %i nodes with transaction.version %i', (nodes, transactionVersion) => {
+describe.each(
+  sampleAt(
+    [0, 3],
+    [
+      [1, 0],
+      [1, 2],
+      [3, 0],
+      [3, 2],
+    ],
+  ),
+)('on %i nodes with transaction.version %i', (nodes, transactionVersion) => {
   test.each(seedsOf(1, nodes === 1 ? 5 : 1))('transactions are atomic (seed %i)', async (seed) => {
     await simulate(seed, nodes, transactionVersion)
   })

@@ -5,6 +5,7 @@ import { seededRandom } from '../../../base/random.ts'
 import { formatDirectory } from '../../../src/broker/controller/format.ts'
 import type { MetadataImage } from '../../../src/broker/controller/image.ts'
 import { DATA, essence, MetadataKit } from './metadata-kit.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const NEWEST = 33
 const LEVELS = Array.from({ length: NEWEST - 7 + 1 }, (_, i) => 7 + i)
@@ -35,7 +36,7 @@ function directoriesOf(image: MetadataImage, topic: string): number[] {
   return image.topicsByName.get(topic)!.partitions.map(({ directories }) => directories.length)
 }
 
-describe.each(LEVELS)('at metadata.version %i', (level) => {
+describe.each(sampleOf(LEVELS, 2))('at metadata.version %i', (level) => {
   test('created and expanded topics survive a clean shutdown and a kill -9', () => {
     const kit = formatted(level)
     const first = kit.start(SNAPSHOT_AFTER_EVERY_RECORD)

@@ -13,6 +13,7 @@ import { createTopic, fetchDraft, fetched, produced } from '../../support/reques
 import { produceDraft, read, readAll } from '../../support/requests.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { versionsOf } from './group-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let bench: BrokerHarness
 let link: RawLink
@@ -271,7 +272,7 @@ test('rejects a batch larger than max.message.bytes', () => {
   expect(call(200).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
 })
 
-test('accepts a small batch that decompresses to 70 MB', () => {
+fullTest('accepts a small batch that decompresses to 70 MB', () => {
   const record = { timestamp: START_TIME, key: null, value: Buffer.alloc(70_000_000) }
   const batch = buildBatch([record], { codec: 1, level: 1 }, codecs)
   expect(batch.length).toBeLessThan(1_000_000)

@@ -19,6 +19,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import type { RawLink, Sent } from '../../support/raw-link.ts'
 import { append, createTopic, fetchDraft, fetched, newTopic } from '../../support/requests.ts'
 import { produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
+import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
 
 let bench: BrokerHarness
 let link: RawLink
@@ -185,13 +186,15 @@ describe('an invalid request is logged and closes only its own connection', () =
     expectClosed(`API key ${key}`)
   })
 
-  test.each(handlers.filter(({ api }) => api.key !== 18))(
-    '$api.name in a version above its range',
-    ({ api, max }) => {
-      link.sendAny(api.key, max + 1, Buffer.alloc(20))
-      expectClosed(api.name)
-    },
-  )
+  test.each(
+    sampleOf(
+      handlers.filter(({ api }) => api.key !== 18),
+      SHORT_STRIDE,
+    ),
+  )('$api.name in a version above its range', ({ api, max }) => {
+    link.sendAny(api.key, max + 1, Buffer.alloc(20))
+    expectClosed(api.name)
+  })
 
   test.each([0, 1, 2])(
     'Produce v%i, which is advertised only for old librdkafka versions',

@@ -6,6 +6,8 @@ import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { CrashModel } from '../../support/crash-model.ts'
 import { append, createTopic, deleteTopic, read } from '../../support/requests.ts'
 import { seedsOf } from '../../support/seeds.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const SEEDS = seedsOf(1, 5)
 const ROUNDS = 20
@@ -16,7 +18,7 @@ test.each(SEEDS)('seed %i: repeated kills lose no acknowledged data', async (see
   expect(model.crashes).toBeGreaterThanOrEqual(ROUNDS)
 })
 
-test.each(SEEDS)(
+fullTest.each(SEEDS)(
   'seed %i: power failures lose no topic and leave no gap in a log',
   async (seed) => {
     const model = await CrashModel.start(seed, 'power failure')
@@ -44,7 +46,7 @@ test('a power failure keeps acknowledged topics and leaves usable logs', async (
   expect(read(link, 'letters').at(-1)).toBe('c')
 })
 
-test.each(['written', 'synced', 'torn'] as const)(
+test.each(sampleAt([2], ['written', 'synced', 'torn'] as const))(
   'a deleted topic leaves no files wherever the process dies (%s bytes survive)',
   async (survival) => {
     let died = true

@@ -17,6 +17,7 @@ import {
   initializeGroup,
   ShareMember,
 } from '../../support/share-member.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
 const RECORDS = 12
@@ -70,13 +71,18 @@ const setLength = (batch, length) => (bytes) => {
 }
 
 describe('a closed segment that is damaged while the broker runs', () => {
-  test.each([
-    ['12 zero bytes in front', zerosInFront],
-    ['zeros in the middle', (bytes) => bytes.fill(0, 250_000, 450_000)],
-    ['half of the file cut off', (bytes) => bytes.subarray(0, 550_000)],
-    ['an empty file', () => Buffer.alloc(0)],
-    ['a base offset beyond the end of the log', (bytes) => bytes.fill(1, 4, 5)],
-  ])('fails the fetch with CORRUPT_MESSAGE: %s', async (name, change) => {
+  test.each(
+    sampleOf(
+      [
+        ['12 zero bytes in front', zerosInFront],
+        ['zeros in the middle', (bytes) => bytes.fill(0, 250_000, 450_000)],
+        ['half of the file cut off', (bytes) => bytes.subarray(0, 550_000)],
+        ['an empty file', () => Buffer.alloc(0)],
+        ['a base offset beyond the end of the log', (bytes) => bytes.fill(1, 4, 5)],
+      ],
+      2,
+    ),
+  )('fails the fetch with CORRUPT_MESSAGE: %s', async (name, change) => {
     const bench = await withClosedSegment()
     damage(bench, change)
     // The batch in which the zeros start is sent as it is, and fails the consumer's CRC check.
@@ -146,14 +152,19 @@ test('an I/O error stays a retriable storage error', async () => {
 })
 
 // A share group archives the offsets that it finds in no batch, so it would lose them for good.
-test.each([
-  ['12 zero bytes in front', zerosInFront, 0],
-  ['a length of zero', setLength(3, 0), 3],
-  ['a negative length', setLength(3, -12), 3],
-  ['a lower base offset', setBaseOffset(3, 1), 3],
-  ['a higher base offset', setBaseOffset(3, 7), 3],
-  ['a base offset beyond the end of the log', setBaseOffset(3, 1000), 3],
-])('ShareFetch acquires nothing from the damage on: %s', async (_, change, intact) => {
+test.each(
+  sampleOf(
+    [
+      ['12 zero bytes in front', zerosInFront, 0],
+      ['a length of zero', setLength(3, 0), 3],
+      ['a negative length', setLength(3, -12), 3],
+      ['a lower base offset', setBaseOffset(3, 1), 3],
+      ['a higher base offset', setBaseOffset(3, 7), 3],
+      ['a base offset beyond the end of the log', setBaseOffset(3, 1000), 3],
+    ],
+    2,
+  ),
+)('ShareFetch acquires nothing from the damage on: %s', async (_, change, intact) => {
   const bench = await withClosedSegment()
   const link = bench.link()
   enableShareGroups(link)

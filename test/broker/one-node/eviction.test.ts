@@ -14,6 +14,7 @@ import { StreamsGroupHeartbeat } from '../../../protocol/api/88-streams-group-he
 import { errorName } from '../../../protocol/errors.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { RawLink } from '../../support/raw-link.ts'
+import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
 
 const groupId = 'g'
 const CLASSIC_JOIN = {
@@ -116,7 +117,7 @@ describe.each(Object.entries(JOINS))('a disconnected %s member', (_, join) => {
     ]),
   )
 
-  test.each(cases)(
+  test.each(sampleOf(cases, SHORT_STRIDE))(
     'whose process is %s, after %s, is removed: %s',
     async (state, event, expected) => {
       const { harness, connect } = await start({ processOf: () => () => state })

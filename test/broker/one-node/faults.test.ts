@@ -17,6 +17,7 @@ import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, deleteTopic, fetchDraft, fetched } from '../../support/requests.ts'
 import { newTopic, produceDraft, produced, read, sendFetch } from '../../support/requests.ts'
 import { STRIDE } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 let bench: BrokerHarness
 let link: RawLink
@@ -260,7 +261,7 @@ describe('a single failed file operation', () => {
   const FIRST = [0, 1, 2, 3]
   const STEP = FIRST.length
 
-  test.each(FIRST)(
+  test.each(sampleAt([0], FIRST))(
     'during startup is reported or tolerated, with no leaked files or lost data (%i)',
     async (first) => {
       let wasReached = true
@@ -279,15 +280,18 @@ describe('a single failed file operation', () => {
     },
   )
 
-  test.each(FIRST)('during shutdown does not prevent it and loses nothing (%i)', async (first) => {
-    let wasReached = true
-    for (let after = first; wasReached; after += STEP * STRIDE) {
-      const on = await prepared()
-      const reached = failOne(on, after)
-      await on.stop()
-      wasReached = reached()
-      expect([after, on.files.openPaths()]).toEqual([after, []])
-      await expectWhole(on)
-    }
-  })
+  test.each(sampleAt([0], FIRST))(
+    'during shutdown does not prevent it and loses nothing (%i)',
+    async (first) => {
+      let wasReached = true
+      for (let after = first; wasReached; after += STEP * STRIDE) {
+        const on = await prepared()
+        const reached = failOne(on, after)
+        await on.stop()
+        wasReached = reached()
+        expect([after, on.files.openPaths()]).toEqual([after, []])
+        await expectWhole(on)
+      }
+    },
+  )
 })

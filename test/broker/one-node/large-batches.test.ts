@@ -11,12 +11,13 @@ import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { connectClient, consume, produce } from '../../../src/client/index.ts'
 import { startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const dataDir = mkdtempSync(path.join(tmpdir(), 'samsa-large-'))
 // A background fsync may still hold a file open, which on Windows can delay its removal.
 afterAll(() => rm(dataDir, { recursive: true, force: true, maxRetries: 20 }))
 
-const ROUNDS = 40
+const ROUNDS = sampleSize(40, 24)
 const codecs = new Codecs()
 
 test('large batches reach both early and late consumers unchanged', async () => {

@@ -12,6 +12,8 @@ import { txnMarkerBatch } from '../../../storage/producers/txn-marker.ts'
 import { batchesIn, codecs, recordsIn } from '../../support/batches.ts'
 import { BrokerHarness } from '../../support/broker-harness.ts'
 import { createTopic, fetchDraft, fetched, produced, produceDraft } from '../../support/requests.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const FILLER = '.'.repeat(100_000)
 const THROTTLE = 'replica.alter.log.dirs.io.max.bytes.per.second'
@@ -96,7 +98,7 @@ test('a key that is deleted during the move stays deleted', async () => {
   expect([directoryOf(bench), valuesOf(bench, 'deleted')]).toEqual(['/b/t-0', []])
 })
 
-test('a transaction that is aborted during the move stays aborted', async () => {
+fullTest('a transaction that is aborted during the move stays aborted', async () => {
   const bench = await start()
   appendDirectly(bench, batch(bench, 'aborted', 'secret', ABORTED))
   startSlowMove(bench)
@@ -123,7 +125,7 @@ test('compaction resumes when the move is cancelled', async () => {
   expect([directoryOf(bench), valuesOf(bench, 'key')]).toEqual(['/data/t-0', ['new']])
 })
 
-test.each([1, 8])(
+test.each(sampleAt([1], [1, 8]))(
   'DeleteRecords up to offset %i during the move still applies afterwards',
   async (offset) => {
     const bench = await start('delete')

@@ -6,6 +6,7 @@ import { readFile, removeFile, writeFile } from '../../../storage/fs/whole-file.
 import { batchOf } from '../../support/batches.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { append, createTopic, produceDraft, produced, readAll } from '../../support/requests.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const SEGMENT = `${DATA}/t-0/00000000000000000000.log`
 let harness: BrokerHarness
@@ -58,14 +59,19 @@ describe.each(['stop', 'crash'] as const)('after each %s', (ending) => {
     expect(harness.memory.readdir(`${DATA}/t-0`)).not.toContain('samsa.damaged')
   })
 
-  test.each([
-    ['open', 'EIO'],
-    ['read', 'EIO'],
-    ['readdir', 'EIO'],
-    ['stat', 'EIO'],
-    ['open', 'EMFILE'],
-    ['open', 'ENOSPC'],
-  ])('a partition whose %s fails with %s loses nothing', async (kind, code) => {
+  test.each(
+    sampleOf(
+      [
+        ['open', 'EIO'],
+        ['read', 'EIO'],
+        ['readdir', 'EIO'],
+        ['stat', 'EIO'],
+        ['open', 'EMFILE'],
+        ['open', 'ENOSPC'],
+      ],
+      2,
+    ),
+  )('a partition whose %s fails with %s loses nothing', async (kind, code) => {
     await expectOffline(() => fail(kind, code))
     await expect(harness.broker().logs.reopen('t', 0)).rejects.toThrow(code)
     harness.files.decide(() => undefined)

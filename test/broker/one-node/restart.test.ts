@@ -13,6 +13,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import type { RawLink } from '../../support/raw-link.ts'
 import { append, createTopic, newTopic, offsetAt, read, sendFetch } from '../../support/requests.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function restart(bench: BrokerHarness): Promise<RawLink> {
   await bench.stop()
@@ -20,7 +21,7 @@ async function restart(bench: BrokerHarness): Promise<RawLink> {
   return bench.link()
 }
 
-test('1000 partitions survive a clean shutdown and a kill -9', async () => {
+fullTest('1000 partitions survive a clean shutdown and a kill -9', async () => {
   const bench = await BrokerHarness.start()
   let link = bench.link()
   const topics = Array.from({ length: 10 }, (_, i) => newTopic(`t${i}`, 100))

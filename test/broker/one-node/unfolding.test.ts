@@ -26,6 +26,8 @@ import {
   produceDraft,
 } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const MB = 1024 * 1024
 const COMPRESSING = [1, 2, 3, 4]
@@ -56,7 +58,7 @@ function send(records: Uint8Array, topic = 'large') {
   return produced(link.sendRequest(Produce, 9, produceDraft(topic, records, { acks: -1 })))
 }
 
-test.each(COMPRESSING)(
+test.each(sampleAt([2], COMPRESSING))(
   'serves other clients while a large batch is validated (codec %i)',
   (codec) => {
     const records = large(20, { codec })
@@ -85,7 +87,7 @@ test.each(COMPRESSING)(
   },
 )
 
-test.each(COMPRESSING)(
+test.each(sampleAt([0], COMPRESSING))(
   'rejects a batch that exceeds the decompressed size limit (codec %i)',
   (codec) => {
     const { errorCode, errorMessage } = send(large(25, { codec }))
@@ -182,12 +184,15 @@ function repeated(records: Uint8Array, count: number, acks = 1) {
   return { ...draft, topicData: Array(count).fill(draft.topicData[0]) }
 }
 
-test('rejects thousands of oversized batches in one request, and accepts a later large batch', () => {
-  const sent = link.send(Produce, 9, repeated(withBlocks('00000005ffffffff07'), 6000))
-  while (bench.clock.runTick());
-  expect(produced(sent.response).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
-  expect(send(large(5, { codec: 3 })).baseOffset).toBe(0)
-})
+fullTest(
+  'rejects thousands of oversized batches in one request, and accepts a later large batch',
+  () => {
+    const sent = link.send(Produce, 9, repeated(withBlocks('00000005ffffffff07'), 6000))
+    while (bench.clock.runTick());
+    expect(produced(sent.response).errorCode).toBe(errors.MESSAGE_TOO_LARGE)
+    expect(send(large(5, { codec: 3 })).baseOffset).toBe(0)
+  },
+)
 
 test.each([
   [1, 5000],
@@ -202,7 +207,7 @@ test.each([
   expect(produced(sent.response).baseOffset).toBe(0)
 })
 
-test.each(['large', 'new'])(
+test.each(sampleAt([0], ['large', 'new']))(
   'does not append a large batch to a topic that is created during the pause (%s)',
   (name) => {
     const admin = bench.link()

@@ -19,6 +19,7 @@ import { Log } from '../../../storage/log/log.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { COMPACTION } from '../../storage/log/log-kit.ts'
 import { partitionOn } from './partition-kit.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const NOW = 1_700_000_000_000
 const codecs = new Codecs()
@@ -310,14 +311,17 @@ describe('idempotent producers', () => {
       expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
     })
 
-    test('bounds the search and rejects a batch far back in the log, as Apache Kafka does', () => {
-      const before = openPartition()
-      append(before, batchOf(3, fields(0)))
-      appendOthers(before, 20_000)
-      append(before, batchOf(3, fields(3)))
-      const again = append(restarted(before), batchOf(3, fields(0)))
-      expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
-    })
+    fullTest(
+      'bounds the search and rejects a batch far back in the log, as Apache Kafka does',
+      () => {
+        const before = openPartition()
+        append(before, batchOf(3, fields(0)))
+        appendOthers(before, 20_000)
+        append(before, batchOf(3, fields(3)))
+        const again = append(restarted(before), batchOf(3, fields(0)))
+        expect(again.errorCode).toBe(errors.OUT_OF_ORDER_SEQUENCE_NUMBER)
+      },
+    )
 
     test.each(['retention', 'compaction'])('rejects a batch that %s may have removed', (by) => {
       const before = openPartition()

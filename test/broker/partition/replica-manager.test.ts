@@ -23,6 +23,7 @@ import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS, records } from '../../storage/log/log-kit.ts'
 import { SETTINGS, topicOf } from './partition-kit.ts'
 import { memoryFiles } from '../../support/memory-files.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const OLD_ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const NEW_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
@@ -415,7 +416,7 @@ describe('a checkpoint file of the data directory', () => {
     'samsa.topic.ids',
   ]
   const cases = names.flatMap((name) => texts.map(([what, text]) => [name, what, text] as const))
-  test.each(cases)('%s that is %s causes only log messages', (name, _, text) => {
+  test.each(sampleOf(cases, 3))('%s that is %s causes only log messages', (name, _, text) => {
     for (const cleanShutdown of [true, false]) {
       const { fs, memory } = files()
       const before = open(fs)

@@ -27,6 +27,7 @@ import {
   sendFetch,
 } from '../../support/requests.ts'
 import type { BrokerEvent } from '../../../src/telemetry/broker-event.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const MINUTE = 60_000
 
@@ -234,7 +235,7 @@ test('retention continues when checkpoints cannot be written, as on a full disk'
   expect(bench.memory.stat(`${DATA}/short-0/00000000000000000000.log.deleted`)).toBeUndefined()
 })
 
-test('a check of 1000 partitions is spread over many short ticks', async () => {
+fullTest('a check of 1000 partitions is spread over many short ticks', async () => {
   const bench = await BrokerHarness.start()
   const link = bench.link()
   const topics = [newTopic('wide', 1000, { 'retention.ms': '1000' })]

@@ -7,6 +7,7 @@ import { clientPort } from '../../../src/simulation/cluster.ts'
 import { played } from '../../net/rest/played.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { DISTURBANCES, isAcceptable, MATRIX_SETTINGS, runDisturbance } from './matrix.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
@@ -15,7 +16,7 @@ beforeAll(
   120_000,
 )
 
-test.each(Object.keys(DISTURBANCES))(
+test.each(sampleAt([0, 4], Object.keys(DISTURBANCES)))(
   'every user of the client handles: %s',
   async (name) => {
     vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)

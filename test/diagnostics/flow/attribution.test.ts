@@ -124,7 +124,7 @@ test('100 groups that start together have exact counts only while their readers 
   expect(await broker.deliveries(2)).toMatchObject({ 'group-0': '0+', 'group-1': '0+', late: 1 })
 })
 
-const SEEDS = Array.from({ length: sampleSize(60) }, (_, seed) => seed)
+const SEEDS = Array.from({ length: sampleSize(60, 3) }, (_, seed) => seed)
 
 test.each(SEEDS)('counts no delivery for the wrong group (seed %d)', async (seed) => {
   const random = seededRandom(seed)

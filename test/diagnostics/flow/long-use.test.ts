@@ -9,9 +9,10 @@ import { ProblemLog } from '../../../src/cli/start/problem-log.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import { append, produceDraft } from '../../support/requests.ts'
 import { Produce } from '../../../protocol/api/00-produce.ts'
-import { IS_FULL } from '../../support/sample.ts'
 import { Wire } from '../findings/wire.ts'
 import { Watched } from './watched.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 async function start() {
   const broker = await Watched.start([
@@ -97,33 +98,37 @@ function terminalOf(broker: Watched) {
   }
 }
 
-test('gives the same warnings after many finished groups as on a new broker', async () => {
-  const [fresh, used] = [await start(), await start()]
-  const count = IS_FULL ? 10_000 : 1100
-  finishGroups(used, count)
-  for (const broker of [fresh, used]) runBuggyApplications(broker)
-  const expected = await warningsOf(fresh)
-  expect([...new Set(expected.map((line) => line.split(':')[0]))]).toEqual([
-    'client-error',
-    'commit-beyond-fetched',
-    'commit-never-advances',
-    'commit-one-behind',
-    'missing-topic',
-    'mistyped-topic',
-    'repeated-record',
-    'similar-topics',
-  ])
-  expect(await warningsOf(used)).toEqual(expected)
+fullTest(
+  'gives the same warnings after many finished groups as on a new broker',
+  async () => {
+    const [fresh, used] = [await start(), await start()]
+    const count = 10_000
+    finishGroups(used, count)
+    for (const broker of [fresh, used]) runBuggyApplications(broker)
+    const expected = await warningsOf(fresh)
+    expect([...new Set(expected.map((line) => line.split(':')[0]))]).toEqual([
+      'client-error',
+      'commit-beyond-fetched',
+      'commit-never-advances',
+      'commit-one-behind',
+      'missing-topic',
+      'mistyped-topic',
+      'repeated-record',
+      'similar-topics',
+    ])
+    expect(await warningsOf(used)).toEqual(expected)
 
-  const text = flowText(await used.flow())
-  const recent = Array.from({ length: 20 }, (_, i) => `run-${count - 1 - i}`)
-  expect(new Set(text.match(/run-\d+/g))).toEqual(new Set(recent))
-  expect(text.match(/Not shown.*/g)).toEqual([
-    `Not shown: ${(count - 20).toLocaleString('en-US')} older groups and 180 older clients.`,
-  ])
-}, 600_000)
+    const text = flowText(await used.flow())
+    const recent = Array.from({ length: 20 }, (_, i) => `run-${count - 1 - i}`)
+    expect(new Set(text.match(/run-\d+/g))).toEqual(new Set(recent))
+    expect(text.match(/Not shown.*/g)).toEqual([
+      `Not shown: ${(count - 20).toLocaleString('en-US')} older groups and 180 older clients.`,
+    ])
+  },
+  600_000,
+)
 
-test('keeps warnings while groups finish, and resolves one when its bug is fixed', async () => {
+fullTest('keeps warnings while groups finish, and resolves one when its bug is fixed', async () => {
   const broker = await start()
   const ended = terminalOf(broker)
   runBuggyApplications(broker)
@@ -138,13 +143,18 @@ test('keeps warnings while groups finish, and resolves one when its bug is fixed
 
 const mistype = (broker: Watched) => miss(broker, 'a-b-c', 'a.b.c').close()
 
-test.each([
-  ['repeated-record', 40, crash, crash],
-  ['INVALID_RECORD', 210, sendGarbage, sendGarbage],
-  ['commit-beyond-fetched', 110, overshoot, overshoot],
-  ['similar-topics', 1, mistype, (broker: Watched) => finishGroups(broker, 210)],
-  ['similar-topics', 310, mistype, (broker: Watched, id: string) => void broker.consumer(id)],
-])('does not call %s resolved at a limit (%d)', async (kind, count, cause, flood) => {
+test.each(
+  sampleAt(
+    [0, 1, 2],
+    [
+      ['repeated-record', 40, crash, crash],
+      ['INVALID_RECORD', 210, sendGarbage, sendGarbage],
+      ['commit-beyond-fetched', 110, overshoot, overshoot],
+      ['similar-topics', 1, mistype, (broker: Watched) => finishGroups(broker, 210)],
+      ['similar-topics', 310, mistype, (broker: Watched, id: string) => void broker.consumer(id)],
+    ],
+  ),
+)('does not call %s resolved at a limit (%d)', async (kind, count, cause, flood) => {
   const broker = await start()
   const ended = terminalOf(broker)
   cause(broker, 'app')

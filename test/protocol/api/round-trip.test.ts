@@ -9,7 +9,7 @@ import { messageEntries } from '../../../protocol/tables.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { Writer } from '../../../protocol/wire/writer.ts'
 import { randomValue } from '../random-value.ts'
-import { sampleSize } from '../../support/sample.ts'
+import { sampleOf, sampleSize } from '../../support/sample.ts'
 
 const messages = messageEntries().map(({ message }) => message)
 const random = seededRandom(20)
@@ -36,7 +36,7 @@ test.each(messages.map((message) => [message.name, message] as const))(
 )
 
 test('all versions of a message decode to the same keys in the same order', () => {
-  for (const message of messages) {
+  for (const message of sampleOf(messages)) {
     const keys = keysOf(message)
     for (let version = message.versions.min; version <= message.versions.max; version++) {
       const bytes = written(compileWriter(message, version), randomValue(random, message, version))

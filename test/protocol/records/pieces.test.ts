@@ -15,6 +15,7 @@ import { streamRecords } from '../../../protocol/records/record-stream.ts'
 import { RecordCursor } from '../../../protocol/records/record.ts'
 import { runsOf } from '../../support/seeds.ts'
 import { STRIDE } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const MB = 1024 * 1024
 const ZSTD = 4
@@ -71,7 +72,7 @@ describe('chunked decompression', () => {
     },
   )
 
-  test.each(COMPRESSING)(
+  test.each(sampleAt([2], COMPRESSING))(
     'decompresses 24 MB in a few MB of memory and stops at the limit (codec %i)',
     (codec) => {
       const text = Buffer.alloc(24 * MB, 'some text, ')
@@ -159,7 +160,7 @@ describe('chunked record iteration', () => {
     return { fields, fault: last.value ?? cursor.fault }
   }
 
-  test.each(COMPRESSING)(
+  test.each(sampleAt([2], COMPRESSING))(
     'returns the same records as a full decode, including long ones (codec %i)',
     (codec) => {
       const batch = buildBatch(records, { codec }, codecs)
@@ -241,33 +242,36 @@ describe('chunked batch rewriting', () => {
     return { batch, count }
   }
 
-  test.each([0, 1, 2, 3, 4])('keeps exactly the retained records (target codec %i)', (to) => {
-    for (const [codec, isDense] of [
-      [to === 0 ? 3 : 0, true],
-      [to, false],
-    ] as const) {
-      const { batch, count } = rewritten(codec, to, isDense)
-      expect(count).toBeGreaterThan(10)
-      const found = decodeRecords(batch, codecs, 256 * MB)
-      if (!Array.isArray(found)) throw new Error(found.reason)
-      const wanted = records.filter((_, index) => index % 7 !== 0)
-      expect(found).toHaveLength(wanted.length)
-      const isSame = (one: Uint8Array | null, other: Uint8Array | null) =>
-        one === null || other === null ? one === other : Buffer.compare(one, other) === 0
-      const wrong = found.filter(({ offset, timestamp, key, value, headers }, i) => {
-        const { [i]: record } = wanted
-        const place = isDense ? i : 1000 - record!.timestamp
-        const isWhole = isSame(key, record!.key) && isSame(value, record!.value)
-        const isPlaced = offset === 50 + place && timestamp === record!.timestamp
-        return !isWhole || !isPlaced || headers.length !== record!.headers.length
-      })
-      expect(wrong).toEqual([])
-      // The reference decoders must see a single stream without trailing bytes.
-      const packed = batch.subarray(RECORD_BATCH_OVERHEAD)
-      const whole = recordBytes(new BatchView(batch), codecs, 256 * MB) as Uint8Array
-      if (to === 1) expect(gunzipSync(packed).equals(whole)).toBe(true)
-    }
-  })
+  test.each(sampleAt([0, 3], [0, 1, 2, 3, 4]))(
+    'keeps exactly the retained records (target codec %i)',
+    (to) => {
+      for (const [codec, isDense] of [
+        [to === 0 ? 3 : 0, true],
+        [to, false],
+      ] as const) {
+        const { batch, count } = rewritten(codec, to, isDense)
+        expect(count).toBeGreaterThan(10)
+        const found = decodeRecords(batch, codecs, 256 * MB)
+        if (!Array.isArray(found)) throw new Error(found.reason)
+        const wanted = records.filter((_, index) => index % 7 !== 0)
+        expect(found).toHaveLength(wanted.length)
+        const isSame = (one: Uint8Array | null, other: Uint8Array | null) =>
+          one === null || other === null ? one === other : Buffer.compare(one, other) === 0
+        const wrong = found.filter(({ offset, timestamp, key, value, headers }, i) => {
+          const { [i]: record } = wanted
+          const place = isDense ? i : 1000 - record!.timestamp
+          const isWhole = isSame(key, record!.key) && isSame(value, record!.value)
+          const isPlaced = offset === 50 + place && timestamp === record!.timestamp
+          return !isWhole || !isPlaced || headers.length !== record!.headers.length
+        })
+        expect(wrong).toEqual([])
+        // The reference decoders must see a single stream without trailing bytes.
+        const packed = batch.subarray(RECORD_BATCH_OVERHEAD)
+        const whole = recordBytes(new BatchView(batch), codecs, 256 * MB) as Uint8Array
+        if (to === 1) expect(gunzipSync(packed).equals(whole)).toBe(true)
+      }
+    },
+  )
 })
 
 test('a batch with thousands of empty blocks is readable, but does not count as small', () => {

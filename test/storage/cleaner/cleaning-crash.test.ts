@@ -11,6 +11,7 @@ import { caseOf } from '../log/log-check.ts'
 import { replayed } from '../log/log-kit.ts'
 import { CleanerKit, lines, wrongs } from './cleaner-kit.ts'
 import { SHORT_STRIDE, STRIDE } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const txn = { producerId: 5, producerEpoch: 0, transactional: true }
@@ -118,7 +119,7 @@ test('the test log has 11 records before cleaning and 7 after', () => {
   expect(after).toHaveLength(7)
 })
 
-for (const survival of SURVIVALS) {
+for (const survival of sampleAt([2], SURVIVALS)) {
   test(`a crash at any operation leaves the old or the new records if ${survival} bytes survive`, () => {
     const seen = new Set<string>()
     let at = 0

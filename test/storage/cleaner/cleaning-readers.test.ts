@@ -9,7 +9,7 @@ import { maxTimestampOffset, offsetForTimestamp } from '../log/searches.ts'
 import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
-import { SHORT_STRIDE } from '../../support/sample.ts'
+import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
 
 /**
  * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
@@ -216,13 +216,18 @@ describe('while a cleaning has I/O in flight', () => {
     })
   })
 
-  test.each([
-    ['truncated', (kit: CleanerKit) => kit.log.truncateTo(6)],
-    ['rolled', (kit: CleanerKit) => kit.log.roll()],
-    ['synced', (kit: CleanerKit) => kit.log.sync()],
-    ['closed', (kit: CleanerKit) => kit.log.close()],
-    ['abandoned', (kit: CleanerKit) => kit.log.abandon()],
-  ])('a log that is %s keeps its records, also after reopening', (_, change) => {
+  test.each(
+    sampleOf(
+      [
+        ['truncated', (kit: CleanerKit) => kit.log.truncateTo(6)],
+        ['rolled', (kit: CleanerKit) => kit.log.roll()],
+        ['synced', (kit: CleanerKit) => kit.log.sync()],
+        ['closed', (kit: CleanerKit) => kit.log.close()],
+        ['abandoned', (kit: CleanerKit) => kit.log.abandon()],
+      ],
+      2,
+    ),
+  )('a log that is %s keeps its records, also after reopening', (_, change) => {
     atEach(({ kit, cleaning }) => {
       expect(change(kit)).toBeUndefined()
       kit.drive(cleaning)

@@ -6,6 +6,7 @@ import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { writeFile } from '../../../storage/fs/whole-file.ts'
 import { CleanerKit, lines } from './cleaner-kit.ts'
 import { STRIDE } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const DIRECTORY = '/logs/t-0'
 
@@ -105,7 +106,7 @@ function values(found: readonly string[]): string[] {
   return found.flatMap((line) => line.split(' ').filter((word) => /^\d+:/.test(word)))
 }
 
-test.each([1, 2, 3])(
+test.each(sampleAt([1], [1, 2, 3]))(
   'opens every state that a power loss can leave in a swap of %i segments',
   (segments) => {
     const kit = prepare(segments)

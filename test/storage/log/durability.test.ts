@@ -10,6 +10,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { logShared } from '../../../storage/segment/log-context.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { LogKit, replayed } from './log-kit.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 interface Run {
   readonly kit: LogKit
@@ -60,7 +61,7 @@ function endAfter({ kit }: Run, survives: () => Survival): number {
 
 const WHOLE = run(Infinity).promised
 
-describe.each([1, 2, 5])('flush.messages=%i', (flushMessages) => {
+describe.each(sampleAt([1], [1, 2, 5]))('flush.messages=%i', (flushMessages) => {
   test('acknowledges all records, with fewer than flush.messages unsynced at any time', () => {
     const { promised, exposed, kit } = run(flushMessages)
     expect(promised).toBe(WHOLE)

@@ -7,6 +7,7 @@ import type { Survival } from '../../../storage/fs/memory-fs.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { CrashLife, ok } from './crash-life.ts'
 import { sampleOf, STRIDE } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const LONG = 'x'.repeat(60)
@@ -168,7 +169,7 @@ test.each(seedsOf(1, 2))(
   },
 )
 
-test('survives repeated crashes during a recovery that completes a swap', () => {
+fullTest('survives repeated crashes during a recovery that completes a swap', () => {
   const whole = start()
   runUntil(whole, Infinity, firstCleaning)
   const inSwaps = whole.operations.filter(({ kind, path }) => {

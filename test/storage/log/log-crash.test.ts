@@ -13,6 +13,7 @@ import { caseOf, indexFaults, replayOf, summary } from './log-check.ts'
 import { LogKit, NOW, records, replayed, truncateInSteps } from './log-kit.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
 import { STRIDE } from '../../support/sample.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const ABORT = 0
@@ -275,7 +276,7 @@ for (const survival of SURVIVALS) {
   })
 }
 
-test.each([1, 2])(
+test.each(sampleAt([0], [1, 2]))(
   'a crash at any operation loses no synced data, with random survival %i',
   (seed) => {
     dieEverywhere((at) => mixed(seed * 1_000_003 + at))

@@ -7,7 +7,7 @@ import { LogRun } from './log-run.ts'
 /** The number of steps per seed. */
 const STEPS = 1000
 
-test.each(seedsOf(1, 12))(`seed %i: ${STEPS} random operations agree with the model`, play)
+test.each(seedsOf(1, 12, 1))(`seed %i: ${STEPS} random operations agree with the model`, play)
 
 /** Runs one seed. On failure, the error lists the last steps. */
 function play(seed: number): void {

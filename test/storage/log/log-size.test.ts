@@ -10,6 +10,7 @@ import { maxTimestampOffset } from './searches.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { Segment } from '../../../storage/segment/segment.ts'
 import { batchesIn, collect, LogKit, NOW } from './log-kit.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const ROOMY = { text: 'x'.repeat(300) }
 
@@ -77,12 +78,15 @@ const TAIL_WORK: [string, (place: ReturnType<typeof logOf>) => void][] = [
   ],
 ]
 
-test.each(TAIL_WORK)('%s at the tail costs the same with 10 and with 400 segments', (_, work) => {
-  const small = costOf(10, work)
-  const large = costOf(400, work)
-  expect(large).toEqual(small)
-  expect(small.looked).toBeLessThan(20)
-})
+test.each(sampleOf(TAIL_WORK, 2))(
+  '%s at the tail costs the same with 10 and with 400 segments',
+  (_, work) => {
+    const small = costOf(10, work)
+    const large = costOf(400, work)
+    expect(large).toEqual(small)
+    expect(small.looked).toBeLessThan(20)
+  },
+)
 
 test('the log size equals the sum of its segments across rolls, deletions and truncations', () => {
   const { kit, log } = logOf(12)

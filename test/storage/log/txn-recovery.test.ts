@@ -8,6 +8,7 @@ import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { logShared } from '../../../storage/segment/log-context.ts'
 import { CleanerKit } from '../cleaner/cleaner-kit.ts'
 import { indexFaults } from './log-check.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const TXN = { producerId: 1, producerEpoch: 0, baseSequence: 0, transactional: true }
 
@@ -201,7 +202,7 @@ describe('segments without index files keep their aborted transactions', () => {
     expect(kit.reports).toEqual([])
   })
 
-  test.each(['synced', 'written', 'torn'] as const)(
+  test.each(sampleAt([2], ['synced', 'written', 'torn'] as const))(
     'if the rebuild crashes at any operation (%s bytes survive)',
     (survival) => {
       let died = true

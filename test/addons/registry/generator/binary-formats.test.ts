@@ -6,6 +6,7 @@ import { expect, test } from 'vitest'
 import { Draw } from '../../../../src/addons/registry/generator/draw.ts'
 import { codecOfFile } from '../../../../src/addons/registry/serde/index.ts'
 import { NOW, records, values } from './harness.ts'
+import { sampleSize } from '../../../support/sample.ts'
 
 const NAMES = ['id', 'email', 'created_at', 'price', 'lat', 'year', 'other']
 const record = (name: string, fields: object) => ({
@@ -37,7 +38,7 @@ function randomRecord(draw: Draw, defined: string[], depth: number): object {
 }
 
 test('avsc reads the records of random Avro schemas', () => {
-  for (let seed = 0; seed < 25; seed++) {
+  for (let seed = 0; seed < sampleSize(25, 10); seed++) {
     const schema = randomRecord(new Draw(seed, 0, NOW), [], 0)
     const theirs = avsc.Type.forSchema(schema as avsc.Schema, { wrapUnions: true })
     const codec = codecOfFile({ type: 'AVRO', bytes: Buffer.from(JSON.stringify(schema)) })
@@ -65,7 +66,7 @@ function randomProto(draw: Draw): string {
 }
 
 test('protobufjs verifies the records of random Protobuf schemas', () => {
-  for (let seed = 0; seed < 25; seed++) {
+  for (let seed = 0; seed < sampleSize(25, 10); seed++) {
     const schema = randomProto(new Draw(seed, 0, NOW))
     const theirs = protobuf.parse(schema).root.lookupType('M0')
     const codec = codecOfFile({ type: 'PROTOBUF', bytes: Buffer.from(schema) })

@@ -8,6 +8,7 @@ import { expect, test } from 'vitest'
 import { Draw } from '../../../../src/addons/registry/generator/draw.ts'
 import { STRING_FORMATS } from '../../../../src/addons/registry/generator/json-schema/string-formats.ts'
 import { NOW, records, values } from './harness.ts'
+import { sampleSize } from '../../../support/sample.ts'
 
 const MODERN = 'https://json-schema.org/draft/2020-12/schema'
 const [old, modern] = [Ajv, Ajv2020].map((Kind) =>
@@ -142,7 +143,7 @@ const { schema: anySchema } = fc.letrec<{ schema: object }>((tie) => {
 
 test('generates a valid value or reports an error for random schemas', () => {
   let served = 0
-  for (const part of fc.sample(anySchema, { seed: 1, numRuns: 200 })) {
+  for (const part of fc.sample(anySchema, { seed: 1, numRuns: sampleSize(200, 40) })) {
     const schema = JSON.parse(JSON.stringify(object({ field: part })))
     try {
       check(schema, values('JSON', schema, { count: 5 }))
@@ -152,7 +153,7 @@ test('generates a valid value or reports an error for random schemas', () => {
     }
   }
   // Many random combinations contradict themselves.
-  expect(served).toBeGreaterThan(160)
+  expect(served).toBeGreaterThan(sampleSize(160, 32))
 })
 
 test('accepts no text in a format that ajv-formats rejects', () => {

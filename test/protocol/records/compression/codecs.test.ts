@@ -9,6 +9,8 @@ import { zstdEncode } from '../../../../protocol/records/compression/zstd-encode
 import { runsOf } from '../../../support/seeds.ts'
 import { seededRandom } from '../../../../base/random.ts'
 import { STRIDE } from '../../../support/sample.ts'
+import { fullTest } from '../../../support/full-test.ts'
+import { sampleAt } from '../../../support/sample-at.ts'
 
 const MB = 1024 * 1024
 const CAP = 64 * MB
@@ -198,13 +200,13 @@ describe('decompression bombs', () => {
     ['zstd of runs', 4, () => zstdRunBomb(1000)],
     ['zstd of runs in many frames', 4, () => Buffer.concat(Array(20).fill(zstdRunBomb(50)))],
   ]
-  test.each(bombs)('rejects %s at the size limit', (_name, codec, make) => {
+  test.each(sampleAt([1, 3, 4, 5], bombs))('rejects %s at the size limit', (_name, codec, make) => {
     const bytes = make()
     expect(bytes.length).toBeLessThan(8 * MB)
     expect(new Codecs().decompress(codec, bytes, CAP)).toBe('MESSAGE_TOO_LARGE')
   })
 
-  test('the zstd run-length bomb decompresses correctly below the limit', () => {
+  fullTest('the zstd run-length bomb decompresses correctly below the limit', () => {
     const result = decompressed(4, zstdRunBomb(500))
     expect(result.length).toBe(500 * 128 * 1024)
     expect(result.equals(Buffer.alloc(result.length, 0x41))).toBe(true)

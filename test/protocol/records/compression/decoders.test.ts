@@ -7,6 +7,7 @@ import { zstdEncode } from '../../../../protocol/records/compression/zstd-encode
 import { skipWithoutPrograms } from '../../../support/platform.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { checkMutations, isSame, LIMIT, sample, sizeUpTo, streamed } from './frames.ts'
+import { sampleSize } from '../../../support/sample.ts'
 
 const codecs = new Codecs()
 const { plain: text } = sample(seededRandom(1), 400_000)
@@ -56,7 +57,7 @@ test('mutated frames cause no exception and reveal nothing of an earlier batch',
 })
 
 test('paused, closed and abandoned decoders do not disturb each other', () => {
-  const runs = Array.from({ length: 20 }, (_, i) => {
+  const runs = Array.from({ length: sampleSize(20, 10) }, (_, i) => {
     const plain = text.subarray(1000 * i)
     const frame = codecs.compress(i % 5, plain)
     const early = new StreamingDecoder(i % 5, frame, LIMIT)
@@ -86,8 +87,8 @@ describe('unusual frames that logs can contain', () => {
     expect(decodesTo(4, frame, text.subarray(0, length))).toBe(true)
   })
 
-  test.each([17, 27])('reads 16 MB of zstd that declare a window of 2^%i bytes', (log) => {
-    const plain = Buffer.alloc(LIMIT, text)
+  test.each([17, 27])('reads megabytes of zstd that declare a window of 2^%i bytes', (log) => {
+    const plain = Buffer.alloc(sampleSize(LIMIT), text)
     const frame = zstdEncode(plain)
     frame[5] = (log - 10) << 3
     expect(decodesTo(4, frame, plain)).toBe(true)

@@ -1,6 +1,8 @@
 // Tests the decoders in processes that lack WebAssembly or memory.
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { sampleOf, sampleSize, SHORT_STRIDE } from '../../../support/sample.ts'
+import { sampleAt } from '../../../support/sample-at.ts'
 
 beforeEach(() => void vi.resetModules())
 afterEach(() => void vi.unstubAllGlobals().restoreAllMocks())
@@ -9,16 +11,21 @@ function outOfMemory(): never {
   throw new RangeError('Array buffer allocation failed')
 }
 
-test.each([
-  ['is missing', undefined],
-  ['cannot reserve memory', { Module: Object, Memory: outOfMemory, Instance: outOfMemory }],
-])('decodes with the polyfill if WebAssembly %s', async (_, engine) => {
+test.each(
+  sampleAt(
+    [1],
+    [
+      ['is missing', undefined],
+      ['cannot reserve memory', { Module: Object, Memory: outOfMemory, Instance: outOfMemory }],
+    ],
+  ),
+)('decodes with the polyfill if WebAssembly %s', async (_, engine) => {
   const { checkMutations, goldenFrames, streamed } = await import('./frames.ts')
   vi.stubGlobal('WebAssembly', engine)
-  for (const { codec, bytes, sha256 } of goldenFrames) {
+  for (const { codec, bytes, sha256 } of sampleOf(goldenFrames, SHORT_STRIDE)) {
     expect(createHash('sha256').update(streamed(codec, bytes)).digest('hex')).toBe(sha256)
   }
-  for (let seed = 1; seed < 8; seed++) checkMutations(seed)
+  for (let seed = 1; seed < sampleSize(8, 2); seed++) checkMutations(seed)
 })
 
 test.each([
@@ -36,20 +43,23 @@ test.each([
   expect(String(streamed(codec, frame))).toBe('some text')
 })
 
-test.each([true, false])('a broker warns once if it uses the polyfill (%s)', async (isUsed) => {
-  const { BrokerHarness } = await import('../../../support/broker-harness.ts')
-  const { createTopic, produceDraft } = await import('../../../support/requests.ts')
-  const { batchOf } = await import('../../../support/batches.ts')
-  const { Produce } = await import('../../../../protocol/api/00-produce.ts')
-  const harness = await BrokerHarness.start()
-  const link = harness.link()
-  createTopic(link, 'letters')
-  if (isUsed) vi.stubGlobal('WebAssembly', undefined)
-  for (const codec of [2, 3, 4]) {
-    link.sendRequest(Produce, 9, produceDraft('letters', batchOf(['a'], { codec })))
-  }
-  expect(harness.lines.filter((line) => line.includes('ulimit -v'))).toHaveLength(isUsed ? 1 : 0)
-})
+test.each(sampleAt([0], [true, false]))(
+  'a broker warns once if it uses the polyfill (%s)',
+  async (isUsed) => {
+    const { BrokerHarness } = await import('../../../support/broker-harness.ts')
+    const { createTopic, produceDraft } = await import('../../../support/requests.ts')
+    const { batchOf } = await import('../../../support/batches.ts')
+    const { Produce } = await import('../../../../protocol/api/00-produce.ts')
+    const harness = await BrokerHarness.start()
+    const link = harness.link()
+    createTopic(link, 'letters')
+    if (isUsed) vi.stubGlobal('WebAssembly', undefined)
+    for (const codec of [2, 3, 4]) {
+      link.sendRequest(Produce, 9, produceDraft('letters', batchOf(['a'], { codec })))
+    }
+    expect(harness.lines.filter((line) => line.includes('ulimit -v'))).toHaveLength(isUsed ? 1 : 0)
+  },
+)
 
 test('Codecs returns only its released error names if there is no memory', async () => {
   const { Codecs } = await import('../../../../protocol/records/compression/codecs.ts')

@@ -127,7 +127,7 @@ function changeTopics(bench: ShardHarness, random: Random): void {
   bench.cluster = clusterOf({ orders: CLASSIC_PARTITIONS, ...next }, offset + 1)
 }
 
-for (const seed of seedsOf(1, 60)) {
+for (const seed of seedsOf(1, 60, 3)) {
   test(`partitions never have two owners and are all assigned in the end (seed ${seed})`, () => {
     const random = seededRandom(seed)
     const bench = new ShardHarness({}, seed)

@@ -4,6 +4,7 @@ import { ShardHarness } from '../shard-harness.ts'
 import { CLASSIC_PARTITIONS, ClassicClient } from './classic-client.ts'
 import { ConsumerClient } from './consumer-client.ts'
 import { clusterOf } from './topics.ts'
+import { sampleOf } from '../../../../support/sample.ts'
 
 let bench: ShardHarness
 
@@ -191,19 +192,22 @@ describe.each([
       [true, false].map((restarts) => ({ isEager, crashes, restarts })),
     ),
   )
-  test.each(ways)('leaves its partitions to the others: %o', ({ isEager, crashes, restarts }) => {
-    const { old, canary } = mixedGroup({ isEager })
-    bench.configure({ 'group.consumer.migration.policy': policy })
-    if (crashes) canary.forget()
-    else canary.leave()
-    while (isMember('canary')) {
-      for (const client of old) client.step()
-      bench.clock.advance(1000)
-    }
-    if (restarts) bench.restart()
-    run(old)
-    expect([typeOfGroup(), ...sizes(old)]).toEqual([mayDowngrade ? 'classic' : 'consumer', 3, 3])
-  })
+  test.each(sampleOf(ways, 3))(
+    'leaves its partitions to the others: %o',
+    ({ isEager, crashes, restarts }) => {
+      const { old, canary } = mixedGroup({ isEager })
+      bench.configure({ 'group.consumer.migration.policy': policy })
+      if (crashes) canary.forget()
+      else canary.leave()
+      while (isMember('canary')) {
+        for (const client of old) client.step()
+        bench.clock.advance(1000)
+      }
+      if (restarts) bench.restart()
+      run(old)
+      expect([typeOfGroup(), ...sizes(old)]).toEqual([mayDowngrade ? 'classic' : 'consumer', 3, 3])
+    },
+  )
 })
 
 function isMember(id: string): boolean {

@@ -9,6 +9,7 @@ import {
   type TaskId,
   type Tasks,
 } from '../../../../../src/broker/coordinator/group/streams/tasks.ts'
+import { sampleSize } from '../../../../support/sample.ts'
 
 function candidate(memberId: string, processId = memberId, assigned: Tasks = NO_TASKS): MemberSpec {
   return { memberId, processId, assigned, taskOffsets: new Map() }
@@ -95,7 +96,7 @@ test('assigns each task once, places standbys in other processes and balances lo
         checkCopies(members, given, { tasks, standbyReplicas })
       }
     }),
-    { seed: 1071, numRuns: 300 },
+    { seed: 1071, numRuns: sampleSize(300) },
   )
 })
 
