@@ -30,7 +30,8 @@ export async function flow(context: CommandContext, words: readonly string[]): P
   const whole = await inquire(context, options, 'flow')
   const report = operands.length === 0 ? whole : onlyTopics(whole, operands)
   if (options.json) context.out(`${printable(JSON.stringify(report))}\n`)
-  else context.out(options.mermaid ? flowMermaid(report) : flowText(report))
+  else if (options.mermaid) context.out(flowMermaid(report))
+  else context.out(flowText(report, { hidesOld: operands.length === 0 }))
   return 0
 }
 

@@ -14,8 +14,8 @@ import { summarizeOld } from '../../telemetry/flow-summary.ts'
 
 const LABEL_WIDTH = 14
 
-export function flowText(report: FlowReport): string {
-  const { topics, clients, groups = [], notes } = summarizeOld(report)
+export function flowText(report: FlowReport, { hidesOld = true } = {}): string {
+  const { topics, clients, groups = [], notes } = hidesOld ? summarizeOld(report) : report
   const shown = new Set(topics.flatMap(({ problems }) => problems.map(({ message }) => message)))
   const fixes = new Set<string>()
   const ofTopics = topics.map((topic) =>
@@ -29,7 +29,7 @@ export function flowText(report: FlowReport): string {
   const sections = [
     ...(topics.length === 0 ? [['There are no topics yet.']] : []),
     ...ofTopics,
-    ...[statusLines(groups)].filter((lines) => lines.length > 0),
+    ...[statusLines(groups, hidesOld)].filter((lines) => lines.length > 0),
     ...ofClients,
     ...notes.map((note) => wrapText(printable(note))),
   ]

@@ -69,7 +69,8 @@ export function listLines(heading: string, texts: readonly string[]): string[] {
 }
 
 /** A status that is a warning is printed among the warnings. */
-export function statusLines(groups: readonly GroupStatus[]): string[] {
-  const texts = groups.filter((one) => !one.isWarning && !one.isOld).map(({ message }) => message)
+export function statusLines(groups: readonly GroupStatus[], hidesOld = true): string[] {
+  const shown = groups.filter(({ isWarning, isOld }) => !isWarning && !(hidesOld && isOld))
+  const texts = shown.map(({ message }) => message)
   return listLines('Groups', texts)
 }

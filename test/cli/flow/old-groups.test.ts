@@ -1,0 +1,44 @@
+// Tests when `samsa flow` shows the groups that have been inactive the longest.
+import { expect, onTestFinished, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { startBroker } from '../../../src/broker/local-broker.ts'
+import { flow } from '../../../src/cli/flow/command.ts'
+import { bootstrapOf } from '../../../src/cli/shared/connection.ts'
+import type { BrokerDetails } from '../../../src/cli/shared/context.ts'
+import { start } from '../../../src/cli/start/command.ts'
+import { commitOffsets } from '../../../src/client/group-offsets.ts'
+import { connectClient } from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { MAX_SHOWN_INACTIVE } from '../../../src/telemetry/group-status.ts'
+import { fakeContext } from '../fake-context.ts'
+
+test('shows an old group only if the command names the group or its topic', async () => {
+  const clock = systemClock()
+  const { bootstrapServers } = await new Promise<BrokerDetails>((reportDetails) => {
+    const context = fakeContext({ reportDetails })
+    const running = start(context, ['--memory', '--port', '0'], startBroker)
+    onTestFinished(async () => {
+      context.signal('SIGTERM')
+      await running
+    })
+  })
+  const bootstrap = bootstrapOf(bootstrapServers)
+  const client = await connectClient({ network: tcpNetwork(), clock, bootstrap, clientId: 'shop' })
+  await client.metadata(['orders'], true)
+  for (let i = 0; i <= MAX_SHOWN_INACTIVE; i++)
+    await commitOffsets(client, `run-${i}`, new Map([['orders', new Map([[0, 0]])]]))
+  await client.close()
+  const outputOf = async (...words: string[]) => {
+    const context = fakeContext({ clock, network: async () => tcpNetwork() })
+    await flow(context, [...words, '-b', bootstrapServers])
+    return context.printed.out
+  }
+
+  const { group } = JSON.parse(await outputOf('--json')).groups.find(({ isOld }) => isOld)
+  expect(await outputOf()).toContain('Not shown: 1 older group.')
+  for (const name of [group, 'orders']) {
+    const output = await outputOf(name)
+    expect(output).toContain(`group ${group} (0 members)`)
+    expect(output).toContain(`Group ${group} has no members`)
+  }
+})
