@@ -1,7 +1,7 @@
 // The map, the writer and readers of a record, and the search in all topics.
 import assert from 'node:assert/strict'
 import { Kafka, logLevel } from 'kafkajs'
-import { hundredTopics } from '../../support/flow-reports.ts'
+import { flowClient, flowReport, hundredTopics } from '../../support/flow-reports.ts'
 import { seriousFaults } from './checks.ts'
 import { type Check, create, numbered, send } from './scene.ts'
 import { Visitor } from './visitor.ts'
@@ -119,6 +119,17 @@ export const FLOW_CHECKS: Readonly<Record<string, Check>> = {
     await assertAccessible(visitor)
     await visitor.open('/flow?services=yes&q=team-3-api')
     await page.getByRole('link', { name: /reads from team-3-api/ }).waitFor()
+  },
+
+  'map: the panel shows an old group that the map hides': async (visitor) => {
+    const { page } = visitor
+    const groups = [{ group: 'nightly', isOld: true }]
+    const json = { ...flowReport([flowClient('nightly', ['orders'], [])]), groups }
+    await page.route('**/api/flow', (route) => route.fulfill({ json }))
+    await visitor.open('/flow?node=topic:orders')
+    await page.getByRole('table', { name: 'Readers' }).getByText('nightly').click()
+    await page.getByRole('table', { name: 'Reads' }).getByText('orders').waitFor()
+    assert.deepEqual(await page.locator('.map-node strong').allTextContents(), ['orders'])
   },
 
   'dead letters: show their exception first, and go back after a confirmation': async (

@@ -24,7 +24,8 @@ export function useFlow({ hidesOld = false } = {}) {
       : [response]
   const report = useMemo(() => (whole && hidesOld ? summarizeOld(whole) : whole), [whole, hidesOld])
   const graph = useMemo(() => report && graphOf(report), [report])
-  return { report, graph, unavailable, error }
+  const wholeGraph = useMemo(() => (whole === report ? graph : whole && graphOf(whole)), [graph])
+  return { report, graph, wholeGraph, unavailable, error }
 }
 
 /** The Clients tab of a topic, which lists its writers and readers. */

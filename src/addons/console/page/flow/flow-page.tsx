@@ -28,7 +28,7 @@ const MAP_MARGIN = 48
 
 export function FlowPage({ query }: { readonly query: URLSearchParams }) {
   const hidesOld = !query.get('q') && !query.has('focus')
-  const { report, graph, unavailable, error } = useFlow({ hidesOld })
+  const { report, graph, wholeGraph, unavailable, error } = useFlow({ hidesOld })
   const [zoom, setZoom] = useState(1)
   return (
     <section class="page">
@@ -64,7 +64,7 @@ export function FlowPage({ query }: { readonly query: URLSearchParams }) {
           {note}
         </p>
       ))}
-      {graph === undefined ? null : <MapAndPanel graph={graph} query={query} zoom={zoom} />}
+      {graph && wholeGraph && <MapAndPanel {...{ graph, wholeGraph, query, zoom }} />}
       {report === undefined ? null : (
         <p class="faint map-legend wide-only">
           {query.has('services')
@@ -118,12 +118,19 @@ function Switch({ query, name, label }: Pick<Props, 'query'> & Record<'name' | '
   )
 }
 
-function MapAndPanel({ graph, query, zoom }: Props & { readonly zoom: number }) {
+interface MapProps extends Props {
+  /** Includes the old groups and clients, which `graph` may leave out. */
+  readonly wholeGraph: Graph
+  readonly zoom: number
+}
+
+function MapAndPanel({ graph, wholeGraph, query, zoom }: MapProps) {
   const shown = visiblePart(graph, query)
   const selected = resolveId(graph, query.get('node'))
   // The panel lists all traffic of a node, whatever the filter. Only stacks depend on the filter.
-  const source = graph.nodes.some(({ id }) => id === selected) ? graph : shown
-  const node = source.nodes.find(({ id }) => id === selected)
+  const opened = resolveId(wholeGraph, selected)
+  const source = wholeGraph.nodes.some(({ id }) => id === opened) ? wholeGraph : shown
+  const node = source.nodes.find(({ id }) => id === opened)
   // The width includes the panel, so that opening the panel does not rearrange the map.
   const frame = useRef<HTMLDivElement>(null)
   const [width, setWidth] = useState(0)
