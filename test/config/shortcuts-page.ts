@@ -110,8 +110,8 @@ have closed, \`samsa.group.ghost.eviction\` decides what happens:
 | --- | --- | --- |
 | \`auto\` (default) | Has exited | After about a second |
 | \`auto\` | Is still running | When its session times out, or at a fixture's reset |
-| \`auto\` | Is [unknown](#unknown-processes) | As for a running process. Also when a new member joins, or when you delete or reset the group or its offsets. |
-| \`on\` | Does not matter | After one second. Share and streams groups follow the three rules above instead. |
+| \`auto\` | Is [unknown](#unknown-processes) | When its session times out, at a fixture's reset, when a new member joins, or when you delete the group or delete or reset its offsets |
+| \`on\` | Does not matter | After one second. Share and streams groups behave as with \`auto\`. |
 | \`off\` | Does not matter | When its session times out |
 
 Use \`on\` for fast restarts of a consumer inside one process. Also use it behind a local proxy of your own, because Samsa
