@@ -3,10 +3,11 @@
 import { expect, test } from 'vitest'
 import { readAction } from '../../../src/addons/lab/acts.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SETUP = { seed: 5, topics: [{ name: 'orders', partitions: 2, replicas: 3 }] }
 
-test('a member keeps reading its remaining partition while another member joins', async () => {
+fullTest('a member keeps reading its remaining partition while another member joins', async () => {
   for (const [protocol, stops] of [
     ['classic', true],
     ['consumer', false],

@@ -7,6 +7,7 @@ import { lostFrom } from '../../../src/addons/lab/loss.ts'
 import { Recording } from '../../../src/addons/lab/recording.ts'
 import { momentsOf } from '../../../src/addons/lab/story.ts'
 import { UNREACHED, type WriteRow } from '../../../src/addons/lab/tables.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SETUP: Setup = { seed: 4, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 const write = (value: string): Action => {
@@ -42,7 +43,7 @@ async function play(wanted: readonly (readonly [number, Action])[], until: numbe
 }
 
 describe('a lab run', () => {
-  test('is identical when the same actions are replayed at the same times', async () => {
+  fullTest('is identical when the same actions are replayed at the same times', async () => {
     const wanted = [
       [70, write('tea')],
       [1500, { do: 'kill', node: 1 }],

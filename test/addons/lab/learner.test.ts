@@ -187,14 +187,17 @@ describe('in free play', () => {
     expect(view.records.get('3/orders-0/0')).toMatchObject({ value: 'tea' })
   })
 
-  test('a consumer that processes in the background keeps polling despite a long backlog', async () => {
-    const backlog = Array.from({ length: 110 }, (_, i) => `"${i}"`).join(', ')
-    const add =
-      'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
-    const { view, story } = await play([`write ${backlog} at once`, add, 'clean', 'clean'], 4000)
-    expect(story.join()).not.toContain('left its group')
-    expect(holds('group pool has committed 2 records too early', view)).toBe(true)
-  })
+  fullTest(
+    'a consumer that processes in the background keeps polling despite a long backlog',
+    async () => {
+      const backlog = Array.from({ length: 110 }, (_, i) => `"${i}"`).join(', ')
+      const add =
+        'add a consumer to pool, it commits by time, it needs 2000 ms, it works in the background'
+      const { view, story } = await play([`write ${backlog} at once`, add, 'clean', 'clean'], 4000)
+      expect(story.join()).not.toContain('left its group')
+      expect(holds('group pool has committed 2 records too early', view)).toBe(true)
+    },
+  )
 
   test('an isolated leader accepts a record, cannot replicate it, and does not flood the story', async () => {
     const cut = ['cut 1 to 2', 'cut 1 to 3', 'clean', 'clean', 'write "tea" with acks=1']

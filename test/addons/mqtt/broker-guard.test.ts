@@ -19,6 +19,7 @@ import { clientOf, passing, until } from '../../support/broker-client.ts'
 import { createTopic } from '../../support/requests.ts'
 import { TestDevice } from './test-device.ts'
 import { stepUntil, tick } from '../../support/until.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const USERS = 'user_alice="secret" user_bob="secret"'
 const SET = [
@@ -200,26 +201,25 @@ describe('byte rate quotas', () => {
     expect(await timeToPublish(await device('alice', 'two'), 1)).toBeGreaterThan(9000)
   })
 
-  test.each([
-    ['QoS 0', 0, false],
-    ['QoS 1', 1, false],
-    ['retained messages', 1, true],
-  ] as const)(
-    'consumer_byte_rate throttles %s without losing any',
-    async (_what, qos, isRetained) => {
-      const { limit, device, timeUntil } = await start()
-      limit('consumer_byte_rate', 1000)
-      const [alice, bob] = [await device('alice'), await device('bob')]
-      if (!isRetained) await alice.subscribe({ topic: 'a1/#', qos })
-      const names = ['0', '1', '2', '3', '4', '5']
-      const topicOf = (name) => (isRetained ? `a1/${name}` : 'a1/x')
-      for (const name of names) bob.publish(topicOf(name), name.repeat(6000), 1, isRetained)
-      await timeUntil(() => bob.acknowledged().length === 6)
-      if (isRetained) await alice.subscribe({ topic: 'a1/#', qos })
-      expect(await timeUntil(() => alice.messages.length === 6)).toBeGreaterThan(15_000)
-      expect(alice.messages.map((message) => message.at(-1))).toEqual(names)
-    },
-  )
+  test.each(
+    sampleAt([1, 2], [
+      ['QoS 0', 0, false],
+      ['QoS 1', 1, false],
+      ['retained messages', 1, true],
+    ] as const),
+  )('consumer_byte_rate throttles %s without losing any', async (_what, qos, isRetained) => {
+    const { limit, device, timeUntil } = await start()
+    limit('consumer_byte_rate', 1000)
+    const [alice, bob] = [await device('alice'), await device('bob')]
+    if (!isRetained) await alice.subscribe({ topic: 'a1/#', qos })
+    const names = ['0', '1', '2', '3', '4', '5']
+    const topicOf = (name) => (isRetained ? `a1/${name}` : 'a1/x')
+    for (const name of names) bob.publish(topicOf(name), name.repeat(6000), 1, isRetained)
+    await timeUntil(() => bob.acknowledged().length === 6)
+    if (isRetained) await alice.subscribe({ topic: 'a1/#', qos })
+    expect(await timeUntil(() => alice.messages.length === 6)).toBeGreaterThan(15_000)
+    expect(alice.messages.map((message) => message.at(-1))).toEqual(names)
+  })
 })
 
 test('request_percentage throttles the devices of one user and no others', async () => {

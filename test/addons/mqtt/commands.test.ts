@@ -127,7 +127,7 @@ describe('an offline device', () => {
     expect(again.messages).toEqual([])
   })
 
-  test('gets more commands than fit in memory, in order', async () => {
+  fullTest('gets more commands than fit in memory, in order', async () => {
     const { bench, write, wake, pass } = await startAsleep()
     const commands = (from) => numbers(1500, from).map((i) => `a ${i}`)
     await write('commands', commands(0))

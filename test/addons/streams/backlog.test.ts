@@ -84,7 +84,7 @@ describe.each(SAMPLED_GUARANTEES)('with %s', (processingGuarantee) => {
     await expectCounted(kafka, await run(builder, { processingGuarantee }), 9000)
   })
 
-  test('a join waits for the side that passes through a repartition topic', async () => {
+  fullTest('a join waits for the side that passes through a repartition topic', async () => {
     const { kafka, run } = await stage({ in: 3, other: 3, out: 1 }, KEPT)
     await kafka.produce('in', ...backlog(3600))
     await kafka.produce('other', ...backlog(3700, () => undefined))

@@ -13,6 +13,7 @@ import { CACHE_SIZES, cachingTask, COMPARABLE, finalResults } from './cached-res
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { IS_FULL } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const CACHED = { stateStoreCacheMaxBytes: 1_000_000 }
 const pairs = (sent) => sent.splice(0).map(({ key, value }) => `${key}=${value}`)
@@ -314,7 +315,7 @@ test('a query sees an update that is still in the cache', async () => {
   expect(seen).toEqual([1, 2].map((count) => [count, [['a', count]]]))
 })
 
-test('the updates of an aborted transaction are emitted exactly once', async () => {
+fullTest('the updates of an aborted transaction are emitted exactly once', async () => {
   const { kafka, run, results } = await stage({ in: 1, out: 1 })
   await kafka.produce('in', ...Array.from('aba', (key) => ({ key, value: '' })))
   const fault = kafka.faults.add({
@@ -326,7 +327,7 @@ test('the updates of an aborted transaction are emitted exactly once', async () 
   expect([await results(2), fault.fired]).toEqual([['b=1', 'a=2'], 1])
 })
 
-test('counts stay exact when a second instance takes over tasks during a backlog', async () => {
+fullTest('counts stay exact when a second instance takes over tasks during a backlog', async () => {
   const { kafka, run } = await stage({ in: 2, out: 1 })
   const records = Array.from({ length: 6000 }, (_, i) => ({
     key: `${i % 6}`,

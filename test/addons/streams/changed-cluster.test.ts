@@ -7,6 +7,8 @@ import { Consumer } from '../../../src/client/index.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 function limiting(serdes = text) {
   const builder = new StreamsBuilder()
@@ -69,16 +71,19 @@ describe('after a reset', () => {
     }
   })
 
-  test.each(['memory', 'disk'])('a running global table (%s) loses its old rows', async (kind) => {
-    const { kafka, run, results } = await stage({ in: 1, limits: 1, out: 1 })
-    await kafka.produce('limits', { key: 'k', value: '100' })
-    const warn = vi.fn()
-    await run(limiting(), { warn, ...(kind === 'disk' && { stateDir: scratchDirectory() }) })
-    await kafka.reset()
-    await vi.waitUntil(() => /limits was emptied/.test(warn.mock.calls.join()), PATIENT.timeoutMs)
-    await kafka.produce('in', { key: 'k', value: '70' })
-    expect(await results(1)).toEqual(['k=null'])
-  })
+  test.each(sampleAt([1], ['memory', 'disk']))(
+    'a running global table (%s) loses its old rows',
+    async (kind) => {
+      const { kafka, run, results } = await stage({ in: 1, limits: 1, out: 1 })
+      await kafka.produce('limits', { key: 'k', value: '100' })
+      const warn = vi.fn()
+      await run(limiting(), { warn, ...(kind === 'disk' && { stateDir: scratchDirectory() }) })
+      await kafka.reset()
+      await vi.waitUntil(() => /limits was emptied/.test(warn.mock.calls.join()), PATIENT.timeoutMs)
+      await kafka.produce('in', { key: 'k', value: '70' })
+      expect(await results(1)).toEqual(['k=null'])
+    },
+  )
 
   test.each(SAMPLED_GUARANTEES)(
     'a running store follows its changelog (%s)',
@@ -95,20 +100,23 @@ describe('after a reset', () => {
     },
   )
 
-  test('a saved store is rebuilt if another instance has filled its changelog again', async () => {
-    const { kafka, run, results } = await stage({ in: 1, out: 1 })
-    const add = async (value: string, count: number, options = {}) => {
-      await kafka.produce('in', { key: 'k', value })
-      const streams = await run(concatenating(), options)
-      return results(count).finally(() => streams.close())
-    }
-    const stateDir = scratchDirectory()
-    await add('a', 1, { stateDir })
-    await kafka.declareCurrentTopics()
-    await kafka.reset()
-    await add('b', 1)
-    expect(await add('c', 2, { stateDir })).toEqual(['k=b', 'k=bc'])
-  })
+  fullTest(
+    'a saved store is rebuilt if another instance has filled its changelog again',
+    async () => {
+      const { kafka, run, results } = await stage({ in: 1, out: 1 })
+      const add = async (value: string, count: number, options = {}) => {
+        await kafka.produce('in', { key: 'k', value })
+        const streams = await run(concatenating(), options)
+        return results(count).finally(() => streams.close())
+      }
+      const stateDir = scratchDirectory()
+      await add('a', 1, { stateDir })
+      await kafka.declareCurrentTopics()
+      await kafka.reset()
+      await add('b', 1)
+      expect(await add('c', 2, { stateDir })).toEqual(['k=b', 'k=bc'])
+    },
+  )
 })
 
 test('an exactly-once application continues on a broker that has lost its data', async () => {

@@ -10,6 +10,7 @@ import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/stream
 import { startKafka } from '../../../src/testing/index.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { SAMPLED_GUARANTEES } from './stage.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 300_000 }
 const ABORTABLE = { error: 'TRANSACTION_ABORTABLE' } as const
@@ -122,18 +123,21 @@ test('results reach a partition that was added while the application was running
   expect((await kafka.records('out')).map(({ partition }) => partition)).toEqual([0, 1])
 })
 
-test('records that waited for another topic are read again after a failed transaction', async () => {
-  const kafka = await cluster({ topics: { left: 1, right: 1, out: 1 } })
-  const now = Date.now()
-  await kafka.produce('left', { value: 'first', timestamp: now })
-  await kafka.produce('right', { value: 'second', timestamp: now + 1 })
-  const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: ABORTABLE })
-  const builder = new StreamsBuilder()
-  builder.stream('left', text).merge(builder.stream('right', text)).to('out')
-  await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
-  expect(await valuesOf(kafka, 'out', 2)).toEqual(['first', 'second'])
-  expect(fault.fired).toBe(1)
-})
+fullTest(
+  'records that waited for another topic are read again after a failed transaction',
+  async () => {
+    const kafka = await cluster({ topics: { left: 1, right: 1, out: 1 } })
+    const now = Date.now()
+    await kafka.produce('left', { value: 'first', timestamp: now })
+    await kafka.produce('right', { value: 'second', timestamp: now + 1 })
+    const fault = kafka.faults.add({ api: 'EndTxn', times: 1, then: ABORTABLE })
+    const builder = new StreamsBuilder()
+    builder.stream('left', text).merge(builder.stream('right', text)).to('out')
+    await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+    expect(await valuesOf(kafka, 'out', 2)).toEqual(['first', 'second'])
+    expect(fault.fired).toBe(1)
+  },
+)
 
 test('a task recovers after its transaction times out', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
@@ -217,7 +221,7 @@ test('truncates a fractional timestamp, and reports a header value that is not b
   })
 })
 
-test('a task is reopened while the former leader of its changelog is still down', async () => {
+fullTest('a task is reopened while the former leader of its changelog is still down', async () => {
   const kafka = await cluster({ brokers: 3, topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder

@@ -5,6 +5,7 @@ import { deleteTopics } from '../../../src/client/admin.ts'
 import { commitOffsets } from '../../../src/client/index.ts'
 import { impatientClock, PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const WAIT = { timeout: 100_000 }
 const START = Date.now()
@@ -136,28 +137,31 @@ test('the offset of a waiting record is not committed for a recreated topic', as
   expect(await results(1)).toEqual(['null=a', 'null=b', 'null=c', 'null=d'])
 })
 
-test('a topic that is deleted while it is paused is read again when it is recreated', async () => {
-  const { kafka, client, run, results } = await stage({ in: 1, other: 1, out: 1 })
-  await kafka.produce('in', ...Array.from({ length: 4000 }, (_, i) => at(i, `${i}`)))
-  await kafka.produce('other', ...Array.from({ length: 2500 }, () => at(5000)))
-  const deleteOther = async (value) => {
-    if (value === 'last') return value
-    await deleteTopics(client, ['other'])
-    return value
-  }
-  const builder = new StreamsBuilder()
-  builder
-    .stream(['in', 'other'], text)
-    .filter((_key, value) => value === '3500' || value === 'last')
-    .mapValuesAsync(deleteOther, text)
-    .to('out')
-  const warn = vi.fn()
-  await run(builder, { warn, clock: impatientClock() })
-  await vi.waitUntil(
-    () => warn.mock.calls.some(([message]) => message.includes('other does not exist')),
-    WAIT,
-  )
-  await kafka.createTopic('other', 1)
-  await kafka.produce('other', at(6000, 'last'))
-  expect(await results(2)).toEqual(['key=3500', 'key=last'])
-})
+fullTest(
+  'a topic that is deleted while it is paused is read again when it is recreated',
+  async () => {
+    const { kafka, client, run, results } = await stage({ in: 1, other: 1, out: 1 })
+    await kafka.produce('in', ...Array.from({ length: 4000 }, (_, i) => at(i, `${i}`)))
+    await kafka.produce('other', ...Array.from({ length: 2500 }, () => at(5000)))
+    const deleteOther = async (value) => {
+      if (value === 'last') return value
+      await deleteTopics(client, ['other'])
+      return value
+    }
+    const builder = new StreamsBuilder()
+    builder
+      .stream(['in', 'other'], text)
+      .filter((_key, value) => value === '3500' || value === 'last')
+      .mapValuesAsync(deleteOther, text)
+      .to('out')
+    const warn = vi.fn()
+    await run(builder, { warn, clock: impatientClock() })
+    await vi.waitUntil(
+      () => warn.mock.calls.some(([message]) => message.includes('other does not exist')),
+      WAIT,
+    )
+    await kafka.createTopic('other', 1)
+    await kafka.produce('other', at(6000, 'last'))
+    expect(await results(2)).toEqual(['key=3500', 'key=last'])
+  },
+)

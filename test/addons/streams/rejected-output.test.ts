@@ -3,7 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { errors } from '../../../protocol/errors.ts'
 import { Link } from '../../../src/client/index.ts'
 import { PeerError } from '../../../src/net/peer.ts'
-import { GUARANTEES, text } from './stage.ts'
+import { SAMPLED_GUARANTEES, text } from './stage.ts'
 import { HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
 
 const TOPICS = { in: 2, out: 1, dead: 1 }
@@ -47,7 +47,7 @@ function onProduce(change) {
   })
 }
 
-describe.each(GUARANTEES)('%s', (processingGuarantee) => {
+describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
   const tolerant = { processingGuarantee, failedRecords: DEAD }
 
   test('by default, the application stops with the error code and the input', async () => {

@@ -18,6 +18,7 @@ import { StateDirectory } from '../../../src/addons/streams/runtime/state-direct
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const PROTOCOLS = ['classic', 'streams'] as const
 const CHANGELOG = 'app-counts-changelog'
@@ -79,7 +80,7 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test('changes from an uncommitted transaction are not written to disk', async () => {
+fullTest('changes from an uncommitted transaction are not written to disk', async () => {
   const { kafka, run, results } = await stage({ in: 2, out: 1 })
   const options = { stateDir: directory(), processingGuarantee: 'exactly_once_v2' } as const
   const first = await run(counting(), options)
@@ -225,17 +226,20 @@ function countingIn(store: typeof COUNTS) {
 
 const COUNTS = keyValueStoreBuilder('counts', { key: Serdes.string, value: Serdes.long })
 
-test('a custom store that wraps a built-in one is restored from its whole changelog', async () => {
-  const { kafka, run } = await stage({ in: 2 })
-  const stateDir = directory()
-  const bare = { ...COUNTS, build: ({ log, timestamp }) => COUNTS.build({ log, timestamp }) }
-  for (const [i, store] of [COUNTS, bare, bare, COUNTS].entries()) {
-    const streams = await run(countingIn(store), { stateDir })
-    await count(kafka, 'a')
-    expect(countsOf(streams)).toEqual({ a: i + 1 })
-    await streams.close()
-  }
-})
+fullTest(
+  'a custom store that wraps a built-in one is restored from its whole changelog',
+  async () => {
+    const { kafka, run } = await stage({ in: 2 })
+    const stateDir = directory()
+    const bare = { ...COUNTS, build: ({ log, timestamp }) => COUNTS.build({ log, timestamp }) }
+    for (const [i, store] of [COUNTS, bare, bare, COUNTS].entries()) {
+      const streams = await run(countingIn(store), { stateDir })
+      await count(kafka, 'a')
+      expect(countsOf(streams)).toEqual({ a: i + 1 })
+      await streams.close()
+    }
+  },
+)
 
 test('a write from a timer after its task was closed does not reach the store', async () => {
   const { kafka, run } = await stage({ in: 1 })

@@ -11,6 +11,7 @@ import { errors } from '../../../protocol/errors.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 function topicNamed(name: string, replicationFactor = 3, numPartitions = 3) {
   const topic = { name, numPartitions, replicationFactor, assignments: [], configs: [] }
@@ -76,7 +77,7 @@ describe('three nodes', () => {
     expect(bench.failures).toEqual([])
   })
 
-  test('keep working while each node is killed and restarted in turn', async () => {
+  fullTest('keep working while each node is killed and restarted in turn', async () => {
     const bench = await ClusterHarness.start()
     for (const id of [1, 2, 3]) {
       await bench.kill(id)

@@ -10,6 +10,7 @@ import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function create(bench: ClusterHarness, by: number, name: string, replicationFactor: number) {
   const topic = { name, numPartitions: 1, replicationFactor, assignments: [], configs: [] }
@@ -134,7 +135,7 @@ test('two empty nodes wait for the node with the metadata, and later survive los
   expect(bench.lines.filter((line) => line.includes(' ERROR '))).toEqual([])
 })
 
-test('a controller-only node keeps its snapshots while it waits for a quorum', async () => {
+fullTest('a controller-only node keeps its snapshots while it waits for a quorum', async () => {
   const bench = await ClusterHarness.start({
     nodes: 4,
     voters: 3,

@@ -18,6 +18,7 @@ import { ManualClock } from '../machine/manual-clock.ts'
 import { MemoryShardLog } from './group/memory-shard-log.ts'
 import { CALLER, type Changes, NO_TOPICS, settingsWith } from './group/shard-harness.ts'
 import { subscription } from './group/shard-script.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const COUNT = 4
 
@@ -239,7 +240,7 @@ test('returns COORDINATOR_LOAD_IN_PROGRESS while a shard loads in slices', () =>
   expect(offsetIn(fetch(coordinator, 'g')[0])).toBe(2000)
 })
 
-test('deletes the offsets of a topic that is deleted while the shard is loading', () => {
+fullTest('deletes the offsets of a topic that is deleted while the shard is loading', () => {
   const { coordinator, clock } = setUp()
   const log = new MemoryShardLog()
   const writer = setUp().coordinator

@@ -22,6 +22,7 @@ import {
   produced,
 } from '../../support/requests.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
+import { sampleAt } from '../../support/sample-at.ts'
 
 const COMPACT = { 'cleanup.policy': 'compact' }
 const CHECKPOINT = `${DATA}/cleaner-offset-checkpoint`
@@ -310,29 +311,32 @@ describe('throttled compaction', () => {
     expect(seconds).toBeLessThan(least * 1.3 + 2)
   })
 
-  test.each([0, 100, 250])('keeps an accurate rate when timers fire %i ms late', async (lateMs) => {
-    await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=655360'])
-    createTopic(link, 'keys', { configs: COMPACT })
-    for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(80_000)}`])
-    await roll('keys')
-    const at = bench.clock.at.bind(bench.clock)
-    bench.clock.at = (deadline, run) => at(deadline + lateMs, run)
-    const from = bench.clock.monotonic()
-    const round = bench.broker().logs.compact('keys')
-    const state = { isDone: false }
-    void round.then(() => (state.isDone = true))
-    while (!state.isDone && bench.clock.monotonic() - from < 60_000) {
-      bench.advance(50)
-      await Promise.resolve()
-      await Promise.resolve()
-    }
-    const { bytesRead, bytesWritten } = await round
-    const seconds = (bench.clock.monotonic() - from) / 1000
-    const least = (bytesRead + bytesWritten) / 655_360
-    expect(least).toBeGreaterThan(10)
-    expect(seconds).toBeGreaterThan(least - 0.5)
-    expect(seconds).toBeLessThan(least + 0.7)
-  })
+  test.each(sampleAt([1], [0, 100, 250]))(
+    'keeps an accurate rate when timers fire %i ms late',
+    async (lateMs) => {
+      await start(['log.cleaner.backoff.ms=1000', 'log.cleaner.io.max.bytes.per.second=655360'])
+      createTopic(link, 'keys', { configs: COMPACT })
+      for (let i = 0; i < 40; i++) put('keys', [`k${i}=${'x'.repeat(80_000)}`])
+      await roll('keys')
+      const at = bench.clock.at.bind(bench.clock)
+      bench.clock.at = (deadline, run) => at(deadline + lateMs, run)
+      const from = bench.clock.monotonic()
+      const round = bench.broker().logs.compact('keys')
+      const state = { isDone: false }
+      void round.then(() => (state.isDone = true))
+      while (!state.isDone && bench.clock.monotonic() - from < 60_000) {
+        bench.advance(50)
+        await Promise.resolve()
+        await Promise.resolve()
+      }
+      const { bytesRead, bytesWritten } = await round
+      const seconds = (bench.clock.monotonic() - from) / 1000
+      const least = (bytesRead + bytesWritten) / 655_360
+      expect(least).toBeGreaterThan(10)
+      expect(seconds).toBeGreaterThan(least - 0.5)
+      expect(seconds).toBeLessThan(least + 0.7)
+    },
+  )
 })
 
 describe('on-demand compaction', () => {

@@ -15,6 +15,7 @@ import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { TailCache } from '../../../storage/segment/tail-cache.ts'
 import { LIMITS, records } from '../../storage/log/log-kit.ts'
 import { SETTINGS, topicOf } from './partition-kit.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const ID = 'AAAAAAAAAAAAAAAAAAAAAQ'
 const OTHER_ID = 'AAAAAAAAAAAAAAAAAAAAAg'
@@ -141,7 +142,7 @@ test('creating a partition needs no file operation, and its first write needs fe
   expect(place.perPartition(() => place.virtual.settle())).toEqual({ write: 1 })
 })
 
-test('clean shutdown, clean startup and crash recovery need few file operations each', () => {
+fullTest('clean shutdown, clean startup and crash recovery need few file operations each', () => {
   const place = new Place()
   written(place)
   const stop = place.perPartition(() => expect(place.partitions.close()).toBe(true))

@@ -14,6 +14,7 @@ import { LogKit, NOW, records, replayed, truncateInSteps } from './log-kit.ts'
 import { expireSegments } from '../../../storage/log/retention.ts'
 import { STRIDE } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const ABORT = 0
@@ -283,7 +284,7 @@ test.each(sampleAt([0], [1, 2]))(
   },
 )
 
-test('a crash at any operation of the recovery does not change its result', () => {
+fullTest('a crash at any operation of the recovery does not change its result', () => {
   for (let first = 20; ; first += 41) {
     let died = true
     let result: string | undefined

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest'
 import { type Fault, FaultyFileSystem, type Operation } from '../../../storage/fs/faulty-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { LogKit, batchesIn, collect, replayed } from './log-kit.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 interface Outcome {
   kit: LogKit
@@ -89,7 +90,7 @@ for (const code of ['ENOSPC', 'EIO'] as const) {
   })
 }
 
-test('truncates a write that is torn at any position', () => {
+fullTest('truncates a write that is torn at any position', () => {
   for (const bytes of [0, 1, 20, 80]) {
     for (let nth = 0; nth < 12; nth++) {
       let writes = 0
