@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parse } from 'acorn'
 import { afterAll, expect, test } from 'vitest'
+import { sampledTest } from '../support/full-test.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-bin-'))
 afterAll(() => rmSync(home, { recursive: true }))
@@ -14,7 +16,10 @@ function versionFrom(directory, ...flags) {
   mkdirSync(bin, { recursive: true })
   cpSync('bin', bin, { recursive: true })
   const words = [...flags, path.join(bin, 'samsa'), '--version']
-  const { status, stdout, stderr } = spawnSync(process.execPath, words, { encoding: 'utf8' })
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+    encoding: 'utf8',
+    env: localEnvironment(),
+  })
   expect({ status, stdout }).toEqual({ status: 1, stdout: '' })
   return stderr
 }
@@ -36,7 +41,7 @@ test('advises `npm ci` in a new checkout, and `npm run build` if that did not bu
   expect(versionFrom('unbuilt')).toContain('run `npm run build` in it')
 })
 
-test.each(['node_modules/samsa', 'node_modules/.pnpm/samsa@1/node_modules/samsa'])(
+sampledTest(2).each(['node_modules/samsa', 'node_modules/.pnpm/samsa@1/node_modules/samsa'])(
   'recommends a built tarball in %s',
   (folder) => {
     expect(versionFrom(folder)).toMatch(/Install the tarball .*`npm run build`/)

@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { pathToFileURL } from 'node:url'
 import { expect, test } from 'vitest'
+import { fullTest } from '../support/full-test.ts'
 
 const MODULE = pathToFileURL('bin/young-generation.cjs').href
 
@@ -40,6 +41,6 @@ test('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => 
   expect(megabytesDuring(300)).toBe(2)
 })
 
-test('each semi-space grows further without the limit', () => {
+fullTest('each semi-space grows further without the limit', () => {
   expect(megabytesDuring(300, '')).toBeGreaterThan(2)
 })

@@ -13,6 +13,7 @@ import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { skipWithout } from '../support/platform.ts'
 import { runWithDocker } from './docker-client.ts'
 import { tar } from './tar.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const MIB = 1024 * 1024
 const TOPICS = 'kafka-topics --bootstrap-server localhost:9093'
@@ -183,17 +184,20 @@ test("rejects bind mounts and the host's network", async () => {
   })
 })
 
-test('limits the uploads of all containers together, until a container is removed', async () => {
-  const archive = gzipSync(tar({ name: 'zeros', text: Buffer.alloc(33 * MIB) }), { level: 1 })
-  await runWithDocker(async (docker) => {
-    const [first, second] = [(await docker.create()).json.Id, (await docker.create()).json.Id]
-    expect((await docker.upload(first, archive)).status).toBe(200)
-    expect((await docker.upload(second, archive)).status).toBe(413)
-    await docker.call(`DELETE /containers/${first}`)
-    expect((await docker.upload(second, Buffer.alloc(64 * MIB + 1))).status).toBe(413)
-    expect((await docker.upload(second, archive)).status).toBe(200)
-  })
-})
+fullTest(
+  'limits the uploads of all containers together, until a container is removed',
+  async () => {
+    const archive = gzipSync(tar({ name: 'zeros', text: Buffer.alloc(33 * MIB) }), { level: 1 })
+    await runWithDocker(async (docker) => {
+      const [first, second] = [(await docker.create()).json.Id, (await docker.create()).json.Id]
+      expect((await docker.upload(first, archive)).status).toBe(200)
+      expect((await docker.upload(second, archive)).status).toBe(413)
+      await docker.call(`DELETE /containers/${first}`)
+      expect((await docker.upload(second, Buffer.alloc(64 * MIB + 1))).status).toBe(413)
+      expect((await docker.upload(second, archive)).status).toBe(200)
+    })
+  },
+)
 
 test('counts the directories that an upload creates against the limit', async () => {
   const entries = Array.from({ length: 300 }, (_, i) => [

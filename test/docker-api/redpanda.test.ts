@@ -10,6 +10,7 @@ import { mergeSettings } from '../../src/docker-api/redpanda/settings.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
 import { demultiplexed, type Docker, runWithDocker } from './docker-client.ts'
 import { tar } from './tar.ts'
+import { sampleSize } from '../support/sample.ts'
 
 const IMAGE = 'docker.redpanda.com/redpandadata/redpanda:v24.2.7'
 const MARKER = '# Injected by testcontainers\n'
@@ -317,7 +318,7 @@ pandaproxy:
           settingsOf(JSON.stringify({ redpanda }), ''),
         )
       }),
-      { seed: 102, numRuns: 200 },
+      { seed: 102, numRuns: sampleSize(200) },
     )
   })
 
@@ -486,7 +487,7 @@ describe('errors', () => {
           expect(error).toBeInstanceOf(StartFailure)
         }
       }),
-      { seed: 102, numRuns: 500 },
+      { seed: 102, numRuns: sampleSize(500) },
     )
   })
 })

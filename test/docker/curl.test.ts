@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { skipWithout } from '../support/platform.ts'
 import { ImageRoot } from './image-root.ts'
+import { sampledTest } from '../support/full-test.ts'
 
 beforeEach((context) => skipWithout(context, 'container tools'))
 
@@ -23,7 +24,7 @@ async function curl(line: string, statuses: number[] = []) {
 
 const FORM = 'application/x-www-form-urlencoded'
 
-test.each([
+sampledTest(3).each([
   ['-sH content-type:a/b -d {"é":1}', 'POST a/b {"é":1}'],
   ['-XDELETE -d a=1 --data-raw @b --data c', `DELETE ${FORM} a=1&@b&c`],
   ['-d @body', `POST ${FORM} ab`],
@@ -37,7 +38,7 @@ test('curl -i prints the response headers', async () => {
   expect((await curl('-i')).stdout).toMatch(/^HTTP\/1.1 200 OK\r\nX-Echo: yes\r\n.*\r\n\r\nGET/s)
 })
 
-test.each([
+sampledTest(5).each([
   ['-f --retry 1 --retry-delay 0.01', [503], 0],
   ['-f --retry 1 --retry-delay 0.01', [503, 503], 22],
   ['-f --retry 1 --retry-delay 0.01', [404], 22],

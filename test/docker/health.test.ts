@@ -4,6 +4,7 @@ import { type AddressInfo, createServer } from 'node:net'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { skipWithout } from '../support/platform.ts'
 import { ImageRoot } from './image-root.ts'
+import { sampledTest } from '../support/full-test.ts'
 
 beforeEach((context) => skipWithout(context, 'container tools'))
 
@@ -13,7 +14,7 @@ const NOT_READY = '#!/bin/sh\nexit 1\n'
 const cmdline = (line: string) => `${line} `.replaceAll(' ', '\0')
 const stat = (startTime: number) => `7 (node) S${' 0'.repeat(18)} ${startTime} 0\n`
 
-test.each([
+sampledTest(3).each([
   [`${TINI} sleep infinity`, {}, 0],
   [`${TINI} sleep infinity`, LISTENERS, 0],
   ['tail -f /dev/null', {}, 0],
@@ -58,7 +59,7 @@ async function checkedOnce(request: string, response: string) {
 
 const ONE_BROKER = '00000040 00000001 00000000 00000001'
 
-test.each([
+sampledTest(4).each([
   ['Metadata', ONE_BROKER, 0],
   ['Metadata', '00000040 00000001 00000000 00000000', 1],
   ['Metadata', '', 1],

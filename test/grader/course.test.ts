@@ -22,6 +22,7 @@ import { fakeContext } from '../cli/fake-context.ts'
 import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
+import { sampledTest } from '../support/full-test.ts'
 
 const PATIENT = ['--timeout', '100']
 const SEEDED = [...PATIENT, '--random-seed', '1']
@@ -94,7 +95,7 @@ test('the stress finds a race, prints its seed, and keeps the files on request',
   expect(out).not.toContain('Hint')
 })
 
-test.each([
+sampledTest(2).each([
   ['pads-segment', /^$/],
   ['absolute-index-offsets', /index file/],
 ])('only a wrong index gets the hint about the index: %s', async (bug, hint) => {

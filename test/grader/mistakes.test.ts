@@ -8,6 +8,7 @@ import { documentOf } from '../testing/trace/saved.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { skipWithout } from '../support/platform.ts'
+import { fullTest } from '../support/full-test.ts'
 
 async function check(words, more = {}) {
   const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
@@ -65,7 +66,7 @@ test('names a mistyped output topic, and does not blame the commit', async () =>
   expect(message).not.toContain('committed')
 })
 
-test('names the lanes of the timeline after the instances, as the messages do', async () => {
+fullTest('names the lanes of the timeline after the instances, as the messages do', async () => {
   const body = `await send('invoices', { key, value })`
   const { timeline } = await reportOf('at-least-once', consuming('orders', body))
   const { lanes, events } = documentOf(timeline).timelines[0]!

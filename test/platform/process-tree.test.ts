@@ -6,6 +6,8 @@ import { text } from 'node:stream/consumers'
 import { expect, test } from 'vitest'
 import { runProgram } from '../../src/cli/process/child.ts'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
+import { fullTest } from '../support/full-test.ts'
+import { LOAD_SOURCE } from '../support/source-process.ts'
 
 /** Starts a launcher that runs `prelude`, and resolves when its child is running. */
 async function startLauncher(prelude = '', options = {}) {
@@ -34,7 +36,7 @@ test("stopping a command ends its child, which would keep the command's output o
   await closed
 })
 
-test('SIGTERM also ends a child that the command leaves behind', async (context) => {
+fullTest('SIGTERM also ends a child that the command leaves behind', async (context) => {
   skipWithout(context, 'signals')
   const { terminate, exited, closed } = await startLauncher()
   terminate()
@@ -59,21 +61,30 @@ test('SIGTERM spares a daemon that the command has started', async (context) => 
   expect(String(await Promise.race([closed, once(socket, 'data')]))).toBe('alive')
 })
 
-test("the command gets SIGTERM when npm's shell exits without passing it on", async (context) => {
-  skipWithout(context, '/proc')
-  skipWithoutPrograms(context, 'sleep')
-  const source = new URL('../../src/cli/process/child.ts', import.meta.url)
-  const CODE = `import(${JSON.stringify(source)})
+fullTest(
+  "the command gets SIGTERM when npm's shell exits without passing it on",
+  async (context) => {
+    skipWithout(context, '/proc')
+    skipWithoutPrograms(context, 'sleep')
+    const source = new URL('../../src/cli/process/child.ts', import.meta.url)
+    const CODE = `import(${JSON.stringify(source)})
     .then(({ runProgram }) => runProgram(['sh', '-c', 'echo >&2; exec sleep 15'], process.env))
     .then((exitCode) => process.stdout.write(String(exitCode)))`
-  const script = '"$NODE" --no-warnings --import tsx -e "$CODE"; true'
-  const env = { ...process.env, NODE: process.execPath, CODE, npm_lifecycle_script: script }
-  const shell = spawn('sh', ['-c', script], { env })
-  const printed = text(shell.stdout)
-  await once(shell.stderr, 'data')
-  shell.kill('SIGTERM')
-  expect(await printed).toBe('143')
-})
+    const script = '"$NODE" --no-warnings "$LOAD_SOURCE" -e "$CODE"; true'
+    const env = {
+      ...process.env,
+      NODE: process.execPath,
+      CODE,
+      LOAD_SOURCE,
+      npm_lifecycle_script: script,
+    }
+    const shell = spawn('sh', ['-c', script], { env })
+    const printed = text(shell.stdout)
+    await once(shell.stderr, 'data')
+    shell.kill('SIGTERM')
+    expect(await printed).toBe('143')
+  },
+)
 
 test('a program that ends with its parent gets SIGTERM when the parent is killed', async (context) => {
   skipWithout(context, 'signals')
@@ -85,6 +96,6 @@ test('a program that ends with its parent gets SIGTERM when the parent is killed
   const code = `process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'))
     import(${JSON.stringify(source)})
       .then(({ runProgram }) => runProgram(${words}, process.env, undefined, { endsWithParent: true }))`
-  const parent = spawn(process.execPath, ['--import', 'tsx', '-e', code])
+  const parent = spawn(process.execPath, [LOAD_SOURCE, '-e', code])
   expect(await text(parent.stdout)).toBe('ended\n')
 })

@@ -10,6 +10,8 @@ import { Inputs, isNpmTestOnly, matchesAny } from '../../scripts/verify-inputs.t
 import { NPM_TEST_ONLY, STAGES } from '../../scripts/verify-stages.ts'
 import { AREAS } from '../../scripts/verify-stages/areas.ts'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
+import { fullTest } from '../support/full-test.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 describe('the stage table', () => {
   const CODE = /^(base|bench|bin|docker|examples|native|protocol|scripts|sdks|src|storage|test)\//
@@ -102,7 +104,7 @@ describe('the runner', () => {
   })
 
   function verify(words) {
-    const env = { ...process.env, TEST_CACHE_DIR: path.join(tree, 'logs') }
+    const env = { ...localEnvironment(), TEST_CACHE_DIR: path.join(tree, 'logs') }
     const args = [program, ...words.split(' ')]
     return spawnSync(process.execPath, args, { cwd: tree, env, encoding: 'utf8' })
   }
@@ -133,7 +135,7 @@ describe('the runner', () => {
     expect([status, stderr]).toEqual([2, expect.stringContaining('no commit nowhere')])
   })
 
-  test('--changed sees deleted sources and client programs, but not unit tests', () => {
+  fullTest('--changed sees deleted sources and client programs, but not unit tests', () => {
     write('test/three/unit.test.ts')
     expect(names('--changed')).toEqual([])
     rmSync(path.join(tree, 'src/one/a.ts'))
@@ -147,7 +149,7 @@ describe('the runner', () => {
     expect(verify('--list').stdout).toMatch(/^first: .*\n {2}one .*\n {2}two .*\nlast: /)
   })
 
-  test('--due is another name for --changed', () => {
+  fullTest('--due is another name for --changed', () => {
     write('src/two/a.ts', 'changed')
     expect(names('--due')).toEqual(['two'])
   })
@@ -159,7 +161,7 @@ describe('the runner', () => {
     expect([status, stdout]).toEqual([1, expect.stringMatching(/one +FAILED.*\ntwo +passed/)])
   })
 
-  test('runs the short form, and keeps its duration outside the tracked files', (context) => {
+  fullTest('runs the short form, and keeps its duration outside the tracked files', (context) => {
     skipWithout(context, 'shell')
     write('test/one/run.sh', 'echo form $1\n')
     commit()
@@ -180,7 +182,7 @@ describe('the runner', () => {
     expect(status).toBe(77)
   })
 
-  test('rebuilds an outdated dist/ before a stage uses it', (context) => {
+  fullTest('rebuilds an outdated dist/ before a stage uses it', (context) => {
     skipWithout(context, 'shell')
     verify('two --short')
     expect(read('dist/cli.cjs')).toBe('')

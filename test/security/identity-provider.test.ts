@@ -17,6 +17,7 @@ import { securedNetwork } from '../../src/security/secured-network.ts'
 import { stablePort } from '../support/port.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { clusterPort, startCommand } from './running-command.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 
 const OAUTH = 'org.apache.kafka.common.security.oauthbearer.OAuthBearer'
 const PATIENT = { timeout: 60_000 }
@@ -87,7 +88,7 @@ async function logIn(broker, login = loginWith({ username: 'ann' }), token = sig
   return 'accepted'
 }
 
-test.each([
+sampledTest(7).each([
   ['/keys', TRUST, {}],
   ['/moved', TRUST, {}],
   ['/keys', '', { KAFKA_OPTS: '-Xmx1g -Djavax.net.ssl.trustStore=ca.pem' }],
@@ -99,7 +100,7 @@ test.each([
   expect(await logIn(await start(BROKER, options, keysAt(url), env))).toBe('accepted')
 })
 
-test.each([
+fullTest.each([
   ['/keys', '', /\/keys .*certificate.*ssl.truststore.location/],
   ['/keys', 'ssl.truststore.location="other.pem"', /\/keys .*certificate/],
   ['/keys', 'ssl.truststore.location="missing.pem"', /\/keys .*missing.pem.* does not exist/],
@@ -111,7 +112,7 @@ test.each([
   await expect.poll(broker.printed, PATIENT).toMatch(message)
 })
 
-test('warns of a missing JWKS file at startup', async () => {
+fullTest('warns of a missing JWKS file at startup', async () => {
   const { out } = await start(BROKER, '', keysAt('file:///missing/keys.json'))
   expect(out).toContain('/missing/keys.json does not exist')
 })
@@ -132,7 +133,7 @@ const BETWEEN_NODES = {
 }
 const NODE_OPTIONS = `${TRUST} clientId="a" clientSecret="b" unsecuredLoginStringClaim_sub="a"`
 
-test.each(['signed', 'unsigned'])('two nodes form a quorum with %s tokens', async (kind) => {
+fullTest.each(['signed', 'unsigned'])('two nodes form a quorum with %s tokens', async (kind) => {
   const words = ['cluster', 'start', '--nodes=2', `--port=${await clusterPort()}`]
   const { out } = await start(words, NODE_OPTIONS, {
     ...BETWEEN_NODES,
@@ -142,7 +143,7 @@ test.each(['signed', 'unsigned'])('two nodes form a quorum with %s tokens', asyn
   expect(out).toContain('2 nodes are ready')
 })
 
-test.each([
+fullTest.each([
   [NODE_OPTIONS, /token endpoint at http:..127.0.0.1:\d+.token failed.*ECONNREFUSED/],
   ['clientId="a"', /cannot authenticate to other nodes.*client.secret is not set/],
 ])('a node with the options %s reports why it has no token', async (options, message) => {

@@ -4,6 +4,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startKafka } from '../../src/testing/index.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { clusterPort, startCommand } from './running-command.ts'
+import { fullTest } from '../support/full-test.ts'
+import { sampleOf } from '../support/sample.ts'
 
 const ROWS = [...readFileSync('SECURITY.md', 'utf8').matchAll(/^\| (.*?) \| (.*?) \| (.*?) \|/gm)]
   .slice(2)
@@ -61,20 +63,24 @@ async function expectPorts(command: string, options: string, titles: string[], c
     expect(running.printed()).toMatch(new RegExp(`port ${port} `, 'i'))
 }
 
-test.each(CASES)('samsa %s %s opens only its documented ports', (command, options, titles) =>
-  expectPorts(command, options, titles),
+test.each(sampleOf(CASES))(
+  'samsa %s %s opens only its documented ports',
+  (command, options, titles) => expectPorts(command, options, titles),
 )
 
-test('a cluster on the data of a --secure broker opens and prints the secure port', async () => {
-  const cwd = scratchDirectory()
-  await expectPorts('start', '-p PORT -d data --secure', [KAFKA, CONSOLE, SECURE], cwd)
-  await expectPorts(
-    'cluster start',
-    '-n 1 -p PORT -d data',
-    [KAFKA, CONTROLLER, CONSOLE, SECURE],
-    cwd,
-  )
-})
+fullTest(
+  'a cluster on the data of a --secure broker opens and prints the secure port',
+  async () => {
+    const cwd = scratchDirectory()
+    await expectPorts('start', '-p PORT -d data --secure', [KAFKA, CONSOLE, SECURE], cwd)
+    await expectPorts(
+      'cluster start',
+      '-n 1 -p PORT -d data',
+      [KAFKA, CONTROLLER, CONSOLE, SECURE],
+      cwd,
+    )
+  },
+)
 
 test('a new row in SECURITY.md needs a case', () => {
   const covered = CASES.flatMap(([, , titles]) => titles)

@@ -20,6 +20,9 @@ import { startKafka } from '../../src/testing/index.ts'
 import { begin } from '../release/6f18e020/command-line.ts'
 import { startCommand, clusterPort } from './running-command.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
+import { fullTest } from '../support/full-test.ts'
+import { IS_FULL } from '../support/sample.ts'
+import { captureWarnings } from '../testing/capture-warnings.ts'
 
 type Users = Record<string, string>
 type Login = { username: string; password: string } | undefined
@@ -114,7 +117,10 @@ const WAYS: Record<string, (users: Users) => Promise<Addresses>> = {
   },
 }
 
-describe.each(Object.entries(WAYS))('%s', (way, start) => {
+const SAMPLED_WAYS = new Set(['samsa start', 'a fixture with users', 'the control port'])
+const ways = Object.entries(WAYS).filter(([way]) => IS_FULL || SAMPLED_WAYS.has(way))
+
+describe.each(ways)('%s', (way, start) => {
   test("applies the broker's users and ACLs on every port", async () => {
     const addresses = await start(USERS)
     await grant(addresses)
@@ -138,7 +144,7 @@ describe.each(Object.entries(WAYS))('%s', (way, start) => {
   })
 })
 
-test.each<[string, (port: number) => Promise<string[]> | string[]]>([
+fullTest.each<[string, (port: number) => Promise<string[]> | string[]]>([
   ['samsa start', async () => ['start', '--memory', '--port=0']],
   [
     'samsa mirror',
@@ -202,6 +208,7 @@ describe('a fixture with a listener that has no passwords', () => {
     const file = path.join(scratchDirectory(), 'jwks.json')
     const { publicKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
     writeFileSync(file, JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] }))
+    const warnings = captureWarnings()
     const results = await writeAnonymously({
       ...oauth,
       'sasl.server.callback.handler.class': `${classes}.OAuthBearerValidatorCallbackHandler`,
@@ -210,6 +217,10 @@ describe('a fixture with a listener that has no passwords', () => {
       'sasl.oauthbearer.expected.issuer': 'test',
     })
     expect(results).toEqual(['unauthenticated', 'unauthenticated'])
+    expect(warnings).toEqual([
+      expect.stringContaining('The schema registry rejects all clients'),
+      expect.stringContaining('MQTT rejects all devices'),
+    ])
   })
 })
 
@@ -226,7 +237,7 @@ function saslConfig(users: Users) {
   }
 }
 
-test("warns if a cluster's console has credentials but no password", async () => {
+fullTest("warns if a cluster's console has credentials but no password", async () => {
   const { printed } = await startCommand([
     ...securedCluster(await clusterPort()),
     '--console-port=0',

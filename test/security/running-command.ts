@@ -9,6 +9,7 @@ import { onTestFinished } from 'vitest'
 import { freePorts } from '../support/port.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { KEEP_MODULE_URLS, sourceProgram } from '../support/source-process.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 const PROGRAM = `
   import { appendFileSync } from 'node:fs'
@@ -38,7 +39,7 @@ export async function startCommand(
   writeFileSync(program, await (bundle ??= sourceProgram(PROGRAM, [KEEP_MODULE_URLS])))
   const child = spawn(process.execPath, [program, ...words], {
     cwd,
-    env: { ...process.env, ...env },
+    env: { ...localEnvironment(), ...env },
   })
   const closed = once(child, 'close')
   const stop = async (): Promise<void> => void (child.kill(), await closed)

@@ -5,6 +5,7 @@ import { expect, test, vi } from 'vitest'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { issue } from '../support/test-ca.ts'
 import { clusterPort, startCommand } from './running-command.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const CA = issue('root')
 const TRUST = 'ssl.truststore.location=ca.pem'
@@ -27,33 +28,39 @@ async function harness(nodes: number) {
   return { port, configure, start, outputOf }
 }
 
-test('names the missing client setting, and the keys that a later --set drops', async () => {
-  const { port, configure, start, outputOf } = await harness(1)
-  const first = await start([...TLS, TRUST, 'ssl.client.auth=required', 'samsa.token=secret'])
-  expect.soft(first.out).toMatch(/greetings .* --command-config c\n.*--watch --command-config c\n/)
-  expect.soft(await outputOf('cluster status')).toContain('--command-config')
-  expect(await outputOf('cluster status --command-config c')).not.toContain('--command-config')
-  expect(await outputOf(`topics list -b 127.0.0.1:${port} --command-config c`)).toContain(
-    'lists no IP address',
-  )
-  const chain = `ssl.keystore.certificate.chain=${CA.certificate.replaceAll('\n', '\\n')}`
-  for (const [expected, ...settings] of [
-    ['ssl.keystore.location has no private key', TRUST, 'ssl.keystore.location=ca.pem'],
-    ['ssl.keystore.key has no private key', TRUST, 'ssl.keystore.key=own.pem', chain],
-    ['ssl.truststore.location', KEY],
-    ['line continuation', `ssl.truststore.certificates=${CA.certificate}`],
-  ]) {
-    configure(...settings)
+fullTest(
+  'names the missing client setting, and the keys that a later --set drops',
+  async () => {
+    const { port, configure, start, outputOf } = await harness(1)
+    const first = await start([...TLS, TRUST, 'ssl.client.auth=required', 'samsa.token=secret'])
     expect
-      .soft(await outputOf(`topics list -b localhost:${port} --command-config c`))
-      .toContain(expected)
-  }
-  await first.stop()
-  configure()
-  const second = await start([TRUST])
-  expect(second.printed()).toMatch(/Warning: --set[^]* ssl.client.auth\n +samsa.token\n/)
-  expect(second.printed()).not.toMatch(/secret|ssl.truststore/)
-}, 60_000)
+      .soft(first.out)
+      .toMatch(/greetings .* --command-config c\n.*--watch --command-config c\n/)
+    expect.soft(await outputOf('cluster status')).toContain('--command-config')
+    expect(await outputOf('cluster status --command-config c')).not.toContain('--command-config')
+    expect(await outputOf(`topics list -b 127.0.0.1:${port} --command-config c`)).toContain(
+      'lists no IP address',
+    )
+    const chain = `ssl.keystore.certificate.chain=${CA.certificate.replaceAll('\n', '\\n')}`
+    for (const [expected, ...settings] of [
+      ['ssl.keystore.location has no private key', TRUST, 'ssl.keystore.location=ca.pem'],
+      ['ssl.keystore.key has no private key', TRUST, 'ssl.keystore.key=own.pem', chain],
+      ['ssl.truststore.location', KEY],
+      ['line continuation', `ssl.truststore.certificates=${CA.certificate}`],
+    ]) {
+      configure(...settings)
+      expect
+        .soft(await outputOf(`topics list -b localhost:${port} --command-config c`))
+        .toContain(expected)
+    }
+    await first.stop()
+    configure()
+    const second = await start([TRUST])
+    expect(second.printed()).toMatch(/Warning: --set[^]* ssl.client.auth\n +samsa.token\n/)
+    expect(second.printed()).not.toMatch(/secret|ssl.truststore/)
+  },
+  60_000,
+)
 
 test('shows why nodes cannot reach each other while it waits for them', async () => {
   const { printed } = await (await harness(2)).start(TLS, /Starting/)

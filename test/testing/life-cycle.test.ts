@@ -3,6 +3,8 @@
 import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
+import { fullTest } from '../support/full-test.ts'
+import { LOAD_SOURCE } from '../support/source-process.ts'
 
 const TITLES = JSON.parse(readFileSync('test/testing/life-cycle.json', 'utf8'))
 
@@ -11,7 +13,7 @@ function runInNode(body: string) {
     import lifeCycle from './test/testing/life-cycle.cjs'
     import { useKafka } from './src/testing/node.ts'
     ${body}`
-  const words = ['--import=tsx', '--input-type=module', '--test-reporter=tap', '-e', program]
+  const words = [LOAD_SOURCE, '--input-type=module', '--test-reporter=tap', '-e', program]
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stdout
 }
 
@@ -21,7 +23,7 @@ test('node:test passes every scenario', () => {
   expect(output).toContain('# fail 1\n')
 })
 
-test('a subtest keeps the faults of its parent, and its failure names the remedy', () => {
+fullTest('a subtest keeps the faults of its parent, and its failure names the remedy', () => {
   const output = runInNode(`const kafka = useKafka()
     runner.test('parent', async (t) => {
       await t.test('first', () => kafka.stopBroker(1))

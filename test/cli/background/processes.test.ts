@@ -15,6 +15,7 @@ import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { sourceProgram } from '../../support/source-process.ts'
 import { fakeContext } from '../fake-context.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const home = fs.realpathSync(fs.mkdtempSync(path.join(tmpdir(), 'samsa-')))
 const program = path.join(home, 'samsa.cjs')
@@ -54,7 +55,7 @@ async function started(folder: string, words: string[] = [], env = {}) {
   return { pid, port, hasExited, data: path.join(folder, 'samsa-data') }
 }
 
-test('a broker exits when its directory is emptied, and a new one starts there', async () => {
+fullTest('a broker exits when its directory is emptied, and a new one starts there', async () => {
   const folder = newFolder()
   const { port, data, hasExited } = await started(folder)
   expect((await samsa(folder, ['produce', 't', '-b', `localhost:${port}`])).code).toBe(0)
@@ -75,7 +76,7 @@ test('a broker exits when its directory is emptied, and a new one starts there',
   expect(fs.statSync(`${serverLog}.1`).size).toBe(MAX_SERVER_LOG_BYTES)
 })
 
-test.each([[[]], [['--memory']]])(
+fullTest.each([[[]], [['--memory']]])(
   'a broker with %j whose directory is replaced exits, and leaves its successor reachable',
   async (words) => {
     const folder = newFolder()

@@ -3,6 +3,7 @@ import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { loadConfig } from '../../../src/config/load.ts'
 import { projectWith } from './harness.ts'
+import { sampleSize } from '../../support/sample.ts'
 
 const image = 'redpandadata/redpanda:v24.2.7'
 
@@ -87,7 +88,7 @@ test('any combination of listener names starts, and every address is advertised 
       for (const i of advertised.keys())
         expect(`${listeners.join()} ${warnings}`).toContain(`shop:${9092 + i}`)
     }),
-    { seed: 31, numRuns: 60 },
+    { seed: 31, numRuns: sampleSize(60) },
   )
 })
 

@@ -8,6 +8,7 @@ import path from 'node:path'
 import { createInterface } from 'node:readline'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { remoteKafka } from '../../../src/testing/remote.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const folder = mkdtempSync(path.join(tmpdir(), 'samsa-embed-'))
 const runtime = path.join(folder, 'runtime')
@@ -50,7 +51,7 @@ test('prints one line when ready, and exits when its standard input closes', asy
   expect([(await lines.next()).done, await errors]).toEqual([true, ''])
 })
 
-test('starts additional clusters with a seed, TLS and users', async () => {
+fullTest('starts additional clusters with a seed, TLS and users', async () => {
   const { lines } = embed()
   const { controlUrl } = JSON.parse((await lines.next()).value)
   writeFileSync(path.join(folder, 'seed.yaml'), 'topics:\n  prices:\n    partitions: 2\n')
@@ -62,7 +63,7 @@ test('starts additional clusters with a seed, TLS and users', async () => {
   expect(await remoteKafka(await response.json()).records('prices')).toEqual([])
 })
 
-test("reports a failed start with the broker's own error", async () => {
+fullTest("reports a failed start with the broker's own error", async () => {
   const { lines, errors, exit } = embed('--set', 'num.partitions=x')
   expect(await exit).toEqual([2, null])
   expect((await lines.next()).done).toBe(true)

@@ -20,6 +20,7 @@ import { skipWithout, skipWithoutPrograms } from '../../support/platform.ts'
 import { listFiles, root } from '../../support/source-tree.ts'
 import { temporaryFolder } from '../exercise/temporary-folder.ts'
 import { fakeContext } from '../fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const manifest = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'))
 
@@ -145,7 +146,7 @@ test('an installed Samsa puts itself into the copy as a tarball', (context) => {
   expect(texts(path.join(cwd, 'package'))).toEqual(texts(installed))
 })
 
-test.for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
+sampledTest(3).for([['activity', 'lib'], ['metrics', 'lib'], ['metrics']])(
   'an incomplete manual copy of %s names samsa example copy',
   (names, context) => {
     skipWithout(context, 'shell')

@@ -12,6 +12,7 @@ import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { fakeContext } from '../fake-context.ts'
 import { stepUntil, tick } from '../../support/until.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 beforeAll(() =>
   Promise.all(
@@ -82,27 +83,30 @@ function classroom() {
   return { server, running, tool, wait }
 }
 
-test.each([0, 1, 2])('a group from before the copies continues without broker %i', async (id) => {
-  const { running, tool, wait } = classroom()
-  const read = async (topic: string) =>
-    (
-      await tool(
-        `console-consumer --topic ${topic} --group g --from-beginning --max-messages 1 --timeout-ms 20000`,
-      )
-    ).out
-  await running('zookeeper')
-  const brokers = [await running(0)]
-  await tool('console-producer --topic first', 'a\n')
-  expect(await read('first')).toBe('a\n')
-  brokers.push(await running(1), await running(2))
-  await tool('topics --create --topic replicated --replication-factor 3')
-  await tool('console-producer --topic replicated', 'b\nc\n')
-  expect(await read('replicated')).toBe('b\n')
-  await wait(2000)
-  for (const { printed } of brokers) expect(printed.out).not.toMatch(/WARN|ERROR/i)
-  await brokers[id]!.stop()
-  expect(await read('replicated')).toBe('c\n')
-})
+sampledTest(3).each([0, 1, 2])(
+  'a group from before the copies continues without broker %i',
+  async (id) => {
+    const { running, tool, wait } = classroom()
+    const read = async (topic: string) =>
+      (
+        await tool(
+          `console-consumer --topic ${topic} --group g --from-beginning --max-messages 1 --timeout-ms 20000`,
+        )
+      ).out
+    await running('zookeeper')
+    const brokers = [await running(0)]
+    await tool('console-producer --topic first', 'a\n')
+    expect(await read('first')).toBe('a\n')
+    brokers.push(await running(1), await running(2))
+    await tool('topics --create --topic replicated --replication-factor 3')
+    await tool('console-producer --topic replicated', 'b\nc\n')
+    expect(await read('replicated')).toBe('b\n')
+    await wait(2000)
+    for (const { printed } of brokers) expect(printed.out).not.toMatch(/WARN|ERROR/i)
+    await brokers[id]!.stop()
+    expect(await read('replicated')).toBe('c\n')
+  },
+)
 
 test('a broker waits for the controller, and applies its own topic defaults', async () => {
   const { server, running, tool, wait } = classroom()

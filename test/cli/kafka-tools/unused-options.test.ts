@@ -1,9 +1,10 @@
 // Every option and property of a script acts, causes a warning, or is rejected.
-import { expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { parseToolOptions } from '../../../src/cli/kafka-tools/options.ts'
 import { runKafkaTool, runTool, TOOLS } from '../../../src/cli/kafka-tools/tools.ts'
 import { commandLines } from '../../e2e/kafka-tools/command-lines.ts'
 import { Sandbox } from '../../e2e/kafka-tools/sandbox.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const RUNS_ONLY_ONCE = /^\S+ --(delete|remove|expire|create)/
 const lines = (await commandLines()).filter(({ ownOption }) => ownOption !== undefined)
@@ -13,7 +14,10 @@ test.each(Object.keys(TOOLS))('%s reads the options that it declares', async (na
   let sandbox = await Sandbox.start()
   onTestFinished(() => sandbox.stop())
   const unread: string[] = []
-  for (const { line } of lines.filter((one) => one.line.split(' ')[0] === name)) {
+  const own = lines.filter(({ line }) => line.split(' ')[0] === name)
+  // Only the lines that need a new broker are slow enough to sample.
+  const sample = new Set(sampleOf(own))
+  for (const { line } of own.filter((one) => sample.has(one) || !RUNS_ONLY_ONCE.test(one.line))) {
     // The consumers must not wait for records that never come.
     const quick = line.replace(/ 3000\b/, /--(group|from-latest)/.test(line) ? ' 300' : '$&')
     const options = parseToolOptions(tool.declaration, sandbox.words(quick).slice(1))
@@ -32,6 +36,15 @@ test.each(Object.keys(TOOLS))('%s reads the options that it declares', async (na
   }
   expect(unread).toEqual([])
 })
+
+/** The tests that change nothing share this broker. */
+let shared: Sandbox
+let initialState: string[]
+beforeAll(async () => {
+  shared = await Sandbox.start()
+  initialState = await shared.state()
+})
+afterAll(() => shared.stop())
 
 const offsets = (...all: number[]) =>
   JSON.stringify({ partitions: all.map((offset) => ({ topic: 't', partition: 0, offset })) })
@@ -68,21 +81,17 @@ test.each([
   ],
   ['share-groups --delete-offsets --group shared --all-groups --topic t', 1, '[all-groups]'],
 ])('%s exits with %i and changes nothing', async (line, code, text) => {
-  const sandbox = await Sandbox.start()
-  onTestFinished(() => sandbox.stop())
-  const [before, context] = [await sandbox.state(), sandbox.context()]
+  const context = shared.context()
   context.addFile('/same', offsets(0, 0))
   context.addFile('/different', offsets(1, 2))
-  expect(await runKafkaTool(context, sandbox.words(line))).toBe(code)
+  expect(await runKafkaTool(context, shared.words(line))).toBe(code)
   expect((context.printed.out + context.printed.error).replace(/\s+/g, ' ')).toContain(text)
-  expect(await sandbox.state()).toEqual(before)
+  expect(await shared.state()).toEqual(initialState)
 })
 
 test('metadata-quorum prints the cluster ID with --bootstrap-controller', async () => {
-  const sandbox = await Sandbox.start()
-  onTestFinished(() => sandbox.stop())
-  const context = sandbox.context()
+  const context = shared.context()
   const line = 'metadata-quorum describe --status --bootstrap-controller CONTROLLER'
-  expect(await runKafkaTool(context, sandbox.words(line))).toBe(0)
+  expect(await runKafkaTool(context, shared.words(line))).toBe(0)
   expect(context.printed.out).toMatch(/^ClusterId: +\S{22}\n/)
 })

@@ -24,6 +24,8 @@ const FILES = {
   otherKey: readPem(other, null).keys[0].key,
 }
 const CONNACK = Buffer.of(0x20, 3, 0, 0, 0)
+const PINGREQ = Buffer.of(0xc0, 0)
+const PINGRESP = Buffer.of(0xd0, 0)
 
 /** Runs the bridge until its first attempt to connect has ended, and returns that log line. */
 async function attempt(options: string) {
@@ -33,6 +35,8 @@ async function attempt(options: string) {
     { key, cert: FILES.cert, ca: caCertificate, requestCert: true },
     (socket) => {
       socket.on('error', () => undefined).once('data', () => socket.write(CONNACK))
+      // The bridge waits for a PINGRESP before it stops.
+      socket.on('data', (bytes) => bytes.includes(PINGREQ) && socket.write(PINGRESP))
     },
   )
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -8,6 +8,7 @@ import { afterAll, expect, test } from 'vitest'
 import { isWaitingShell } from '../../../src/cli/process/process-life.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { ended, sourceProgram, startSource } from '../../support/source-process.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-life-'))
 afterAll(() => rmSync(home, { recursive: true }))
@@ -82,41 +83,44 @@ test('a full disk drops log lines, but is an error for other command output', as
   )
 })
 
-test('a command exits with the shell that npm runs it in, but survives SIGHUP under nohup', async (context) => {
-  skipWithout(context, '/proc')
-  const file = path.join(home, 'logger.cjs')
-  writeFileSync(file, await sourceProgram(LOGGER))
-  // The second command prevents shells other than dash from replacing themselves with the first.
-  const script = `"${process.execPath}" "${file}"; exit`
-  const startAsNpm = async () => {
-    const shell = spawn('sh', ['-c', script], {
-      stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
-      env: { ...process.env, npm_lifecycle_script: script },
-      detached: true,
-    })
-    const turns = shell.stdio[3] as Readable
-    await once(turns, 'data')
-    return { shell, turns }
-  }
-  const killed = await startAsNpm()
-  killed.shell.kill('SIGTERM')
-  let told = ''
-  for await (const text of killed.turns) told += String(text)
-  expect(told).toMatch(/npm exited$/)
+fullTest(
+  'a command exits with the shell that npm runs it in, but survives SIGHUP under nohup',
+  async (context) => {
+    skipWithout(context, '/proc')
+    const file = path.join(home, 'logger.cjs')
+    writeFileSync(file, await sourceProgram(LOGGER))
+    // The second command prevents shells other than dash from replacing themselves with the first.
+    const script = `"${process.execPath}" "${file}"; exit`
+    const startAsNpm = async () => {
+      const shell = spawn('sh', ['-c', script], {
+        stdio: ['ignore', 'ignore', 'ignore', 'pipe'],
+        env: { ...process.env, npm_lifecycle_script: script },
+        detached: true,
+      })
+      const turns = shell.stdio[3] as Readable
+      await once(turns, 'data')
+      return { shell, turns }
+    }
+    const killed = await startAsNpm()
+    killed.shell.kill('SIGTERM')
+    let told = ''
+    for await (const text of killed.turns) told += String(text)
+    expect(told).toMatch(/npm exited$/)
 
-  const closed = await startAsNpm()
-  const group = -closed.shell.pid!
-  process.kill(group, 'SIGHUP')
-  told = ''
-  for await (const text of closed.turns) {
-    const wasSignalled = told.length >= 1000
-    told += String(text)
-    // A tick takes at least a millisecond, so the check for the shell has run several times by now.
-    // Signal only once, because a second SIGTERM exits the process immediately.
-    if (told.length >= 1000 && !wasSignalled) process.kill(group, 'SIGTERM')
-  }
-  expect(told).toMatch(/SIGTERM$/)
-})
+    const closed = await startAsNpm()
+    const group = -closed.shell.pid!
+    process.kill(group, 'SIGHUP')
+    told = ''
+    for await (const text of closed.turns) {
+      const wasSignalled = told.length >= 1000
+      told += String(text)
+      // A tick takes at least a millisecond, so the check for the shell has run several times by now.
+      // Signal only once, because a second SIGTERM exits the process immediately.
+      if (told.length >= 1000 && !wasSignalled) process.kill(group, 'SIGTERM')
+    }
+    expect(told).toMatch(/SIGTERM$/)
+  },
+)
 
 test.each([
   ['node bin/samsa start --port 9092', true],
@@ -130,7 +134,7 @@ test.each([
   expect(isWaitingShell(['sh', './start.sh', ''], script)).toBe(false)
 })
 
-test.for(['pipe', 'socket'])(
+sampledTest(2).for(['pipe', 'socket'])(
   'an idle command notices that its output %s is closed',
   async (kind, context) => {
     skipWithout(context, 'container tools')
@@ -149,7 +153,7 @@ test.for(['pipe', 'socket'])(
   },
 )
 
-test('an unread log uses limited memory and does not prevent the exit', async () => {
+fullTest('an unread log uses limited memory and does not prevent the exit', async () => {
   const program = `
     import { abandonUnreadLog, limitLog, logLine } from './src/cli/process/process-life.ts'
     limitLog()
@@ -160,7 +164,7 @@ test('an unread log uses limited memory and does not prevent the exit', async ()
   expect(await once(child, 'exit')).toEqual([7, null])
 })
 
-test('a command without a limited log loses none of its output', async () => {
+fullTest('a command without a limited log loses none of its output', async () => {
   const program = `
     import { abandonUnreadLog, logLine } from './src/cli/process/process-life.ts'
     for (let i = 0; i < 20_000; i++) logLine('x'.repeat(1000))

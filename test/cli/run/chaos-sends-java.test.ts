@@ -1,11 +1,12 @@
 // Tests the verdicts of 'failed-send' against request sequences that the Java clients send without
 // the application's doing.
-import { expect, test } from 'vitest'
+import { expect } from 'vitest'
 import { eventually, startConsumer, startSender } from '../../testing/hazards/clients.ts'
 import { play } from './play-sends.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 /** Each application starts with the uncommitted inputs a and b. */
-test.each<[string, string, (given) => Promise<unknown>]>([
+sampledTest(4).each<[string, string, (given) => Promise<unknown>]>([
   [
     'a retry that is split into two batches',
     'safe bills',

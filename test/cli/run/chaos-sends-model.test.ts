@@ -152,9 +152,11 @@ function isProvable(model: Model): boolean {
   return !hasRival && !mayHaveMerged
 }
 
-test.each(seedsOf(1, 160))('judges generated application %i', (seed) => check(generate(seed), seed))
+test.each(seedsOf(1, 160, REACTIONS.length))('judges generated application %i', (seed) =>
+  check(generate(seed), seed),
+)
 
-test.each(seedsOf(1, 24))('blames no other group for writer %i, which never commits', (seed) => {
+test.each(seedsOf(1, 24, 1))('blames no other group for writer %i, which never commits', (seed) => {
   const neighbor = seed % 2 === 0 ? 'orders' : 'news'
   const beside = { neighbor, othersCommit: 'at the end', isNamed: false } as const
   return check({ ...generate(seed), ...beside, neverCommits: true }, seed)
@@ -189,7 +191,7 @@ function generateUnprompted(seed: number) {
 }
 
 // If its producer never wrote at another time, such code would send the same requests as a handler.
-test.each(seedsOf(1, 72))(
+test.each(seedsOf(1, 72, 1))(
   'blames no commit for generated writer %i without input',
   async (seed) => {
     const model = generateUnprompted(seed)

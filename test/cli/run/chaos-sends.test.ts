@@ -6,6 +6,7 @@ import { Consumer } from '../../../src/client/index.ts'
 import { codecs } from '../../support/batches.ts'
 import { connect, eventually, startConsumer, startSender } from '../../testing/hazards/clients.ts'
 import { play, type Suite } from './play-sends.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 type Send = Awaited<ReturnType<typeof startSender>>
 type Handler = (send: Send, input: string, execution: number) => Promise<unknown>
@@ -27,7 +28,7 @@ const twice = (send: () => Promise<unknown>) => send().catch(send)
 const swallowing: Handler = (send, input) => send('bills', input).catch(String)
 const rebuilding: Handler = (send, input) => twice(() => send('bills', `${input} ${randomUUID()}`))
 
-test.each<[string, string, Handler]>([
+sampledTest(4).each<[string, string, Handler]>([
   [
     'loses two binary records',
     'lost bills',
@@ -103,7 +104,7 @@ test.each<[string, string, Handler]>([
   expect(await play(relay(handle))).toMatchObject({ verdicts })
 })
 
-test.each<[string, string, Handler, string[]]>([
+sampledTest(4).each<[string, string, Handler, string[]]>([
   ['stops early', 'safe bills', rebuilding, ['a']],
   ['sends more input', 'lost bills', swallowing, ['a', 'b', 'c']],
   ['sends its input again', 'undecided bills', swallowing, ['a', 'a']],
@@ -113,7 +114,7 @@ test.each<[string, string, Handler, string[]]>([
   expect(await play(suite)).toMatchObject({ verdicts })
 })
 
-test('tries an output after a readiness record', async () => {
+fullTest('tries an output after a readiness record', async () => {
   const { verdicts } = await play(async (kafka, execution) => {
     await (
       await startSender(kafka)
@@ -123,7 +124,7 @@ test('tries an output after a readiness record', async () => {
   expect(verdicts).toBe('lost bills')
 })
 
-test('judges an output although the test ends its topic with the same client ID', async () => {
+fullTest('judges an output although the test ends its topic with the same client ID', async () => {
   const { verdicts } = await play(async (kafka, execution) => {
     await relay((send, input) => send('bills', `bill ${input}`).catch(String))(kafka, execution)
     const own = await startSender(kafka)
@@ -146,7 +147,7 @@ test('tries a send that began before the commit, however late it arrives', async
 })
 
 /** Each application starts with the uncommitted inputs a and b. */
-test.each<[string, string, (given) => Promise<unknown>]>([
+sampledTest(4).each<[string, string, (given) => Promise<unknown>]>([
   ['never commits anyway', 'undecided bills', ({ send }) => send('bills', 'a').catch(String)],
   [
     'logs the error, and is closed by its test',
@@ -350,7 +351,7 @@ test('explains why a consumer that exits without committing is undecided', async
   expect(text.replaceAll(/\s+/g, ' ')).toContain('stopped itself or the test ended it')
 })
 
-test.each([
+sampledTest(2).each([
   ['has another name', 'orders', 'k', 'billing-producer', 'lost bills'],
   ['holds another key', 'news', 'other', 'rdkafka', 'lost bills'],
   ['may be the writer', 'news', 'k', 'rdkafka', 'undecided bills'],
@@ -376,7 +377,7 @@ test.each([
   if (expected === 'lost bills') expect(text).not.toContain('dashboard')
 })
 
-test('does not suggest sparing the group that has lost a record', async () => {
+fullTest('does not suggest sparing the group that has lost a record', async () => {
   const { text, results } = await play(async (kafka, execution) => {
     const reader = await startConsumer(kafka, { groupId: 'test', topics: ['bills'] })
     await relay(swallowing)(kafka, execution)
@@ -400,7 +401,7 @@ test('rejects no input of overlapping tests', async () => {
   expect(executions).toBe(1)
 })
 
-test("does not take a test's next input for an output of the test's reader", async () => {
+fullTest("does not take a test's next input for an output of the test's reader", async () => {
   const { text } = await play(async (kafka) => {
     const [app, send] = [
       await startConsumer(kafka, { commit: false }),
@@ -421,7 +422,7 @@ test("does not take a test's next input for an output of the test's reader", asy
   expect(text).not.toMatch(/LOST|--spare-readers orders/)
 })
 
-test.each([
+fullTest.each([
   ['--chaos-basic', 6, 'tried 2 of 3 outputs'],
   ['--chaos-only failed-send', 7, 'tried 3 of 3 outputs'],
 ])('%s takes %i executions for three lost outputs', async (flags, count, summary) => {
@@ -433,7 +434,7 @@ test.each([
   expect(executions).toBe(count)
 })
 
-test.each([
+sampledTest(4).each([
   ['its key', { key: 'key-1', value: 'bill' }, 'lost bills'],
   ['its value', { value: 'order 4711' }, 'lost bills'],
   ['its key in the value', { value: 'bill for key-1' }, 'lost bills'],
@@ -466,7 +467,7 @@ test('names a skipped topic that the same consumer reads, even if the round fail
   expect(JSON.stringify(results)).not.toContain('--spare-readers')
 })
 
-test.each([
+fullTest.each([
   ['of the same group', ['news', 'orders']],
   ['of another group', ['orders']],
 ])('lists the input that the verdict names, beside a topic %s', async (_, topics) => {
@@ -489,7 +490,7 @@ test.each([
   })
 })
 
-test.each([
+fullTest.each([
   [false, /LOST +bills/],
   [true, /not tried.*same\s+connection.*fault\s+rule/s],
 ])('an output that another member reads (shared producer: %s)', async (isShared, expected) => {
@@ -507,7 +508,7 @@ test.each([
 })
 
 // The writers of kafka-go share their connections by default.
-test.each([
+sampledTest(2).each([
   [true, 'The writes to orders and bills came over the same connection'],
   [false, 'The writes to orders and bills have the same client ID (sender)'],
 ])('says what the input and a possible output share (connection: %s)', async (isShared, reason) => {

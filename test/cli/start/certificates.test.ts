@@ -25,6 +25,7 @@ import { silentLogger } from '../../../base/logger.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { issue } from '../../support/test-ca.ts'
 import { fakeContext } from '../fake-context.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const [OLD, NEW] = ['old authority', 'new authority'].map((name) => issue(name))
 const [old, next] = [OLD, NEW].map((by) => issue('node', { by }))
@@ -281,7 +282,7 @@ test('accepts an intermediate CA as the trust anchor, as Java does', async () =>
   expect(await visit(await networkOf(file, old, between.certificate), out)).not.toBe('served')
 })
 
-test.each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
+sampledTest(2).each([[[]], [['ssl.cipher.suites=TLS_AES_128_GCM_SHA256']]])(
   'with SHA-1 stores and %j, accepts the same certificates as Java',
   async (set) => {
     const file = folder()

@@ -16,6 +16,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
+import { captureWarnings } from '../../testing/capture-warnings.ts'
 
 function entriesOf(text: string, separator?: string) {
   const environment = { KAFKA_CREATE_TOPICS: text, KAFKA_CREATE_TOPICS_SEPARATOR: separator }
@@ -75,9 +76,11 @@ test('a client that connects early sees the complete seed', async () => {
 
 test('the control port resets to the seed, and export writes only to an empty folder', async () => {
   const { context, ports, listener } = await startUnseeded({ 'control-port': '0' })
+  const warnings = captureWarnings()
   await ports.serve(listener)
   const reset = await fetch(`http://127.0.0.1:${ports.control.port}/reset`, { method: 'POST' })
   expect(reset.ok).toBe(true)
+  expect(warnings).toEqual([expect.stringContaining('too few brokers for topic replicated')])
   const words = ['/out', '-b', `127.0.0.1:${listener.port}`]
   await expect(runExport(context, [...words, '-t', 'x*'])).rejects.toThrow("No topic matches 'x*'")
   await runExport(context, [...words, '--exclude', 'rep*,a|b', '--max', '1'])

@@ -8,6 +8,7 @@ import { until } from '../../support/until.ts'
 import { type Docker, IMAGE, runWithDocker } from '../docker-client.ts'
 import { fakeEngine, buildResponse } from './fake-engine.ts'
 import { skipWithout } from '../../support/platform.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 function forwardTo({ url }, command: (docker: Docker, clock: VirtualClock) => Promise<unknown>) {
   const clock = new VirtualClock()
@@ -241,7 +242,7 @@ test.for([
   expect(engine.removed()).toEqual(removed)
 })
 
-test('keeps a network that a remaining container uses', async () => {
+fullTest('keeps a network that a remaining container uses', async () => {
   const engine = await fakeEngine({
     'GET /containers/json': (request, response) =>
       buildResponse(200, request.url!.includes('id1') ? [{ Names: ['/db'] }] : [])(

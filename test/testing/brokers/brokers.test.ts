@@ -7,6 +7,8 @@ import { listGroups } from '../../../src/client/admin.ts'
 import { commitOffsets, connectClient } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 test('records survive the loss of any broker, and clients find the new leader', async () => {
   const kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
@@ -79,7 +81,7 @@ test('the fixture works while any one broker is stopped', async () => {
   const client = await clientOf(kafka, 1)
   await commitOffsets(client, 'app', new Map([['orders', new Map([[0, 0]])]]))
   await client.close()
-  for (const id of [1, 2, 3]) {
+  for (const id of sampleOf([1, 2, 3])) {
     await kafka.moveLeader('orders', 0, id)
     await kafka.produce('orders', 'before')
     await kafka.stopBroker(id)
@@ -106,7 +108,7 @@ test('the fixture uses a stopped broker again after it restarts', async () => {
   expect(await waited).toMatchObject({ offset: 2 })
 })
 
-test('brokers restart one by one after a full outage', async () => {
+fullTest('brokers restart one by one after a full outage', async () => {
   await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
   await kafka.produce('orders', 'before')
   for (const id of [1, 2, 3]) await kafka.stopBroker(id)

@@ -1,6 +1,15 @@
 // Tests advancing the broker's clock from a test.
 import { Kafka, logLevel } from 'kafkajs'
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import {
+  afterAll,
+  afterEach,
+  beforeAll,
+  beforeEach,
+  expect,
+  onTestFinished,
+  test,
+  vi,
+} from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { buildBatch } from '../../../protocol/records/index.ts'
 import { Client } from '../../../src/client/index.ts'
@@ -22,10 +31,8 @@ beforeAll(async () => {
   })
 })
 beforeEach(() => kafka.reset())
-afterAll(async () => {
-  for (const client of open) await client.disconnect()
-  await kafka.stop()
-})
+afterEach(() => Promise.all(open.splice(0).map((one) => one.disconnect())))
+afterAll(() => kafka.stop())
 
 async function values(topic: string): Promise<string[]> {
   return (await kafka.records(topic)).map(({ value }) => value)

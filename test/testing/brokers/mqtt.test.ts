@@ -5,6 +5,8 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
+import { sampleSize } from '../../support/sample.ts'
+import { captureWarnings } from '../capture-warnings.ts'
 
 const mqttRoutes = ['up/+ => readings key={1}', 'down/{key} <= commands retain']
 
@@ -27,7 +29,7 @@ describe.each([
     const { kafka, connect, values } = await started(options)
     const device = await connect({ clientId: 'device', clean: false })
     await device.subscribe('+/+')
-    for (const n of ['1', '2', '3']) {
+    for (const n of ['1', '2', '3'].slice(0, sampleSize(3, 2))) {
       const late = await connect()
       await late.subscribe('+/+')
       await device.publish(`up/${n}`, n, true)
@@ -76,6 +78,8 @@ test('a reset unblocks a device whose message cannot be written anywhere', async
   const config = { 'auto.create.topics.enable': 'false' }
   const { kafka, connect, values } = await started({ config, topics: { readings: 1 } })
   const device = await connect()
+  // The port warns of the dead letter.
+  captureWarnings()
   await Promise.all([device.publish('unrouted', 'old'), kafka.reset()])
   await device.publish('up/a', 'new')
   expect(await values('readings')).toEqual(['new'])

@@ -3,6 +3,7 @@
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { startKafka, WaitTimeout } from '../../../src/testing/index.ts'
+import { captureWarnings } from '../capture-warnings.ts'
 
 let kafka
 const open = []
@@ -91,7 +92,9 @@ test('a commit of records read before a reset does not count for records sent af
   await run()
   await kafka.produce('orders', 'before')
   while (started.length < 1) await new Promise(setImmediate)
+  captureWarnings()
   await kafka.reset()
+  expect(await kafka.diagnostics()).toContain('stopped waiting for group billing')
   kafka.faults.add({ api: 'Fetch', then: { error: 'NOT_LEADER_OR_FOLLOWER' } })
   await kafka.produce('orders', 'after')
   started[0]()

@@ -8,6 +8,8 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
+import { sampledTest } from '../../support/full-test.ts'
+import { captureWarnings } from '../capture-warnings.ts'
 
 const { accept, reject, release } = ACKNOWLEDGE
 const GROUP = 32
@@ -91,7 +93,7 @@ test('a member that survives a reset receives the records sent after it', async 
   }
 })
 
-test.each([
+sampledTest(2).each([
   ['at once', false],
   ['with its next fetch', true],
 ])('a member can acknowledge a record %s after a reset has removed it', async (_, saysLater) => {
@@ -105,7 +107,9 @@ test.each([
   await kafka.waitForGroup('workers')
   await kafka.produce('job', 'old')
   while (worker.taken.length === 0) await new Promise(setImmediate)
+  captureWarnings()
   await kafka.reset()
+  expect(await kafka.diagnostics()).toContain('stopped waiting for group workers')
   await kafka.produce('job', 'new')
   finish(accept)
   await kafka.waitForNoLag('workers')

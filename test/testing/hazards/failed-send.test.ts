@@ -3,6 +3,7 @@ import { Kafka, logLevel, Partitioners } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startKafka, type TestKafka } from '../../../src/testing/index.ts'
 import { closeAll, eventually, onClose, startConsumer, startSender, valuesIn } from './clients.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 let kafka: TestKafka
 
@@ -45,7 +46,7 @@ async function rejectBill(orders: number) {
 }
 
 describe('failed-send', () => {
-  test.each([
+  sampledTest(3).each([
     ['bills', 'abort', 'lost'],
     ['orders.DLT', 'abort', 'lost'],
     ['bills', 'commit', 'resent'],
@@ -140,7 +141,7 @@ describe('failed-send', () => {
     expect(outcome()).toBe('resent')
   })
 
-  test.each([
+  sampledTest(2).each([
     ['commit', 'lost'],
     ['', 'undecided'],
     ['bills commit', 'resent'],
@@ -170,7 +171,7 @@ describe('failed-send', () => {
     ])
   })
 
-  test.each([
+  sampledTest(2).each([
     ['k1', 'k2=unreadable', 'lost'],
     ['k1', 'k1=error', 'dead-lettered'],
     ['k1', 'k2=unreadable k1=error', 'dead-lettered'],
@@ -218,7 +219,7 @@ describe('failed-send', () => {
     },
   )
 
-  test.each([
+  sampledTest(3).each([
     ['binary', (part, input) => `\0${part} ${input}`],
     ['masked', (part, input) => `${part} ${input.repeat(8)}`],
     ['equal', (part) => part],

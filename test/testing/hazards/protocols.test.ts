@@ -24,6 +24,7 @@ import {
   startConsumer,
   valuesIn,
 } from './clients.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 afterEach(closeAll)
 
@@ -141,7 +142,7 @@ describe('with one broker', () => {
     expect(hazard.skipped).toEqual([])
   })
 
-  test.each(Array.from({ length: 15 }, (_, i) => i + 4))(
+  sampledTest(7).each(Array.from({ length: 15 }, (_, i) => i + 4))(
     'redeliver splits a batch in Fetch version %i',
     async (version) => {
       kafka.hazards.add('redeliver')
@@ -255,7 +256,7 @@ describe('with three brokers', () => {
     expect(hazard.events).toMatchObject([{ outcome: 'redelivered' }])
   })
 
-  test('skew counts the partitions of all brokers', async () => {
+  fullTest('skew counts the partitions of all brokers', async () => {
     const hazard = kafka.hazards.add('skew', { hide: 'odd' })
     await kafka.produce('orders', ...onePerPartition)
     const { values } = await startConsumer(kafka)

@@ -23,6 +23,7 @@ import {
   startConsumer,
   valuesIn,
 } from './clients.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 let kafka
 
@@ -168,26 +169,29 @@ describe('with a group that has no committed offset', () => {
     expect(values).toEqual(['a', 'b', 'a', 'b', 'c'])
   })
 
-  test('resumes kafkajs where it began, and lets a later consumer start at the end', async () => {
-    await kafka.produce('orders', 'old')
-    kafka.hazards.add('redeliver')
-    const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
-    const read = async (...produced: string[]) => {
-      const values: string[] = []
-      const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 30 })
-      onClose(() => consumer.disconnect())
-      await consumer.subscribe({ topic: 'orders' })
-      const eachMessage = async ({ message }) => void values.push(String(message.value))
-      await consumer.run({ autoCommit: false, eachMessage })
-      await kafka.waitForGroup('billing')
-      await kafka.produce('orders', ...produced)
-      await eventually(() => values.includes(produced.at(-1)))
-      await consumer.disconnect()
-      return values
-    }
-    expect(await read('a', 'b')).toEqual(['a', 'a', 'b'])
-    expect(await read('c')).toEqual(['c'])
-  })
+  fullTest(
+    'resumes kafkajs where it began, and lets a later consumer start at the end',
+    async () => {
+      await kafka.produce('orders', 'old')
+      kafka.hazards.add('redeliver')
+      const client = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING })
+      const read = async (...produced: string[]) => {
+        const values: string[] = []
+        const consumer = client.consumer({ groupId: 'billing', heartbeatInterval: 30 })
+        onClose(() => consumer.disconnect())
+        await consumer.subscribe({ topic: 'orders' })
+        const eachMessage = async ({ message }) => void values.push(String(message.value))
+        await consumer.run({ autoCommit: false, eachMessage })
+        await kafka.waitForGroup('billing')
+        await kafka.produce('orders', ...produced)
+        await eventually(() => values.includes(produced.at(-1)))
+        await consumer.disconnect()
+        return values
+      }
+      expect(await read('a', 'b')).toEqual(['a', 'a', 'b'])
+      expect(await read('c')).toEqual(['c'])
+    },
+  )
 })
 
 test('fires once for each group, and starts in the middle of a batch', async () => {
@@ -236,7 +240,7 @@ describe('with kafkajs groups that share a client ID and start at different offs
 
   beforeEach(() => kafka.produce('orders', 'a', 'b', 'c'))
 
-  test.each(['one after the other', 'together'])(
+  sampledTest(2).each(['one after the other', 'together'])(
     'each gets its records if they start %s',
     async (order) => {
       const hazard = kafka.hazards.add('redeliver')

@@ -2,6 +2,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
 import { closeAll, connect, eventually, fetchBatches, startConsumer } from './clients.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
+import { captureWarnings } from '../capture-warnings.ts'
 
 let kafka
 
@@ -14,7 +16,7 @@ afterAll(() => kafka.stop())
 
 const endDelay = () => kafka.clock.advance('1s', { sessions: true })
 
-test.each([
+sampledTest(2).each([
   [{}, 0],
   [{ hide: 'odd' }, 1],
 ])('with %j, the other partition overtakes partition %i', async (options, hidden) => {
@@ -87,14 +89,19 @@ describe('with a client that fetches each partition on its own connection', () =
     expect(hazard.events).toMatchObject([{ outcome: 'overtaken', other: { partition: 1 } }])
   })
 
-  test('a reset waits until the response is due, so that the next test does not get it', async () => {
-    const before = performance.now()
-    const { fetching } = await delayedFetch()
-    await kafka.reset()
-    // The response crosses a socket, so it may arrive just before or just after the reset ends.
-    expect(performance.now() - before).toBeGreaterThan(999)
-    expect(await fetching).toHaveLength(1)
-  })
+  fullTest(
+    'a reset waits until the response is due, so that the next test does not get it',
+    async () => {
+      // The client never fetches again, so the reset may warn that it has stopped waiting.
+      captureWarnings()
+      const before = performance.now()
+      const { fetching } = await delayedFetch()
+      await kafka.reset()
+      // The response crosses a socket, so it may arrive just before or just after the reset ends.
+      expect(performance.now() - before).toBeGreaterThan(999)
+      expect(await fetching).toHaveLength(1)
+    },
+  )
 })
 
 test('reports a consumer of one partition as not tried', async () => {

@@ -1,16 +1,18 @@
 // Runs fixed seeds of the generated isolation check (test/e2e/isolation) with kafkajs.
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished } from 'vitest'
 import { createKafka } from '../../../src/testing/index.ts'
 import { INSTALLERS } from '../../e2e/isolation/clients.ts'
 import { generateFirstTest, type Step } from '../../e2e/isolation/first-test.ts'
 import { type Scenario, SCENARIOS } from '../../e2e/isolation/scenarios.ts'
 import { generateSecondTest } from '../../e2e/isolation/second-test.ts'
 import { Suite } from '../../e2e/isolation/suite.ts'
+import { sampledTest } from '../../support/full-test.ts'
+import { sampleOf } from '../../support/sample.ts'
 
 const HANDLER_MS = 5
 const TIMEOUT_MS = 60_000
 
-test.each([
+sampledTest(3).each([
   // MQTT, schemas, a deleted topic, the clock, topic configuration and a Fetch request that hangs.
   ['kafkajs/classic/chain/1', [3, 14, 46]],
   // Moved leaders, the clock, a stopped broker and an open transaction.
@@ -24,7 +26,7 @@ test.each([
   onTestFinished(() => suite.stop())
   const alone = await suite.start(generateSecondTest(scenario, 0, HANDLER_MS))
   expect(alone.differences, await suite.report()).toEqual([])
-  for (const seed of seeds) {
+  for (const seed of sampleOf(seeds)) {
     const first = withInputsFinished(scenario, generateFirstTest(scenario, seed, HANDLER_MS))
     const { differences } = await suite.run(first, generateSecondTest(scenario, seed, HANDLER_MS))
     expect(differences, await suite.report()).toEqual([])

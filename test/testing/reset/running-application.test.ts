@@ -12,8 +12,9 @@ import { Link } from '../../../src/client/link.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { application, PATIENT } from './application.ts'
 import { stepUntil } from '../../support/until.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
-test.each([1, 3])(
+sampledTest(2).each([1, 3])(
   'a consumer at `latest` misses no record after a reset (%i brokers)',
   async (brokers) => {
     const { kafka, consume, contents } = await application({ brokers })
@@ -112,7 +113,7 @@ test('names a group that does not finish, and discards its transactional commit'
   await kafka.waitForNoLag('billing', PATIENT)
 })
 
-test.each(['commit', 'abort'])(
+sampledTest(2).each(['commit', 'abort'])(
   'a transaction can %s after a reset, without a trace',
   async (end) => {
     const { kafka, connected, contents, warnings } = await application()
@@ -206,7 +207,7 @@ test('stores a new commit of a consumer that had finished before the reset', asy
   expect(await kafka.lag('billing')).toBe(1)
 })
 
-test('names a group whose rebalance has not ended', async () => {
+fullTest('names a group whose rebalance has not ended', async () => {
   const { kafka, warnings } = await application({
     config: { 'group.initial.rebalance.delay.ms': '600000' },
   })
@@ -244,7 +245,7 @@ test('a response lists a topic once if a rule fails only one of its partitions',
   expect(topics).toMatchObject([{ partitions: [{ errorCode: 0 }, { errorCode: 5 }] }])
 })
 
-test('waits for a removed member whose commit has not reached the coordinator', async () => {
+fullTest('waits for a removed member whose commit has not reached the coordinator', async () => {
   const { kafka, warnings } = await application()
   const client = plainClient(kafka)
   const member = { groupId: 'billing', memberId: 'one' }

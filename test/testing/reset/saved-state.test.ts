@@ -1,59 +1,63 @@
 // Tests that resets return to the state that saveState() has copied.
 import { expect, test } from 'vitest'
 import { application, PATIENT } from './application.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
-test.each([1, 3])('restores topics, records and schemas (%i brokers)', async (brokers) => {
-  const { kafka, connected } = await application({ brokers, schemaRegistry: true })
-  const admin = await connected('admin')
-  const registry = async (path, method = 'GET', body = undefined) => {
-    const headers = { 'content-type': 'application/json' }
-    return (
-      await fetch(kafka.schemaRegistryUrl + path, {
-        method,
-        headers,
-        ...(body && { body: JSON.stringify(body) }),
-      })
-    ).json()
-  }
-  await registry('/subjects/price/versions', 'POST', { schema: '"int"' })
-  await registry('/config/price', 'PUT', { compatibility: 'NONE' })
-  await kafka.createTopic('prices', {
-    partitions: 2,
-    config: { 'message.timestamp.type': 'LogAppendTime' },
-  })
-  await kafka.produce('prices', {
-    value: 3,
-    valueSchema: 'price',
-    partition: 1,
-    headers: { a: 'b' },
-  })
-  const state = async () => [
-    await kafka.records('prices'),
-    (await admin.listTopics()).sort(),
-    await admin.describeConfigs({ resources: [{ type: 2, name: 'prices' }] }),
-    ...(await Promise.all(
-      ['/subjects', '/subjects/price/versions/latest/schema', '/config/price'].map((path) =>
-        registry(path),
-      ),
-    )),
-  ]
-  const before = await state()
-  await kafka.saveState()
-  const changes = [
-    () => kafka.produce('prices', 'later'),
-    () => kafka.produce('other', 'later'),
-    () => admin.deleteTopics({ topics: ['prices'] }),
-    () => admin.createPartitions({ topicPartitions: [{ topic: 'prices', count: 5 }] }),
-    () => registry('/subjects/price/versions', 'POST', { schema: '"string"' }),
-    () => registry('/subjects/price', 'DELETE'),
-    () => kafka.clock.advance('8d'),
-  ]
-  for (const change of changes) {
-    await change()
-    await kafka.reset()
-    expect(await state()).toEqual(before)
-  }
-})
+sampledTest(2).each([1, 3])(
+  'restores topics, records and schemas (%i brokers)',
+  async (brokers) => {
+    const { kafka, connected } = await application({ brokers, schemaRegistry: true })
+    const admin = await connected('admin')
+    const registry = async (path, method = 'GET', body = undefined) => {
+      const headers = { 'content-type': 'application/json' }
+      return (
+        await fetch(kafka.schemaRegistryUrl + path, {
+          method,
+          headers,
+          ...(body && { body: JSON.stringify(body) }),
+        })
+      ).json()
+    }
+    await registry('/subjects/price/versions', 'POST', { schema: '"int"' })
+    await registry('/config/price', 'PUT', { compatibility: 'NONE' })
+    await kafka.createTopic('prices', {
+      partitions: 2,
+      config: { 'message.timestamp.type': 'LogAppendTime' },
+    })
+    await kafka.produce('prices', {
+      value: 3,
+      valueSchema: 'price',
+      partition: 1,
+      headers: { a: 'b' },
+    })
+    const state = async () => [
+      await kafka.records('prices'),
+      (await admin.listTopics()).sort(),
+      await admin.describeConfigs({ resources: [{ type: 2, name: 'prices' }] }),
+      ...(await Promise.all(
+        ['/subjects', '/subjects/price/versions/latest/schema', '/config/price'].map((path) =>
+          registry(path),
+        ),
+      )),
+    ]
+    const before = await state()
+    await kafka.saveState()
+    const changes = [
+      () => kafka.produce('prices', 'later'),
+      () => kafka.produce('other', 'later'),
+      () => admin.deleteTopics({ topics: ['prices'] }),
+      () => admin.createPartitions({ topicPartitions: [{ topic: 'prices', count: 5 }] }),
+      () => registry('/subjects/price/versions', 'POST', { schema: '"string"' }),
+      () => registry('/subjects/price', 'DELETE'),
+      () => kafka.clock.advance('8d'),
+    ]
+    for (const change of changes) {
+      await change()
+      await kafka.reset()
+      expect(await state()).toEqual(before)
+    }
+  },
+)
 
 test.each([true, false])(
   'a running consumer does not repeat saved records (fromBeginning: %s)',

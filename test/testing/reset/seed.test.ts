@@ -9,6 +9,7 @@ import { Client, produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { FixtureSeed } from '../../../src/testing/brokers/seed.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { sampledTest } from '../../support/full-test.ts'
 
 const seed = mkdtempSync(path.join(tmpdir(), 'samsa-seed-'))
 afterAll(() => rmSync(seed, { recursive: true }))
@@ -30,7 +31,7 @@ async function started(options = {}) {
   return kafka
 }
 
-test.each([1, 3])('a reset returns to the seed (%i brokers)', async (brokers) => {
+sampledTest(2).each([1, 3])('a reset returns to the seed (%i brokers)', async (brokers) => {
   const kafka = await started({ brokers, topics: { extra: 1, orders: 5 } })
   for (let round = 0; round < 3; round++) {
     const records = await kafka.records('orders')

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { TestKafka } from '../../../src/testing/kafka.ts'
 import { application, PATIENT } from './application.ts'
 import { stepUntil } from '../../support/until.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 test('does not deliver a record that a Fetch fault has held back', async () => {
   const { kafka, consume } = await application()
@@ -17,7 +18,7 @@ test('does not deliver a record that a Fetch fault has held back', async () => {
   expect(handled).toEqual(['new'])
 })
 
-test('does not time out on a producer that has closed after a fault', async () => {
+fullTest('does not time out on a producer that has closed after a fault', async () => {
   const { kafka, consume, connected, warnings } = await application()
   await consume('billing')
   const producer = await connected('producer', { retry: { retries: 0 } })

@@ -7,6 +7,7 @@ import { pathOf } from '../../../src/addons/trace/record-path.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { FAILURES, Shop, TOPICS } from './failures.ts'
 import { documentOf, linesOf } from './saved.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function traceOf(title: keyof typeof FAILURES) {
   const kafka = await startKafka({ topics: TOPICS, trace: true })
@@ -104,7 +105,7 @@ test.concurrent('names the field in which a record missed the filter', async () 
   expect(lines).toContainEqual(expect.stringMatching(/^Test wait waitFor\('orders', \(one\) => /))
 })
 
-test.concurrent('names two services in one group', async () => {
+fullTest('names two services in one group', async () => {
   const { sentence } = await traceOf('two services in one group')
   expect(sentence).toMatch(/^Clients (\w+) and \w+ share group billing, so .* went only to \1\.$/)
 })
