@@ -37,7 +37,7 @@ test('each semi-space stays at 1 MB if there is little garbage', () => {
   expect(megabytesDuring(3)).toBe(1)
 })
 
-test('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => {
+fullTest('each semi-space grows once, to 2 MB, if there is a lot of garbage', () => {
   expect(megabytesDuring(300)).toBe(2)
 })
 

@@ -23,13 +23,19 @@ import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
 import { sampledTest } from '../support/full-test.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 const PATIENT = ['--timeout', '100']
 const SEEDED = [...PATIENT, '--random-seed', '1']
 const read = (...parts) => readFileSync(path.join(...parts), 'utf8')
 
 async function samsa(words, more = {}) {
-  const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
+  const real = {
+    fs: nodeFileSystem(),
+    clock: systemClock(),
+    pause,
+    environment: localEnvironment(),
+  }
   const context = fakeContext({ ...real, ...more })
   return { exitCode: await runCommand(context, ['exercise', ...words]), ...context.printed }
 }
@@ -114,7 +120,11 @@ test('grading continues after a failure, and reports each scenario', async () =>
     passes: async () => undefined,
   }
   const stages = ['first', 'second'].map((name) => ({ ...STAGES[0]!, name, scenarios }))
-  const context = { ...fakeContext({ environment: process.env }), clock: systemClock(), pause }
+  const context = {
+    ...fakeContext({ environment: localEnvironment() }),
+    clock: systemClock(),
+    pause,
+  }
   const report = await checkStages(context, 'broker', stages, {
     command: await minimalBroker(temporaryFolder()),
     timeoutMs: 100_000,
@@ -197,7 +207,7 @@ test('a failed check exits with 1 even if the reader of its report is gone', asy
 })
 
 test('reports a broker that outlives the command which started it', async () => {
-  const context = fakeContext({ environment: process.env })
+  const context = fakeContext({ environment: localEnvironment() })
   const command = [process.execPath, '-e', 'console.log("up"); process.stdin.resume()']
   const run = new Run(
     { ...context, clock: systemClock(), pause },

@@ -9,9 +9,15 @@ import { fakeContext } from '../cli/fake-context.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { skipWithout } from '../support/platform.ts'
 import { fullTest } from '../support/full-test.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 async function check(words, more = {}) {
-  const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
+  const real = {
+    fs: nodeFileSystem(),
+    clock: systemClock(),
+    pause,
+    environment: localEnvironment(),
+  }
   const context = fakeContext({ ...real, ...more })
   await runCommand(context, ['exercise', 'check', ...words])
   return context.printed
@@ -74,7 +80,7 @@ fullTest('names the lanes of the timeline after the instances, as the messages d
   expect(events.find(({ kind }) => kind === 'delivery')?.group).toBe('invoicing')
 })
 
-test('names a mistyped input topic', async () => {
+fullTest('names a mistyped input topic', async () => {
   const script = `${consuming('order', '')}; console.log('idle')`
   const { message } = await reportOf('at-least-once', script)
   expect(message).toContain('the topic order, but the task names orders')

@@ -8,6 +8,7 @@ import { runProgram } from '../../src/cli/process/child.ts'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
 import { fullTest } from '../support/full-test.ts'
 import { LOAD_SOURCE } from '../support/source-process.ts'
+import { localEnvironment } from '../support/subprocess.ts'
 
 /** Starts a launcher that runs `prelude`, and resolves when its child is running. */
 async function startLauncher(prelude = '', options = {}) {
@@ -20,7 +21,7 @@ async function startLauncher(prelude = '', options = {}) {
   const stopper = new AbortController()
   const words = [process.execPath, '-e', outer, inner]
   const others = process.listeners('SIGTERM')
-  const exited = runProgram(words, process.env, stopper.signal)
+  const exited = runProgram(words, localEnvironment(), stopper.signal)
   const [socket] = await once(server, 'connection')
   const closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume())
   server.close()
@@ -86,16 +87,19 @@ fullTest(
   },
 )
 
-test('a program that ends with its parent gets SIGTERM when the parent is killed', async (context) => {
-  skipWithout(context, 'signals')
-  const source = new URL('../../src/cli/process/child.ts', import.meta.url)
-  const program = `process.on('SIGTERM', () => (console.log('ended'), process.exit()))
+fullTest(
+  'a program that ends with its parent gets SIGTERM when the parent is killed',
+  async (context) => {
+    skipWithout(context, 'signals')
+    const source = new URL('../../src/cli/process/child.ts', import.meta.url)
+    const program = `process.on('SIGTERM', () => (console.log('ended'), process.exit()))
     process.kill(process.ppid, 'SIGUSR2')
     setTimeout(() => {}, 60_000)`
-  const words = JSON.stringify([process.execPath, '-e', program])
-  const code = `process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'))
+    const words = JSON.stringify([process.execPath, '-e', program])
+    const code = `process.on('SIGUSR2', () => process.kill(process.pid, 'SIGKILL'))
     import(${JSON.stringify(source)})
       .then(({ runProgram }) => runProgram(${words}, process.env, undefined, { endsWithParent: true }))`
-  const parent = spawn(process.execPath, [LOAD_SOURCE, '-e', code])
-  expect(await text(parent.stdout)).toBe('ended\n')
-})
+    const parent = spawn(process.execPath, [LOAD_SOURCE, '-e', code])
+    expect(await text(parent.stdout)).toBe('ended\n')
+  },
+)

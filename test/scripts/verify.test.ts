@@ -143,7 +143,7 @@ describe('the runner', () => {
     expect(names('--changed')).toEqual(['one', 'three'])
   })
 
-  test('an area selects its stages, and heads them in the list', () => {
+  fullTest('an area selects its stages, and heads them in the list', () => {
     expect(names('first')).toEqual(['one', 'two'])
     expect(names('last two three')).toEqual(['two', 'three'])
     expect(verify('--list').stdout).toMatch(/^first: .*\n {2}one .*\n {2}two .*\nlast: /)
@@ -171,7 +171,7 @@ describe('the runner', () => {
     expect(String(git('status', '--porcelain'))).toBe('')
   })
 
-  test('says why a stage was skipped', (context) => {
+  fullTest('says why a stage was skipped', (context) => {
     skipWithout(context, 'shell')
     write('test/one/run.sh', 'echo no network; exit 77\n')
     const { status, stdout } = verify('one two --json')

@@ -117,7 +117,7 @@ const WAYS: Record<string, (users: Users) => Promise<Addresses>> = {
   },
 }
 
-const SAMPLED_WAYS = new Set(['samsa start', 'a fixture with users', 'the control port'])
+const SAMPLED_WAYS = new Set(['samsa start', 'the control port'])
 const ways = Object.entries(WAYS).filter(([way]) => IS_FULL || SAMPLED_WAYS.has(way))
 
 describe.each(ways)('%s', (way, start) => {

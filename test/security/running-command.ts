@@ -8,13 +8,12 @@ import path from 'node:path'
 import { onTestFinished } from 'vitest'
 import { freePorts } from '../support/port.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
-import { KEEP_MODULE_URLS, sourceProgram } from '../support/source-process.ts'
+import { samsaProgram } from '../support/current-build.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
-const PROGRAM = `
-  import { appendFileSync } from 'node:fs'
-  import { Server } from 'node:net'
-  import { main } from './src/cli/main.ts'
+const RECORDER = `
+  const { appendFileSync } = require('node:fs')
+  const { Server } = require('node:net')
   const { listen } = Server.prototype
   Server.prototype.listen = function (...all) {
     this.prependOnceListener('listening', () => {
@@ -22,10 +21,8 @@ const PROGRAM = `
       if (address.port) appendFileSync(__filename + '.ports', JSON.stringify(address) + '\\n')
     })
     return listen.apply(this, all)
-  }
-  main()`
+  }`
 const READY = /ready|^ +listening|http:\/\//m
-let bundle: Promise<string> | undefined
 
 /** Returns a free port, above which the ports of a small cluster's controllers are free too. */
 export const clusterPort = (): Promise<number> => freePorts(103)
@@ -35,9 +32,10 @@ export async function startCommand(
   words: readonly string[],
   { cwd = scratchDirectory(), env = {}, ready = READY } = {},
 ) {
-  const program = path.join(scratchDirectory(), 'samsa.cjs')
-  writeFileSync(program, await (bundle ??= sourceProgram(PROGRAM, [KEEP_MODULE_URLS])))
-  const child = spawn(process.execPath, [program, ...words], {
+  const recorder = path.join(scratchDirectory(), 'recorder.cjs')
+  writeFileSync(recorder, RECORDER)
+  // Samsa passes Node's options on to its child processes.
+  const child = spawn(process.execPath, ['--require', recorder, await samsaProgram(), ...words], {
     cwd,
     env: { ...localEnvironment(), ...env },
   })
@@ -51,7 +49,7 @@ export async function startCommand(
     void closed.then(() => reject(new Error(out + error)))
   })
   const ports = (): AddressInfo[] =>
-    readFileSync(`${program}.ports`, 'utf8')
+    readFileSync(`${recorder}.ports`, 'utf8')
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line))

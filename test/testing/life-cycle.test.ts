@@ -4,16 +4,17 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { fullTest } from '../support/full-test.ts'
-import { LOAD_SOURCE } from '../support/source-process.ts'
+import { packageEntry } from '../support/current-build.ts'
 
 const TITLES = JSON.parse(readFileSync('test/testing/life-cycle.json', 'utf8'))
 
 function runInNode(body: string) {
+  const { entry, options } = packageEntry('samsa/testing/node', './src/testing/node.ts')
   const program = `import * as runner from 'node:test'
     import lifeCycle from './test/testing/life-cycle.cjs'
-    import { useKafka } from './src/testing/node.ts'
+    import { useKafka } from '${entry}'
     ${body}`
-  const words = [LOAD_SOURCE, '--input-type=module', '--test-reporter=tap', '-e', program]
+  const words = [...options, '--input-type=module', '--test-reporter=tap', '-e', program]
   return spawnSync(process.execPath, words, { encoding: 'utf8' }).stdout
 }
 

@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process'
 import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
+import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { requestStatus } from '../../../src/cli/shared/background-control.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
@@ -13,17 +13,17 @@ import { MAX_SERVER_LOG_BYTES } from '../../../src/cli/start/server-log.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
-import { sourceProgram } from '../../support/source-process.ts'
+import { samsaProgram } from '../../support/current-build.ts'
 import { fakeContext } from '../fake-context.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const home = fs.realpathSync(fs.mkdtempSync(path.join(tmpdir(), 'samsa-')))
-const program = path.join(home, 'samsa.cjs')
+let program: string
 
-beforeAll(async () => {
-  fs.writeFileSync(program, await sourceProgram("import { main } from './src/cli/main.ts'\nmain()"))
+beforeEach(async (context) => {
+  skipWithout(context, '/proc')
+  program = await samsaProgram()
 })
-beforeEach((context) => skipWithout(context, '/proc'))
 afterAll(() => fs.rmSync(home, { recursive: true }))
 
 function samsa(cwd: string, words: string[], env = {}) {

@@ -15,9 +15,7 @@ test.each(Object.keys(TOOLS))('%s reads the options that it declares', async (na
   onTestFinished(() => sandbox.stop())
   const unread: string[] = []
   const own = lines.filter(({ line }) => line.split(' ')[0] === name)
-  // Only the lines that need a new broker are slow enough to sample.
-  const sample = new Set(sampleOf(own))
-  for (const { line } of own.filter((one) => sample.has(one) || !RUNS_ONLY_ONCE.test(one.line))) {
+  for (const { line } of sampleOf(own)) {
     // The consumers must not wait for records that never come.
     const quick = line.replace(/ 3000\b/, /--(group|from-latest)/.test(line) ? ' 300' : '$&')
     const options = parseToolOptions(tool.declaration, sandbox.words(quick).slice(1))

@@ -24,7 +24,7 @@ const FILES = {
   otherKey: readPem(other, null).keys[0].key,
 }
 const CONNACK = Buffer.of(0x20, 3, 0, 0, 0)
-const PINGREQ = Buffer.of(0xc0, 0)
+const PINGREQ = 0xc0
 const PINGRESP = Buffer.of(0xd0, 0)
 
 /** Runs the bridge until its first attempt to connect has ended, and returns that log line. */
@@ -36,7 +36,9 @@ async function attempt(options: string) {
     (socket) => {
       socket.on('error', () => undefined).once('data', () => socket.write(CONNACK))
       // The bridge waits for a PINGRESP before it stops.
-      socket.on('data', (bytes) => bytes.includes(PINGREQ) && socket.write(PINGRESP))
+      socket.on('data', (bytes) => {
+        for (let at = 0; bytes[at] === PINGREQ; at += 2) socket.write(PINGRESP)
+      })
     },
   )
   await once(server.listen(0, '127.0.0.1'), 'listening')

@@ -8,7 +8,7 @@ import { until } from '../../support/until.ts'
 import { type Docker, IMAGE, runWithDocker } from '../docker-client.ts'
 import { fakeEngine, buildResponse } from './fake-engine.ts'
 import { skipWithout } from '../../support/platform.ts'
-import { fullTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 function forwardTo({ url }, command: (docker: Docker, clock: VirtualClock) => Promise<unknown>) {
   const clock = new VirtualClock()
@@ -75,21 +75,24 @@ test('streams large bodies, and reports an engine that has failed', async () => 
   })
 })
 
-test('closes each connection itself, so that no write can fail after the response', async () => {
-  const engine = await fakeEngine()
-  engine.server.keepAliveTimeout = 0
-  const [requested, closed] = [new Set(), []]
-  engine.server.on('request', ({ headers, socket }) => {
-    requested.add(headers.connection)
-    closed.push(new Promise((resolve) => socket.once('close', resolve)))
-  })
-  await forwardTo(engine, async (docker) => {
-    await redis(docker)
-    await docker.call('POST /containers/id1/exec', { Cmd: ['true'] })
-    await Promise.all(closed)
-  })
-  expect([...requested]).toEqual(['keep-alive'])
-})
+fullTest(
+  'closes each connection itself, so that no write can fail after the response',
+  async () => {
+    const engine = await fakeEngine()
+    engine.server.keepAliveTimeout = 0
+    const [requested, closed] = [new Set(), []]
+    engine.server.on('request', ({ headers, socket }) => {
+      requested.add(headers.connection)
+      closed.push(new Promise((resolve) => socket.once('close', resolve)))
+    })
+    await forwardTo(engine, async (docker) => {
+      await redis(docker)
+      await docker.call('POST /containers/id1/exec', { Cmd: ['true'] })
+      await Promise.all(closed)
+    })
+    expect([...requested]).toEqual(['keep-alive'])
+  },
+)
 
 test('keeps an upgraded connection open, and passes on its body and its half-close', async (context) => {
   // A named pipe has no half-close.
@@ -135,7 +138,7 @@ test('removes only what the run has created, except reusable containers', async 
   expect(notices).toMatch('No Kafka container reached Samsa. All containers went to your engine.')
 })
 
-test('does not blame DOCKER_HOST when the engine lacks an image', async () => {
+fullTest('does not blame DOCKER_HOST when the engine lacks an image', async () => {
   const { notices } = await forwardTo(await fakeEngine(), (docker) =>
     docker.call('GET /images/postgres:17/json'),
   )
@@ -207,7 +210,7 @@ test("names --relay-image if the relay's image cannot be pulled", async () => {
 
 const SESSION = { 'org.testcontainers.sessionId': '1' }
 
-test("removes a session's volume whose name the engine has generated", async () => {
+fullTest("removes a session's volume whose name the engine has generated", async () => {
   const engine = await fakeEngine({
     'POST /volumes/create': buildResponse(201, { Name: 'generated' }),
   })
@@ -215,7 +218,7 @@ test("removes a session's volume whose name the engine has generated", async () 
   expect(engine.removed()).toEqual(['/volumes/generated'])
 })
 
-test.for([
+sampledTest(5).for([
   ['keeps a recreated volume', SESSION, { Labels: null }, []],
   [
     "keeps another session's volume",

@@ -95,7 +95,7 @@ test('the fixture works while any one broker is stopped', async () => {
   }
 })
 
-test('the fixture uses a stopped broker again after it restarts', async () => {
+fullTest('the fixture uses a stopped broker again after it restarts', async () => {
   await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
   await kafka.moveLeader('orders', 0, 2)
   await kafka.produce('orders', 'a')

@@ -5,7 +5,7 @@ import { describe, expect, onTestFinished, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
-import { sampleSize } from '../../support/sample.ts'
+import { sampleOf, sampleSize } from '../../support/sample.ts'
 import { captureWarnings } from '../capture-warnings.ts'
 
 const mqttRoutes = ['up/+ => readings key={1}', 'down/{key} <= commands retain']
@@ -20,11 +20,13 @@ async function started(options = {}) {
   }
 }
 
-describe.each([
+const TOPIC_SETUPS: [string, object][] = [
   ['declared topics', { topics: { readings: 1, commands: 1 } }],
   ['automatically created topics', {}],
   ['three brokers', { brokers: 3, topics: { readings: 1, commands: 1 } }],
-])('a reset with %s', (_, options) => {
+]
+
+describe.each(sampleOf(TOPIC_SETUPS))('a reset with %s', (_, options) => {
   test('clears retained messages, and connected clients keep working', async () => {
     const { kafka, connect, values } = await started(options)
     const device = await connect({ clientId: 'device', clean: false })

@@ -4,6 +4,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { startKafka, WaitTimeout } from '../../../src/testing/index.ts'
 import { captureWarnings } from '../capture-warnings.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let kafka
 const open = []
@@ -141,7 +142,7 @@ test('a waitForGroup timeout says why the group is not consuming', async () => {
   kafka.faults.clear()
 })
 
-test('counts a consumer that rejoined after its session expired only once', async () => {
+fullTest('counts a consumer that rejoined after its session expired only once', async () => {
   const options = { fromBeginning: true, maxWaitTimeInMs: 50 }
   const { values, run } = await consume('billing', 'orders', options)
   await run()

@@ -134,7 +134,7 @@ describe('with a group that has no committed offset', () => {
     expect(ends).toEqual([3, 3])
   })
 
-  test('loses no record if the application looks up the end offset first', async () => {
+  fullTest('loses no record if the application looks up the end offset first', async () => {
     await kafka.produce('orders', 'old')
     const client = await connect(kafka)
     const onAssigned = () => listOffsets(client, 'orders', [0], LATEST)
@@ -146,7 +146,7 @@ describe('with a group that has no committed offset', () => {
     expect(values).toEqual(['a', 'a', 'b'])
   })
 
-  test('lets a consumer that resets to earliest read everything again', async () => {
+  fullTest('lets a consumer that resets to earliest read everything again', async () => {
     await kafka.produce('orders', 'a')
     const { values } = await startConsumer(kafka, { commit: false })
     await eventually(() => values.length === 1)
@@ -209,7 +209,7 @@ test('fires once for each group, and starts in the middle of a batch', async () 
   expect(hazard.events).toMatchObject([{ offset: 1 }])
 })
 
-test('affects both of two groups that share a client ID', async () => {
+fullTest('affects both of two groups that share a client ID', async () => {
   const one = await startConsumer(kafka, { groupId: 'one' })
   const two = await startConsumer(kafka, { groupId: 'two' })
   await Promise.all([kafka.waitForGroup('one'), kafka.waitForGroup('two')])
@@ -342,7 +342,7 @@ test('advises to keep polling if the record is fetched again, but no commit foll
   expect(hazard.events[0].advice).toMatch(/^Make processing idempotent/)
 })
 
-test('a group of two members loses no record, and causes no finding', async () => {
+fullTest('a group of two members loses no record, and causes no finding', async () => {
   const apps = [
     await startConsumer(kafka, { topics: ['wide'], clientId: 'one' }),
     await startConsumer(kafka, { topics: ['wide'], clientId: 'two' }),
@@ -357,45 +357,48 @@ test('a group of two members loses no record, and causes no finding', async () =
   expect(kafka.findings()).toEqual([])
 })
 
-test('a group that resets to latest loses no record when the removed member rejoins late', async () => {
-  let rejoin
-  const paused = new Promise((resolve) => (rejoin = resolve))
-  let onAssigned = async () => {}
-  const options = {
-    topics: ['wide'],
-    reset: () => 'latest' as const,
-    onAssigned: () => onAssigned(),
-  }
-  const survivor = await startConsumer(kafka, { ...options, clientId: 'one', commit: false })
-  await kafka.waitForGroup('billing')
-  const commit = (consumer) => consumer.commit().catch(() => paused)
-  const removed = await startConsumer(kafka, {
-    ...options,
-    clientId: 'two',
-    commit,
-    heartbeatIntervalMs: 40_000,
-  })
-  onClose(async () => rejoin())
-  await eventually(() =>
-    [survivor, removed].every(({ consumer }) => consumer.assignment().length === 1),
-  )
-  await kafka.waitForGroup('billing')
-  kafka.hazards.add('redeliver')
-  const [{ partition }] = removed.consumer.assignment()
-  await kafka.produce('wide', { partition, value: 'a' })
-  await eventually(() => survivor.values.includes('a'))
-  // These records arrive during the second rebalance, before the members have their positions.
-  let producing
-  onAssigned = () =>
-    (producing ??= kafka.produce(
-      'wide',
-      { partition: 0, value: 'b' },
-      { partition: 1, value: 'c' },
-    ))
-  rejoin()
-  removed.consumer.rejoin()
-  await eventually(() => new Set([...survivor.values, ...removed.values]).size === 3)
-})
+fullTest(
+  'a group that resets to latest loses no record when the removed member rejoins late',
+  async () => {
+    let rejoin
+    const paused = new Promise((resolve) => (rejoin = resolve))
+    let onAssigned = async () => {}
+    const options = {
+      topics: ['wide'],
+      reset: () => 'latest' as const,
+      onAssigned: () => onAssigned(),
+    }
+    const survivor = await startConsumer(kafka, { ...options, clientId: 'one', commit: false })
+    await kafka.waitForGroup('billing')
+    const commit = (consumer) => consumer.commit().catch(() => paused)
+    const removed = await startConsumer(kafka, {
+      ...options,
+      clientId: 'two',
+      commit,
+      heartbeatIntervalMs: 40_000,
+    })
+    onClose(async () => rejoin())
+    await eventually(() =>
+      [survivor, removed].every(({ consumer }) => consumer.assignment().length === 1),
+    )
+    await kafka.waitForGroup('billing')
+    kafka.hazards.add('redeliver')
+    const [{ partition }] = removed.consumer.assignment()
+    await kafka.produce('wide', { partition, value: 'a' })
+    await eventually(() => survivor.values.includes('a'))
+    // These records arrive during the second rebalance, before the members have their positions.
+    let producing
+    onAssigned = () =>
+      (producing ??= kafka.produce(
+        'wide',
+        { partition: 0, value: 'b' },
+        { partition: 1, value: 'c' },
+      ))
+    rejoin()
+    removed.consumer.rejoin()
+    await eventually(() => new Set([...survivor.values, ...removed.values]).size === 3)
+  },
+)
 
 test('reports transactional commits without a member ID as not tried', async () => {
   const hazard = kafka.hazards.add('redeliver')
@@ -552,18 +555,21 @@ describe('while records are held back', () => {
     expect(hazard).toMatchObject({ fired: 0, skipped: [{ reason: 'no-heartbeat' }] })
   })
 
-  test('a wait outlasts its timeout, and removing the hazard releases the records', async () => {
-    const { hazard, values } = await holding()
-    let isSettled = false
-    const waiting = kafka.waitForNoLag('billing', { timeoutMs: 1 })
-    const settled = waiting.catch(() => undefined).then(() => (isSettled = true))
-    const fetches = kafka.requests('Fetch').length
-    await eventually(() => kafka.requests('Fetch').length > fetches + 3)
-    expect(isSettled).toBe(false)
-    hazard.remove()
-    await eventually(() => values.includes('b'))
-    await settled
-  })
+  fullTest(
+    'a wait outlasts its timeout, and removing the hazard releases the records',
+    async () => {
+      const { hazard, values } = await holding()
+      let isSettled = false
+      const waiting = kafka.waitForNoLag('billing', { timeoutMs: 1 })
+      const settled = waiting.catch(() => undefined).then(() => (isSettled = true))
+      const fetches = kafka.requests('Fetch').length
+      await eventually(() => kafka.requests('Fetch').length > fetches + 3)
+      expect(isSettled).toBe(false)
+      hazard.remove()
+      await eventually(() => values.includes('b'))
+      await settled
+    },
+  )
 
   test('a reset ends the hazard without removing the member', async () => {
     const { hazard, values } = await holding()
@@ -590,7 +596,7 @@ test('a reset waits for the removed member, which does not get the record again'
   expect(values).toEqual(['a', 'next'])
 })
 
-test('a reset also waits for the removed member after the hazard was removed', async () => {
+fullTest('a reset also waits for the removed member after the hazard was removed', async () => {
   const hazard = kafka.hazards.add('redeliver')
   await kafka.produce('orders', 'a')
   let resetting

@@ -1,7 +1,7 @@
 // Tests that resets return to the state that saveState() has copied.
 import { expect, test } from 'vitest'
 import { application, PATIENT } from './application.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 sampledTest(2).each([1, 3])(
   'restores topics, records and schemas (%i brokers)',
@@ -103,21 +103,24 @@ test('restores users, ACLs and broker configuration', async () => {
   await expect(bob.send({ topic: 'invoices', messages })).rejects.toThrow('Not authorized')
 })
 
-test("restores records despite the topic's limits, and those kept later only once", async () => {
-  const config = { 'log.message.timestamp.before.max.ms': '3600000', 'message.max.bytes': '300' }
-  const { kafka, connected, contents } = await application({ config })
-  const producer = await connected('producer', { transactionalId: 'tx' })
-  const transaction = await producer.transaction()
-  const value = 'x'.repeat(200)
-  await transaction.send({ topic: 'orders', messages: [{ value }] })
-  await expect(kafka.saveState()).rejects.toThrow('the transaction tx is open')
-  await transaction.commit()
-  await kafka.waitFor('orders', undefined, PATIENT)
-  await kafka.produce('orders', value)
-  await kafka.saveState()
-  await kafka.declareCurrentTopics({ keepRecords: true })
-  await kafka.clock.advance('1d')
-  await kafka.reset()
-  expect(await contents('orders')).toEqual([`0:${value}`, `1:${value}`])
-  await expect(kafka.produce('orders', value + value)).rejects.toThrow('MESSAGE_TOO_LARGE')
-})
+fullTest(
+  "restores records despite the topic's limits, and those kept later only once",
+  async () => {
+    const config = { 'log.message.timestamp.before.max.ms': '3600000', 'message.max.bytes': '300' }
+    const { kafka, connected, contents } = await application({ config })
+    const producer = await connected('producer', { transactionalId: 'tx' })
+    const transaction = await producer.transaction()
+    const value = 'x'.repeat(200)
+    await transaction.send({ topic: 'orders', messages: [{ value }] })
+    await expect(kafka.saveState()).rejects.toThrow('the transaction tx is open')
+    await transaction.commit()
+    await kafka.waitFor('orders', undefined, PATIENT)
+    await kafka.produce('orders', value)
+    await kafka.saveState()
+    await kafka.declareCurrentTopics({ keepRecords: true })
+    await kafka.clock.advance('1d')
+    await kafka.reset()
+    expect(await contents('orders')).toEqual([`0:${value}`, `1:${value}`])
+    await expect(kafka.produce('orders', value + value)).rejects.toThrow('MESSAGE_TOO_LARGE')
+  },
+)
