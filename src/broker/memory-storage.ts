@@ -8,7 +8,7 @@ import type { BrokerConfig } from '../config/load.ts'
 import type { StorageLimit } from './partition/append.ts'
 
 /** The default limit leaves at least this much for the heap, the caches and the requests. */
-const RESERVED_BYTES = 256 * 1024 * 1024
+const RESERVED_BYTES = 96 * 1024 * 1024
 /** Other processes need memory too, so with the default limit the first warning is no later. */
 const EARLY_WARNING_BYTES = 2 * 1024 ** 3
 /** The count is global, because a process can load both the ES module and the CommonJS build. */

@@ -179,8 +179,9 @@ test('counts only the allocated bytes of existing files', () => {
 test.each([
   [10_000, 0, 9000],
   [10_000, 2 ** 44, 9000],
-  [10_000, 1024, 768],
-  [10_000, 256, 128],
+  [10_000, 1000, 900],
+  [10_000, 512, 416],
+  [10_000, 128, 64],
 ])('limits a machine of %d MiB with a container limit of %d to %d', (machine, container, limit) => {
   expect(defaultMaxBytes(machine * MIB, container * MIB)).toBe(limit * MIB)
 })
