@@ -9,7 +9,7 @@ import { assert } from '../../base/assert.ts'
 
 /** Block sizes. The blocks of a log grow while it keeps filling them. */
 const BLOCK_BYTES = [16 * 1024, 64 * 1024, 256 * 1024, 1024 * 1024] as const
-/** The maximum bytes of free buffers that are pooled for each size. */
+/** The maximum bytes of free buffers that are pooled for each size while the cache is full. */
 const MAX_FREE_BYTES = 4 * 1024 * 1024
 const SCRATCH_BYTES = 64 * 1024
 
@@ -193,8 +193,12 @@ export class TailCache {
   #recycle(buffer: Uint8Array): void {
     if (!BLOCK_BYTES.some((size) => size === buffer.length)) return
     const free = this.#free.get(buffer.length)
+    // The largest blocks of a deleted log may fill the unused budget, because allocating them
+    // again would cause page faults and full garbage collections.
+    const unused = buffer.length === BLOCK_BYTES.at(-1) ? this.budgetBytes - this.residentBytes : 0
+    const room = Math.max(MAX_FREE_BYTES, unused)
     if (free === undefined) this.#free.set(buffer.length, [buffer])
-    else if ((free.length + 1) * buffer.length <= MAX_FREE_BYTES) free.push(buffer)
+    else if ((free.length + 1) * buffer.length <= room) free.push(buffer)
   }
 }
 

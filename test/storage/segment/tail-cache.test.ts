@@ -80,6 +80,20 @@ test('reuses a buffer only after its last reader has released it', () => {
   expect(() => cache.release(block)).toThrow('once per reference')
 })
 
+test('reuses the large blocks of a deleted log, up to the budget', () => {
+  const cache = new TailCache(8 * 1024 * 1024)
+  const fill = () =>
+    Array.from({ length: 12 }, () => {
+      const block = cache.take(new Owner(), 1_000_000, PLACE, undefined)
+      block.used = 10
+      return block
+    })
+  const deleted = fill()
+  for (const block of deleted) cache.evict(block)
+  const buffers = new Set(deleted.map(({ buffer }) => buffer))
+  expect(fill().filter(({ buffer }) => buffers.has(buffer)).length).toBe(8)
+})
+
 test('a slice keeps its bytes while the log cycles through the whole cache', () => {
   const kit = new LogKit({}, 64 * 1024)
   kit.append(1, { text: 'first'.repeat(20) })
