@@ -7,8 +7,7 @@ import type { AddressInfo } from 'node:net'
 import path from 'node:path'
 import { onTestFinished } from 'vitest'
 import { freePorts } from '../support/port.ts'
-import { scratchDirectory } from '../support/samsa-process.ts'
-import { samsaProgram } from '../support/current-build.ts'
+import { samsaProgram, scratchDirectory } from '../support/samsa-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
 const RECORDER = `

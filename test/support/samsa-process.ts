@@ -4,10 +4,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { onTestFinished } from 'vitest'
-import { KEEP_MODULE_URLS, sourceProgram } from './source-process.ts'
+import { isUpToDate } from '../../scripts/build-record.mjs'
+import { KEEP_MODULE_URLS, LOAD_SOURCE, sourceProgram } from './source-process.ts'
 
-const MAIN = './src/cli/main.ts'
-/** Each worker bundles the command once, because a process would need seconds to load its modules. */
+/** Processes use dist/ if it was built from the current source. */
+const IS_BUILT = isUpToDate(path.resolve())
+/** Otherwise each worker bundles the command once, because loading its modules takes seconds. */
 let bundle: Promise<string> | undefined
 
 /** Returns a directory that is removed when the test finishes. */
@@ -17,10 +19,22 @@ export function scratchDirectory(): string {
   return directory
 }
 
-export async function samsaProcess(words: readonly string[], { cwd = '.', input = '' } = {}) {
+/** Returns the script of the `samsa` command. It exists until the test finishes. */
+export async function samsaProgram(): Promise<string> {
+  if (IS_BUILT) return path.resolve('bin/samsa')
   const program = path.join(scratchDirectory(), 'samsa.cjs')
-  bundle ??= sourceProgram(`import { main } from '${MAIN}'\nmain()`, [KEEP_MODULE_URLS])
+  bundle ??= sourceProgram("import { main } from './src/cli/main.ts'\nmain()", [KEEP_MODULE_URLS])
   writeFileSync(program, await bundle)
+  return program
+}
+
+/** Returns the specifier to import for an entry of the package, and the options that Node needs. */
+export function packageEntry(name: string, source: string) {
+  return IS_BUILT ? { entry: name, options: [] } : { entry: source, options: [LOAD_SOURCE] }
+}
+
+export async function samsaProcess(words: readonly string[], { cwd = '.', input = '' } = {}) {
+  const program = await samsaProgram()
   return new Promise<{ exitCode: number | null; out: string; error: string }>((resolve) => {
     const all = [program, ...words]
     const child = execFile(process.execPath, all, { cwd }, (_, out, error) =>

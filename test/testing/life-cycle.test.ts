@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { fullTest } from '../support/full-test.ts'
-import { packageEntry } from '../support/current-build.ts'
+import { packageEntry } from '../support/samsa-process.ts'
 
 const TITLES = JSON.parse(readFileSync('test/testing/life-cycle.json', 'utf8'))
 

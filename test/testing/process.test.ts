@@ -1,7 +1,7 @@
 // Tests what keeps a process alive: a pending fixture call does, but an idle test broker does not.
 import { spawn } from 'node:child_process'
 import { expect, test } from 'vitest'
-import { packageEntry } from '../support/current-build.ts'
+import { packageEntry } from '../support/samsa-process.ts'
 import { ended } from '../support/source-process.ts'
 
 test('a pending call keeps a process alive, and an idle broker does not', async () => {

@@ -13,7 +13,7 @@ import { MAX_SERVER_LOG_BYTES } from '../../../src/cli/start/server-log.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
-import { samsaProgram } from '../../support/current-build.ts'
+import { samsaProgram } from '../../support/samsa-process.ts'
 import { fakeContext } from '../fake-context.ts'
 import { fullTest } from '../../support/full-test.ts'
 

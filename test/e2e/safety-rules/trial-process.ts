@@ -66,7 +66,12 @@ async function startWorker(sources: string, file: string) {
   const server = createServer({ noDelay: true }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   const { port } = server.address() as AddressInfo
-  const env = { ...process.env, MUTATION_PORT: String(port), MUTATION_SOURCES: sources }
+  const env = {
+    ...process.env,
+    FULL_TESTS: '1',
+    MUTATION_PORT: String(port),
+    MUTATION_SOURCES: sources,
+  }
   const words = [
     'node_modules/vitest/vitest.mjs',
     'run',
