@@ -9,15 +9,15 @@ import { brokenRule } from './test/e2e/safety-rules/plugin.ts'
 import { progressReporter, skipReporter } from './test/support/reporters.ts'
 import { IS_FULL } from './test/support/sample.ts'
 
-/** These files mock modules or inspect the process's open handles, so each needs its own worker. */
-const ISOLATED = [
+/** These files mock or reload modules, so each needs its own worker and Vite's module loader. */
+const MOCKING = [
   'test/protocol/records/without-native.test.ts',
   'test/protocol/records/compression/wasm.test.ts',
-  'test/index.test.ts',
-  'test/addons/mqtt/many-subscriptions.test.ts',
   'test/storage/fs/node-pin.test.ts',
 ]
-/** These files use the native module, and run a second time without it. */
+/** These files inspect open handles or patch built-in objects, so each needs its own worker. */
+const ISOLATED = ['test/index.test.ts', 'test/addons/mqtt/many-subscriptions.test.ts']
+/** These files use the native module. A full run repeats them without it. */
 const ACCELERATED = [
   'test/base/accelerator.test.ts',
   'test/broker/one-node/large-batches.test.ts',
@@ -26,7 +26,7 @@ const ACCELERATED = [
   'test/net/send-file.test.ts',
   'test/net/tcp-network.test.ts',
 ]
-/** These files rename or delete files, and run a second time under the rules of NTFS. */
+/** These files rename or delete files. A full run repeats them under the rules of NTFS. */
 const ON_WINDOWS_FILES = [
   'test/broker/one-node/move-and-compaction.test.ts',
   'test/broker/one-node/restart.test.ts',
@@ -72,7 +72,7 @@ const SKIPPED_WHEN_QUICK = [
   ...SLOW_FILES,
 ]
 // Vitest silently ignores a listed file that does not exist, so check the lists here.
-for (const file of [...ISOLATED, ...ACCELERATED, ...ON_WINDOWS_FILES, ...SLOW_FILES])
+for (const file of [...MOCKING, ...ISOLATED, ...ACCELERATED, ...ON_WINDOWS_FILES, ...SLOW_FILES])
   accessSync(file)
 /** These files take the longest. They start first, so that no core is idle at the end. */
 const LONG = /test\/(simulation|addons\/streams)\/|log-crash/
@@ -115,6 +115,13 @@ const SOURCE = new RegExp(`^${ROOT}/(base|protocol|storage|src|test|bench)/.*(?<
  */
 const OPTIMIZE_LATER =
   !IS_FULL && process.versions.node.startsWith('20.') ? ['--interrupt-budget=1500000'] : []
+/** With V8's defaults, collecting garbage and compiling flushed code take a tenth of the CPU time. */
+const COLLECT_LESS = [
+  '--min-semi-space-size=32',
+  '--max-semi-space-size=32',
+  '--initial-old-space-size=512',
+  '--no-flush-bytecode',
+]
 /** Test files share a worker, so that V8 loads and compiles each module only once per worker. */
 const shared = {
   isolate: false,
@@ -126,6 +133,7 @@ const shared = {
         ? `--import=${pathToFileURL('test/e2e/safety-rules/load-instrumented.mjs').href}`
         : '--enable-source-maps',
       ...OPTIMIZE_LATER,
+      ...COLLECT_LESS,
     ],
   }),
 }
@@ -182,20 +190,31 @@ export default defineConfig({
         test: {
           name: 'together',
           include: ['test/**/*.test.ts'],
-          exclude: ['**/node_modules/**', ...ISOLATED, ...(isQuick ? SKIPPED_WHEN_QUICK : [])],
+          exclude: [
+            '**/node_modules/**',
+            ...MOCKING,
+            ...ISOLATED,
+            ...(isQuick ? SKIPPED_WHEN_QUICK : []),
+          ],
           ...shared,
         },
       },
-      { extends: true, test: { name: 'apart', include: ISOLATED } },
+      { extends: true, test: { name: 'mocking', include: MOCKING } },
+      { extends: true, test: { name: 'apart', include: ISOLATED, ...shared, isolate: true } },
       {
         extends: true,
-        test: { name: 'not native', include: ACCELERATED, env: { SAMSA_NATIVE: '0' }, ...shared },
+        test: {
+          name: 'not native',
+          include: IS_FULL ? ACCELERATED : [],
+          env: { SAMSA_NATIVE: '0' },
+          ...shared,
+        },
       },
       {
         extends: true,
         test: {
           name: 'windows files',
-          include: ON_WINDOWS_FILES,
+          include: IS_FULL ? ON_WINDOWS_FILES : [],
           env: { SAMSA_TEST_FILES: 'windows' },
           ...shared,
         },
