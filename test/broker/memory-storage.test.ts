@@ -20,6 +20,7 @@ import { BrokerHarness } from '../support/broker-harness.ts'
 import { createTopic, produced, produceDraft } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
 import { sampleAt } from '../support/sample-at.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const MIB = 2 ** 20
 const config = { 'samsa.memory.max.bytes': String(12 * MIB) }
@@ -73,7 +74,7 @@ test.each(sampleAt([0], [1, 3]))(
   },
 )
 
-test('accepts commits when full, and records again after retention or a deletion', async () => {
+fullTest('accepts commits when full, and records again after retention or a deletion', async () => {
   const { kafka } = await start()
   const admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
   onTestFinished(() => admin.disconnect())
@@ -90,15 +91,10 @@ test('accepts commits when full, and records again after retention or a deletion
   await expect.poll(() => fill(kafka.bootstrapServers), { timeout: 60_000 }).toBeGreaterThan(16)
 })
 
-test.each(
-  sampleAt(
-    [1],
-    [
-      ['deletion', ['a', 'b', 'c']],
-      ['reset', ['c']],
-    ],
-  ),
-)('holds back MQTT messages until a %s frees space', async (remedy, expected) => {
+fullTest.each([
+  ['deletion', ['a', 'b', 'c']],
+  ['reset', ['c']],
+])('holds back MQTT messages until a %s frees space', async (remedy, expected) => {
   const { kafka, warnings } = await start(1, { mqttRoutes: ['up => readings'] })
   const admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
   onTestFinished(() => admin.disconnect())
@@ -112,7 +108,7 @@ test.each(
   expect((await kafka.records('readings')).map(({ value }) => value)).toEqual(expected)
 })
 
-test('counts the other brokers of the process until they stop for good', async () => {
+fullTest('counts the other brokers of the process until they stop for good', async () => {
   const [first, second] = [(await start()).kafka, (await start()).kafka]
   const embedded = await startBroker({ memory: true, port: 0, config })
   await fill(`127.0.0.1:${embedded.listeners[0].port}`)

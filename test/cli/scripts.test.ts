@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeEach, expect, test } from 'vitest'
 import { skipWithout, skipWithoutPrograms } from '../support/platform.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const bin = path.resolve(import.meta.dirname, '../../bin')
 const home = mkdtempSync(path.join(tmpdir(), 'samsa-scripts-'))
@@ -130,27 +131,30 @@ test('kafka-server-stop.sh stops only brokers of its own directory that match it
   expect(stop('--node-id=3')).toBe('No kafka server to stop\n')
 })
 
-test('kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker', async (context) => {
-  skipWithoutPrograms(context, 'ps')
-  // Use a copy so that the script cannot match real brokers of this checkout.
-  const copy = path.join(home, 'copy')
-  mkdirSync(copy)
-  const script = path.join(copy, 'kafka-server-stop.sh')
-  copyFileSync(path.join(bin, 'kafka-server-stop.sh'), script)
-  const stop = () => {
-    const { status, stdout, stderr } = spawnSync('sh', [script], { encoding: 'utf8' })
-    return { status, stdout, stderr }
-  }
-  const none = { status: 1, stdout: 'No kafka server to stop\n', stderr: '' }
-  expect(stop()).toEqual(none)
-  const words = ['-e', 'console.log("up"); setInterval(() => {}, 1e9)', `${copy}/samsa`, 'start']
-  const broker = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
-  await new Promise((resolve) => broker.stdout.once('data', resolve))
-  const ended = new Promise((resolve) => broker.once('exit', (_, signal) => resolve(signal)))
-  expect(stop()).toEqual({ status: 0, stdout: '', stderr: '' })
-  expect(await ended).toBe('SIGTERM')
-  expect(stop()).toEqual(none)
-})
+fullTest(
+  'kafka-server-stop.sh does not match itself, and exits with 0 after stopping a broker',
+  async (context) => {
+    skipWithoutPrograms(context, 'ps')
+    // Use a copy so that the script cannot match real brokers of this checkout.
+    const copy = path.join(home, 'copy')
+    mkdirSync(copy)
+    const script = path.join(copy, 'kafka-server-stop.sh')
+    copyFileSync(path.join(bin, 'kafka-server-stop.sh'), script)
+    const stop = () => {
+      const { status, stdout, stderr } = spawnSync('sh', [script], { encoding: 'utf8' })
+      return { status, stdout, stderr }
+    }
+    const none = { status: 1, stdout: 'No kafka server to stop\n', stderr: '' }
+    expect(stop()).toEqual(none)
+    const words = ['-e', 'console.log("up"); setInterval(() => {}, 1e9)', `${copy}/samsa`, 'start']
+    const broker = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'inherit'] })
+    await new Promise((resolve) => broker.stdout.once('data', resolve))
+    const ended = new Promise((resolve) => broker.once('exit', (_, signal) => resolve(signal)))
+    expect(stop()).toEqual({ status: 0, stdout: '', stderr: '' })
+    expect(await ended).toBe('SIGTERM')
+    expect(stop()).toEqual(none)
+  },
+)
 
 test('kafka-server-stop.sh reports a missing ps, and not a missing broker', () => {
   const options = { env: { PATH: path.join(home, 'empty') }, encoding: 'utf8' } as const

@@ -232,7 +232,7 @@ test('rejects malformed requests, and keeps serving', async () => {
   expect(notices).toContain(String.raw`red\u001b[31m`)
 })
 
-test('limits the number of containers', async () => {
+fullTest('limits the number of containers', async () => {
   await runWithDocker(async (docker) => {
     for (let i = 0; i < 200; i++) expect((await docker.create()).status).toBe(201)
     expect((await docker.create()).json.message).toMatch('limit of 200 containers')

@@ -22,7 +22,7 @@ import { fakeContext } from '../cli/fake-context.ts'
 import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
-import { sampledTest } from '../support/full-test.ts'
+import { fullTest, sampledTest } from '../support/full-test.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
 const PATIENT = ['--timeout', '100']
@@ -64,7 +64,7 @@ test('every planted bug still applies to our solution', () => {
   }
 })
 
-test('a loss names the record, its events and the logs, within 80 columns', async () => {
+fullTest('a loss names the record, its events and the logs, within 80 columns', async () => {
   const [, , ...edits] = BUGS['wipes-and-recopies']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { exitCode, out } = await samsa([
@@ -82,7 +82,7 @@ test('a loss names the record, its events and the logs, within 80 columns', asyn
   expect(exitCode).toBe(1)
 })
 
-test('the stress finds a race, prints its seed, and keeps the files on request', async () => {
+fullTest('the stress finds a race, prints its seed, and keeps the files on request', async () => {
   const [, , ...edits] = BUGS['yields-before-append']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { out, error } = await samsa([
@@ -114,7 +114,7 @@ sampledTest(2).each([
   })
 })
 
-test('grading continues after a failure, and reports each scenario', async () => {
+fullTest('grading continues after a failure, and reports each scenario', async () => {
   const scenarios = {
     fails: async () => new Rule('Add.').expect('The sum', 1, 2),
     passes: async () => undefined,
@@ -223,7 +223,7 @@ test('reports a broker that outlives the command which started it', async () => 
   await expect(cluster.kill(1)).rejects.toThrow('Node 1 still listens')
 })
 
-test('the launcher carries out commands, and explains mistakes', async () => {
+fullTest('the launcher carries out commands, and explains mistakes', async () => {
   const command = await minimalBroker(temporaryFolder())
   const typed = 'kil 1\r\nkill 4\nkill 1\n\nelect 1\nelect 2\nisr 3\nstart 1\nelect 1\nlogs\nquit'
   const input = async function* () {

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest'
 import { BufferPool } from '../../src/net/buffer-pool.ts'
 import { FrameSplitter, describeProtocol } from '../../src/net/frames.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const MAX = 100 * 1024 * 1024
 
@@ -48,7 +49,7 @@ test('reassembles frames of many sizes that arrive byte by byte', () => {
   expect(cutAll(cutter, pieces)).toEqual(bodies)
 })
 
-test('reassembles a frame much larger than a chunk, and the frame after it', () => {
+fullTest('reassembles a frame much larger than a chunk, and the frame after it', () => {
   const big = 'abcdefghij'.repeat(1_100_000)
   const bytes = Buffer.concat([frame(big), frame('after')])
   const pieces: Buffer[] = []

@@ -9,6 +9,7 @@ import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { ownCertificates } from '../../src/security/local-ca.ts'
 import { FakeRegion } from './fake-region.ts'
 import { stepUntil, tick } from '../support/until.ts'
+import { fullTest } from '../support/full-test.ts'
 
 interface World {
   readonly network: Network
@@ -172,7 +173,7 @@ describe.each([
     expect(server.socket!.unsent).toBe(0)
   })
 
-  test('a paused receiver blocks the sender, which drains after resume', async () => {
+  fullTest('a paused receiver blocks the sender, which drains after resume', async () => {
     await connect()
     server.socket!.pause()
     const bytes = pattern(16_000_000)

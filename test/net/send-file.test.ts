@@ -20,6 +20,7 @@ import { collect } from '../storage/log/log-kit.ts'
 import { seedsOf } from '../support/seeds.ts'
 import { stepUntil, tick } from '../support/until.ts'
 import { sampleAt } from '../support/sample-at.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-send-'))
 afterAll(() => rmSync(scratch, { recursive: true, force: true }))
@@ -156,7 +157,7 @@ test.each(sampleAt([0], ['deleted', 'compacted']))(
   },
 )
 
-test('closes the connection instead of sending bytes that a truncation replaced', async () => {
+fullTest('closes the connection instead of sending bytes that a truncation replaced', async () => {
   const kit = logOnDisk('truncated')
   const last = kit.log.segments().active()
   const { server, client, closed, close } = await connected()

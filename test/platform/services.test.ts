@@ -6,6 +6,7 @@ import { localServices } from '../../src/cli/process/services.ts'
 import { Subprocess } from '../support/subprocess.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { skipWithout } from '../support/platform.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const FILES = [
   'billing.js',
@@ -54,7 +55,7 @@ test('takes no name from a process title, or from an option that was split at a 
 })
 
 // Windows has no lookup of processes, so client IDs identify its clients.
-test('tells real processes apart by their arguments', async (context) => {
+fullTest('tells real processes apart by their arguments', async (context) => {
   skipWithout(context, 'process arguments')
   const server = createServer((socket) => socket.on('error', () => {})).listen(0, '127.0.0.1')
   await once(server, 'listening')

@@ -8,6 +8,7 @@ import {
   signalChild,
 } from '../../src/platform/signals.ts'
 import { LOAD_SOURCE } from '../support/source-process.ts'
+import { fullTest } from '../support/full-test.ts'
 
 /** A process that behaves like a cluster node on Windows. It reports the end of each pause. */
 async function windowsNode() {
@@ -44,7 +45,7 @@ test('on Windows a node pauses, resumes and stops cleanly without a signal', asy
   expect(kill).not.toHaveBeenCalled()
 })
 
-test('on Windows a paused node does not handle a request to stop', async () => {
+fullTest('on Windows a paused node does not handle a request to stop', async () => {
   const { child, signal } = await windowsNode()
   const messages: unknown[] = []
   child.on('message', (message) => messages.push(message))

@@ -161,7 +161,7 @@ fullTest.each([
   expect((await start(['start'], options, settings, {}, message)).out).toMatch(message)
 })
 
-test('an unsigned token has the claims and the lifetime of the login module', async () => {
+fullTest('an unsigned token has the claims and the lifetime of the login module', async () => {
   const login = loginWith({
     unsecuredLoginStringClaim_sub: 'ann',
     unsecuredLoginNumberClaim_level: '3',

@@ -121,7 +121,7 @@ const SAMPLED_WAYS = new Set(['samsa start', 'the control port'])
 const ways = Object.entries(WAYS).filter(([way]) => IS_FULL || SAMPLED_WAYS.has(way))
 
 describe.each(ways)('%s', (way, start) => {
-  test("applies the broker's users and ACLs on every port", async () => {
+  fullTest("applies the broker's users and ACLs on every port", async () => {
     const addresses = await start(USERS)
     await grant(addresses)
     const writers = /startBroker|cluster|mirror/.test(way)

@@ -25,6 +25,7 @@ import { startKafka, type TestKafka } from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 import { commitOffset } from './commit-offset.ts'
 import { closeAll, connect, recordOf } from './hazards/clients.ts'
+import { fullTest } from '../support/full-test.ts'
 
 const PATIENT = { timeoutMs: 20_000 }
 
@@ -144,16 +145,19 @@ test('does not report a consumer that a hazard removes from its group', async ()
   expect([hazard.fired, kafka.findings()]).toEqual([1, []])
 })
 
-test('reports a commit beyond the fetched records in a cluster of several brokers', async () => {
-  await using cluster = await startKafka({ brokers: 3, topics: { orders: 1 } })
-  await cluster.produce('orders', 'a')
-  await commitOffset(cluster, 'set-by-a-tool', 'orders', 0)
-  const commit = ({ topic, partition, message }, consumer) =>
-    consumer.commitOffsets([{ topic, partition, offset: message.offset + 7 }])
-  await consume(commit, { cluster, autoCommit: false })
-  await untilFound(['commit-beyond-fetched'], cluster)
-  await open.pop().disconnect()
-})
+fullTest(
+  'reports a commit beyond the fetched records in a cluster of several brokers',
+  async () => {
+    await using cluster = await startKafka({ brokers: 3, topics: { orders: 1 } })
+    await cluster.produce('orders', 'a')
+    await commitOffset(cluster, 'set-by-a-tool', 'orders', 0)
+    const commit = ({ topic, partition, message }, consumer) =>
+      consumer.commitOffsets([{ topic, partition, offset: message.offset + 7 }])
+    await consume(commit, { cluster, autoCommit: false })
+    await untilFound(['commit-beyond-fetched'], cluster)
+    await open.pop().disconnect()
+  },
+)
 
 test.each([
   ['commit-one-behind', ['0', '1', '2']],

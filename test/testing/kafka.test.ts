@@ -7,6 +7,7 @@ import { AlterClientQuotas } from '../../protocol/api/49-alter-client-quotas.ts'
 import { connectClient } from '../../src/client/index.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka, StartFailure, WaitTimeout } from '../../src/testing/index.ts'
+import { fullTest } from '../support/full-test.ts'
 
 let kafka
 const open = []
@@ -195,7 +196,7 @@ describe('reset', () => {
     expect(await kafka.records('orders')).toMatchObject([{ offset: 0, value: 'c' }])
   })
 
-  test('restarts a running consumer from the beginning without missing records', async () => {
+  fullTest('restarts a running consumer from the beginning without missing records', async () => {
     const { values } = await consumer('billing', 'orders')
     for (const round of ['1', '2', '3', '4']) {
       await kafka.produce('orders', `a${round}`, `b${round}`, `c${round}`)

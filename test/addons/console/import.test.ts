@@ -11,6 +11,7 @@ import {
 } from '../../../src/addons/console/page/produce/import-run.ts'
 import { MAX_IDLE_MS, MAX_UPLOADS } from '../../../src/addons/console/import-uploads.ts'
 import { ConsoleHarness } from './console-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let harness: ConsoleHarness
 
@@ -145,7 +146,7 @@ test.each([
   await expect(read(fileOf(name, text))).rejects.toThrow(why)
 })
 
-test('an import that is resumed after repeated failures writes each record once', async () => {
+fullTest('an import that is resumed after repeated failures writes each record once', async () => {
   const values = Array.from({ length: 4500 }, (_, n) => `${n}`)
   const file = fileOf('x.jsonl', values.join('\n'), VALUES)
   const rejections = new Set(['1', '1999', '3500', '4499'])

@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import type { Action } from '../../../src/addons/lab/acts.ts'
 import { differencesOf } from '../../../src/addons/lab/comparison.ts'
 import { Lab } from '../../../src/addons/lab/lab.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SETUP = { seed: 3, topics: [{ name: 'orders', partitions: 1, replicas: 3 }] }
 
@@ -53,7 +54,7 @@ describe('administrative actions', () => {
   })
 })
 
-test('comparing two runs lists the effects of their different actions', async () => {
+fullTest('comparing two runs lists the effects of their different actions', async () => {
   const write = { do: 'write', topic: 'orders', key: null, value: 'tea', idempotent: true } as const
   const one = await play([{ ...write, acks: 'all' }])
   const other = await play([{ do: 'kill', node: 1 }], 4000)

@@ -99,7 +99,7 @@ function rowsOf({ view }: Pick<Recording, 'view'>): unknown {
   ])
 }
 
-test('an unreplicated record is lost with its leader, and the story reports it', async () => {
+fullTest('an unreplicated record is lost with its leader, and the story reports it', async () => {
   const lab = await Lab.start(SETUP)
   const news: string[] = []
   const until = async (time: number) => {

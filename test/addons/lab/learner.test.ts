@@ -157,7 +157,7 @@ describe('in free play', () => {
     return { view: lab.view, story, fates }
   }
 
-  test('an unflushed record is lost when all nodes lose power', async () => {
+  fullTest('an unflushed record is lost when all nodes lose power', async () => {
     const off = ['write "tea"', 'power node 1', 'power node 2']
     expect((await play(off)).fates).toEqual(['acknowledged'])
     const { story, fates } = await play([

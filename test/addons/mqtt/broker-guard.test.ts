@@ -20,6 +20,7 @@ import { createTopic } from '../../support/requests.ts'
 import { TestDevice } from './test-device.ts'
 import { stepUntil, tick } from '../../support/until.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const USERS = 'user_alice="secret" user_bob="secret"'
 const SET = [
@@ -352,7 +353,7 @@ describe('connections', () => {
     expect(port.connections()).toBe(1)
   })
 
-  test('a device that sends requests and never reads the responses is closed', async () => {
+  fullTest('a device that sends requests and never reads the responses is closed', async () => {
     const { bench, port, said, alice } = await startWithDeafDevice()
     alice.link.sendBytes(Buffer.alloc(2 * (MAX_UNREAD_RESPONSES + 1), Buffer.of(0xc0, 0)))
     bench.settle()

@@ -295,7 +295,7 @@ test('responds to PUBREC for an unknown identifier with reason code 0x92', async
 
 // MQTT.js sends such bursts. If it were disconnected, it would resend all the messages, and a clean
 // session cannot recognise the duplicates.
-test('accepts a burst of QoS 2 messages beyond the Receive Maximum of the port', async () => {
+fullTest('accepts a burst of QoS 2 messages beyond the Receive Maximum of the port', async () => {
   const { device, bench, port } = await setUp(5)
   const one = await device().connectFive('one')
   const count = MAX_WAITING_MESSAGES + 1

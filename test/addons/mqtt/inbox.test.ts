@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { Inbox } from '../../../src/addons/mqtt/port/inbox.ts'
 import { until } from '../../support/broker-client.ts'
 import { start } from './own-port.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const MIB = 1024 * 1024
 const source = { topic: 't', partition: 0, next: 0, liveFrom: 0, isGone: false }
@@ -46,7 +47,7 @@ test('above 128 MiB a connected inbox holds one message, and frees memory on dis
   expect(memory.bytes).toBe(0)
 })
 
-test('sessions that hit the memory limit get every message once, in order', async () => {
+fullTest('sessions that hit the memory limit get every message once, in order', async () => {
   const { bench, device, write, pass } = await start(['out <= commands'])
   const connect = (id) => device().connect(`${id}`, { clean: false })
   const sleepers = 100

@@ -4,6 +4,7 @@ import { startKafka } from '../../../src/testing/index.ts'
 import { until } from '../../support/broker-client.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
 import { start } from './own-port.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 test('the packet size limit follows message.max.bytes', async () => {
   const kafka = await startKafka({ mqtt: true, config: { 'message.max.bytes': '2000000' } })
@@ -19,7 +20,7 @@ test('the packet size limit follows message.max.bytes', async () => {
   expect(await kafka.diagnostics()).toContain('message.max.bytes')
 })
 
-test('a session with more than a megabyte of subscriptions survives a restart', async () => {
+fullTest('a session with more than a megabyte of subscriptions survives a restart', async () => {
   const { bench, port, device, restart } = await start(['# => all'])
   const hub = await device().connect('hub', { clean: false })
   const filters = Array.from({ length: 5000 }, (_, n) => `${'x'.repeat(200)}/${n}`)

@@ -19,23 +19,26 @@ test('sends PUBACKs in order, once Kafka has the messages', async () => {
   expect(port.traffic()).toEqual({ received: 300, delivered: 300, rejected: 0, waiting: 0 })
 })
 
-test('while Kafka is down, acknowledges nothing and eventually stops reading from devices', async () => {
-  const { bench, device, port } = await start()
-  const one = await device().connect('one')
-  one.publish('cars/a/obd', 'before')
-  await until(bench, () => one.acknowledged().length === 1)
-  await bench.stop()
-  const text = 'x'.repeat(100)
-  for (let i = 0; i < 8000; i++) one.publish('cars/a/obd', text)
-  bench.advance(20_000)
-  expect(one.acknowledged()).toHaveLength(1)
-  const { waiting } = port.traffic()
-  expect(waiting).toBeGreaterThanOrEqual(5000)
-  expect(waiting).toBeLessThan(8000)
-  await bench.start()
-  await until(bench, () => one.acknowledged().length === 8001)
-  expect(port.traffic()).toMatchObject({ delivered: 8001, waiting: 0 })
-})
+fullTest(
+  'while Kafka is down, acknowledges nothing and eventually stops reading from devices',
+  async () => {
+    const { bench, device, port } = await start()
+    const one = await device().connect('one')
+    one.publish('cars/a/obd', 'before')
+    await until(bench, () => one.acknowledged().length === 1)
+    await bench.stop()
+    const text = 'x'.repeat(100)
+    for (let i = 0; i < 8000; i++) one.publish('cars/a/obd', text)
+    bench.advance(20_000)
+    expect(one.acknowledged()).toHaveLength(1)
+    const { waiting } = port.traffic()
+    expect(waiting).toBeGreaterThanOrEqual(5000)
+    expect(waiting).toBeLessThan(8000)
+    await bench.start()
+    await until(bench, () => one.acknowledged().length === 8001)
+    expect(port.traffic()).toMatchObject({ delivered: 8001, waiting: 0 })
+  },
+)
 
 test('subscribers get routed messages from Kafka, and other records under kafka/TOPIC', async () => {
   const { bench, device, client } = await start()
@@ -128,7 +131,7 @@ fullTest('a fast stream reaches a subscriber completely and in order', async () 
   expect(reader.messages).toEqual(Array.from({ length: 2500 }, (_, i) => `cars/a/obd ${i}`))
 })
 
-test('a stuck subscriber delays the others only temporarily', async () => {
+fullTest('a stuck subscriber delays the others only temporarily', async () => {
   const { bench, device } = await start()
   const [stuck, reader] = [await device().connect('stuck'), await device().connect('reader')]
   stuck.acknowledges = false
@@ -209,26 +212,29 @@ test.each(sampleAt([1], [0, 1] as const))(
   },
 )
 
-test('live messages overtake retained ones, except the retained message of their own topic', async () => {
-  const { bench, device } = await start(['# => all'], retain)
-  const [reader, one] = [await device().connect('reader'), await device().connect('one')]
-  reader.acknowledges = false
-  await reader.subscribe('#')
-  await until(bench, () => reader.messages.length === 100)
-  one.publish('home/4000', 'live')
-  one.publish('home/50', 'live')
-  await until(bench, () => one.acknowledged().length === 2)
-  bench.advance(1000)
-  reader.acknowledgeAll()
-  await until(bench, () => reader.messages.length === RETAINED.length + 2)
-  const next = reader.messages.slice(100, 103).map((message) => message.slice(0, 14))
-  expect(next).toContain('home/50 live')
-  expect(next.filter((message) => message.includes('4000'))).toEqual([
-    'home/4000 xxxx',
-    'home/4000 live',
-  ])
-  expect(new Set(reader.messages).size).toBe(RETAINED.length + 2)
-})
+fullTest(
+  'live messages overtake retained ones, except the retained message of their own topic',
+  async () => {
+    const { bench, device } = await start(['# => all'], retain)
+    const [reader, one] = [await device().connect('reader'), await device().connect('one')]
+    reader.acknowledges = false
+    await reader.subscribe('#')
+    await until(bench, () => reader.messages.length === 100)
+    one.publish('home/4000', 'live')
+    one.publish('home/50', 'live')
+    await until(bench, () => one.acknowledged().length === 2)
+    bench.advance(1000)
+    reader.acknowledgeAll()
+    await until(bench, () => reader.messages.length === RETAINED.length + 2)
+    const next = reader.messages.slice(100, 103).map((message) => message.slice(0, 14))
+    expect(next).toContain('home/50 live')
+    expect(next.filter((message) => message.includes('4000'))).toEqual([
+      'home/4000 xxxx',
+      'home/4000 live',
+    ])
+    expect(new Set(reader.messages).size).toBe(RETAINED.length + 2)
+  },
+)
 
 test('a will is not sent after DISCONNECT, nor when the port is closed', async () => {
   const { bench, device, port } = await start()

@@ -3,6 +3,7 @@ import { connectAsync } from 'mqtt'
 import { expect, onTestFinished, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const properties = { sessionExpiryInterval: 600 }
 const session = { clientId: 'device', clean: false, protocolVersion: 5, properties }
@@ -52,14 +53,17 @@ test.each([0, 300])('a reset discards a retained will with a delay of %i s', asy
   expect(await values()).toEqual(['new'])
 })
 
-test('a reset discards the QoS 0 messages that are still in the socket of their client', async () => {
-  const { kafka, values } = await started()
-  const device = await connectAsync(kafka.mqttUrl)
-  onTestFinished(() => device.endAsync(true))
-  for (const count of [300, 300, 300, 2]) {
-    for (let n = 0; n < count; n++) await device.publishAsync('up/a', 'old')
-    await kafka.reset()
-    await device.publishAsync('up/a', 'new', { qos: 1 })
-    expect(await values()).toEqual(['new'])
-  }
-})
+fullTest(
+  'a reset discards the QoS 0 messages that are still in the socket of their client',
+  async () => {
+    const { kafka, values } = await started()
+    const device = await connectAsync(kafka.mqttUrl)
+    onTestFinished(() => device.endAsync(true))
+    for (const count of [300, 300, 300, 2]) {
+      for (let n = 0; n < count; n++) await device.publishAsync('up/a', 'old')
+      await kafka.reset()
+      await device.publishAsync('up/a', 'new', { qos: 1 })
+      expect(await values()).toEqual(['new'])
+    }
+  },
+)

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest'
 import { TransactionalProducer } from '../../../src/client/transactional-producer.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { sampleOf } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const only = (pattern) => [expect.stringMatching(pattern)]
 
@@ -69,7 +70,7 @@ test('reports an open transaction that hides later records', async () => {
   expect(world.warnings()).toEqual(only(/commands-0 from offset 0 .* transaction is still open/))
 })
 
-test('limits the warnings about the topics of a placeholder', async () => {
+fullTest('limits the warnings about the topics of a placeholder', async () => {
   const world = await prepareBridge()
   world.start(['+ => t.{1}'])
   await world.pass(500)

@@ -3,6 +3,7 @@ import { describe, expect, test, vi } from 'vitest'
 import { deleteTopics } from '../../../src/client/admin.ts'
 import { passed, played } from '../../net/rest/played.ts'
 import { requesterOf, avro, onKafka, withDefault } from './harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const ONE = avro('id')
 const TWO = avro('id', withDefault('note'))
@@ -109,22 +110,25 @@ describe('the _schemas topic', () => {
     expect(await (await afterCompaction(before)).register('b', TWO)).toBe(2)
   })
 
-  test('is still written when the highest ids of all contexts do not fit into a record', async () => {
-    const kafka = await onKafka()
-    await kafka.create()
-    const subjects = Array.from({ length: 180 }, (_, i) => `:.${'\u4e00'.repeat(2000)}${i}:a`)
-    await kafka.write(subjects.map((subject) => schemaRecord(subject, 1, ONE)))
-    const { sendRequest, register } = await kafka.start()
-    expect(await register(':.new:a', ONE)).toBe(1)
-    for (const query of ['', '?permanent=true'])
-      await sendRequest(`DELETE /subjects/:.new:a${query}`)
-    await sendRequest('PUT /mode/:.other:', { mode: 'IMPORT' })
-    await register(':.other:a', { ...ONE, id: 7 })
-    for (const query of ['', '?permanent=true'])
-      await sendRequest(`DELETE /subjects/:.other:a${query}`)
-    const [, last] = (await kafka.records()).findLast(([key]) => key.includes('NOOP'))
-    expect(JSON.parse(last).maxIds).toMatchObject({ '.new': 1, '.other': 7 })
-  })
+  fullTest(
+    'is still written when the highest ids of all contexts do not fit into a record',
+    async () => {
+      const kafka = await onKafka()
+      await kafka.create()
+      const subjects = Array.from({ length: 180 }, (_, i) => `:.${'\u4e00'.repeat(2000)}${i}:a`)
+      await kafka.write(subjects.map((subject) => schemaRecord(subject, 1, ONE)))
+      const { sendRequest, register } = await kafka.start()
+      expect(await register(':.new:a', ONE)).toBe(1)
+      for (const query of ['', '?permanent=true'])
+        await sendRequest(`DELETE /subjects/:.new:a${query}`)
+      await sendRequest('PUT /mode/:.other:', { mode: 'IMPORT' })
+      await register(':.other:a', { ...ONE, id: 7 })
+      for (const query of ['', '?permanent=true'])
+        await sendRequest(`DELETE /subjects/:.other:a${query}`)
+      const [, last] = (await kafka.records()).findLast(([key]) => key.includes('NOOP'))
+      expect(JSON.parse(last).maxIds).toMatchObject({ '.new': 1, '.other': 7 })
+    },
+  )
 
   test('keeps versions deleted when an older one was imported and deleted after them', async () => {
     const kafka = await onKafka()

@@ -7,6 +7,7 @@ import { newestRanges, recordsIn } from '../../../src/addons/seed/export-ranges.
 import { type ConsumedRecord, produce, TransactionalProducer } from '../../../src/client/index.ts'
 import { alterTopicConfigs } from '../../../src/client/configs.ts'
 import { exportFiles, lines, load, NOW, startTarget, text } from './harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function startSource(records: readonly object[], more = '') {
   const source = await startTarget()
@@ -49,7 +50,7 @@ test('reports the records that an open transaction hides', async () => {
   expect(warnings).toEqual([expect.stringMatching(/t-0 from offset 1.*transaction is open/)])
 })
 
-test('keeps a record that fitted only because it was compressed', async () => {
+fullTest('keeps a record that fitted only because it was compressed', async () => {
   const { client, exportAndLoad } = await startSource([{ value: 'a' }])
   const record = { key: null, value: Buffer.alloc(1_500_000, 'a'), timestamp: NOW }
   await produce(client, 't', [record], { compression: 'gzip', codecs: new Codecs() })

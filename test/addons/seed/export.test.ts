@@ -5,6 +5,7 @@ import { ExportedFiles } from '../../../src/addons/seed/export-files.ts'
 import { produce } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { exportFiles, avro, type Files, lines, load, startTarget, text } from './harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const FILES = {
   'seed.yaml': `
@@ -91,12 +92,12 @@ test('a second export equals the first, although the schema IDs differ', async (
   expect(first['seed.yaml']).not.toMatch(/hunter2|users|topic: other/)
 })
 
-test('seeds and exports the same files with samsa.like=3.6', async () => {
+fullTest('seeds and exports the same files with samsa.like=3.6', async () => {
   const first = await seedAndExport(FILES)
   expect(await seedAndExport(first, { like: '3.6' })).toEqual(first)
 })
 
-test('exports the newest records, and translates the offsets of groups', async () => {
+fullTest('exports the newest records, and translates the offsets of groups', async () => {
   const files = await seedAndExport(FILES, { maxRecords: 2 })
   expect(files['records/state.jsonl']).not.toContain('"timestamp":1,')
   expect(files['seed.yaml']).toContain('      state:\n        0: 1\n')
@@ -124,7 +125,7 @@ async function exportOf({ client, started, warnings }: Target) {
   return Object.fromEntries(exported)
 }
 
-test("an export loads although the source's brokers have higher limits", async () => {
+fullTest("an export loads although the source's brokers have higher limits", async () => {
   const source = await startTarget({ config: { 'message.max.bytes': '2000000' } })
   await source.apply(await load({ 'seed.yaml': 'topics: { t: 1 }' }))
   const value = Buffer.alloc(1_100_000, 'x')

@@ -117,18 +117,21 @@ test.each(sampleAt([2], ['Produce', 'TxnOffsetCommit', 'EndTxn'] as const))(
   },
 )
 
-test('a partition that is far ahead is paused, and its later records are not overtaken', async () => {
-  const { kafka, run } = await stage({ in: 2, out: 1 }, KEPT)
-  // Partition 1 has to wait for 5,000 records. Both partitions get more records in the meantime.
-  const records = backlog(8000, (i) => (i < 7500 ? Number(i >= 5000) : i % 2))
-  await kafka.produce('in', ...records.slice(0, 7500))
-  const pass = async (page, key) => {
-    if (key === '3500') await kafka.produce('in', ...records.slice(7500))
-    return page
-  }
-  const streams = await run(counting((stream) => stream.mapValuesAsync(pass, text)))
-  await expectCounted(kafka, streams, 8000)
-})
+fullTest(
+  'a partition that is far ahead is paused, and its later records are not overtaken',
+  async () => {
+    const { kafka, run } = await stage({ in: 2, out: 1 }, KEPT)
+    // Partition 1 has to wait for 5,000 records. Both partitions get more records in the meantime.
+    const records = backlog(8000, (i) => (i < 7500 ? Number(i >= 5000) : i % 2))
+    await kafka.produce('in', ...records.slice(0, 7500))
+    const pass = async (page, key) => {
+      if (key === '3500') await kafka.produce('in', ...records.slice(7500))
+      return page
+    }
+    const streams = await run(counting((stream) => stream.mapValuesAsync(pass, text)))
+    await expectCounted(kafka, streams, 8000)
+  },
+)
 
 describe('late records', () => {
   // Older events would also cause the warning about their changelog's retention.

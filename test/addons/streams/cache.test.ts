@@ -72,7 +72,7 @@ test('evicts the least recently updated row, and returns its memory when the tas
   expect([sent, budget.usedBytes]).toEqual([[], 0])
 })
 
-test('a cache that is too small warns once, and stays in use', () => {
+fullTest('a cache that is too small warns once, and stays in use', () => {
   const { pipe, commit, sent, warnings } = cachingTask(counting().build(), 10_000)
   for (let key = 0; key < 25_000; key++) pipe('in', `${key}`, '')
   for (const key of 'aaa') pipe('in', key, '')

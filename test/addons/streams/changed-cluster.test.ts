@@ -119,7 +119,7 @@ describe('after a reset', () => {
   )
 })
 
-test('an exactly-once application continues on a broker that has lost its data', async () => {
+fullTest('an exactly-once application continues on a broker that has lost its data', async () => {
   const first = await stage({ in: 1, out: 1 })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')

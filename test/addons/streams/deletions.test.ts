@@ -6,6 +6,7 @@ import { TopicWatch } from '../../../src/addons/streams/runtime/topic-watch.ts'
 import { GUARANTEES, PATIENT, stage, text } from './stage.ts'
 import { sampleAt } from '../../support/sample-at.ts'
 import { virtualStage } from './virtual-stage.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const CHANGELOG = 'app-counts-changelog'
 const soon = (check) => vi.waitFor(check, { timeout: 20_000, interval: 10 })
@@ -75,23 +76,29 @@ test('a recreated source topic is read from the beginning, and the state is kept
   expect(failed).not.toHaveBeenCalled()
 })
 
-test('a source topic that is recreated during a rebalance is read from the beginning', async () => {
-  const { kafka, client, run, results } = await stage({ in: 1, out: 1 })
-  const builder = new StreamsBuilder()
-  builder.stream('in', text).to('out')
-  const streams = await run(builder)
-  await kafka.produce('in', { key: 'k', value: 'old' })
-  await kafka.waitForNoLag('app', PATIENT)
-  const held = kafka.faults.add({ api: 'JoinGroup', then: { error: 'COORDINATOR_NOT_AVAILABLE' } })
-  kafka.faults.add({ api: 'Heartbeat', then: { error: 'REBALANCE_IN_PROGRESS' }, times: 1 })
-  await soon(() => expect(streams.state).toBe('REBALANCING'))
-  await deleteTopics(client, ['in'])
-  await kafka.createTopic('in', 1)
-  await kafka.produce('in', { key: 'k', value: 'first' }, { key: 'k', value: 'second' })
-  held.remove()
-  await kafka.waitFor('out', ({ value }) => value === 'second', PATIENT)
-  expect(await results(1)).toEqual(['k=old', 'k=first', 'k=second'])
-})
+fullTest(
+  'a source topic that is recreated during a rebalance is read from the beginning',
+  async () => {
+    const { kafka, client, run, results } = await stage({ in: 1, out: 1 })
+    const builder = new StreamsBuilder()
+    builder.stream('in', text).to('out')
+    const streams = await run(builder)
+    await kafka.produce('in', { key: 'k', value: 'old' })
+    await kafka.waitForNoLag('app', PATIENT)
+    const held = kafka.faults.add({
+      api: 'JoinGroup',
+      then: { error: 'COORDINATOR_NOT_AVAILABLE' },
+    })
+    kafka.faults.add({ api: 'Heartbeat', then: { error: 'REBALANCE_IN_PROGRESS' }, times: 1 })
+    await soon(() => expect(streams.state).toBe('REBALANCING'))
+    await deleteTopics(client, ['in'])
+    await kafka.createTopic('in', 1)
+    await kafka.produce('in', { key: 'k', value: 'first' }, { key: 'k', value: 'second' })
+    held.remove()
+    await kafka.waitFor('out', ({ value }) => value === 'second', PATIENT)
+    expect(await results(1)).toEqual(['k=old', 'k=first', 'k=second'])
+  },
+)
 
 test("recreating a global table's topic stops the application, even without new records", async () => {
   const { kafka, client, run } = await stage({ in: 1, rows: 1 })

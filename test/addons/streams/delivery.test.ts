@@ -139,7 +139,7 @@ fullTest(
   },
 )
 
-test('a task recovers after its transaction times out', async () => {
+fullTest('a task recovers after its transaction times out', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })
   const builder = new StreamsBuilder()
   builder.stream('in', text).to('out')
@@ -192,17 +192,20 @@ test.each(
   },
 )
 
-test('a task that starts at the log end keeps that position if its first transaction fails', async () => {
-  const kafka = await cluster({ topics: { in: 1, out: 1 } })
-  await kafka.produce('in', 'old')
-  const builder = new StreamsBuilder()
-  builder.stream('in', { ...text, reset: 'latest' }).to('out')
-  await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
-  const fault = kafka.faults.add({ api: 'Produce', topic: 'out', times: 1, then: ABORTABLE })
-  await kafka.produce('in', 'new')
-  expect(await valuesOf(kafka, 'out', 1)).toEqual(['new'])
-  expect(fault.fired).toBe(1)
-})
+fullTest(
+  'a task that starts at the log end keeps that position if its first transaction fails',
+  async () => {
+    const kafka = await cluster({ topics: { in: 1, out: 1 } })
+    await kafka.produce('in', 'old')
+    const builder = new StreamsBuilder()
+    builder.stream('in', { ...text, reset: 'latest' }).to('out')
+    await run(kafka, builder, { processingGuarantee: 'exactly_once_v2' })
+    const fault = kafka.faults.add({ api: 'Produce', topic: 'out', times: 1, then: ABORTABLE })
+    await kafka.produce('in', 'new')
+    expect(await valuesOf(kafka, 'out', 1)).toEqual(['new'])
+    expect(fault.fired).toBe(1)
+  },
+)
 
 test('truncates a fractional timestamp, and reports a header value that is not bytes', async () => {
   const kafka = await cluster({ topics: { in: 1, out: 1 } })

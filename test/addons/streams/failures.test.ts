@@ -5,6 +5,7 @@ import { ClientError, isRetriableError, KafkaError } from '../../../src/client/i
 import { PeerError } from '../../../src/net/peer.ts'
 import { LoginRejected } from '../../../src/net/session.ts'
 import { LOAD_SOURCE } from '../../support/source-process.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 test('losing the only broker during coordinator lookup is retriable', () => {
   expect(isRetriableError(new PeerError('CONNECTION_LOST', 'why'))).toBe(true)
@@ -20,7 +21,7 @@ test('authentication, authorization and unknown errors are not retriable', () =>
   expect(isRetriableError(new Error('why'))).toBe(false)
 })
 
-test('a pending retry keeps a process without connections alive', () => {
+fullTest('a pending retry keeps a process without connections alive', () => {
   const program = `
     import { systemClock } from './base/clock.ts'
     import { PeerError } from './src/net/peer.ts'

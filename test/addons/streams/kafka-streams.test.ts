@@ -14,6 +14,7 @@ import {
   type Topology,
 } from '../../../src/addons/streams/index.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const GUARANTEES = ['at_least_once', 'exactly_once_v2'] as const
 
@@ -245,7 +246,7 @@ async function grow({ kafka }: Cluster, topic: string, count: number, record: [s
   await producer.disconnect()
 }
 
-test('reads partitions that are added at runtime, in a global table too', async () => {
+fullTest('reads partitions that are added at runtime, in a global table too', async () => {
   const on = await cluster({ in: 2, names: 1, out: 1 })
   const builder = new StreamsBuilder()
   const names = builder.globalTable('names', { ...text, as: 'names' })
@@ -269,21 +270,24 @@ test('reads partitions that are added at runtime, in a global table too', async 
   expect(await take(on, 'out', 2)).toEqual(['a=1 null', 'b=2 Bo'])
 })
 
-test('adding partitions stops a stateful application with an error that names the topic', async () => {
-  const on = await cluster({ lines: 2, words: 1 })
-  const error = await new Promise<unknown>((resolve, reject) => {
-    run(on, wordCount(), { failed: resolve, metadataMaxAgeMs: 200 }).then(
-      () => grow(on, 'lines', 4, ['a', 'b']),
-      reject,
-    )
-  })
-  expect(error).toMatchObject({
-    code: 'NOT_COPARTITIONED',
-    message: expect.stringMatching(
-      /^lines has 4 partitions \(previously 2\), but app-counts-\w+ still has 2/,
-    ),
-  })
-})
+fullTest(
+  'adding partitions stops a stateful application with an error that names the topic',
+  async () => {
+    const on = await cluster({ lines: 2, words: 1 })
+    const error = await new Promise<unknown>((resolve, reject) => {
+      run(on, wordCount(), { failed: resolve, metadataMaxAgeMs: 200 }).then(
+        () => grow(on, 'lines', 4, ['a', 'b']),
+        reject,
+      )
+    })
+    expect(error).toMatchObject({
+      code: 'NOT_COPARTITIONED',
+      message: expect.stringMatching(
+        /^lines has 4 partitions \(previously 2\), but app-counts-\w+ still has 2/,
+      ),
+    })
+  },
+)
 
 test('reports missing or mismatched topics before processing starts', async () => {
   const on = await cluster({ one: 1, two: 2 })

@@ -8,6 +8,7 @@ import { KafkaStreams, Serdes, StreamsBuilder } from '../../../src/addons/stream
 import { secureNetwork } from '../../../src/addons/streams/runtime/login.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { impatientClock } from './stage.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const text = { key: Serdes.string, value: Serdes.string }
 
@@ -77,7 +78,7 @@ test('authenticates with a delegation token', async () => {
   expect(await counted()).toMatchObject({ key: 'a' })
 })
 
-test('survives a disconnect during authentication', async () => {
+fullTest('survives a disconnect during authentication', async () => {
   const { kafka, java, counted } = await withUser()
   const cut = () => kafka.faults.add({ api: 'SaslHandshake', times: 1, then: 'disconnect' })
   let failed
@@ -93,13 +94,16 @@ test('survives a disconnect during authentication', async () => {
   expect([atStart.fired, later.fired]).toEqual([1, 1])
 })
 
-test('an application without credentials gets a hint that authentication may be required', async () => {
-  const { kafka } = await withUser()
-  const real = impatientClock()
-  let skipped = 0
-  const monotonic = () => real.monotonic() + skipped
-  const clock = { ...real, monotonic, at: (deadline, run) => real.at(deadline - skipped, run) }
-  const options = { clock, warn: () => (skipped = 30_001) }
-  const streams = application({ 'bootstrap.servers': kafka.bootstrapServers }, options)
-  await expect(streams.start()).rejects.toThrow('set the security option')
-})
+fullTest(
+  'an application without credentials gets a hint that authentication may be required',
+  async () => {
+    const { kafka } = await withUser()
+    const real = impatientClock()
+    let skipped = 0
+    const monotonic = () => real.monotonic() + skipped
+    const clock = { ...real, monotonic, at: (deadline, run) => real.at(deadline - skipped, run) }
+    const options = { clock, warn: () => (skipped = 30_001) }
+    const streams = application({ 'bootstrap.servers': kafka.bootstrapServers }, options)
+    await expect(streams.start()).rejects.toThrow('set the security option')
+  },
+)

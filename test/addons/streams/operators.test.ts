@@ -12,6 +12,7 @@ import {
   TopologyTestDriver,
 } from '../../../src/addons/streams/index.ts'
 import { PATIENT, SAMPLED_GUARANTEES, stage, text } from './stage.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const slash = (one, other) => `${one}/${other}`
 /**
@@ -100,7 +101,7 @@ test.each(SAMPLED_GUARANTEES)(
   },
 )
 
-test('a pattern tracks created and deleted topics, and excludes internal topics', async () => {
+fullTest('a pattern tracks created and deleted topics, and excludes internal topics', async () => {
   const { kafka, client, run } = await stage({ 'in-1': 2, out: 1 })
   const builder = new StreamsBuilder()
   builder

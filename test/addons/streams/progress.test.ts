@@ -91,7 +91,7 @@ test('a record is not released while an upstream task has yet to fetch its input
   expect(await results(2)).toEqual(['key=earlier', 'key=later'])
 })
 
-test('a partition that waits for another one is read at most two polls ahead', async () => {
+fullTest('a partition that waits for another one is read at most two polls ahead', async () => {
   const { kafka, run } = await stage({ in: 2, out: 1 })
   await kafka.produce(
     'in',

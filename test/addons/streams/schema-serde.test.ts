@@ -9,6 +9,7 @@ import {
 import { createPrepare } from '../../../src/addons/streams/runtime/preparation.ts'
 import { changeSerde } from '../../../src/addons/streams/serdes.ts'
 import { startKafka } from '../../../src/testing/index.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const order = (...more) =>
   JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'long' }, ...more] })
@@ -87,7 +88,7 @@ test('an unknown schema id makes a record unreadable, and autoRegister: false is
   expect(() => of.deserialize(bytes)).toThrow('returned HTTP 404')
 })
 
-test('connects to the registry over HTTPS with credentials', async () => {
+fullTest('connects to the registry over HTTPS with credentials', async () => {
   const { kafka, serde } = await started({ tls: true, users: { alice: 'secret' } })
   const ca = kafka.clientSettings().kafkajs.ssl.ca[0]
   const url = kafka.schemaRegistryUrl.replace('//', '//alice:secret@')

@@ -99,7 +99,7 @@ fullTest('changes from an uncommitted transaction are not written to disk', asyn
   expect(await results(3)).toEqual(['a=1', 'a=2', 'a=3'])
 })
 
-test('state that is corrupt or belongs to another changelog is restored again', async () => {
+fullTest('state that is corrupt or belongs to another changelog is restored again', async () => {
   const { kafka, client, run } = await stage({ in: 2, out: 1 })
   const [stateDir, warn] = [directory(), vi.fn()]
   const first = await run(counting(), { stateDir })
@@ -121,7 +121,7 @@ test('state that is corrupt or belongs to another changelog is restored again', 
   )
 })
 
-test('a store whose type has changed is rejected until its changelog is deleted', async () => {
+fullTest('a store whose type has changed is rejected until its changelog is deleted', async () => {
   const { kafka, client, run } = await stage({ in: 2, out: 1 })
   const stateDir = directory()
   const windowed = (windows) => {
@@ -241,7 +241,7 @@ fullTest(
   },
 )
 
-test('a write from a timer after its task was closed does not reach the store', async () => {
+fullTest('a write from a timer after its task was closed does not reach the store', async () => {
   const { kafka, run } = await stage({ in: 1 })
   const options = { stateDir: directory(), processingGuarantee: 'exactly_once_v2' } as const
   const builder = new StreamsBuilder()
@@ -342,32 +342,35 @@ test.each(sampleAt([1], PROTOCOLS))(
   },
 )
 
-test('an application with internal topics can switch group protocols while it is stopped', async () => {
-  const { kafka, run, results } = await stage({ in: 2, rows: 3, out: 1 })
-  const builder = new StreamsBuilder()
-  const counts = builder
-    .stream('in', text)
-    .groupBy(() => 'all', text)
-    .count()
-  counts
-    .leftJoin(builder.table('rows', text), (sum) => `${sum}`, Serdes.string)
-    .toStream()
-    .to('out')
-  for (const [i, groupProtocol] of (['classic', 'streams', 'classic'] as const).entries()) {
-    const streams = await run(builder, { groupProtocol })
-    await count(kafka, 'a')
-    expect((await results(i + 1)).at(-1)).toBe(`all=${i + 1}`)
-    await streams.close()
-  }
-  await (await run(builder, { groupProtocol: 'streams' })).close()
-  const failed = vi.fn()
-  await run(counting(), { groupProtocol: 'streams', failed })
-  await soon(() =>
-    expect(failed.mock.lastCall?.[0].message).toContain('already has a different topology'),
-  )
-  await (await run(counting())).close()
-  expect((await run(counting(), { groupProtocol: 'streams' })).tasks().active).toHaveLength(2)
-})
+fullTest(
+  'an application with internal topics can switch group protocols while it is stopped',
+  async () => {
+    const { kafka, run, results } = await stage({ in: 2, rows: 3, out: 1 })
+    const builder = new StreamsBuilder()
+    const counts = builder
+      .stream('in', text)
+      .groupBy(() => 'all', text)
+      .count()
+    counts
+      .leftJoin(builder.table('rows', text), (sum) => `${sum}`, Serdes.string)
+      .toStream()
+      .to('out')
+    for (const [i, groupProtocol] of (['classic', 'streams', 'classic'] as const).entries()) {
+      const streams = await run(builder, { groupProtocol })
+      await count(kafka, 'a')
+      expect((await results(i + 1)).at(-1)).toBe(`all=${i + 1}`)
+      await streams.close()
+    }
+    await (await run(builder, { groupProtocol: 'streams' })).close()
+    const failed = vi.fn()
+    await run(counting(), { groupProtocol: 'streams', failed })
+    await soon(() =>
+      expect(failed.mock.lastCall?.[0].message).toContain('already has a different topology'),
+    )
+    await (await run(counting())).close()
+    expect((await run(counting(), { groupProtocol: 'streams' })).tasks().active).toHaveLength(2)
+  },
+)
 
 test('rejects invalid options', async () => {
   const { run } = await stage({ in: 1 })

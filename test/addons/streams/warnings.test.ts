@@ -18,7 +18,7 @@ test('warns if the dead letter topic is also a source', async () => {
   expect(warn.mock.calls).toEqual([[expect.stringContaining('also a source topic')]])
 })
 
-test('a first start is silent while its coordinator and leaders become ready', async () => {
+fullTest('a first start is silent while its coordinator and leaders become ready', async () => {
   const { kafka, run, results } = await stage({ in: 1, out: 1 })
   const faults = [
     kafka.faults.add({ api: 'InitProducerId', then: { error: 'NOT_COORDINATOR' }, times: 8 }),

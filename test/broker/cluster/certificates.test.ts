@@ -8,6 +8,7 @@ import { batchOf } from '../../support/batches.ts'
 import { produceDraft, produced } from '../../support/requests.ts'
 import { TlsCluster } from '../../support/tls-cluster.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const IDS = [1, 2, 3]
 const [OLD, NEW] = ['old authority', 'new authority'].map((name) => issue(name))
@@ -120,7 +121,7 @@ test('a broker needs no key store if the controllers require no client certifica
   expect(bench.metadata.brokers.get(2).fenced).toBe(false)
 })
 
-test('a node logs a TLS failure once and joins after its files are fixed', async () => {
+fullTest('a node logs a TLS failure once and joins after its files are fixed', async () => {
   const bench = new TlsCluster(
     (id) =>
       id === 1 ? oldFiles(id) : { '/own.pem': next[id].store, '/trust.pem': NEW.certificate },

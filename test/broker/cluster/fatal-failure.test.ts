@@ -7,7 +7,7 @@ import { startBrokerOn } from '../../../src/broker/broker.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
-import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 function machine(hasClusterId = true) {
   const clock = new VirtualClock()
@@ -79,7 +79,7 @@ test('fails a start that is waiting for the controller if its directory is lost'
   expect(await fs.isHeld('/a')).toBe(false)
 })
 
-test.each(sampleAt([0], [true, false]))(
+fullTest.each([true, false])(
   'names a voter with a wrong port (cluster ID set: %s)',
   async (hasId) => {
     const { start, after, warnings } = machine(hasId)

@@ -8,6 +8,7 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produced, produceDraft } from '../../support/requests.ts'
 import { Links, TxnClient } from '../../support/txn-client.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let cluster: ClusterHarness
 
@@ -71,7 +72,7 @@ test('logs once why a transaction cannot complete, and completes it after the fa
   expect(replica(2).lastStableOffset).toBe(2)
 })
 
-test('logs once that the ISR cannot shrink without a controller', async () => {
+fullTest('logs once that the ISR cannot shrink without a controller', async () => {
   await cluster.kill(1)
   await cluster.kill(3)
   await write(0)

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest'
 import * as listenerSecurity from '../../../src/broker/listeners/listener-security.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SCRAMBLED = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 
@@ -29,7 +30,7 @@ test('three nodes with SASL on all listeners replicate', async () => {
   expect([...bench.metadata.brokers.values()].every(({ fenced }) => !fenced)).toBe(true)
 })
 
-test('a node with a wrong password cannot join the cluster', async () => {
+fullTest('a node with a wrong password cannot join the cluster', async () => {
   const bench = new ClusterHarness({
     security,
     nodes: 3,

@@ -14,6 +14,7 @@ import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { produceDraft } from '../../support/requests.ts'
 import { sharedIn } from '../../support/share-member.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const GROUP = 'g'
 const [TOPIC, GROUPS] = [2, 32]
@@ -143,7 +144,7 @@ test('dead letters are sent to the leader of the dead-letter topic', async () =>
   expect(bench.valuesOnDisk(3, 'dlq.t-0')).toEqual(['two'])
 })
 
-test('a dead letter is not appended while its topic has too few in-sync replicas', async () => {
+fullTest('a dead letter is not appended while its topic has too few in-sync replicas', async () => {
   const { bench, acknowledge } = await setUp()
   await createDeadLetterTopic(bench, [1, 3], { 'min.insync.replicas': '2' })
   const letters = bench.node(1).parts.partitions.get('dlq.t', 0)

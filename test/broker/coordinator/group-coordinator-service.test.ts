@@ -332,7 +332,7 @@ test('a closed connection is reported to the shards that use it', () => {
   expect(log.endOffset()).toBe(before + 1)
 })
 
-test('offsets of a large deleted topic are removed in several batches', () => {
+fullTest('offsets of a large deleted topic are removed in several batches', () => {
   const { coordinator, clock } = setUp({ maxBatchBytes: 270_000 })
   const log = new MemoryShardLog()
   coordinator.elect(coordinator.partitionOf('g'), log)

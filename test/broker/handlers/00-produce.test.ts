@@ -181,7 +181,7 @@ function wide(round: number, acks = -1) {
   return { acks, timeoutMs: 60_000, topicData: [{ name: 'wide', partitionData }] }
 }
 
-test('appends hundreds of partitions in time slices, ahead of later requests', () => {
+fullTest('appends hundreds of partitions in time slices, ahead of later requests', () => {
   createTopic(link, 'wide', { partitions: 400 })
   tickAtEachLook()
   using appended = vi.spyOn(Partition.prototype, 'append')

@@ -21,6 +21,7 @@ import { posixWord } from '../../../src/platform/shell.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
 import { fakeContext } from '../fake-context.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const WISHES = { voters: 3, port: 9001, set: [], host: '127.0.0.1' }
 const APACHE = `Apache Kafka ${KAFKA_VERSION}`
@@ -181,22 +182,25 @@ test('status, kill and restart work in a cluster that mixes Samsa and Apache Kaf
   expect(state.starts.at(-1)).toBe('samsa 2')
 })
 
-test('rolls back a node that fails to start with Apache Kafka, and can resume later', async () => {
-  const { state, on, goal, programs, text } = await scene()
-  const id = activeController()
-  state.failures.set(id, 'no memory.')
-  await expect(done(roll(on, goal, []))).rejects.toThrow(
-    `Node ${id} did not start with ${APACHE}: no memory. It is running with Samsa again.\n` +
-      `Not moved yet: node ${id}. To resume, run:\n  samsa cluster hand-over --to /kafka`,
-  )
-  expect((await programs())[id! - 1]).toBe('Samsa running')
-  expect(Object.keys(readPlan(on.fs, '/c')!.apache!)).not.toContain(`${id}`)
-  expect(text(`/c/node${id}.apache.sh`)).toBeUndefined()
-  state.failures.clear()
-  state.starts.length = 0
-  await done(roll(on, goal, []))
-  expect(state.starts).toEqual([`apache ${id}`])
-})
+fullTest(
+  'rolls back a node that fails to start with Apache Kafka, and can resume later',
+  async () => {
+    const { state, on, goal, programs, text } = await scene()
+    const id = activeController()
+    state.failures.set(id, 'no memory.')
+    await expect(done(roll(on, goal, []))).rejects.toThrow(
+      `Node ${id} did not start with ${APACHE}: no memory. It is running with Samsa again.\n` +
+        `Not moved yet: node ${id}. To resume, run:\n  samsa cluster hand-over --to /kafka`,
+    )
+    expect((await programs())[id! - 1]).toBe('Samsa running')
+    expect(Object.keys(readPlan(on.fs, '/c')!.apache!)).not.toContain(`${id}`)
+    expect(text(`/c/node${id}.apache.sh`)).toBeUndefined()
+    state.failures.clear()
+    state.starts.length = 0
+    await done(roll(on, goal, []))
+    expect(state.starts).toEqual([`apache ${id}`])
+  },
+)
 
 test.each([
   [
@@ -231,20 +235,23 @@ test('records a rollback on a full disk once space is available', async () => {
   expect(readPlan(on.fs, '/c')).not.toHaveProperty('apache')
 })
 
-test('stops no node while another is down, and reports which node it is waiting for', async () => {
-  const { state, on, goal } = await scene()
-  const victim = activeController()
-  const rolling = roll(on, goal, [])
-  await bench.until(() => state.starts.length === 1)
-  await done(on.send({ name: 'kill', node: victim }))
-  const waiting = `  waiting: node ${victim} is not running. Run 'samsa cluster restart ${victim}' to start it.`
-  await bench.until(() => state.told.includes(waiting))
-  expect(state.stops).toHaveLength(1)
-  expect(await done(clusterFindings(on, goal, [victim!]))).toMatchObject([{ kind: 'obstacle' }])
-  await done(on.send({ name: 'restart', node: victim }))
-  await done(rolling)
-  expect(state.stops).toEqual([true, true, true])
-})
+fullTest(
+  'stops no node while another is down, and reports which node it is waiting for',
+  async () => {
+    const { state, on, goal } = await scene()
+    const victim = activeController()
+    const rolling = roll(on, goal, [])
+    await bench.until(() => state.starts.length === 1)
+    await done(on.send({ name: 'kill', node: victim }))
+    const waiting = `  waiting: node ${victim} is not running. Run 'samsa cluster restart ${victim}' to start it.`
+    await bench.until(() => state.told.includes(waiting))
+    expect(state.stops).toHaveLength(1)
+    expect(await done(clusterFindings(on, goal, [victim!]))).toMatchObject([{ kind: 'obstacle' }])
+    await done(on.send({ name: 'restart', node: victim }))
+    await done(rolling)
+    expect(state.stops).toEqual([true, true, true])
+  },
+)
 
 test('treats a manually started Apache Kafka as running and starts no second process', async () => {
   const { state, on, goal, programs } = await scene()
@@ -290,14 +297,17 @@ test('reports topics that would go offline before stopping any node', async () =
   ])
 })
 
-test('the survey waits for a running node that is still fenced, and names one that stays so', async () => {
-  const { on, status } = await scene()
-  const allRunning = await status()
-  await bench.stop(3)
-  await expect(done(surveyOf(on, allRunning))).rejects.toThrow(/node id 3\)\. Check the log/)
-  bench.clock.at(bench.clock.monotonic() + 5000, () => bench.boot(3))
-  expect((await done(surveyOf(on, allRunning))).partitions).toHaveLength(2)
-})
+fullTest(
+  'the survey waits for a running node that is still fenced, and names one that stays so',
+  async () => {
+    const { on, status } = await scene()
+    const allRunning = await status()
+    await bench.stop(3)
+    await expect(done(surveyOf(on, allRunning))).rejects.toThrow(/node id 3\)\. Check the log/)
+    bench.clock.at(bench.clock.monotonic() + 5000, () => bench.boot(3))
+    expect((await done(surveyOf(on, allRunning))).partitions).toHaveLength(2)
+  },
+)
 
 test('a move plan uses the target replicas of a reassignment in progress', async () => {
   const { on, status } = await scene()

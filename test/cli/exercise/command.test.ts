@@ -11,6 +11,7 @@ import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { documentOf } from '../../testing/trace/saved.ts'
 import { fakeContext } from '../fake-context.ts'
 import { temporaryFolder } from './temporary-folder.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 async function samsa(words, more = {}) {
   const context = fakeContext({ fs: nodeFileSystem(), clock: systemClock(), pause, ...more })
@@ -89,7 +90,7 @@ describe('samsa exercise check', () => {
     })
   })
 
-  test('names the order that a program loses by committing first', async () => {
+  fullTest('names the order that a program loses by committing first', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'at-least-once', 'commit-first']
@@ -100,7 +101,7 @@ describe('samsa exercise check', () => {
     expect(out).toContain('Hint:')
   })
 
-  test('shows the transaction of the aborted order as aborted in the timeline', async () => {
+  fullTest('shows the transaction of the aborted order as aborted in the timeline', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'exactly-once', 'uncommitted']

@@ -12,7 +12,7 @@ import { memoryNetwork } from '../../../src/net/memory-network.ts'
 import { MemoryFileSystem } from '../../../storage/fs/memory-fs.ts'
 import { fakeContext } from '../fake-context.ts'
 import { stepUntil, tick } from '../../support/until.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 
 beforeAll(() =>
   Promise.all(
@@ -162,26 +162,29 @@ test('a secured broker rejects the metadata that it got from the stand-in', asyn
   await expect(running(0, { fs, more })).rejects.toThrow('an empty log.dirs')
 })
 
-test('a broker warns once for each long outage of the controller, and logs its end', async () => {
-  const { running, wait } = classroom()
-  let controller = await running('zookeeper')
-  const { printed } = await running(0)
-  const count = (text: string) => printed.out.split(text).length - 1
-  for (const [outageMs, lines] of [
-    [1000, 0],
-    [20_000, 1],
-    [1000, 1],
-    [20_000, 2],
-  ] as const) {
-    await controller.stop()
-    await wait(outageMs)
-    expect(count('No active controller')).toBe(lines)
-    controller = await running('zookeeper', controller)
-    await wait(5000)
-    expect(count('controller responds again')).toBe(lines)
-  }
-  expect(printed.out).toMatch(/WARN.*No active controller.*localhost:2181/)
-})
+fullTest(
+  'a broker warns once for each long outage of the controller, and logs its end',
+  async () => {
+    const { running, wait } = classroom()
+    let controller = await running('zookeeper')
+    const { printed } = await running(0)
+    const count = (text: string) => printed.out.split(text).length - 1
+    for (const [outageMs, lines] of [
+      [1000, 0],
+      [20_000, 1],
+      [1000, 1],
+      [20_000, 2],
+    ] as const) {
+      await controller.stop()
+      await wait(outageMs)
+      expect(count('No active controller')).toBe(lines)
+      controller = await running('zookeeper', controller)
+      await wait(5000)
+      expect(count('controller responds again')).toBe(lines)
+    }
+    expect(printed.out).toMatch(/WARN.*No active controller.*localhost:2181/)
+  },
+)
 
 test("explains --bootstrap-server with ZooKeeper's port", async () => {
   const { running, tool } = classroom()
@@ -228,7 +231,7 @@ test('explains a second start of ZooKeeper, and keeps other errors', async () =>
   await expect(running('zookeeper').catch(explainSecondStart)).rejects.toThrow('is taken')
 })
 
-test('explains an unavailable coordinator until the last in-sync replica returns', async () => {
+fullTest('explains an unavailable coordinator until the last in-sync replica returns', async () => {
   const { running, tool, wait } = classroom()
   await running('zookeeper')
   const brokers = [await running(0), await running(1), await running(2)]

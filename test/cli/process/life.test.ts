@@ -62,26 +62,29 @@ test('ignores SIGHUP when not on a terminal, as under nohup', async (context) =>
   expect(readFileSync(file, 'utf8')).toMatch(/line\nstopping\n$/)
 })
 
-test('a full disk drops log lines, but is an error for other command output', async (context) => {
-  skipWithout(context, '/dev/full')
-  const full = openSync('/dev/full', 'w')
-  const child = await startSource(LOGGER, ['ignore', full, 'inherit', 'pipe'])
-  for (let i = 0; i < 3; i++) await once(child.stdio[3]!, 'data')
-  child.kill('SIGTERM')
-  expect(await ended(child)).toBe(7)
-  const printer = `import { watchOutput } from './src/cli/process/process-life.ts'
+fullTest(
+  'a full disk drops log lines, but is an error for other command output',
+  async (context) => {
+    skipWithout(context, '/dev/full')
+    const full = openSync('/dev/full', 'w')
+    const child = await startSource(LOGGER, ['ignore', full, 'inherit', 'pipe'])
+    for (let i = 0; i < 3; i++) await once(child.stdio[3]!, 'data')
+    child.kill('SIGTERM')
+    expect(await ended(child)).toBe(7)
+    const printer = `import { watchOutput } from './src/cli/process/process-life.ts'
       watchOutput()
       process.stdout.write('record')`
-  const other = await startSource(printer, ['ignore', full, 'pipe'])
-  closeSync(full)
-  let said = ''
-  other.stderr!.on('data', (text) => (said += String(text)))
-  await once(other, 'close')
-  expect(other.exitCode).toBe(1)
-  expect(said).toBe(
-    'samsa: Cannot write to standard output: ENOSPC: no space left on device, write\n',
-  )
-})
+    const other = await startSource(printer, ['ignore', full, 'pipe'])
+    closeSync(full)
+    let said = ''
+    other.stderr!.on('data', (text) => (said += String(text)))
+    await once(other, 'close')
+    expect(other.exitCode).toBe(1)
+    expect(said).toBe(
+      'samsa: Cannot write to standard output: ENOSPC: no space left on device, write\n',
+    )
+  },
+)
 
 fullTest(
   'a command exits with the shell that npm runs it in, but survives SIGHUP under nohup',

@@ -7,6 +7,7 @@ import { clientPort, Cluster } from '../../../src/simulation/cluster.ts'
 import { NodeClock } from '../../../src/simulation/node-clock.ts'
 import { NodeNetwork } from '../../../src/simulation/simulated-network.ts'
 import { fakeContext } from '../fake-context.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const NODES = [1, 2, 3]
 
@@ -41,7 +42,7 @@ test('reports the wait if the leader can neither replicate nor shrink the ISR', 
   expect(await messagesAfterKilling(2, 3)).toMatch(/^samsa: No acknowledgment for 5 s\..*waiting\n/)
 })
 
-test('reports NOT_ENOUGH_REPLICAS once, even after a connection error', async () => {
+fullTest('reports NOT_ENOUGH_REPLICAS once, even after a connection error', async () => {
   const [first, ...later] = (await messagesAfterKilling(1)).split('\n')
   expect(first).not.toContain('NOT_ENOUGH_REPLICAS')
   expect(later.filter((line) => line.includes('NOT_ENOUGH_REPLICAS'))).toHaveLength(1)

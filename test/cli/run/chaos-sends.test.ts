@@ -133,7 +133,7 @@ fullTest('judges an output although the test ends its topic with the same client
   expect(verdicts).toBe('lost bills')
 })
 
-test('tries a send that began before the commit, however late it arrives', async () => {
+fullTest('tries a send that began before the commit, however late it arrives', async () => {
   const { verdicts } = await play(async (kafka) => {
     const [app, send] = [await startConsumer(kafka, { commit: false }), await startSender(kafka)]
     await kafka.produce('orders', 'a')
@@ -525,7 +525,7 @@ sampledTest(2).each([
   expect(text.replaceAll(/\s+/g, ' ')).toContain(reason)
 })
 
-test('says so if the repetition of a loss rejected no write', async () => {
+fullTest('says so if the repetition of a loss rejected no write', async () => {
   const { results } = await play(
     relay((send, input, execution) =>
       execution < 2 ? swallowing(send, input, 0) : Promise.resolve(),

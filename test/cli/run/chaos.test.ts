@@ -16,6 +16,7 @@ import { remoteKafka } from '../../../src/testing/remote.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { fakeContext } from '../fake-context.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 afterEach(() => vi.unstubAllEnvs())
 
@@ -171,7 +172,7 @@ function inOwnFixture(
   return [command, { fs: nodeFileSystem(), machine: thisMachine() }]
 }
 
-test('a broker that the tests start with samsa/testing gets the hazards', async () => {
+fullTest('a broker that the tests start with samsa/testing gets the hazards', async () => {
   const listeners = process.listenerCount('exit')
   const { error, runs } = await samsaRun('--chaos', ...inOwnFixture(sendOnce))
   expect(error).toMatch(/lost-ack +FAILED .* fired 1 time, 2 attempts/)

@@ -4,6 +4,7 @@ import { isTypo } from '../../../src/diagnostics/findings/mistyped-topic.ts'
 import { MAX_PARTITIONS } from '../../../src/diagnostics/consumers/partitions.ts'
 import { formatFinding, MAX_FINDINGS } from '../../../src/telemetry/finding.ts'
 import { JAVA, LIBRDKAFKA, type ScriptedClient, Wire } from './wire.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let wire: Wire
 
@@ -198,7 +199,7 @@ describe('limits', () => {
     expect([findings.length, findings[0].clientId]).toEqual([MAX_FINDINGS, 'client-1'])
   })
 
-  test('tracks further partitions only after a tracked topic is deleted', () => {
+  fullTest('tracks further partitions only after a tracked topic is deleted', () => {
     wire.setTopic('large', MAX_PARTITIONS)
     const client = wire.connect()
     for (let i = 0; i < MAX_PARTITIONS; i++)

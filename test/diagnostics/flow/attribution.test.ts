@@ -6,6 +6,7 @@ import { OffsetFetch } from '../../../protocol/api/09-offset-fetch.ts'
 import { append, read } from '../../support/requests.ts'
 import { sampleSize } from '../../support/sample.ts'
 import { Consumer, Watched } from './watched.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let broker: Watched
 const write = (...values: string[]) => append(broker.link('shop'), 'orders', values)
@@ -114,15 +115,18 @@ test('the connection pool of a producer without a client ID is one producer', as
   ])
 })
 
-test('100 groups that start together have exact counts only while their readers agree', async () => {
-  const consumers = Array.from({ length: 100 }, (_, i) => broker.consumer(`group-${i}`))
-  for (const consumer of consumers) consumer.fetch(0)
-  expect(Object.values(await broker.deliveries(0))).toEqual(Array(100).fill(1))
-  write('c')
-  consumers[0].fetch(2)
-  broker.consumer('late').fetch(2)
-  expect(await broker.deliveries(2)).toMatchObject({ 'group-0': '0+', 'group-1': '0+', late: 1 })
-})
+fullTest(
+  '100 groups that start together have exact counts only while their readers agree',
+  async () => {
+    const consumers = Array.from({ length: 100 }, (_, i) => broker.consumer(`group-${i}`))
+    for (const consumer of consumers) consumer.fetch(0)
+    expect(Object.values(await broker.deliveries(0))).toEqual(Array(100).fill(1))
+    write('c')
+    consumers[0].fetch(2)
+    broker.consumer('late').fetch(2)
+    expect(await broker.deliveries(2)).toMatchObject({ 'group-0': '0+', 'group-1': '0+', late: 1 })
+  },
+)
 
 const SEEDS = Array.from({ length: sampleSize(60, 3) }, (_, seed) => seed)
 

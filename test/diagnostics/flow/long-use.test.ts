@@ -163,7 +163,7 @@ test.each(
   expect(await ended()).toEqual([`No longer tracked: ${kind}`])
 })
 
-test('describes the groups that committed last after a restart', async () => {
+fullTest('describes the groups that committed last after a restart', async () => {
   const broker = await start()
   finishGroups(broker, MAX_GROUPS + 50)
   await broker.harness.stop()
@@ -174,7 +174,7 @@ test('describes the groups that committed last after a restart', async () => {
   expect(Math.min(...groups.map(({ group }) => Number(group.slice('run-'.length))))).toBe(50)
 })
 
-test('checks new topics after old ones have filled the limits', () => {
+fullTest('checks new topics after old ones have filled the limits', () => {
   const wire = new Wire({ orders: 1, refunds: 1, refnuds: 1 })
   for (let i = 0; i < MAX_PARTITIONS; i++) {
     wire.setTopic(`old-${i}`, 1)

@@ -8,6 +8,7 @@ import { RestPort } from '../../../src/net/rest/port.ts'
 import { router } from '../../../src/net/rest/routes.ts'
 import { silentLogger } from '../../../base/logger.ts'
 import { halfCloser, passed, played } from './played.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const route = router({
   'GET /things/{name}': (_, values) => json(values[0]),
@@ -75,38 +76,41 @@ describe('a REST port', () => {
     expect((await call('GET', '/things/%ff')).status).toBe(400)
   })
 
-  test('does not build responses ahead for a client that pipelines requests without reading', async () => {
-    const { call, served, network, clock, to } = await opened()
-    const flood = async (count: number, bytes = (_chunk: Buffer) => undefined) => {
-      const events = { bytes, drained: () => undefined, closed: () => undefined }
-      const connected = new Promise<Socket | Error>((done) => network.connect(to, events, done))
-      const socket = (await played(clock, connected)) as Socket
-      socket.pause()
-      socket.send([Buffer.from('GET /large HTTP/1.1\r\nhost: localhost\r\n\r\n'.repeat(count))])
+  fullTest(
+    'does not build responses ahead for a client that pipelines requests without reading',
+    async () => {
+      const { call, served, network, clock, to } = await opened()
+      const flood = async (count: number, bytes = (_chunk: Buffer) => undefined) => {
+        const events = { bytes, drained: () => undefined, closed: () => undefined }
+        const connected = new Promise<Socket | Error>((done) => network.connect(to, events, done))
+        const socket = (await played(clock, connected)) as Socket
+        socket.pause()
+        socket.send([Buffer.from('GET /large HTTP/1.1\r\nhost: localhost\r\n\r\n'.repeat(count))])
+        await passed(clock, 100)
+        return socket
+      }
+      let text = ''
+      const slow = await flood(20, (chunk) => void (text += chunk.toString()))
+      expect(served).toHaveLength(1)
+      slow.resume()
       await passed(clock, 100)
-      return socket
-    }
-    let text = ''
-    const slow = await flood(20, (chunk) => void (text += chunk.toString()))
-    expect(served).toHaveLength(1)
-    slow.resume()
-    await passed(clock, 100)
-    expect(text.match(/200 OK/g)).toHaveLength(20)
-    // These requests fill the queue. That must not block other clients, and the queue is freed when
-    // the client disconnects.
-    const full = await flood(4097)
-    expect((await call('GET', '/things/a')).status).toBe(200)
-    full.destroy()
-    await passed(clock, 100)
-    ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
-    await passed(clock, 100)
-    expect(text.match(/200 OK/g)).toHaveLength(25)
-    // If another client needs the full queue, the client that fills it is disconnected.
-    await flood(4097)
-    ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
-    await passed(clock, 100)
-    expect(text.match(/200 OK/g)).toHaveLength(30)
-  })
+      expect(text.match(/200 OK/g)).toHaveLength(20)
+      // These requests fill the queue. That must not block other clients, and the queue is freed when
+      // the client disconnects.
+      const full = await flood(4097)
+      expect((await call('GET', '/things/a')).status).toBe(200)
+      full.destroy()
+      await passed(clock, 100)
+      ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
+      await passed(clock, 100)
+      expect(text.match(/200 OK/g)).toHaveLength(25)
+      // If another client needs the full queue, the client that fills it is disconnected.
+      await flood(4097)
+      ;(await flood(5, (chunk) => void (text += chunk.toString()))).resume()
+      await passed(clock, 100)
+      expect(text.match(/200 OK/g)).toHaveLength(30)
+    },
+  )
 
   test('responds with its own media type unless only JSON is accepted', async () => {
     const { call } = await opened()

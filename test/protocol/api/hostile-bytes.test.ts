@@ -10,6 +10,7 @@ import { MalformedFrame, Reader } from '../../../protocol/wire/reader.ts'
 import { once } from '../once.ts'
 import { randomValue } from '../random-value.ts'
 import { sampleOf, sampleSize, STRIDE } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const messages = messageEntries().map((entry) => entry.message)
 const random = seededRandom(4)
@@ -85,7 +86,7 @@ describe('arrays', () => {
     fields: { a: array({ b: array({ c: array({ d: array(string) }) }) }) },
   })
 
-  test('rejects more than a million elements, even if the bytes are present', () => {
+  fullTest('rejects more than a million elements, even if the bytes are present', () => {
     const bytes = Buffer.alloc(4 + 1_000_001)
     bytes.writeInt32BE(1_000_001)
     expect(outcome(Classic, 0, bytes)).toBe('malformed')

@@ -16,6 +16,7 @@ import { RecordCursor } from '../../../protocol/records/record.ts'
 import { runsOf } from '../../support/seeds.ts'
 import { STRIDE } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const MB = 1024 * 1024
 const ZSTD = 4
@@ -89,7 +90,7 @@ describe('chunked decompression', () => {
     },
   )
 
-  test('keeps the window of a zstd frame out of the output buffer', () => {
+  fullTest('keeps the window of a zstd frame out of the output buffer', () => {
     const packed = Buffer.from(zstdEncode(Buffer.alloc(24 * MB, 'some text, ')))
     // RFC 8878, 3.1.1.1.2: a window of 2^(10 + 11) bytes, which libzstd asks for at its default
     // level.
@@ -174,7 +175,7 @@ describe('chunked record iteration', () => {
     },
   )
 
-  test('detects corruption at any position', () => {
+  fullTest('detects corruption at any position', () => {
     const plain = buildBatch(records, {})
     const inner = plain.subarray(RECORD_BATCH_OVERHEAD)
     const faultOf = (bytes: Uint8Array, count = records.length) => {

@@ -12,6 +12,7 @@ import { replayed } from '../log/log-kit.ts'
 import { CleanerKit, lines, wrongs } from './cleaner-kit.ts'
 import { SHORT_STRIDE, STRIDE } from '../../support/sample.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const SURVIVALS: Survival[] = ['synced', 'written', 'torn']
 const txn = { producerId: 5, producerEpoch: 0, transactional: true }
@@ -149,7 +150,7 @@ for (const survival of sampleAt([2], SURVIVALS)) {
   })
 }
 
-test('a failed operation leaves the log either usable or marked as failed', () => {
+fullTest('a failed operation leaves the log either usable or marked as failed', () => {
   let failed = 0
   let at = 0
   for (let reached = true; reached; at += STRIDE) {
@@ -181,7 +182,7 @@ test('a failed operation leaves the log either usable or marked as failed', () =
   expect(failed).toBeLessThanOrEqual(3)
 })
 
-test('rolls back the swap if any rename fails', () => {
+fullTest('rolls back the swap if any rename fails', () => {
   for (let at = 0, reached = true; reached; at += SHORT_STRIDE) {
     const { kit, files } = prepare()
     let renames = 0

@@ -10,6 +10,7 @@ import { batchesIn, collect, NOW } from '../log/log-kit.ts'
 import { bases, CleanerKit, codecs, lines, recordsOf, wrongs } from './cleaner-kit.ts'
 import { BatchView } from '../../../protocol/records/batch.ts'
 import { sampleOf, SHORT_STRIDE } from '../../support/sample.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 /**
  * Writes keys a, b and c, and then a and b again, one record per segment. Cleaning leaves offsets
@@ -251,7 +252,7 @@ describe('while a cleaning has I/O in flight', () => {
     })
   })
 
-  test('a log that ran out of space finishes its swap before it resumes', () => {
+  fullTest('a log that ran out of space finishes its swap before it resumes', () => {
     atEach(({ kit, files, cleaning }) => {
       files.decide(({ kind }) => (kind === 'write' ? { kind: 'fail', code: 'ENOSPC' } : undefined))
       expect(() => kit.put([['c', 'more']])).toThrow(LogFailure)

@@ -17,6 +17,7 @@ import {
 import { skipWithout } from '../../support/platform.ts'
 import { ended, firstOutput, startSource } from '../../support/source-process.ts'
 import { fileSystemConformance } from './conformance.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const made: string[] = []
 function fresh(prefix = 'samsa-fs-') {
@@ -145,23 +146,26 @@ async function holdByKernel(directory: string): Promise<ChildProcess> {
   return child
 }
 
-test('the kernel file lock is exclusive and is released when its holder is killed', async (context) => {
-  skipWithout(context, 'file locks')
-  const { directory } = fresh()
-  expect(await isHeldByKernelLock(directory)).toBe(false)
-  expect(readdirSync(directory)).toEqual([])
-  const child = await holdByKernel(directory)
-  expect(await lockByKernel(directory)).toBeUndefined()
-  expect(await isHeldByKernelLock(directory)).toBe(true)
-  child.kill('SIGKILL')
-  await ended(child)
-  const lock = await lockByKernel(directory)
-  expect(lock).toBeDefined()
-  expect(await lockByKernel(directory)).toBeUndefined()
-  lock?.release()
-  lock?.release()
-  expect(await isHeldByKernelLock(directory)).toBe(false)
-})
+fullTest(
+  'the kernel file lock is exclusive and is released when its holder is killed',
+  async (context) => {
+    skipWithout(context, 'file locks')
+    const { directory } = fresh()
+    expect(await isHeldByKernelLock(directory)).toBe(false)
+    expect(readdirSync(directory)).toEqual([])
+    const child = await holdByKernel(directory)
+    expect(await lockByKernel(directory)).toBeUndefined()
+    expect(await isHeldByKernelLock(directory)).toBe(true)
+    child.kill('SIGKILL')
+    await ended(child)
+    const lock = await lockByKernel(directory)
+    expect(lock).toBeDefined()
+    expect(await lockByKernel(directory)).toBeUndefined()
+    lock?.release()
+    lock?.release()
+    expect(await isHeldByKernelLock(directory)).toBe(false)
+  },
+)
 
 test('finds the holders of a POSIX record lock in /proc/locks', () => {
   const locks = [

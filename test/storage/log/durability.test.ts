@@ -11,6 +11,7 @@ import { logShared } from '../../../storage/segment/log-context.ts'
 import { shortageOf } from '../../../storage/fs/shortage.ts'
 import { LogKit, replayed } from './log-kit.ts'
 import { sampleAt } from '../../support/sample-at.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 interface Run {
   readonly kit: LogKit
@@ -313,7 +314,7 @@ describe('a full disk', () => {
     expect(shortageOf(undefined)).toBeUndefined()
   })
 
-  test('resumes from the written data once there is space, wherever the disk filled up', () => {
+  fullTest('resumes from the written data once there is space, wherever the disk filled up', () => {
     for (let room = 100; room < 2600; room += 37) {
       const kit = new LogKit({ segmentBytes: 600, indexIntervalBytes: 100 })
       const files = new FaultyFileSystem(kit.memory)

@@ -5,6 +5,7 @@ import type { Clock } from '../../../base/clock.ts'
 import { FaultyFileSystem } from '../../../storage/fs/faulty-fs.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import { LogKit, records } from './log-kit.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const BATCHES = 30
 const producer = { producerId: 7, producerEpoch: 0 }
@@ -65,7 +66,7 @@ test('a failed log rebuilds producer state in slices, then resumes if that was r
   expect(log.flushWrites()).toBeUndefined()
 })
 
-test('a failed log stays failed until resume is called', () => {
+fullTest('a failed log stays failed until resume is called', () => {
   const { kit, files } = failed()
   expect(kit.log.flushWrites()).toBeInstanceOf(LogFailure)
   files.decide(() => undefined)
@@ -87,7 +88,7 @@ test('closing the log stops the rebuild and leaves no file open', () => {
   expect(kit.open({ cleanShutdown: false }).logEndOffset).toBe(BATCHES)
 })
 
-test('resume returns the error that prevented rebuilding the producer state', () => {
+fullTest('resume returns the error that prevented rebuilding the producer state', () => {
   const { kit, files } = failed()
   files.decide(({ kind }) => {
     if (kind === 'write') return { kind: 'fail', code: 'ENOSPC' }

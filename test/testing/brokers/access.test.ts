@@ -11,6 +11,7 @@ import {
   type StartKafkaOptions,
 } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const users = { alice: 'secret', 'bob "the" builder': 'a\\b"c' }
 
@@ -95,7 +96,7 @@ describe('users over TLS', () => {
   })
 })
 
-test('three brokers with users serve clients, also after one has stopped', async () => {
+fullTest('three brokers with users serve clients, also after one has stopped', async () => {
   const kafka = await startKafka({ users, tls: true, brokers: 3, topics: { orders: 1 } })
   const { kafkajs } = kafka.clientSettings({ mechanism: 'SCRAM-SHA-512' })
   expect(kafkajs.brokers).toHaveLength(3)

@@ -60,7 +60,7 @@ function clientOf(kafka, id: number) {
   return connectClient({ ...options, prefersBootstrap: true })
 }
 
-test('a reset removes the groups of every broker, also of one that was stopped', async () => {
+fullTest('a reset removes the groups of every broker, also of one that was stopped', async () => {
   const config = { 'offsets.topic.num.partitions': '3' }
   await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 }, config })
   const client = await clientOf(kafka, 1)
@@ -76,7 +76,7 @@ test('a reset removes the groups of every broker, also of one that was stopped',
   await client.close()
 })
 
-test('the fixture works while any one broker is stopped', async () => {
+fullTest('the fixture works while any one broker is stopped', async () => {
   await using kafka = await startKafka({ brokers: 3, topics: { orders: 1 } })
   const client = await clientOf(kafka, 1)
   await commitOffsets(client, 'app', new Map([['orders', new Map([[0, 0]])]]))

@@ -7,6 +7,7 @@ import { startKafka } from '../../../src/testing/index.ts'
 import { connectMqtt } from '../../support/mqtt-client.ts'
 import { sampleOf, sampleSize } from '../../support/sample.ts'
 import { captureWarnings } from '../capture-warnings.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const mqttRoutes = ['up/+ => readings key={1}', 'down/{key} <= commands retain']
 
@@ -76,7 +77,7 @@ test.each(['up/+', '$share/all/up/+'])(
   },
 )
 
-test('a reset unblocks a device whose message cannot be written anywhere', async () => {
+fullTest('a reset unblocks a device whose message cannot be written anywhere', async () => {
   const config = { 'auto.create.topics.enable': 'false' }
   const { kafka, connect, values } = await started({ config, topics: { readings: 1 } })
   const device = await connect()

@@ -12,6 +12,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { namesTopics, type rejectPartitions } from '../../../src/testing/requests/topic-fields.ts'
 import { canReportError, errorResponse } from '../../../src/testing/requests/error-response.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let kafka
 const open = []
@@ -112,7 +113,7 @@ describe('a fault rule', () => {
     await expect(kafka.records('new')).rejects.toThrow('UNKNOWN_TOPIC')
   })
 
-  test('delays a response by the given time', async () => {
+  fullTest('delays a response by the given time', async () => {
     const client = await plain()
     await client.metadata([])
     kafka.faults.add({ api: 'Metadata', then: { delay: '1m' } })

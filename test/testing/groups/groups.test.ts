@@ -85,48 +85,54 @@ test('a consumer that starts at the latest offset continues after a reset', asyn
   }
 })
 
-test('a commit of records read before a reset does not count for records sent after it', async () => {
-  const started = []
-  const { values, run } = await consume('billing', 'orders', {
-    work: () => new Promise((resolve) => started.push(resolve)),
-  })
-  await run()
-  await kafka.produce('orders', 'before')
-  while (started.length < 1) await new Promise(setImmediate)
-  captureWarnings()
-  await kafka.reset()
-  expect(await kafka.diagnostics()).toContain('stopped waiting for group billing')
-  kafka.faults.add({ api: 'Fetch', then: { error: 'NOT_LEADER_OR_FOLLOWER' } })
-  await kafka.produce('orders', 'after')
-  started[0]()
-  while (kafka.requests('OffsetCommit').length === 0) await new Promise(setImmediate)
-  expect(await kafka.lag('billing')).toBe(1)
-  kafka.faults.clear()
-  while (started.length < 2) await new Promise(setImmediate)
-  started[1]()
-  await kafka.waitForNoLag('billing')
-  expect(values).toEqual(['before', 'after'])
-})
-
-test('consumers that start at the end or share a client ID miss no record sent after a wait', async () => {
-  for (const wait of ['waitForGroup', 'waitForNoLag']) {
+fullTest(
+  'a commit of records read before a reset does not count for records sent after it',
+  async () => {
+    const started = []
+    const { values, run } = await consume('billing', 'orders', {
+      work: () => new Promise((resolve) => started.push(resolve)),
+    })
+    await run()
+    await kafka.produce('orders', 'before')
+    while (started.length < 1) await new Promise(setImmediate)
+    captureWarnings()
     await kafka.reset()
-    // Delay the consumers' lookup of the end offsets.
-    kafka.faults.add({ api: 'ListOffsets', times: 4, then: { error: 'LEADER_NOT_AVAILABLE' } })
-    // Both clients have the same client ID, as is usual when none is set.
-    const first = await consume(`first-${wait}`, 'payments', { fromBeginning: false })
-    await first.run()
-    await kafka[wait](`first-${wait}`)
-    const second = await consume(`second-${wait}`, 'payments', { fromBeginning: false })
-    await second.run()
-    await kafka[wait](`second-${wait}`)
-    await kafka.produce('payments', 'a', 'b')
-    for (const { values } of [first, second]) {
-      while (values.length < 2) await new Promise(setImmediate)
-      expect(values.toSorted()).toEqual(['a', 'b'])
+    expect(await kafka.diagnostics()).toContain('stopped waiting for group billing')
+    kafka.faults.add({ api: 'Fetch', then: { error: 'NOT_LEADER_OR_FOLLOWER' } })
+    await kafka.produce('orders', 'after')
+    started[0]()
+    while (kafka.requests('OffsetCommit').length === 0) await new Promise(setImmediate)
+    expect(await kafka.lag('billing')).toBe(1)
+    kafka.faults.clear()
+    while (started.length < 2) await new Promise(setImmediate)
+    started[1]()
+    await kafka.waitForNoLag('billing')
+    expect(values).toEqual(['before', 'after'])
+  },
+)
+
+fullTest(
+  'consumers that start at the end or share a client ID miss no record sent after a wait',
+  async () => {
+    for (const wait of ['waitForGroup', 'waitForNoLag']) {
+      await kafka.reset()
+      // Delay the consumers' lookup of the end offsets.
+      kafka.faults.add({ api: 'ListOffsets', times: 4, then: { error: 'LEADER_NOT_AVAILABLE' } })
+      // Both clients have the same client ID, as is usual when none is set.
+      const first = await consume(`first-${wait}`, 'payments', { fromBeginning: false })
+      await first.run()
+      await kafka[wait](`first-${wait}`)
+      const second = await consume(`second-${wait}`, 'payments', { fromBeginning: false })
+      await second.run()
+      await kafka[wait](`second-${wait}`)
+      await kafka.produce('payments', 'a', 'b')
+      for (const { values } of [first, second]) {
+        while (values.length < 2) await new Promise(setImmediate)
+        expect(values.toSorted()).toEqual(['a', 'b'])
+      }
     }
-  }
-})
+  },
+)
 
 test('a waitForGroup timeout says why the group is not consuming', async () => {
   const error = await kafka.waitForGroup('none', { timeoutMs: 1 }).catch((reason) => reason)
@@ -168,7 +174,7 @@ test('a group whose first member has not finished joining does not count as up t
   await expect(kafka.waitForNoLag('joining', { timeoutMs: 50 })).rejects.toThrow(WaitTimeout)
 })
 
-test('a timeout names the commit settings of librdkafka', async () => {
+fullTest('a timeout names the commit settings of librdkafka', async () => {
   const { consumer } = await consume('slow-commits', 'orders', { clientId: 'rdkafka' })
   await consumer.run({ autoCommit: false, eachMessage: async () => {} })
   await kafka.produce('orders', 'a')

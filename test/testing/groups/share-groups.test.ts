@@ -8,7 +8,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { ACKNOWLEDGE } from '../../../src/broker/share/share-partition.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { ShareWorker } from '../../support/share-worker.ts'
-import { sampledTest } from '../../support/full-test.ts'
+import { fullTest, sampledTest } from '../../support/full-test.ts'
 import { captureWarnings } from '../capture-warnings.ts'
 
 const { accept, reject, release } = ACKNOWLEDGE
@@ -81,7 +81,7 @@ test('a group without acknowledgements lags by the records that it will receive'
   }
 })
 
-test('a member that survives a reset receives the records sent after it', async () => {
+fullTest('a member that survives a reset receives the records sent after it', async () => {
   const { taken } = await join('survivor')
   await kafka.waitForGroup('workers')
   for (const round of ['1', '2']) {

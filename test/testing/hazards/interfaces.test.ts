@@ -11,6 +11,7 @@ import {
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
 import { closeAll, eventually, onClose, startConsumer } from './clients.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let local
 let port
@@ -98,7 +99,7 @@ test('an event has the real time, even if the test has advanced the clock', asyn
   expect(hazard.events[0].time).toBeLessThanOrEqual(systemClock().now())
 })
 
-test('standing hazards fire on every cluster, and again after a reset', async () => {
+fullTest('standing hazards fire on every cluster, and again after a reset', async () => {
   const standing = new StandingHazards([{ kind: 'redeliver' }, { kind: 'lost-ack' }])
   const options = withStandingHazards({ topics: { orders: 1 } }, standing)
   const first = await startKafka(options)

@@ -264,7 +264,7 @@ describe('with kafkajs groups that share a client ID and start at different offs
     },
   )
 
-  test('a group that is paused at its start still gets the old records', async () => {
+  fullTest('a group that is paused at its start still gets the old records', async () => {
     const hazard = kafka.hazards.add('redeliver')
     const [cache, mailer] = [await start('cache', true, true), await start('mailer', false)]
     await cache.run()
@@ -284,7 +284,7 @@ describe('with kafkajs groups that share a client ID and start at different offs
   })
 })
 
-test.each([
+fullTest.each([
   ['a standing hazard fires again', true, ['b', 'b']],
   ['an added hazard does not fire again', false, ['b']],
 ])('%s when a group reads another topic', async (_, isStanding, expected) => {
@@ -571,7 +571,7 @@ describe('while records are held back', () => {
     },
   )
 
-  test('a reset ends the hazard without removing the member', async () => {
+  fullTest('a reset ends the hazard without removing the member', async () => {
     const { hazard, values } = await holding()
     await kafka.reset()
     await kafka.produce('orders', 'next')

@@ -104,7 +104,7 @@ describe('with a client that fetches each partition on its own connection', () =
   )
 })
 
-test('reports a consumer of one partition as not tried', async () => {
+fullTest('reports a consumer of one partition as not tried', async () => {
   const hazard = kafka.hazards.add('skew')
   await kafka.produce('paid', 'a')
   await startConsumer(kafka, { topics: ['paid'] })

@@ -4,6 +4,7 @@ import { Clusters } from '../../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../../src/testing/control-port/control-port.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { remoteKafka } from '../../../src/testing/remote.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 const seed = 'test/testing/records/schemas'
 const id = 2n ** 63n - 1n
@@ -120,7 +121,7 @@ test('decodes an ID from before a reset, also in a header', async () => {
   expect((await local.waitFor('orders')).decoded()).toBe(7)
 })
 
-test('decodes values whose keys only look like schema IDs', async () => {
+fullTest('decodes values whose keys only look like schema IDs', async () => {
   const keys = Array.from({ length: 250 }, (_, i) => Buffer.of(0, 1, 0, 0, i))
   await local.produce('orders', ...keys.map((key) => ({ key, value: order, valueSchema: 'avro' })))
   const last = (await local.records('orders')).at(-1)

@@ -43,7 +43,7 @@ test('an admin client with the same client ID gets the true end offset', async (
   await kafka.reset()
 })
 
-test('restores leaders, configuration and deleted topics', async () => {
+fullTest('restores leaders, configuration and deleted topics', async () => {
   const { kafka, connected } = await application({ brokers: 3, topics: { orders: 3, invoices: 3 } })
   const admin = await connected('admin')
   const leaders = async () => {
@@ -83,7 +83,7 @@ test.each(['hang', { delay: '1h' }] as const)('ends the effect of the fault %j',
   expect(handled).toEqual(['a'])
 })
 
-test('names a group that does not finish, and discards its transactional commit', async () => {
+fullTest('names a group that does not finish, and discards its transactional commit', async () => {
   const { kafka, consume, connected, warnings } = await application()
   const producer = await connected('producer', { transactionalId: 'billing' })
   const gates = []

@@ -32,7 +32,7 @@ fullTest('does not time out on a producer that has closed after a fault', async 
   expect(warnings).toEqual([])
 })
 
-test('waits for set-up that has written since the end of a finished test', async () => {
+fullTest('waits for set-up that has written since the end of a finished test', async () => {
   const { kafka, consume, warnings } = await application()
   const gates = []
   await consume('billing', { work: () => new Promise((resolve) => gates.push(resolve)) })

@@ -16,6 +16,7 @@ import { MAX_UNWATCHED_MS, TIMELINE_LIMITS } from '../../../src/telemetry/timeli
 import { until } from '../../support/until.ts'
 import { order, PATIENT, Shop } from './failures.ts'
 import { linesOf } from './saved.ts'
+import { fullTest } from '../../support/full-test.ts'
 
 let broker, slot, clock: VirtualClock, session: ClusterSession, shop: Shop
 
@@ -89,7 +90,7 @@ test('shows the deliveries and the group of a consumer that was already waiting'
   expect(deliveries).toMatchObject([{ group: 'billing' }])
 })
 
-test('limits the events and their rate, and says what it left out', async () => {
+fullTest('limits the events and their rate, and says what it left out', async () => {
   await control('start')
   await send('shop', 1, TIMELINE_LIMITS.events + 3)
   await send('shop', 2)

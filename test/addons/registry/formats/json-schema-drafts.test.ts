@@ -5,6 +5,7 @@ import { incompatibilities, parseSchema } from '../../../../src/addons/registry/
 import type { JsonSchema } from '../../../../src/addons/registry/formats/json-schema/document.ts'
 import { jsonValidator } from '../../../../src/addons/registry/formats/json-schema/validation.ts'
 import { parseJson } from '../../../../src/addons/registry/formats/json.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const DRAFT_4 = { $schema: 'http://json-schema.org/draft-04/schema#' }
 const DRAFT_7 = { $schema: 'http://json-schema.org/draft-07/schema#' }
@@ -78,7 +79,7 @@ describe('a pattern', () => {
     expect(verdicts({ pattern }, TEXTS)).toEqual(expected)
   })
 
-  test('matches as in JavaScript for generated patterns', () => {
+  fullTest('matches as in JavaScript for generated patterns', () => {
     let state = 1
     const pick = (all) => all[(state = (state * 48_271) % 2_147_483_647) % all.length]
     const quantifier = () => pick(['', '', '', '*', '+', '?', '*?', '+?', '{2}', '{0,2}', '{1,}?'])

@@ -11,6 +11,7 @@ import type {
   MessageType,
   ProtoSchema,
 } from '../../../../src/addons/registry/formats/protobuf/link.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const file = (name) => readFileSync(new URL(`protobuf-files/${name}`, import.meta.url), 'utf8')
 const money = [{ name: 'money.proto', text: file('money.proto') }]
@@ -31,7 +32,7 @@ describe('Protobuf schema text', () => {
     expect(proto3(text).name).toBe('p.M')
   })
 
-  test('cannot be converted to a descriptor if it has too many parts', () => {
+  fullTest('cannot be converted to a descriptor if it has too many parts', () => {
     const numbers = Array.from({ length: 60_000 }, (_, i) => i + 2).join(',')
     const schema = proto3(`enum E { A = 0; reserved ${numbers}; }`)
     expect(() => schema.formatted('serialized')).toThrow(

@@ -7,6 +7,7 @@ import { Draw } from '../../../../src/addons/registry/generator/draw.ts'
 import { codecOfFile } from '../../../../src/addons/registry/serde/index.ts'
 import { NOW, records, values } from './harness.ts'
 import { sampleSize } from '../../../support/sample.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const NAMES = ['id', 'email', 'created_at', 'price', 'lat', 'year', 'other']
 const record = (name: string, fields: object) => ({
@@ -65,7 +66,7 @@ function randomProto(draw: Draw): string {
   return `syntax = "proto${isOld ? 2 : 3}"; ${messages.join(' ')} enum E { A = 0; B = 5; }`
 }
 
-test('protobufjs verifies the records of random Protobuf schemas', () => {
+fullTest('protobufjs verifies the records of random Protobuf schemas', () => {
   for (let seed = 0; seed < sampleSize(25, 10); seed++) {
     const schema = randomProto(new Draw(seed, 0, NOW))
     const theirs = protobuf.parse(schema).root.lookupType('M0')
@@ -136,7 +137,7 @@ const ORDER = record('Order', {
   items: { type: 'array', items: record('Item', { sku: 'string' }) },
 })
 
-test('repeats the records of a seed, and gives each record new IDs', () => {
+fullTest('repeats the records of a seed, and gives each record new IDs', () => {
   expect(records('AVRO', ORDER)).toEqual(records('AVRO', ORDER))
   const all = [1, 2].flatMap((seed) => values('AVRO', ORDER, { seed, count: 1000, keyField: 'id' }))
   for (const field of ['id', 'trace_id'])

@@ -9,6 +9,7 @@ import { Draw } from '../../../../src/addons/registry/generator/draw.ts'
 import { STRING_FORMATS } from '../../../../src/addons/registry/generator/json-schema/string-formats.ts'
 import { NOW, records, values } from './harness.ts'
 import { sampleSize } from '../../../support/sample.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const MODERN = 'https://json-schema.org/draft/2020-12/schema'
 const [old, modern] = [Ajv, Ajv2020].map((Kind) =>
@@ -141,7 +142,7 @@ const { schema: anySchema } = fc.letrec<{ schema: object }>((tie) => {
   }
 })
 
-test('generates a valid value or reports an error for random schemas', () => {
+fullTest('generates a valid value or reports an error for random schemas', () => {
   let served = 0
   for (const part of fc.sample(anySchema, { seed: 1, numRuns: sampleSize(200, 40) })) {
     const schema = JSON.parse(JSON.stringify(object({ field: part })))

@@ -4,6 +4,7 @@ import protobuf from 'protobufjs'
 import { describe, expect, test } from 'vitest'
 import { parseSchema, type SchemaType } from '../../../../src/addons/registry/formats/format.ts'
 import { openValueSerde, type RegistryClient } from '../../../../src/addons/registry/serde/index.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const PREFIX = Buffer.from('0000000001', 'hex')
 
@@ -101,7 +102,7 @@ describe('Avro', () => {
     expect(decode(Buffer.of())).toEqual({ tags: ['new'] })
   })
 
-  test('a long chain of types is prepared without exhausting the stack', async () => {
+  fullTest('a long chain of types is prepared without exhausting the stack', async () => {
     const links = Array.from({ length: 8000 }, (_, i) =>
       record(`R${i}`, { next: i === 0 ? 'null' : ['null', `R${i - 1}`] }),
     )

@@ -139,7 +139,7 @@ describe.each(COMPRESSING)('compress and decompress, codec %i', (codec) => {
     expect(codecs.decompress(codec, packed.subarray(0, 0), CAP)).toBe('CORRUPT_MESSAGE')
   })
 
-  test('handles flipped bits without throwing or exceeding the limit', () => {
+  fullTest('handles flipped bits without throwing or exceeding the limit', () => {
     const packed = Buffer.from(codecs.compress(codec, text(3000)))
     for (let bit = 0; bit < packed.length * 8; bit += 3) {
       packed[bit >> 3]! ^= 1 << (bit & 7)

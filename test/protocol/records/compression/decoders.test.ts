@@ -8,6 +8,7 @@ import { skipWithoutPrograms } from '../../../support/platform.ts'
 import { seedsOf } from '../../../support/seeds.ts'
 import { checkMutations, isSame, LIMIT, sample, sizeUpTo, streamed } from './frames.ts'
 import { sampleSize } from '../../../support/sample.ts'
+import { fullTest } from '../../../support/full-test.ts'
 
 const codecs = new Codecs()
 const { plain: text } = sample(seededRandom(1), 400_000)
@@ -44,7 +45,7 @@ test.for([
   }
 })
 
-test('decodes raw snappy blocks with every kind of element, also above the pooled size', () => {
+fullTest('decodes raw snappy blocks with every kind of element, also above the pooled size', () => {
   for (const seed of seedsOf(1, 80)) {
     const random = seededRandom(seed)
     const { plain, snappy } = sample(random, seed === 1 ? 7_000_000 : sizeUpTo(random, 700_000))
@@ -52,7 +53,7 @@ test('decodes raw snappy blocks with every kind of element, also above the poole
   }
 })
 
-test('mutated frames cause no exception and reveal nothing of an earlier batch', () => {
+fullTest('mutated frames cause no exception and reveal nothing of an earlier batch', () => {
   for (const seed of seedsOf(1, 64)) expect(() => checkMutations(seed)).not.toThrow()
 })
 

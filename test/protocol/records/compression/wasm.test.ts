@@ -1,6 +1,7 @@
 // Tests the decoders in processes that lack WebAssembly or memory.
 import { createHash } from 'node:crypto'
 import { afterEach, beforeEach, expect, test, vi } from 'vitest'
+import { fullTest } from '../../../support/full-test.ts'
 import { sampleOf, sampleSize, SHORT_STRIDE } from '../../../support/sample.ts'
 import { sampleAt } from '../../../support/sample-at.ts'
 
@@ -43,23 +44,20 @@ test.each([
   expect(String(streamed(codec, frame))).toBe('some text')
 })
 
-test.each(sampleAt([0], [true, false]))(
-  'a broker warns once if it uses the polyfill (%s)',
-  async (isUsed) => {
-    const { BrokerHarness } = await import('../../../support/broker-harness.ts')
-    const { createTopic, produceDraft } = await import('../../../support/requests.ts')
-    const { batchOf } = await import('../../../support/batches.ts')
-    const { Produce } = await import('../../../../protocol/api/00-produce.ts')
-    const harness = await BrokerHarness.start()
-    const link = harness.link()
-    createTopic(link, 'letters')
-    if (isUsed) vi.stubGlobal('WebAssembly', undefined)
-    for (const codec of [2, 3, 4]) {
-      link.sendRequest(Produce, 9, produceDraft('letters', batchOf(['a'], { codec })))
-    }
-    expect(harness.lines.filter((line) => line.includes('ulimit -v'))).toHaveLength(isUsed ? 1 : 0)
-  },
-)
+fullTest.each([true, false])('a broker warns once if it uses the polyfill (%s)', async (isUsed) => {
+  const { BrokerHarness } = await import('../../../support/broker-harness.ts')
+  const { createTopic, produceDraft } = await import('../../../support/requests.ts')
+  const { batchOf } = await import('../../../support/batches.ts')
+  const { Produce } = await import('../../../../protocol/api/00-produce.ts')
+  const harness = await BrokerHarness.start()
+  const link = harness.link()
+  createTopic(link, 'letters')
+  if (isUsed) vi.stubGlobal('WebAssembly', undefined)
+  for (const codec of [2, 3, 4]) {
+    link.sendRequest(Produce, 9, produceDraft('letters', batchOf(['a'], { codec })))
+  }
+  expect(harness.lines.filter((line) => line.includes('ulimit -v'))).toHaveLength(isUsed ? 1 : 0)
+})
 
 test('Codecs returns only its released error names if there is no memory', async () => {
   const { Codecs } = await import('../../../../protocol/records/compression/codecs.ts')
