@@ -11,7 +11,7 @@ export const LEGEND = `Each result is a median, with the lowest and highest run 
 means seconds of CPU time per gigabyte of records.`
 
 export const NOT_AHEAD =
-  'Apache Kafka was not clearly ahead in any measurement of time, throughput, CPU or memory.'
+  'Apache Kafka was not clearly ahead in any measurement of time, throughput, CPU or memory. Where its median is better, the ranges overlap.'
 
 /** Maps each ratio of TLS to plaintext to the absolute result over TLS that it is computed from. */
 const TLS_RATIOS: Readonly<Record<string, string>> = { share: 'mbPerSecond', cpu: 'cpuPerGb' }
