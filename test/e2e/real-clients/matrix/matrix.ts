@@ -99,7 +99,7 @@ function partners(): ReadonlyMap<string, ClientProgram> {
   )
 }
 
-function madeFrom(client: ClientProgram): string {
+export function madeFrom(client: ClientProgram): string {
   return fingerprint(client, partners().get(client.name)!)
 }
 

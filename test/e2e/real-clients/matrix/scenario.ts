@@ -2,10 +2,10 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Endpoint } from '../../apache-kafka/cluster.ts'
 import { send, createTopics, list } from '../single-requests.ts'
+import { sleep } from '../trial.ts'
 import { ClientFailure, type Driver } from './driver.ts'
 import { untilServed } from './raw-log.ts'
 import type { WireRecord } from './wire-record.ts'
-import { poll } from '../../../support/until.ts'
 
 export interface Scenario {
   readonly name: string
@@ -87,8 +87,11 @@ export class Stage {
 
   /** Polls until `isSo` returns true. Kafka applies group and topic changes asynchronously. */
   async until(what: string, isSo: () => Promise<boolean>, timeoutMs = 20_000): Promise<void> {
-    if (await poll(timeoutMs, isSo, Boolean, 50)) return
-    throw new Disagreement(`${timeoutMs} ms without ${what}`)
+    const deadline = performance.now() + timeoutMs
+    while (!(await isSo())) {
+      if (performance.now() > deadline) throw new Disagreement(`${timeoutMs} ms without ${what}`)
+      await sleep(50)
+    }
   }
 
   async committedBy(group: string, topic: string): Promise<unknown[]> {

@@ -7,12 +7,12 @@ import type { Endpoint } from '../../../apache-kafka/cluster.ts'
 import { requireTool } from '../../../apache-kafka/libs.ts'
 import { logTail, type Program } from '../../../apache-kafka/program.ts'
 import { send, createTopics, list } from '../../single-requests.ts'
+import { sleep, until } from '../../trial.ts'
 import { appendBatch, readTopic, untilServed } from '../raw-log.ts'
 import { BASE_TIME } from '../wire-record.ts'
 import type { Application } from './application.ts'
 import { Objections } from './failed-assertions.ts'
 import { INPUT, OUTPUT, startWordCount, WORD_COUNT_POM, wordCountLibs } from './word-count-demo.ts'
-import { poll, until } from '../../../../support/until.ts'
 
 const PARTITIONS = 2
 const LINES = 200
@@ -114,11 +114,16 @@ async function counted(at: Endpoint, demo: Program, total: number): Promise<Coun
   void demo.ended.then(() => {
     isOver = true
   })
-  const count = (found: Counts) => Object.values(found).flat().length
-  const read = () => written(at)
-  const last = await poll(60_000, read, (found) => isOver || count(found) >= total, 200)
-  if (count(last) >= total) return last
-  throw new Error(`${count(last)} of ${total} counts:\n${logTail(demo.logFile)}`)
+  const deadline = performance.now() + 60_000
+  for (;;) {
+    const found = await written(at)
+    const count = Object.values(found).reduce((sum, { length }) => sum + length, 0)
+    if (count >= total) return found
+    if (isOver || performance.now() > deadline) {
+      throw new Error(`${count} of ${total} counts:\n${logTail(demo.logFile)}`)
+    }
+    await sleep(200)
+  }
 }
 
 async function written(at: Endpoint): Promise<Counts> {
