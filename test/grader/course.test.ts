@@ -22,20 +22,13 @@ import { fakeContext } from '../cli/fake-context.ts'
 import { applying, BUGS, STALLS } from '../e2e/course/bugs.ts'
 import { minimalBroker, SOLUTION } from '../support/minimal-broker.ts'
 import { sampleOf } from '../support/sample.ts'
-import { fullTest, sampledTest } from '../support/full-test.ts'
-import { localEnvironment } from '../support/subprocess.ts'
 
 const PATIENT = ['--timeout', '100']
 const SEEDED = [...PATIENT, '--random-seed', '1']
 const read = (...parts) => readFileSync(path.join(...parts), 'utf8')
 
 async function samsa(words, more = {}) {
-  const real = {
-    fs: nodeFileSystem(),
-    clock: systemClock(),
-    pause,
-    environment: localEnvironment(),
-  }
+  const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
   const context = fakeContext({ ...real, ...more })
   return { exitCode: await runCommand(context, ['exercise', ...words]), ...context.printed }
 }
@@ -64,7 +57,7 @@ test('every planted bug still applies to our solution', () => {
   }
 })
 
-fullTest('a loss names the record, its events and the logs, within 80 columns', async () => {
+test('a loss names the record, its events and the logs, within 80 columns', async () => {
   const [, , ...edits] = BUGS['wipes-and-recopies']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { exitCode, out } = await samsa([
@@ -82,7 +75,7 @@ fullTest('a loss names the record, its events and the logs, within 80 columns', 
   expect(exitCode).toBe(1)
 })
 
-fullTest('the stress finds a race, prints its seed, and keeps the files on request', async () => {
+test('the stress finds a race, prints its seed, and keeps the files on request', async () => {
   const [, , ...edits] = BUGS['yields-before-append']!
   const command = await minimalBroker(temporaryFolder(), applying(edits))
   const { out, error } = await samsa([
@@ -101,7 +94,7 @@ fullTest('the stress finds a race, prints its seed, and keeps the files on reque
   expect(out).not.toContain('Hint')
 })
 
-sampledTest(2).each([
+test.each([
   ['pads-segment', /^$/],
   ['absolute-index-offsets', /index file/],
 ])('only a wrong index gets the hint about the index: %s', async (bug, hint) => {
@@ -114,17 +107,13 @@ sampledTest(2).each([
   })
 })
 
-fullTest('grading continues after a failure, and reports each scenario', async () => {
+test('grading continues after a failure, and reports each scenario', async () => {
   const scenarios = {
     fails: async () => new Rule('Add.').expect('The sum', 1, 2),
     passes: async () => undefined,
   }
   const stages = ['first', 'second'].map((name) => ({ ...STAGES[0]!, name, scenarios }))
-  const context = {
-    ...fakeContext({ environment: localEnvironment() }),
-    clock: systemClock(),
-    pause,
-  }
+  const context = { ...fakeContext({ environment: process.env }), clock: systemClock(), pause }
   const report = await checkStages(context, 'broker', stages, {
     command: await minimalBroker(temporaryFolder()),
     timeoutMs: 100_000,
@@ -207,7 +196,7 @@ test('a failed check exits with 1 even if the reader of its report is gone', asy
 })
 
 test('reports a broker that outlives the command which started it', async () => {
-  const context = fakeContext({ environment: localEnvironment() })
+  const context = fakeContext({ environment: process.env })
   const command = [process.execPath, '-e', 'console.log("up"); process.stdin.resume()']
   const run = new Run(
     { ...context, clock: systemClock(), pause },
@@ -223,7 +212,7 @@ test('reports a broker that outlives the command which started it', async () => 
   await expect(cluster.kill(1)).rejects.toThrow('Node 1 still listens')
 })
 
-fullTest('the launcher carries out commands, and explains mistakes', async () => {
+test('the launcher carries out commands, and explains mistakes', async () => {
   const command = await minimalBroker(temporaryFolder())
   const typed = 'kil 1\r\nkill 4\nkill 1\n\nelect 1\nelect 2\nisr 3\nstart 1\nelect 1\nlogs\nquit'
   const input = async function* () {

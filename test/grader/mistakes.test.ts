@@ -8,16 +8,9 @@ import { documentOf } from '../testing/trace/saved.ts'
 import { fakeContext } from '../cli/fake-context.ts'
 import { temporaryFolder } from '../cli/exercise/temporary-folder.ts'
 import { skipWithout } from '../support/platform.ts'
-import { fullTest } from '../support/full-test.ts'
-import { localEnvironment } from '../support/subprocess.ts'
 
 async function check(words, more = {}) {
-  const real = {
-    fs: nodeFileSystem(),
-    clock: systemClock(),
-    pause,
-    environment: localEnvironment(),
-  }
+  const real = { fs: nodeFileSystem(), clock: systemClock(), pause, environment: process.env }
   const context = fakeContext({ ...real, ...more })
   await runCommand(context, ['exercise', 'check', ...words])
   return context.printed
@@ -65,14 +58,14 @@ test('points to the address if a program fails to reach port 9092', async () => 
   expect((await reportOf('2', script)).hint).toContain('KAFKA_BOOTSTRAP_SERVERS')
 })
 
-fullTest('names a mistyped output topic, and does not blame the commit', async () => {
+test('names a mistyped output topic, and does not blame the commit', async () => {
   const body = `await send('invoice', { key, value }); console.log('idle')`
   const { message } = await reportOf('at-least-once', consuming('orders', body), '[2] idle')
   expect(message).toContain('the topic invoice, but the task names invoices')
   expect(message).not.toContain('committed')
 })
 
-fullTest('names the lanes of the timeline after the instances, as the messages do', async () => {
+test('names the lanes of the timeline after the instances, as the messages do', async () => {
   const body = `await send('invoices', { key, value })`
   const { timeline } = await reportOf('at-least-once', consuming('orders', body))
   const { lanes, events } = documentOf(timeline).timelines[0]!
@@ -80,13 +73,13 @@ fullTest('names the lanes of the timeline after the instances, as the messages d
   expect(events.find(({ kind }) => kind === 'delivery')?.group).toBe('invoicing')
 })
 
-fullTest('names a mistyped input topic', async () => {
+test('names a mistyped input topic', async () => {
   const script = `${consuming('order', '')}; console.log('idle')`
   const { message } = await reportOf('at-least-once', script)
   expect(message).toContain('the topic order, but the task names orders')
 })
 
-fullTest('fails a program that invoices an order whose quantity is not a number', async () => {
+test('fails a program that invoices an order whose quantity is not a number', async () => {
   const body = `
     let order
     try { order = JSON.parse(value) } catch {}
@@ -101,19 +94,16 @@ fullTest('fails a program that invoices an order whose quantity is not a number'
   })
 })
 
-fullTest(
-  'fails a program that handles only the first record of a batch, and shows its commit',
-  async () => {
-    const script = `
+test('fails a program that handles only the first record of a batch, and shows its commit', async () => {
+  const script = `
     await producer.connect()
     await consumer.subscribe({ topic: 'orders', fromBeginning: true })
     await consumer.run({ eachBatch: async ({ batch: { messages: [{ key, value }] } }) => {
       const { id, quantity, price } = JSON.parse(value)
       await send('invoices', { key, value: JSON.stringify({ order: id, total: quantity * price }) })
     } })`
-    const { reason, id, hint, events } = await reportOf('at-least-once', script)
-    expect(reason).toBe('lost')
-    expect(hint).toContain('several records')
-    expect(events).toContainEqual(expect.stringMatching(`committed offset .*no result for ${id}`))
-  },
-)
+  const { reason, id, hint, events } = await reportOf('at-least-once', script)
+  expect(reason).toBe('lost')
+  expect(hint).toContain('several records')
+  expect(events).toContainEqual(expect.stringMatching(`committed offset .*no result for ${id}`))
+})

@@ -97,7 +97,7 @@ test.each(sampleAt([0], COMPRESSING))(
   },
 )
 
-fullTest("validates a large batch against the topic's settings", () => {
+test("validates a large batch against the topic's settings", () => {
   createTopic(link, 'compacted', { configs: { 'cleanup.policy': 'compact' } })
   createTopic(link, 'plain', { configs: { 'compression.type': 'uncompressed' } })
   createTopic(link, 'packed', { configs: { 'compression.type': 'gzip' } })
@@ -132,7 +132,7 @@ test('accepts a large transactional batch after validating it', () => {
   expect(producer.end(true)).toBe('NONE')
 })
 
-fullTest('paused requests hold one decoder in total, and every decoder is closed', () => {
+test('paused requests hold one decoder in total, and every decoder is closed', () => {
   using next = vi.spyOn(StreamingDecoder.prototype, 'next')
   using close = vi.spyOn(StreamingDecoder.prototype, 'close')
   const open = () => new Set(next.mock.contexts).size - new Set(close.mock.contexts).size
@@ -161,7 +161,7 @@ test('batches that exceed the budget only together pause, and keep their order',
   expect(produced(later.response).baseOffset).toBe(93)
 })
 
-fullTest('rejects a batch whose topic is deleted during its validation', () => {
+test('rejects a batch whose topic is deleted during its validation', () => {
   const admin = bench.link()
   const sent = link.send(Produce, 9, produceDraft('large', large(20, { codec: 3 })))
   bench.clock.runTick()
@@ -223,22 +223,19 @@ test.each(sampleAt([0], ['large', 'new']))(
   },
 )
 
-fullTest(
-  'keeps the order of requests with acks=0 if their client disconnects during a pause',
-  () => {
-    const { clock } = bench
-    link.send(Produce, 9, repeated(large(20, { codec: 3 }), 1, 0))
-    link.send(Produce, 9, repeated(batchOf(['b']), 1, 0))
-    // Closing a link would otherwise run the whole validation before any time has passed.
-    vi.spyOn(clock, 'settle').mockImplementationOnce(() => undefined)
-    link.close()
-    for (let ticks = 0; ticks < 5; ticks++) clock.runTick()
-    for (const end = clock.now() + 1000; clock.now() < end;) clock.fireNext()
-    bench.settle()
-    const { records } = fetched(bench.link().sendRequest(Fetch, 12, fetchDraft('large')))
-    expect(batchesIn(records).map(({ recordCount }) => recordCount)).toEqual([20, 1])
-  },
-)
+test('keeps the order of requests with acks=0 if their client disconnects during a pause', () => {
+  const { clock } = bench
+  link.send(Produce, 9, repeated(large(20, { codec: 3 }), 1, 0))
+  link.send(Produce, 9, repeated(batchOf(['b']), 1, 0))
+  // Closing a link would otherwise run the whole validation before any time has passed.
+  vi.spyOn(clock, 'settle').mockImplementationOnce(() => undefined)
+  link.close()
+  for (let ticks = 0; ticks < 5; ticks++) clock.runTick()
+  for (const end = clock.now() + 1000; clock.now() < end;) clock.fireNext()
+  bench.settle()
+  const { records } = fetched(bench.link().sendRequest(Fetch, 12, fetchDraft('large')))
+  expect(batchesIn(records).map(({ recordCount }) => recordCount)).toEqual([20, 1])
+})
 
 /** Leaves `room` bytes for paused requests. Returns a function that reads how many they hold. */
 function fillPausedBytes(room = 1): () => number {

@@ -11,7 +11,6 @@ import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { documentOf } from '../../testing/trace/saved.ts'
 import { fakeContext } from '../fake-context.ts'
 import { temporaryFolder } from './temporary-folder.ts'
-import { fullTest } from '../../support/full-test.ts'
 
 async function samsa(words, more = {}) {
   const context = fakeContext({ fs: nodeFileSystem(), clock: systemClock(), pause, ...more })
@@ -90,7 +89,7 @@ describe('samsa exercise check', () => {
     })
   })
 
-  fullTest('names the order that a program loses by committing first', async () => {
+  test('names the order that a program loses by committing first', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'at-least-once', 'commit-first']
@@ -101,7 +100,7 @@ describe('samsa exercise check', () => {
     expect(out).toContain('Hint:')
   })
 
-  fullTest('shows the transaction of the aborted order as aborted in the timeline', async () => {
+  test('shows the transaction of the aborted order as aborted in the timeline', async () => {
     const program = path.resolve('test/e2e/exercises/programs/solutions.mjs')
     const timeline = path.join(temporaryFolder(), 'timeline.html')
     const command = [process.execPath, program, 'exactly-once', 'uncommitted']
