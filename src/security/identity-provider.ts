@@ -12,8 +12,9 @@ const REQUEST_TIMEOUT_MS = 10_000
 const MAX_REDIRECTS = 20
 
 /**
- * Returns the text of a JWKS. If the request fails, the runtime's `fetch` is tried too. Earlier
- * releases used only that, so a set-up may rely on its CAs, its proxy or a test's mock of it.
+ * Returns the text of a JWKS. Earlier releases used only the runtime's `fetch`, so a set-up may rely
+ * on its CAs, its proxy, its decompression or a test's mock of it. It cannot apply TLS settings, so
+ * it is tried last if there are any, and first otherwise.
  */
 export async function loadKeys(
   { webAccess, log }: { readonly webAccess?: () => WebAccess; readonly log: Logger },
@@ -26,13 +27,19 @@ export async function loadKeys(
   const web = webAccess?.()
   if (web === undefined) throw new Error('this broker cannot fetch HTTP URLs')
   if (url.protocol === 'data:') return (await web.fetchText(address, REQUEST_TIMEOUT_MS)) ?? ''
+  const settings = withJvmTruststore(options, web)
+  const hasTlsSettings = [...settings.keys()].some((name) => name.startsWith('ssl.'))
+  const tryFetch = () => web.fetchText(address, REQUEST_TIMEOUT_MS).catch(() => undefined)
+  const fetched = hasTlsSettings ? undefined : await tryFetch()
+  if (fetched !== undefined) return fetched
   try {
-    const tls = { ...providerTls(withJvmTruststore(options, web), read), checksHost: true }
+    const tls = { ...providerTls(settings, read), checksHost: true }
     const { status, body } = await callProvider(web, url, { method: 'GET', tls })
     if (status >= 300) throw new Error(`the server responded with HTTP status ${status}`)
+    if (!body.trim().startsWith('{')) throw new Error('the response is not a JSON object')
     return body.trim()
   } catch (error) {
-    const text = await web.fetchText(address, REQUEST_TIMEOUT_MS).catch(() => undefined)
+    const text = hasTlsSettings ? await tryFetch() : undefined
     if (text === undefined) throw error
     log.warn(
       `Loaded ${shownUrl(address)} with Node's fetch, because a request with Kafka's settings ` +

@@ -5,6 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import path from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { beforeEach, expect, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
@@ -26,6 +27,7 @@ const KEYS = JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] })
 const { broker: pem, caCertificate } = ownCertificates(['127.0.0.1'], Date.now())
 const TRUST = 'ssl.truststore.location="ca.pem"'
 const MOCKED_FETCH = `globalThis.fetch = async () => new Response('${KEYS}')`
+const MOCKED = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(MOCKED_FETCH)}` }
 let provider: string
 
 function signedToken(): string {
@@ -41,6 +43,8 @@ beforeEach(async () => {
     const location = { '/moved': 'keys', '/loop': '/loop', '/to-token': '/token' }[url]
     const body = { '/keys': KEYS, '/token': JSON.stringify({ access_token: signedToken() }) }[url]
     if (location) response.writeHead(307, { location }).end()
+    else if (url === '/gzip') response.setHeader('content-encoding', 'gzip').end(gzipSync(KEYS))
+    else if (url === '/other-keys') response.end('{"keys":[]}')
     else response.writeHead(body ? 200 : 404).end(body)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -95,7 +99,10 @@ sampledTest(7).each([
   ['/keys', '', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
   ['/keys', 'ssl.truststore.location="missing.pem"', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
   ['/keys', '', { NODE_TLS_REJECT_UNAUTHORIZED: '0' }],
-  ['/none', '', { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(MOCKED_FETCH)}` }],
+  ['/none', '', MOCKED],
+  ['/other-keys', '', { ...MOCKED, NODE_EXTRA_CA_CERTS: 'ca.pem' }],
+  ['/gzip', '', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
+  ['/gzip', TRUST, { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
 ])('loads the JWKS from %s with the options %j (case %#)', async (url, options, env) => {
   expect(await logIn(await start(BROKER, options, keysAt(url), env))).toBe('accepted')
 })
