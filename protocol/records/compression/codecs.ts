@@ -39,13 +39,16 @@ export class Codecs {
     maxBytes: number,
     maxBlocks = Infinity,
   ): Uint8Array | CodecFault {
+    const isLastOutput = bytes.buffer === this.#lastDecoder?.bytes.buffer
     this.#lastDecoder?.close()
     this.#lastDecoder = undefined
     if (codec === 0) return bytes
     // This call never pauses, so zlib can take gzip data of any size.
     const whole = codec === 1 ? gunzip(bytes, maxBytes) : undefined
     if (whole !== undefined) return whole
-    const decoder = (this.#lastDecoder = new StreamingDecoder(codec, bytes, maxBytes))
+    // The new decoder reuses the last output buffer, and must not overwrite its own input.
+    const input = isLastOutput ? Buffer.from(bytes) : bytes
+    const decoder = (this.#lastDecoder = new StreamingDecoder(codec, input, maxBytes))
     for (let blocks = 1; decoder.fault === undefined && decoder.next(0) >= 0; blocks++) {
       if (blocks > maxBlocks) decoder.fault = 'MESSAGE_TOO_LARGE'
     }

@@ -55,6 +55,15 @@ describe('decompress', () => {
     expect(sha256(result)).toBe(frame.sha256)
   })
 
+  test.each(COMPRESSING)('accepts its previous output as the input of codec %d', (inner) => {
+    const plain = text(500_000)
+    const once = codecs.compress(inner, plain)
+    for (const outer of COMPRESSING) {
+      const output = codecs.decompress(outer, codecs.compress(outer, once), CAP) as Uint8Array
+      expect(sha256(decompressed(inner, output))).toBe(sha256(plain))
+    }
+  })
+
   test('returns the input for codec 0 and rejects unknown codecs', () => {
     const bytes = Buffer.from('as it is')
     expect(codecs.decompress(0, bytes, CAP)).toBe(bytes)
