@@ -1,6 +1,6 @@
 // Logs one debug line per completed request, with the API, version, client, subject, outcome and
 // duration.
-import type { RequestTrace } from '../handlers/dispatch/dispatch.ts'
+import type { RequestTrace } from '../handlers/dispatch/pending-request.ts'
 import type { Logger } from '../../../base/logger.ts'
 
 export function requestTrace(log: Logger): RequestTrace {
