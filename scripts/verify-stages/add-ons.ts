@@ -185,6 +185,7 @@ export const ADD_ONS: readonly Stage[] = [
       'src/broker/handlers/00-produce.ts',
       'src/broker/handlers/produce/',
       'src/broker/handlers/01-fetch.ts',
+      'src/broker/handlers/fetch/',
       'src/broker/broker.ts',
       'bench/',
     ],
