@@ -1,4 +1,4 @@
-// The numbers with a special meaning in fields of Kafka's messages. ACL codes are in acls.ts.
+// The values with a special meaning in fields of Kafka's messages. ACL codes are in acls.ts.
 
 /** The resource types of configuration requests and Config records. */
 export const RESOURCE_TOPIC = 2
@@ -9,6 +9,9 @@ export const RESOURCE_GROUP = 32
 
 /** Samsa's own name of a broker resource. The ID of a group follows it (`serveInquiry`). */
 export const EVICTION_PREVIEW = 'samsa-eviction-preview:'
+
+/** The topic of the KRaft metadata log. Its only partition is 0. */
+export const METADATA_TOPIC = '__cluster_metadata'
 
 /** The origin of a value in a DescribeConfigs response. */
 export const CONFIG_SOURCE = {

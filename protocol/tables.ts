@@ -1,6 +1,7 @@
 // Lists every message with its kind. The list is used by `samsa protocol --json`, the comparison
 // with Apache Kafka's schemas, and tests that iterate over all messages.
 import { apiByKey, apis } from './api/index.ts'
+import { METADATA_TOPIC } from './codes.ts'
 import type { FieldTable, MessageTable } from './schema/compare.ts'
 import type { Member } from './schema/kind.ts'
 import type { Message } from './schema/message.ts'
@@ -56,7 +57,7 @@ export function messageEntries(): readonly MessageEntry[] {
       ...Object.values(control),
       ...Object.values(files),
     ]),
-    ...metadata('__cluster_metadata', metadataRecords),
+    ...metadata(METADATA_TOPIC, metadataRecords),
     ...metadata('__remote_log_metadata', remoteLogRecords),
     ...coordinator('__consumer_offsets', groupRecords),
     ...coordinator('__share_group_state', shareRecords),

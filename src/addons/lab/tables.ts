@@ -1,5 +1,6 @@
 // The state of a cluster as plain rows in a few tables, and the changes between two states. Changes
 // are reversible, so the history needs no snapshots.
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import type { Action, PollSettings } from './acts.ts'
 import { phrase } from './language.ts'
 
@@ -7,7 +8,7 @@ export type LeaderChangeCause = Election | 'preferred' | 'shutdown' | 'fenced' |
 type Election = 'in sync' | 'eligible' | 'last known' | 'unclean'
 
 /** The name of the metadata log in the tables. */
-export const METADATA = '__cluster_metadata-0'
+export const METADATA = `${METADATA_TOPIC}-0`
 
 /** Returns whether a topic is internal. Internal topics are shown only through their effects. */
 export function isInternal(name: string): boolean {

@@ -5,6 +5,7 @@ import { pushAll } from '../../../base/arrays.ts'
 import { type Random } from '../../../base/random.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { randomUuid, type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
 import { CLUSTER_NAME, type Permissions } from './authorizer.ts'
@@ -23,7 +24,6 @@ import { collisionKey, invalidTopicName } from './topic-name.ts'
 import type { ConfigValidators } from './validators.ts'
 
 export const MAX_PARTITIONS_PER_REQUEST = 10_000
-const CLUSTER_METADATA_TOPIC = '__cluster_metadata'
 
 /** The caller's permissions and controller mutation quota. */
 export type CreationPermissions = Pick<Permissions, 'authorize' | 'isAuthorized'> & {
@@ -58,7 +58,7 @@ export function createTopics(
   const mayCreate = (name: string): boolean =>
     mayCreateAll || permissions.authorize('CREATE', 'TOPIC', name)
   const creatable = request.topics.filter(
-    ({ name }) => names.get(name) === 1 && name !== CLUSTER_METADATA_TOPIC && mayCreate(name),
+    ({ name }) => names.get(name) === 1 && name !== METADATA_TOPIC && mayCreate(name),
   )
   const tooMany = tooManyPartitions(creatable, context.validators)
   const spellings = context.ignoresCase ? namesByLowerCase(state) : undefined
@@ -95,7 +95,7 @@ function rejectedNames(
     errorResult(name, apiError(errors.INVALID_REQUEST, 'Duplicate topic name.')),
   )
   const rejected = inHashMapOrder(single, stringHash).flatMap((name) => {
-    if (name === CLUSTER_METADATA_TOPIC) {
+    if (name === METADATA_TOPIC) {
       const text = `Creation of internal topic ${name} is prohibited.`
       return errorResult(name, apiError(errors.INVALID_REQUEST, text))
     }
@@ -110,7 +110,7 @@ function rejectedNames(
  * __cluster_metadata, because it also has a directory.
  */
 function namesByLowerCase(state: MetadataState): Map<string, string> {
-  const names = [CLUSTER_METADATA_TOPIC, ...state.topicsByName.keys()]
+  const names = [METADATA_TOPIC, ...state.topicsByName.keys()]
   return new Map(names.map((name) => [name.toLowerCase(), name]))
 }
 

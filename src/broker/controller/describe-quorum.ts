@@ -2,6 +2,7 @@
 // and the progress of each replica.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Voter, VoterEndpoint } from '../raft/control-records.ts'
@@ -11,7 +12,6 @@ import type { Progress } from '../raft/progress.ts'
 export type DescribeQuorumRequest = RequestOf<typeof DescribeQuorum>
 export type DescribeQuorumResponse = ResponseOf<typeof DescribeQuorum>
 
-const TOPIC = '__cluster_metadata'
 /** As in Apache Kafka, an observer that has not fetched for this long is no longer listed. */
 const OBSERVER_SESSION_MS = 300_000
 
@@ -48,7 +48,7 @@ export function describeQuorum(
 
 function isForMetadataLog({ topics }: DescribeQuorumRequest): boolean {
   const [topic] = topics
-  if (topics.length !== 1 || topic?.topicName !== TOPIC) return false
+  if (topics.length !== 1 || topic?.topicName !== METADATA_TOPIC) return false
   return topic.partitions.length === 1 && topic.partitions[0]!.partitionIndex === 0
 }
 

@@ -6,6 +6,7 @@ import type { Clock } from '../../../base/clock.ts'
 import { joinShortened } from '../../../base/number-text.ts'
 import type { Random } from '../../../base/random.ts'
 import { randomUuid, type Uuid } from '../../../base/uuid.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
@@ -29,7 +30,7 @@ import { encodeRecord } from './record-codec.ts'
 import { newRecord, type ValueOf } from './records.ts'
 import { featuresAtStart, NEWEST_RELEASED_LEVEL } from './releases.ts'
 
-export const METADATA_DIRECTORY = '__cluster_metadata-0'
+export const METADATA_DIRECTORY = `${METADATA_TOPIC}-0`
 export const BOOTSTRAP_CHECKPOINT = 'bootstrap.checkpoint'
 const DEFAULT_NODE_ID = 1
 

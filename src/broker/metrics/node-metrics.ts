@@ -3,6 +3,7 @@
 // Metrics for things that only Apache Kafka has, such as the queues between its threads, are always
 // zero.
 import { maxOf, minOf } from '../../../base/arrays.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/dispatch/node.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -108,7 +109,7 @@ function clusterMetrics(node: Node, image: MetadataImage): MetricFamily[] {
 }
 
 const METADATA_LOG = {
-  topics: [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }],
+  topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
 }
 
 function replicaMetrics(node: Node, image: MetadataImage, telemetry: Telemetry): MetricFamily[] {

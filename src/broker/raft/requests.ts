@@ -4,14 +4,13 @@
 import { BeginQuorumEpoch } from '../../../protocol/api/53-begin-quorum-epoch.ts'
 import { EndQuorumEpoch } from '../../../protocol/api/54-end-quorum-epoch.ts'
 import { Vote } from '../../../protocol/api/52-vote.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Unencodable } from '../../../protocol/wire/writer.ts'
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import type { VoterEndpoint } from './control-records.ts'
 import type { KafkaRaftClient } from './raft-client.ts'
 import * as rules from './quorum.ts'
-
-export const METADATA_TOPIC = '__cluster_metadata'
 
 interface VoterRequest {
   readonly clusterId: string

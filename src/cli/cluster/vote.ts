@@ -3,6 +3,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, connectClient } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
@@ -39,7 +40,7 @@ export async function enableDynamicQuorum(requesting: QuorumAccess): Promise<voi
 
 /** Resolves when the node has become a voter. Rejects with StartFailure on timeout. */
 export async function awaitVote(requesting: QuorumAccess, node: number): Promise<void> {
-  const topics = [{ topicName: '__cluster_metadata', partitions: [{ partitionIndex: 0 }] }]
+  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }]
   await withClient(requesting, async (client) => {
     const until = requesting.clock.monotonic() + TIMEOUT_MS
     while (requesting.clock.monotonic() < until) {

@@ -1,6 +1,7 @@
 // Decodes the records of the internal topics: offset commits, groups, transactions, share groups
 // and cluster metadata. Records of other topics are opaque.
 import { ownValue } from '../../../base/own-value.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import type { DecodedRecord } from '../../../protocol/records/index.ts'
 import * as control from '../../../protocol/state/control.ts'
 import {
@@ -15,8 +16,6 @@ import { decode } from '../../../protocol/schema/codec.ts'
 import type { Message } from '../../../protocol/schema/message.ts'
 import { int16At, int32At } from '../../../protocol/records/int.ts'
 import { MalformedFrame } from '../../../protocol/wire/reader.ts'
-
-export const METADATA_TOPIC = '__cluster_metadata'
 
 /**
  * Decodes a record of an internal topic. Returns undefined for other topics, and the type

@@ -1,6 +1,7 @@
 // `samsa log dump` prints the batches and records of a log, or the content of another file in a log
 // directory. For a data directory without --topic or --partition, it lists the partitions.
 import { size } from '../../../base/number-text.ts'
+import { METADATA_TOPIC } from '../../../protocol/codes.ts'
 import { COMPRESSION_TYPES, type BatchView } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/decode.ts'
@@ -8,7 +9,7 @@ import { join, nameOf, parentOf } from '../../../storage/fs/path.ts'
 import { BatchWalk } from '../../../storage/inspect/batch-walk.ts'
 import { partitionFiles } from '../../../storage/inspect/partition-files.ts'
 import * as names from '../../../storage/segment/segment-file.ts'
-import { METADATA_TOPIC, decodeContent, decodeControlRecord } from './decoded-record.ts'
+import { decodeContent, decodeControlRecord } from './decoded-record.ts'
 import type { LogRequest } from './command.ts'
 import { dumpOther } from './other-files.ts'
 import { overview } from './overview.ts'

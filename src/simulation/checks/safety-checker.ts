@@ -13,6 +13,7 @@ import { getOrCreate } from '../../../base/maps.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { LogFailure } from '../../../storage/segment/log-failure.ts'
 import type { BrokerInternals } from '../../broker/broker.ts'
+import { METADATA_DIRECTORY } from '../../broker/controller/format.ts'
 import type { PartitionImage } from '../../broker/controller/image.ts'
 import type { Partition } from '../../broker/partition/partition.ts'
 import type { Quorum } from '../../broker/raft/quorum.ts'
@@ -22,7 +23,7 @@ import type { Cluster } from '../cluster.ts'
 import { type CommittedLog, CompactedHistory, type ReplicaLog, History } from './history.ts'
 import { EventChecker } from './event-checker.ts'
 
-const METADATA_PATH = '/data/__cluster_metadata-0'
+const METADATA_PATH = `/data/${METADATA_DIRECTORY}`
 
 interface ReplicaObservation {
   highWatermark: number

@@ -17,6 +17,7 @@
 // discard their unsynced records.
 import { randomBelow, type Random, randomOf } from '../../../base/random.ts'
 import type { Survival } from '../../../storage/fs/memory-fs.ts'
+import { METADATA_DIRECTORY } from '../../broker/controller/format.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type { Cluster } from '../cluster.ts'
 import { findPair, loseDirectory, type ReplicaPair } from './lost-directory.ts'
@@ -229,7 +230,7 @@ export class Faults {
     cluster.killNow(node, (path) => {
       if (path === '') return 'written'
       const [, , partition, file] = path.split('/')
-      if (partition === '__cluster_metadata-0') return choose(file === undefined ? path : file)
+      if (partition === METADATA_DIRECTORY) return choose(file === undefined ? path : file)
       // Choose once per partition. Losing data from one segment but not the next would leave a hole
       // in the log, as in Apache Kafka.
       return isCalm || this.#isSynced(partition) ? choose(partition ?? '') : 'written'

@@ -9,6 +9,7 @@
 // permissions on the cluster. Permissions on individual resources are checked in
 // `src/broker/controller/`.
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
+import { METADATA_TOPIC } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import {
   type CallKind,
@@ -85,7 +86,7 @@ function isAlreadyTimedOut<Kind extends CallKind>(kind: Kind, request: RequestTo
   if (!('timeoutMs' in request) || request.timeoutMs > 0) return false
   const repeats = new Map<string, boolean>()
   for (const name of CALLS[kind].topics?.(request) ?? []) repeats.set(name, repeats.has(name))
-  return [...repeats].some(([name, isRepeated]) => !isRepeated && name !== '__cluster_metadata')
+  return [...repeats].some(([name, isRepeated]) => !isRepeated && name !== METADATA_TOPIC)
 }
 
 /**
