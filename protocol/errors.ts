@@ -464,3 +464,48 @@ function factsOf(name: ErrorName): ErrorFacts {
     since: since?.[0] ?? 'unknown',
   }
 }
+
+/** Apache Kafka's default messages (Errors.java), for the errors whose message Samsa uses. */
+export const defaultMessages = {
+  UNKNOWN_TOPIC_OR_PARTITION: 'This server does not host this topic-partition.',
+  NOT_LEADER_OR_FOLLOWER:
+    'For requests intended only for the leader, this error indicates that the broker is not the current leader. For requests intended for any replica, this error indicates that the broker is not a replica of the topic partition.',
+  COORDINATOR_LOAD_IN_PROGRESS: "The coordinator is loading and hence can't process requests.",
+  COORDINATOR_NOT_AVAILABLE: 'The coordinator is not available.',
+  NOT_COORDINATOR: 'This is not the correct coordinator.',
+  INVALID_GROUP_ID: 'The group id is invalid.',
+  TOPIC_AUTHORIZATION_FAILED: 'Topic authorization failed.',
+  GROUP_AUTHORIZATION_FAILED: 'Group authorization failed.',
+  CLUSTER_AUTHORIZATION_FAILED: 'Cluster authorization failed.',
+  TRANSACTIONAL_ID_AUTHORIZATION_FAILED: 'Transactional Id authorization failed.',
+  DELEGATION_TOKEN_AUTH_DISABLED: 'Delegation Token feature is not enabled.',
+  DELEGATION_TOKEN_NOT_FOUND: 'Delegation Token is not found on server.',
+  DELEGATION_TOKEN_OWNER_MISMATCH: 'Specified Principal is not valid Owner/Renewer.',
+  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED:
+    'Delegation Token requests are not allowed on PLAINTEXT/1-way SSL channels and on delegation token authenticated channels.',
+  DELEGATION_TOKEN_AUTHORIZATION_FAILED: 'Delegation Token authorization failed.',
+  DELEGATION_TOKEN_EXPIRED: 'Delegation Token is expired.',
+  INVALID_PRINCIPAL_TYPE: 'Supplied principalType is not supported.',
+  NON_EMPTY_GROUP: 'The group is not empty.',
+  GROUP_ID_NOT_FOUND: 'The group id does not exist.',
+  FENCED_LEADER_EPOCH: 'The leader epoch in the request is older than the epoch on the broker.',
+  PREFERRED_LEADER_NOT_AVAILABLE: 'The preferred leader was not available.',
+  ELIGIBLE_LEADERS_NOT_AVAILABLE: 'Eligible topic partition leaders are not available.',
+  ELECTION_NOT_NEEDED: 'Leader election not needed for topic partition.',
+  GROUP_SUBSCRIBED_TO_TOPIC:
+    'Deleting offsets of a topic is forbidden while the consumer group is actively subscribed to it.',
+  UNKNOWN_TOPIC_ID: 'This server does not host this topic ID.',
+} as const
+
+export type ErrorWithMessage = keyof typeof defaultMessages
+
+/** Returns the error fields of a response, with the default message. */
+export function defaultError(name: ErrorWithMessage): { errorCode: number; errorMessage: string } {
+  return { errorCode: errors[name], errorMessage: defaultMessages[name] }
+}
+
+/** Returns the default message of an error that is in `withMessage`, and the name of any other. */
+export function messageOrName(code: number, withMessage: readonly ErrorWithMessage[]): string {
+  const name = withMessage.find((candidate) => errors[candidate] === code)
+  return name === undefined ? errorName(code) : defaultMessages[name]
+}

@@ -3,7 +3,7 @@
 // another broker's configuration are rejected by the request handler, not here.
 import { pushAll } from '../../../base/arrays.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { apiError, type ApiError, NO_ERROR } from './api-error.ts'
+import { apiError, defaultApiError, type ApiError, NO_ERROR } from './api-error.ts'
 import { CLUSTER_NAME, type Permissions } from './authorizer.ts'
 import type { CallPermissions } from './call.ts'
 import {
@@ -199,11 +199,11 @@ function authorizationError(
 ): ApiError | undefined {
   if (resourceType === RESOURCE_TOPIC) {
     if (permissions.authorize('ALTER_CONFIGS', 'TOPIC', resourceName)) return undefined
-    return apiError(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
+    return defaultApiError('TOPIC_AUTHORIZATION_FAILED')
   }
   if (resourceType === RESOURCE_GROUP) {
     if (permissions.authorize('ALTER_CONFIGS', 'GROUP', resourceName)) return undefined
-    return apiError(errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.')
+    return defaultApiError('GROUP_AUTHORIZATION_FAILED')
   }
   if (permissions.authorize('ALTER_CONFIGS', 'CLUSTER', CLUSTER_NAME)) return undefined
   return apiError(errors.CLUSTER_AUTHORIZATION_FAILED, null)

@@ -1,4 +1,5 @@
 // The error code and message of a Kafka response.
+import { defaultMessages, errors, type ErrorWithMessage } from '../../../protocol/errors.ts'
 
 export interface ApiError {
   readonly code: number
@@ -11,4 +12,6 @@ export function apiError(code: number, message: string | null): ApiError {
   return { code, message }
 }
 
-export const NO_SUCH_TOPIC_PARTITION = 'This server does not host this topic-partition.'
+export function defaultApiError(name: ErrorWithMessage): ApiError {
+  return apiError(errors[name], defaultMessages[name])
+}

@@ -2,7 +2,7 @@
 // with its partitions and configuration.
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
-import { apiError, NO_SUCH_TOPIC_PARTITION, type ApiError } from './api-error.ts'
+import { apiError, defaultApiError, type ApiError } from './api-error.ts'
 import { CLUSTER_NAME } from './authorizer.ts'
 import type { CreationPermissions } from './create-topics.ts'
 import type { TopicImage } from './image.ts'
@@ -34,11 +34,11 @@ export function deleteTopics(
   const toDelete = new Map<Uuid, TopicImage>()
   for (const id of requested.ids) {
     const topic = state.topicsById.get(id)
-    if (topic === undefined) responses.push(errorResult(null, id, unknownTopicId()))
+    if (topic === undefined) responses.push(errorResult(null, id, UNKNOWN_ID))
     else if (permissions.mayDelete(topic.name)) toDelete.set(id, topic)
     else {
       const name = permissions.mayDescribe(topic.name) ? topic.name : null
-      responses.push(errorResult(name, id, notAuthorized()))
+      responses.push(errorResult(name, id, NOT_AUTHORIZED))
     }
   }
   for (const name of requested.names) {
@@ -70,11 +70,11 @@ function namedTopicError(
   topic: TopicImage | undefined,
   permissions: DeletionPermissions,
 ): ApiError | undefined {
-  if (!permissions.mayDescribe(name)) return notAuthorized()
+  if (!permissions.mayDescribe(name)) return NOT_AUTHORIZED
   if (topic === undefined) {
-    return apiError(errors.UNKNOWN_TOPIC_OR_PARTITION, NO_SUCH_TOPIC_PARTITION)
+    return defaultApiError('UNKNOWN_TOPIC_OR_PARTITION')
   }
-  return permissions.mayDelete(name) ? undefined : notAuthorized()
+  return permissions.mayDelete(name) ? undefined : NOT_AUTHORIZED
 }
 
 function requestedTopics(
@@ -120,13 +120,8 @@ function splitDuplicates(values: readonly string[]): {
   return { single, repeated }
 }
 
-function notAuthorized(): ApiError {
-  return apiError(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
-}
-
-function unknownTopicId(): ApiError {
-  return apiError(errors.UNKNOWN_TOPIC_ID, 'This server does not host this topic ID.')
-}
+const NOT_AUTHORIZED = defaultApiError('TOPIC_AUTHORIZATION_FAILED')
+const UNKNOWN_ID = defaultApiError('UNKNOWN_TOPIC_ID')
 
 function errorResult(name: string | null, topicId: Uuid, { code, message }: ApiError): Result {
   return { name, topicId, errorCode: code, errorMessage: message }

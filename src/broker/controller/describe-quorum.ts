@@ -3,7 +3,7 @@
 import { type Uuid, ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { METADATA_TOPIC } from '../../../protocol/codes.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Voter, VoterEndpoint } from '../raft/control-records.ts'
 import type { RaftStatus } from '../raft/raft-client.ts'
@@ -121,17 +121,8 @@ function replicaState(
 
 type PartitionError = Pick<Partition, 'errorCode' | 'errorMessage'>
 
-const UNKNOWN: PartitionError = {
-  errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
-  errorMessage: 'This server does not host this topic-partition.',
-}
-const NOT_LEADER: PartitionError = {
-  errorCode: errors.NOT_LEADER_OR_FOLLOWER,
-  errorMessage:
-    'For requests intended only for the leader, this error indicates that the broker is not the ' +
-    'current leader. For requests intended for any replica, this error indicates that the broker ' +
-    'is not a replica of the topic partition.',
-}
+const UNKNOWN: PartitionError = defaultError('UNKNOWN_TOPIC_OR_PARTITION')
+const NOT_LEADER: PartitionError = defaultError('NOT_LEADER_OR_FOLLOWER')
 
 function rejected(partitionIndex: number, rejection: PartitionError): Partition {
   const nothing = {

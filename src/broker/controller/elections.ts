@@ -2,7 +2,7 @@
 // (KIP-460), periodic preferred leader elections, and periodic unclean elections for leaderless
 // partitions.
 import { errors } from '../../../protocol/errors.ts'
-import { apiError, NO_ERROR, type ApiError } from './api-error.ts'
+import { apiError, defaultApiError, NO_ERROR, type ApiError } from './api-error.ts'
 import type { PartitionImage } from './image.ts'
 import type { ElectLeadersRequest, ElectLeadersResponse } from './messages.ts'
 import { electionOf, NO_LEADER, partitionChange } from './partition-change.ts'
@@ -64,18 +64,9 @@ function elect(
   return { error: isUnclean ? NO_ELIGIBLE_LEADER : PREFERRED_UNAVAILABLE }
 }
 
-const NOT_NEEDED = apiError(
-  errors.ELECTION_NOT_NEEDED,
-  'Leader election not needed for topic partition.',
-)
-const PREFERRED_UNAVAILABLE = apiError(
-  errors.PREFERRED_LEADER_NOT_AVAILABLE,
-  'The preferred leader was not available.',
-)
-const NO_ELIGIBLE_LEADER = apiError(
-  errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
-  'Eligible topic partition leaders are not available.',
-)
+const NOT_NEEDED = defaultApiError('ELECTION_NOT_NEEDED')
+const PREFERRED_UNAVAILABLE = defaultApiError('PREFERRED_LEADER_NOT_AVAILABLE')
+const NO_ELIGIBLE_LEADER = defaultApiError('ELIGIBLE_LEADERS_NOT_AVAILABLE')
 
 function isLedByPreferred({ leader, replicas }: PartitionImage): boolean {
   return leader === replicas[0]

@@ -1,6 +1,6 @@
 // Errors that fail a whole controller request, either before it reaches the controller or because
 // the controller cannot process it.
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 
 export interface RequestError {
   readonly errorCode: number
@@ -17,10 +17,7 @@ export const DISK_FULL: RequestError = {
 export const TIMED_OUT: RequestError = { errorCode: errors.REQUEST_TIMED_OUT, errorMessage: null }
 
 /** The client lacks a cluster permission that the request needs. */
-export const CLUSTER_UNAUTHORIZED: RequestError = {
-  errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
-  errorMessage: 'Cluster authorization failed.',
-}
+export const CLUSTER_UNAUTHORIZED: RequestError = defaultError('CLUSTER_AUTHORIZATION_FAILED')
 
 /** The request uses a field that the active controller's version does not support. */
 export const TOO_NEW: RequestError = {

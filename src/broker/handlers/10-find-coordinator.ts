@@ -3,7 +3,7 @@
 // request creates that topic.
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { COORDINATOR_TYPE } from '../../../protocol/codes.ts'
-import { errorName, errors } from '../../../protocol/errors.ts'
+import { defaultMessages, errors, messageOrName } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { partitionFor } from '../coordinator/partition-for.ts'
 import { coordinatorKey, parseCoordinatorKey } from '../coordinator/share/share-partition.ts'
@@ -108,16 +108,16 @@ function noCoordinator(key: string, errorCode: number): CoordinatorResult {
   return { key, errorCode, nodeId: -1, host: '', port: -1 }
 }
 
-/** These messages match Apache Kafka's, because librdkafka shows them to users. */
-const MESSAGES: ReadonlyMap<number, string> = new Map([
-  [errors.COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.'],
-  [errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.'],
-  [errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.'],
-  [errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'Transactional Id authorization failed.'],
-])
+/** These errors have Apache Kafka's messages, because librdkafka shows them to users. */
+const WITH_MESSAGE = [
+  'COORDINATOR_NOT_AVAILABLE',
+  'CLUSTER_AUTHORIZATION_FAILED',
+  'GROUP_AUTHORIZATION_FAILED',
+  'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
+] as const
 
 function toSingleKeyResponse({ errorCode, nodeId, host, port }: CoordinatorResult): Response {
-  const errorMessage = MESSAGES.get(errorCode) ?? errorName(errorCode)
+  const errorMessage = messageOrName(errorCode, WITH_MESSAGE)
   return { errorCode, errorMessage, nodeId, host, port, coordinators: [] }
 }
 
@@ -126,5 +126,5 @@ function toCoordinatorEntry(
 ): NonNullable<Response['coordinators']>[number] {
   // This is the only authorization error for which Apache Kafka sends a message in v4 and later.
   if (found.errorCode !== errors.CLUSTER_AUTHORIZATION_FAILED) return found
-  return { ...found, errorMessage: MESSAGES.get(found.errorCode)! }
+  return { ...found, errorMessage: defaultMessages.CLUSTER_AUTHORIZATION_FAILED }
 }

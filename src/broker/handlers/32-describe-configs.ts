@@ -2,7 +2,7 @@
 // KIP-569). It covers topics, brokers, groups, client metrics subscriptions and the root logger.
 import { DescribeConfigs } from '../../../protocol/api/32-describe-configs.ts'
 import { CONFIG_SOURCE } from '../../../protocol/codes.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import {
   describeBrokerConfigs,
@@ -79,14 +79,14 @@ function denialOf(
 ): ResourceError | undefined {
   if (resourceType === RESOURCE_TOPIC) {
     if (authorize(context, 'DESCRIBE_CONFIGS', 'TOPIC', resourceName)) return undefined
-    return resourceError(errors.TOPIC_AUTHORIZATION_FAILED, 'Topic authorization failed.')
+    return defaultError('TOPIC_AUTHORIZATION_FAILED')
   }
   if (resourceType === RESOURCE_GROUP) {
     if (authorize(context, 'DESCRIBE_CONFIGS', 'GROUP', resourceName)) return undefined
-    return resourceError(errors.GROUP_AUTHORIZATION_FAILED, 'Group authorization failed.')
+    return defaultError('GROUP_AUTHORIZATION_FAILED')
   }
   if (authorizeOnCluster(context, 'DESCRIBE_CONFIGS')) return undefined
-  return resourceError(errors.CLUSTER_AUTHORIZATION_FAILED, 'Cluster authorization failed.')
+  return defaultError('CLUSTER_AUTHORIZATION_FAILED')
 }
 
 interface ResourceError {

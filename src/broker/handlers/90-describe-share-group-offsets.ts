@@ -3,7 +3,7 @@
 import { gather } from '../../../base/gather.ts'
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeShareGroupOffsets } from '../../../protocol/api/90-describe-share-group-offsets.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { callerOf } from './groups/group-caller.ts'
 import { handle, type RequestContext } from './dispatch/handler.ts'
@@ -133,11 +133,7 @@ function describeTopic(
 }
 
 function unauthorizedTopic({ topicName, partitions }: Omit<RequestedTopic, 'groupId'>): Topic {
-  const why = {
-    ...NO_OFFSET,
-    errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
-    errorMessage: 'Topic authorization failed.',
-  }
+  const why = { ...NO_OFFSET, ...defaultError('TOPIC_AUTHORIZATION_FAILED') }
   const rejected = partitions.map((partitionIndex) => ({ partitionIndex, ...why }))
   return { topicName, topicId: ZERO_UUID, partitions: rejected }
 }

@@ -1,7 +1,7 @@
 // AlterShareGroupOffsets: sets the start offsets of a share group that has no members (KIP-932).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { AlterShareGroupOffsets } from '../../../protocol/api/91-alter-share-group-offsets.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { callerOf } from './groups/group-caller.ts'
 import { handle, type RequestContext } from './dispatch/handler.ts'
@@ -63,10 +63,7 @@ function unauthorizedTopic({
   topicName,
   partitions,
 }: RequestedTopic): Response['responses'][number] {
-  const why = {
-    errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
-    errorMessage: 'Topic authorization failed.',
-  }
+  const why = defaultError('TOPIC_AUTHORIZATION_FAILED')
   const all = partitions.map(({ partitionIndex }) => ({ partitionIndex, ...why }))
   return { topicName, topicId: ZERO_UUID, partitions: all }
 }

@@ -2,7 +2,7 @@
 // members (KIP-932).
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../protocol/schema/message.ts'
 import { callerOf } from './groups/group-caller.ts'
 import { handle, type RequestContext } from './dispatch/handler.ts'
@@ -26,8 +26,7 @@ export const deleteShareGroupOffsets = handle(
     const hidden = topics.rejected.map(({ topicName }) => ({
       topicName,
       topicId: ZERO_UUID,
-      errorCode: errors.TOPIC_AUTHORIZATION_FAILED,
-      errorMessage: 'Topic authorization failed.',
+      ...defaultError('TOPIC_AUTHORIZATION_FAILED'),
     }))
     const later = context.defer()
     const caller = callerOf(context)

@@ -1,6 +1,5 @@
-// Formats errors and numbers as Apache Kafka's tools print them, with Java's exception names and
-// number formats.
-import { errorName } from '../../../protocol/errors.ts'
+// Formats errors as Apache Kafka's tools print them, with Java's exception names.
+import { errorName, messageOrName } from '../../../protocol/errors.ts'
 
 /** The exception names that cannot be derived from the name of the error code. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
@@ -13,31 +12,27 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   NON_EMPTY_GROUP: 'GroupNotEmpty',
 }
 
-/** Apache Kafka's default messages, for errors that brokers send without a message. */
-const MESSAGES: Readonly<Record<string, string>> = {
-  DELEGATION_TOKEN_AUTH_DISABLED: 'Delegation Token feature is not enabled.',
-  DELEGATION_TOKEN_NOT_FOUND: 'Delegation Token is not found on server.',
-  DELEGATION_TOKEN_OWNER_MISMATCH: 'Specified Principal is not valid Owner/Renewer.',
-  DELEGATION_TOKEN_REQUEST_NOT_ALLOWED:
-    'Delegation Token requests are not allowed on PLAINTEXT/1-way SSL channels and on delegation ' +
-    'token authenticated channels.',
-  DELEGATION_TOKEN_AUTHORIZATION_FAILED: 'Delegation Token authorization failed.',
-  DELEGATION_TOKEN_EXPIRED: 'Delegation Token is expired.',
-  INVALID_PRINCIPAL_TYPE: 'Supplied principalType is not supported.',
-  GROUP_AUTHORIZATION_FAILED: 'Group authorization failed.',
-  GROUP_ID_NOT_FOUND: 'The group id does not exist.',
-  GROUP_SUBSCRIBED_TO_TOPIC:
-    'Deleting offsets of a topic is forbidden while the consumer group is actively subscribed to it.',
-  INVALID_GROUP_ID: 'The group id is invalid.',
-  NON_EMPTY_GROUP: 'The group is not empty.',
-  TOPIC_AUTHORIZATION_FAILED: 'Topic authorization failed.',
-  UNKNOWN_TOPIC_OR_PARTITION: 'This server does not host this topic-partition.',
-}
+/** The errors for which the tools print the default message if the broker sends none. */
+const WITH_MESSAGE = [
+  'DELEGATION_TOKEN_AUTH_DISABLED',
+  'DELEGATION_TOKEN_NOT_FOUND',
+  'DELEGATION_TOKEN_OWNER_MISMATCH',
+  'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED',
+  'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
+  'DELEGATION_TOKEN_EXPIRED',
+  'INVALID_PRINCIPAL_TYPE',
+  'GROUP_AUTHORIZATION_FAILED',
+  'GROUP_ID_NOT_FOUND',
+  'GROUP_SUBSCRIBED_TO_TOPIC',
+  'INVALID_GROUP_ID',
+  'NON_EMPTY_GROUP',
+  'TOPIC_AUTHORIZATION_FAILED',
+  'UNKNOWN_TOPIC_OR_PARTITION',
+] as const
 
 /** Returns the default message for an error code, or the code's name if there is none. */
 export function defaultMessage(errorCode: number): string {
-  const code = errorName(errorCode)
-  return MESSAGES[code] ?? code
+  return messageOrName(errorCode, WITH_MESSAGE)
 }
 
 /**

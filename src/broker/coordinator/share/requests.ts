@@ -1,6 +1,6 @@
 // Handles the requests that initialize, read, write, summarize and delete the state of one share
 // partition. The errors, and the order of the checks, match Apache Kafka.
-import { errors } from '../../../../protocol/errors.ts'
+import { defaultError, errors } from '../../../../protocol/errors.ts'
 import {
   errorResponse,
   type ShareCallKind,
@@ -77,18 +77,12 @@ function invalid(errorMessage: string): StateError {
   return { errorCode: errors.INVALID_REQUEST, errorMessage }
 }
 
-const FENCED_LEADER: StateError = {
-  errorCode: errors.FENCED_LEADER_EPOCH,
-  errorMessage: 'The leader epoch in the request is older than the epoch on the broker.',
-}
+const FENCED_LEADER: StateError = defaultError('FENCED_LEADER_EPOCH')
 const FENCED_STATE: StateError = {
   errorCode: errors.FENCED_STATE_EPOCH,
   errorMessage: 'The coordinator rejected the request because the state epoch did not match.',
 }
-const UNKNOWN_PARTITION: StateError = {
-  errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
-  errorMessage: 'This server does not host this topic-partition.',
-}
+const UNKNOWN_PARTITION: StateError = defaultError('UNKNOWN_TOPIC_OR_PARTITION')
 const TOO_LARGE: StateError = {
   errorCode: errors.UNKNOWN_SERVER_ERROR,
   errorMessage:

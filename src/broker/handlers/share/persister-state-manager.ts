@@ -8,7 +8,7 @@ import { ReadShareGroupState } from '../../../../protocol/api/84-read-share-grou
 import { WriteShareGroupState } from '../../../../protocol/api/85-write-share-group-state.ts'
 import { DeleteShareGroupState } from '../../../../protocol/api/86-delete-share-group-state.ts'
 import { ReadShareGroupStateSummary } from '../../../../protocol/api/87-read-share-group-state-summary.ts'
-import { errorName, errors } from '../../../../protocol/errors.ts'
+import { defaultError, errorName, errors } from '../../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../../protocol/schema/message.ts'
 import {
   errorResponse,
@@ -203,10 +203,7 @@ const APIS = {
   summary: ReadShareGroupStateSummary,
 } as const
 
-const UNAVAILABLE = {
-  errorCode: errors.COORDINATOR_NOT_AVAILABLE,
-  errorMessage: 'The coordinator is not available.',
-}
+const UNAVAILABLE = defaultError('COORDINATOR_NOT_AVAILABLE')
 const UNREACHABLE = {
   errorCode: errors.NETWORK_EXCEPTION,
   errorMessage: 'The share coordinator cannot be reached.',

@@ -2,7 +2,7 @@
 // coordinators (KIP-932). Each share partition in a request is processed separately.
 import { gather } from '../../../../base/gather.ts'
 import type { Uuid } from '../../../../base/uuid.ts'
-import { errors } from '../../../../protocol/errors.ts'
+import { defaultError } from '../../../../protocol/errors.ts'
 import {
   errorResponse,
   type ShareCallKind,
@@ -28,10 +28,7 @@ interface Response<Kind extends ShareCallKind> {
   readonly results: readonly Result<Kind>[]
 }
 
-const REJECTED = {
-  errorCode: errors.CLUSTER_AUTHORIZATION_FAILED,
-  errorMessage: 'Cluster authorization failed.',
-}
+const REJECTED = defaultError('CLUSTER_AUTHORIZATION_FAILED')
 
 export function shareStateHandler<Kind extends ShareCallKind>(kind: Kind) {
   return (

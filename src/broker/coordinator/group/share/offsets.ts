@@ -2,7 +2,7 @@
 // DeleteShareGroupOffsets (API 92), and prepares the deletion of a share group. The offsets
 // themselves are part of the state that the share coordinator stores.
 import { ZERO_UUID } from '../../../../../base/uuid.ts'
-import { errors } from '../../../../../protocol/errors.ts'
+import { defaultError, defaultMessages, errors } from '../../../../../protocol/errors.ts'
 import { runOrRollBack } from '../modern/attempt.ts'
 import { draftOf } from '../modern/draft.ts'
 import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
@@ -22,11 +22,8 @@ import { startDeletion, startInitializeTimers, writeInitializing } from './state
 type Response<Kind extends keyof ShareGroupExchange> = ShareGroupExchange[Kind]['response']
 
 const SUCCESS = { errorCode: errors.NONE, errorMessage: null }
-const UNKNOWN = {
-  errorCode: errors.UNKNOWN_TOPIC_OR_PARTITION,
-  errorMessage: 'This server does not host this topic-partition.',
-}
-const NOT_EMPTY = groupError(errors.NON_EMPTY_GROUP, 'The group is not empty.')
+const UNKNOWN = defaultError('UNKNOWN_TOPIC_OR_PARTITION')
+const NOT_EMPTY = groupError(errors.NON_EMPTY_GROUP, defaultMessages.NON_EMPTY_GROUP)
 
 /** Handles AlterShareGroupOffsets. Creates the group if it does not exist. */
 export function alterOffsets(
