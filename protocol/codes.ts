@@ -13,6 +13,11 @@ export const EVICTION_PREVIEW = 'samsa-eviction-preview:'
 /** The topic of the KRaft metadata log. Its only partition is 0. */
 export const METADATA_TOPIC = '__cluster_metadata'
 
+/** The DescribeQuorum request for the metadata log. */
+export const METADATA_LOG = {
+  topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
+}
+
 /** The origin of a value in a DescribeConfigs response. */
 export const CONFIG_SOURCE = {
   topic: 1,

@@ -5,7 +5,7 @@ import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { DescribeLogDirs } from '../../../protocol/api/35-describe-log-dirs.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
-import { METADATA_TOPIC } from '../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { Client } from '../../client/index.ts'
@@ -63,10 +63,6 @@ async function bytesOn(client: Client, to: number): Promise<number | null> {
     // The node is down or rejected the request.
     return null
   }
-}
-
-const METADATA_LOG = {
-  topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
 }
 
 const QUORUM_TIMEOUT = { timeoutMs: 3000 }

@@ -3,7 +3,7 @@
 // Metrics for things that only Apache Kafka has, such as the queues between its threads, are always
 // zero.
 import { maxOf, minOf } from '../../../base/arrays.ts'
-import { METADATA_TOPIC } from '../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../protocol/codes.ts'
 import type { MetadataImage, PartitionImage } from '../controller/image.ts'
 import type { Node } from '../handlers/dispatch/node.ts'
 import type { Partition } from '../partition/partition.ts'
@@ -106,10 +106,6 @@ function clusterMetrics(node: Node, image: MetadataImage): MetricFamily[] {
       elsewhere,
     ),
   ]
-}
-
-const METADATA_LOG = {
-  topics: [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }],
 }
 
 function replicaMetrics(node: Node, image: MetadataImage, telemetry: Telemetry): MetricFamily[] {

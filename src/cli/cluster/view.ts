@@ -5,7 +5,7 @@ import { groupBy } from '../../../base/maps.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_TOPIC } from '../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { Client, LATEST } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -148,9 +148,7 @@ export class Observer {
 type Topics = Awaited<ReturnType<Client['metadata']>>['topics']
 
 async function controllerOf(client: Client, { nodes }: LauncherStatus): Promise<ControllerView> {
-  const partitions = [{ partitionIndex: 0 }]
-  const draft = { topics: [{ topicName: METADATA_TOPIC, partitions }] }
-  const response = await client.send(DescribeQuorum, draft)
+  const response = await client.send(DescribeQuorum, METADATA_LOG)
   const found = response.topics[0]?.partitions[0]
   const voters = found?.currentVoters ?? []
   const hasOthers = voters.some(({ replicaId }) => !nodes.some(({ id }) => id === replicaId))

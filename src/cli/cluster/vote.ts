@@ -3,7 +3,7 @@
 import type { Clock } from '../../../base/clock.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
 import { UpdateFeatures } from '../../../protocol/api/57-update-features.ts'
-import { METADATA_TOPIC } from '../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
 import { type Client, connectClient } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
@@ -40,11 +40,10 @@ export async function enableDynamicQuorum(requesting: QuorumAccess): Promise<voi
 
 /** Resolves when the node has become a voter. Rejects with StartFailure on timeout. */
 export async function awaitVote(requesting: QuorumAccess, node: number): Promise<void> {
-  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }]
   await withClient(requesting, async (client) => {
     const until = requesting.clock.monotonic() + TIMEOUT_MS
     while (requesting.clock.monotonic() < until) {
-      const response = await client.send(DescribeQuorum, { topics })
+      const response = await client.send(DescribeQuorum, METADATA_LOG)
       const voters = response.topics[0]?.partitions[0]?.currentVoters ?? []
       if (voters.some(({ replicaId }) => replicaId === node)) return
       await requesting.pause(POLL_INTERVAL_MS)

@@ -2,7 +2,7 @@
 // controller quorum, and adds or removes voters.
 import { ZERO_UUID } from '../../../base/uuid.ts'
 import { DescribeQuorum } from '../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_TOPIC } from '../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../protocol/codes.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ResponseOf } from '../../../protocol/schema/message.ts'
 import type { CommandContext } from '../shared/context.ts'
@@ -74,9 +74,7 @@ export async function metadataQuorum(
   }
   if (options.has('status')) options.ignore('human-readable', 'with --status')
   return withToolClient(context, requestedControllers(options), async (client) => {
-    const partitions = [{ partitionIndex: 0 }]
-    const topics = [{ topicName: METADATA_TOPIC, partitions }]
-    const response = await client.send(DescribeQuorum, { topics })
+    const response = await client.send(DescribeQuorum, METADATA_LOG)
     const state = response.topics[0]?.partitions[0]
     const errorCode = response.errorCode || (state?.errorCode ?? errors.UNKNOWN_SERVER_ERROR)
     if (errorCode !== errors.NONE) throw new ToolError(javaError(errorCode, null))

@@ -9,7 +9,7 @@ import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { DescribeLogDirs } from '../../../../protocol/api/35-describe-log-dirs.ts'
 import { ListPartitionReassignments } from '../../../../protocol/api/46-list-partition-reassignments.ts'
 import { DescribeQuorum } from '../../../../protocol/api/55-describe-quorum.ts'
-import { METADATA_TOPIC } from '../../../../protocol/codes.ts'
+import { METADATA_LOG } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { describeTopicConfigs } from '../../../client/configs.ts'
 import { type Client, ClientError, connectClient, KafkaError } from '../../../client/index.ts'
@@ -126,8 +126,7 @@ function normalizeHost(host: string): string {
 }
 
 async function quorumOf(client: Client) {
-  const topics = [{ topicName: METADATA_TOPIC, partitions: [{ partitionIndex: 0 }] }]
-  const response = await client.send(DescribeQuorum, { topics })
+  const response = await client.send(DescribeQuorum, METADATA_LOG)
   const quorum = response.topics[0]?.partitions[0]
   const errorCode = quorum?.errorCode ?? response.errorCode
   if (quorum === undefined || errorCode !== errors.NONE) {
