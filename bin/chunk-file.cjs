@@ -1,7 +1,7 @@
 // A file of named chunks that can be read separately. dist/cli.cjs and its code cache have this
 // format. The first line is a comment with a JSON header, and the chunks follow in its order.
 'use strict'
-const { closeSync, openSync, readSync } = require('node:fs')
+const { closeSync, fstatSync, openSync, readSync } = require('node:fs')
 
 const MAX_HEADER_BYTES = 32 * 1024
 
@@ -13,11 +13,20 @@ function joinChunks(chunks, note) {
   return Buffer.concat([header, ...chunks.map(([, bytes]) => bytes)])
 }
 
-/** The file stays open, so that a new build cannot change the code of a running process. */
+/**
+ * The file stays open, so that a new build cannot change the code of a running process. `detach`
+ * reads it into memory and closes it.
+ */
 function openChunks(file) {
   const descriptor = openSync(file, 'r')
-  const close = () => closeSync(descriptor)
+  let content
+  const close = () => content ?? closeSync(descriptor)
+  const detach = () => {
+    content = read({ position: 0, length: fstatSync(descriptor).size })
+    closeSync(descriptor)
+  }
   const read = ({ position, length }) => {
+    if (content !== undefined) return content.subarray(position, position + length)
     const bytes = Buffer.allocUnsafe(length)
     let end = 0
     for (let got = 1; got > 0 && end < length; end += got) {
@@ -34,7 +43,7 @@ function openChunks(file) {
       entries.set(entry[0], { position, length: entry[1], note: entry[2] })
       position += entry[1]
     }
-    return { note, entries, read, close }
+    return { note, entries, read, close, detach }
   } catch (error) {
     close()
     throw error

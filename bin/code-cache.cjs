@@ -32,6 +32,7 @@ const REWRITE_RATIO = 1.05
  * Runs the first named chunk of `file`, and returns its exports and a `keep` function. `keep` saves the
  * compiled code in `directory`, if there is one, unless the code came from the cache and little more
  * was compiled. Cache errors are ignored, and the chunks are then compiled as usual.
+ * `closeFiles` reads the remaining chunks into memory.
  * `measure` returns how much has been compiled, and is given its result for the cached code.
  */
 function loadWithCodeCache(
@@ -80,7 +81,8 @@ function loadWithCodeCache(
   }
 
   const exports = requireChunk([...source.entries.keys()].find((name) => name !== ''))
-  return { exports, isFromCache, keep: () => attempt(keep) }
+  const closeFiles = () => [source, cache].forEach((chunks) => chunks?.detach())
+  return { exports, isFromCache, keep: () => attempt(keep), closeFiles }
 }
 
 /** Returns undefined if the cache is disabled or the user has no home, as in some containers. */
@@ -109,12 +111,13 @@ function attempt(action) {
 
 /**
  * The note is a hash of the build, because all files in tarballs have the same time. The time
- * detects an edit after the build, and the tag stands for V8's version and flags.
+ * detects an edit after the build, and the tag stands for V8's version and flags. Cached code
+ * contains its file's path, which stack traces show, so each copy of the package has its own cache.
  */
 function cacheName(file, { note }) {
   const { mtimeMs } = statSync(file)
   const runtime = [process.version, process.arch, attempt(cachedDataVersionTag)]
-  return [path.basename(file), note, Math.round(mtimeMs), ...runtime].join('-')
+  return [path.basename(file), crc32(file), note, Math.round(mtimeMs), ...runtime].join('-')
 }
 
 /** Each chunk has a checksum, because V8 runs corrupted cached code without noticing. */

@@ -4,6 +4,8 @@ export interface Loaded {
   readonly isFromCache: boolean
   /** Saves the compiled code, unless it came from the cache and little more was compiled. */
   keep(): void
+  /** Reads the remaining chunks into memory, and closes their files. */
+  closeFiles(): void
 }
 
 /** `measure` returns how much has been compiled, and is given its result for the cached code. */

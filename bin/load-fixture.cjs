@@ -9,8 +9,12 @@
  */
 const MAX_WRITES = 3
 
-/** Returns the bundle's exports. `imports` has the modules that it needs at once, by name. */
-function loadFixture(imports, url) {
+/**
+ * Returns the bundle's exports. `imports` has the modules that it needs at once, by name.
+ * `optional` names the modules of Node that only its optional features need.
+ */
+function loadFixture(imports, optional, url) {
+  for (const name of optional) imports[name] = builtIn(name)
   return canUseCodeCache() ? loadWithCache(imports) : loadAsModule(imports, url)
 }
 
@@ -28,12 +32,14 @@ function canUseCodeCache() {
 function loadWithCache(imports) {
   const own = process.getBuiltinModule('node:module').createRequire(module.filename)
   const { cacheDirectory, loadWithCodeCache } = own('./code-cache.cjs')
-  const { exports, keep } = loadWithCodeCache(
+  const { exports, keep, closeFiles } = loadWithCodeCache(
     own.resolve('../dist/fixture.cjs'),
     cacheDirectory(),
     (writes = 0) => Math.min(writes + 1, MAX_WRITES),
-    (name) => imports[name] ?? builtIn(name) ?? own(`../dist/${name}`),
+    (name) => imports[name] ?? own(`../dist/${name}`),
   )
+  // A program that clears `require.cache` loads the fixture many times.
+  closeFiles()
   // Vitest kills its workers, so the cache cannot be saved on exit.
   exports.stopListeners.add(function keepOnce() {
     exports.stopListeners.delete(keepOnce)
@@ -47,7 +53,7 @@ function loadAsModule(imports, url) {
   const loaded = new Map(Object.entries(imports))
   function requireChunk(name) {
     if (!loaded.has(name)) {
-      const chunk = { exports: builtIn(name) ?? {} }
+      const chunk = { exports: {} }
       chunks[name]?.(chunk, requireChunk, url)
       loaded.set(name, chunk.exports)
     }
@@ -56,11 +62,14 @@ function loadAsModule(imports, url) {
   return requireChunk('./fixture.js')
 }
 
-/** Returns a module of Node with its default export. Unlike `require`, this outlives a Jest test. */
+/**
+ * Returns a copy of a module of Node, so that a later mock does not apply, as with `import`. An
+ * import would also run the module's getters, and that of `http.WebSocket` loads a large library.
+ */
 function builtIn(name) {
-  if (!name.startsWith('node:')) return undefined
   const exports = process.getBuiltinModule(name)
-  return Object.create(exports, { default: { value: exports } })
+  const copy = Object.getOwnPropertyDescriptors(exports)
+  return Object.create(null, { ...copy, default: { value: exports } })
 }
 
 // Vite's SSR loader runs this file as an ES module. The library then requires it instead.

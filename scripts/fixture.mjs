@@ -45,12 +45,14 @@ export async function buildFixture(esbuild, library, commonJs) {
     .flatMap(({ imports }) => imports.filter((one) => one.path.endsWith('.cjs')))
     .map(({ path: name }) => `exports["${name}"] = (to) => (to.exports = require("${name}"));\n`)
   writeFileSync('dist/fixture.cjs', [program, ...new Set(bundles)].join(''))
-  // Only Node's modules and the separate bundles can be loaded on demand.
-  const others = Object.values(outputs)
-    .flatMap(({ imports }) => imports.filter((one) => one.external).map((one) => one.path))
-    .filter((name) => !/^node:|\.cjs$/.test(name))
+  // The library imports everything but the separate bundles and the optional modules of Node.
+  const external = Object.values(outputs).flatMap(({ imports }) =>
+    imports.filter((one) => one.external).map((one) => one.path),
+  )
+  const others = external.filter((name) => !/^node:|\.cjs$/.test(name))
   const imported = [...new Set([...staticImports(outputs, OUTPUT), ...others])]
-  const loader = loaderOf(imported, outputs[OUTPUT].exports)
+  const optional = external.filter((name) => name.startsWith('node:') && !imported.includes(name))
+  const loader = loaderOf(imported, [...new Set(optional)], outputs[OUTPUT].exports)
   return { metafile, plugin: replaceEntry(loader) }
 }
 
@@ -91,14 +93,14 @@ function staticImports(outputs, chunk) {
 }
 
 /** Returns the source of a module that has the exports of ENTRY, and takes them from the bundle. */
-function loaderOf(imported, exported) {
+function loaderOf(imported, optional, exported) {
   return `${imported.map((name, n) => `import * as module${n} from '${name}'`).join('\n')}
     import { loadFixture } from '${LOADER}'
     import { createRequire } from 'node:module'
     const load = loadFixture ?? createRequire(import.meta.url)('${LOADER}').loadFixture
     export const { ${exported.join(', ')} } = load({
       ${imported.map((name, n) => `'${name}': module${n}`).join(',\n')}
-    }, import.meta.url)`
+    }, ${JSON.stringify(optional)}, import.meta.url)`
 }
 
 function replaceEntry(contents) {

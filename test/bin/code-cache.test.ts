@@ -56,6 +56,25 @@ test('runs a chunk once, when it is required, even after a new build', () => {
   )
 })
 
+test('runs and caches chunks after it has closed its files', () => {
+  load().keep()
+  const second = load()
+  second.closeFiles()
+  rmSync(file)
+  expect(second.exports['require']('a')).toEqual({})
+  second.keep()
+  expect(readFileSync(path.join(cache, readdirSync(cache)[0]!), 'latin1')).toContain('["a",')
+})
+
+test('does not use the cache of an identical copy, whose path a stack trace would show', () => {
+  utimesSync(file, 1, 1)
+  load().keep()
+  file = path.join(mkdtempSync(path.join(home, 'copy-')), 'program.cjs')
+  write(42)
+  utimesSync(file, 1, 1)
+  expect(load().isFromCache).toBe(false)
+})
+
 test('adds a new chunk to the cache, and keeps those that a run does not load', () => {
   load().keep()
   const second = load()

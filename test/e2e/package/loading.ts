@@ -53,6 +53,9 @@ async function checkCache(node: Node, directory: string): Promise<void> {
   step('samsa and samsa/testing share their errors, and synchronous methods return their results')
   step('the fixture has readable stack traces, and does not change how other modules load')
 
+  assert.equal(await node(['reloaded.cjs']), 'done\n')
+  step('it ignores a later mock of node:tls, and keeps no file open when it is loaded again')
+
   const damaged = readFileSync(file).fill(0xff, 100_000, 200_000)
   writeFileSync(file, damaged)
   await node(['program.mjs'])
