@@ -504,8 +504,8 @@ export function defaultError(name: ErrorWithMessage): { errorCode: number; error
   return { errorCode: errors[name], errorMessage: defaultMessages[name] }
 }
 
-/** Returns the default message of an error that is in `withMessage`, and the name of any other. */
-export function messageOrName(code: number, withMessage: readonly ErrorWithMessage[]): string {
-  const name = withMessage.find((candidate) => errors[candidate] === code)
-  return name === undefined ? errorName(code) : defaultMessages[name]
+/** Returns the default message of an error, or its name if the table has no message for it. */
+export function defaultMessage(code: number): string {
+  const name = errorName(code)
+  return Object.hasOwn(defaultMessages, name) ? defaultMessages[name as ErrorWithMessage] : name
 }

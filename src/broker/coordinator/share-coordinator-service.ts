@@ -1,7 +1,7 @@
 // This broker's share coordinator. It runs one shard for each partition of __share_group_state that
 // the broker leads, and routes each request to the shard that owns the share partition.
 import type { Uuid } from '../../../base/uuid.ts'
-import { messageOrName } from '../../../protocol/errors.ts'
+import { defaultMessage } from '../../../protocol/errors.ts'
 import { partitionFor } from './partition-for.ts'
 import {
   errorResponse,
@@ -83,7 +83,7 @@ export class ShareCoordinatorService {
     const input = (token: number): ShareRequest => ({ kind, token, of, request }) as ShareRequest
     this.#shards.submit(this.partitionOf(of), input, ({ errorCode, response }) => {
       if (response !== null) return onResponse(response)
-      const errorMessage = `Unable to ${ACTIONS[kind]}: ${messageOrName(errorCode, WITH_MESSAGE)}`
+      const errorMessage = `Unable to ${ACTIONS[kind]}: ${defaultMessage(errorCode)}`
       onResponse(errorResponse(kind, of.partition, { errorCode, errorMessage }))
     })
   }
@@ -121,9 +121,3 @@ const ACTIONS: { readonly [Kind in ShareCallKind]: string } = {
   delete: 'delete share group state',
   summary: 'read share group state summary',
 }
-
-const WITH_MESSAGE = [
-  'COORDINATOR_LOAD_IN_PROGRESS',
-  'COORDINATOR_NOT_AVAILABLE',
-  'NOT_COORDINATOR',
-] as const

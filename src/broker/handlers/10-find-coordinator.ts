@@ -3,7 +3,7 @@
 // request creates that topic.
 import { FindCoordinator } from '../../../protocol/api/10-find-coordinator.ts'
 import { COORDINATOR_TYPE } from '../../../protocol/codes.ts'
-import { defaultMessages, errors, messageOrName } from '../../../protocol/errors.ts'
+import { defaultMessages, errors, defaultMessage } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'
 import { partitionFor } from '../coordinator/partition-for.ts'
 import { coordinatorKey, parseCoordinatorKey } from '../coordinator/share/share-partition.ts'
@@ -108,16 +108,9 @@ function noCoordinator(key: string, errorCode: number): CoordinatorResult {
   return { key, errorCode, nodeId: -1, host: '', port: -1 }
 }
 
-/** These errors have Apache Kafka's messages, because librdkafka shows them to users. */
-const WITH_MESSAGE = [
-  'COORDINATOR_NOT_AVAILABLE',
-  'CLUSTER_AUTHORIZATION_FAILED',
-  'GROUP_AUTHORIZATION_FAILED',
-  'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
-] as const
-
 function toSingleKeyResponse({ errorCode, nodeId, host, port }: CoordinatorResult): Response {
-  const errorMessage = messageOrName(errorCode, WITH_MESSAGE)
+  // librdkafka shows this message to users.
+  const errorMessage = defaultMessage(errorCode)
   return { errorCode, errorMessage, nodeId, host, port, coordinators: [] }
 }
 

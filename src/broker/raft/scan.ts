@@ -97,7 +97,7 @@ interface ScanState {
 
 /**
  * Returns the latest epoch that a snapshot can have, given the first batch that reaches its end.
- * Release 3bb4d580 named a snapshot after the current epoch if it ended with a control record. That
+ * Version 0.2.0 named a snapshot after the current epoch if it ended with a control record. That
  * record has the true epoch, and if the log starts after it, the next batch gives an upper bound.
  * An earlier epoch in any other batch means that the log has diverged from a downloaded snapshot.
  */

@@ -1,6 +1,6 @@
 // Implements kafka-share-groups --delete, --delete-offsets and --reset-offsets.
 import { DeleteShareGroupOffsets } from '../../../protocol/api/92-delete-share-group-offsets.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultMessage, errors } from '../../../protocol/errors.ts'
 import { sendToGroupCoordinator, type ListedGroup } from '../../client/admin.ts'
 import {
   type Client,
@@ -14,7 +14,7 @@ import type { CommandContext } from '../shared/context.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
 import { deleteEach, failureToDelete, GROUP_ERRORS } from './delete-consumer-groups.ts'
 import { describeShareGroup, shareOffsets } from './describe-share-groups.ts'
-import { defaultMessage, javaError } from './java-error.ts'
+import { javaError } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { partitionsIn, rowsOf, tableOf } from './reset-offsets.ts'
 import { newOffsets, partitionsOf, targetIn } from './reset-targets.ts'

@@ -3,11 +3,11 @@
 import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, stringHash } from '../../../base/java-map.ts'
 import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
-import { errorName, errors } from '../../../protocol/errors.ts'
+import { defaultMessage, errorName, errors } from '../../../protocol/errors.ts'
 import { sendToGroupCoordinator, deleteGroup } from '../../client/admin.ts'
 import { type Client, KafkaError } from '../../client/index.ts'
 import { column, autoWidthColumn, tableText } from './columns.ts'
-import { defaultMessage, javaError } from './java-error.ts'
+import { javaError } from './java-error.ts'
 import { partitionsNamed } from './topic-partitions.ts'
 
 export async function deleteGroups(

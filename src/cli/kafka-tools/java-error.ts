@@ -1,5 +1,5 @@
 // Formats errors as Apache Kafka's tools print them, with Java's exception names.
-import { errorName, messageOrName } from '../../../protocol/errors.ts'
+import { errorName, defaultMessage } from '../../../protocol/errors.ts'
 
 /** The exception names that cannot be derived from the name of the error code. */
 const OTHER_NAMES: Readonly<Record<string, string>> = {
@@ -10,29 +10,6 @@ const OTHER_NAMES: Readonly<Record<string, string>> = {
   INVALID_TOPIC_EXCEPTION: 'InvalidTopic',
   NETWORK_EXCEPTION: 'Network',
   NON_EMPTY_GROUP: 'GroupNotEmpty',
-}
-
-/** The errors for which the tools print the default message if the broker sends none. */
-const WITH_MESSAGE = [
-  'DELEGATION_TOKEN_AUTH_DISABLED',
-  'DELEGATION_TOKEN_NOT_FOUND',
-  'DELEGATION_TOKEN_OWNER_MISMATCH',
-  'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED',
-  'DELEGATION_TOKEN_AUTHORIZATION_FAILED',
-  'DELEGATION_TOKEN_EXPIRED',
-  'INVALID_PRINCIPAL_TYPE',
-  'GROUP_AUTHORIZATION_FAILED',
-  'GROUP_ID_NOT_FOUND',
-  'GROUP_SUBSCRIBED_TO_TOPIC',
-  'INVALID_GROUP_ID',
-  'NON_EMPTY_GROUP',
-  'TOPIC_AUTHORIZATION_FAILED',
-  'UNKNOWN_TOPIC_OR_PARTITION',
-] as const
-
-/** Returns the default message for an error code, or the code's name if there is none. */
-export function defaultMessage(errorCode: number): string {
-  return messageOrName(errorCode, WITH_MESSAGE)
 }
 
 /**

@@ -2,7 +2,7 @@
 // offset differs from the requested one, it prints the same warning as Apache Kafka's tools.
 import { pushAll } from '../../../base/arrays.ts'
 import { inHashMapOrder, partitionHash } from '../../../base/java-map.ts'
-import { errors } from '../../../protocol/errors.ts'
+import { defaultMessage, errors } from '../../../protocol/errors.ts'
 import {
   type Client,
   type GroupOffsets,
@@ -12,7 +12,7 @@ import {
 } from '../../client/index.ts'
 import { durationMs } from '../../../base/duration.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { defaultMessage, javaError, JavaFailure } from './java-error.ts'
+import { javaError, JavaFailure } from './java-error.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
 import { rejectCombination } from './tool-client.ts'
 import { partitionsNamed } from './topic-partitions.ts'
