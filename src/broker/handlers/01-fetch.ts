@@ -66,7 +66,7 @@ class PendingFetch implements Fetcher, ReadWaiter, ParkedRequest {
   /** The limit on the total size of the records in the response. The first batch may exceed it. */
   readonly #maxBytes: number
   /**
-   * The high watermark of each of `#requested` when the wait began. Set only for a follower, and
+   * The high watermark of each of `#requested` at the first read. Set only for a follower, and
    * only if replica.selector.class sends consumers to followers.
    */
   #initialHighWatermarks: readonly number[] | undefined
@@ -102,16 +102,18 @@ class PendingFetch implements Fetcher, ReadWaiter, ParkedRequest {
 
   start(): Response | DeferredResponse<Response> {
     const results = this.#read()
-    // A follower's progress counts when its request arrives, even if the request then waits.
+    // A follower's progress counts when its request arrives, even if the request then waits. The
+    // high watermark follows at the end of this tick.
     this.follower?.recordProgress(results)
     if (this.#isReady(results) || this.request.maxWaitMs <= 0) return this.#respond(results)
     return this.#wait(results)
   }
 
   /**
-   * Step 2. Reads each partition from its fetch offset, up to the end that `isolation` allows and
-   * within the byte limits. The first partition that has records returns at least one whole batch,
-   * so that a large batch cannot block the client. The caller must send or release the records.
+   * Step 2. Authorizes each partition, and reads it from its fetch offset up to the end that
+   * `isolation` allows, within the byte limits. The first partition that has records returns at
+   * least one whole batch, so that a large batch cannot block the client. The caller must send or
+   * release the records.
    */
   #read(): PartitionResult[] {
     let bytesLeft = this.#maxBytes
@@ -129,20 +131,22 @@ class PendingFetch implements Fetcher, ReadWaiter, ParkedRequest {
 
   /** Whether these results are sent without waiting for maxWaitMs. */
   #isReady(results: readonly PartitionResult[]): boolean {
-    // A partition that does not exist or is not authorized does not end the wait for the others.
+    // A partition is unknown if it does not exist or the client may not read it.
     if (results.every(({ isUnknown }) => isUnknown)) return true
     // A follower that serves consumers needs a new high watermark now, not with the next records.
     const initial = this.#initialHighWatermarks
     if (initial?.some((previous, i) => results[i]!.response.highWatermark > previous)) return true
     let bytes = 0
     for (const { requested, response, availableBytes, isUnknown, hasLaterSegments } of results) {
+      // Its error does not end the wait for the other partitions.
       if (isUnknown) continue
-      // A read stops at the end of a segment, so waiting would not return more.
+      // A read stops at the end of a segment, so waiting would not return more of this partition.
       if (hasLaterSegments) return true
       // The client must act on an error, a diverging log or a redirect to another replica.
       if (response.errorCode !== errors.NONE || mustSend(response)) return true
       // The leader has deleted records that the follower still has.
       if (this.follower !== undefined && advancesLogStart(requested, response)) return true
+      // A batch that did not fit counts too, up to the partition's limit.
       bytes += availableBytes ?? 0
     }
     return bytes >= Math.min(this.request.minBytes, this.#maxBytes)
