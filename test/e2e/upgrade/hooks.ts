@@ -20,6 +20,7 @@ export const HOOKS = [
       'classes-load',
       'classes-save',
       'classes-extend',
+      'classes-audit',
       'classes-create',
       'last-outage',
     ],

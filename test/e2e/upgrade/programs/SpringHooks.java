@@ -25,6 +25,7 @@ public class SpringHooks {
       "classes-load", List.of(LoadsFirst.class, LoadsSecond.class),
       "classes-save", List.of(SavesFirst.class, SavesSecond.class),
       "classes-extend", List.of(ExtendsFirst.class, ExtendsSecond.class),
+      "classes-audit", List.of(AuditsFirst.class, AuditsSecond.class),
       "classes-create", List.of(CreatesFirst.class, CreatesSecond.class),
       "last-outage", List.of(Outage.class));
 
@@ -158,6 +159,34 @@ public class SpringHooks {
     @Test
     void second(TestKafka kafka) {
       assertEquals(1, kafka.records("in").size());
+    }
+  }
+
+  /** An extension of the second class causes a topic to be created, which its test creates too. */
+  @SpringBootTest(classes = KafkaAutoConfiguration.class)
+  @SamsaKafka(topics = "in", config = "broker.rack=audit")
+  abstract static class Audits {}
+
+  static class Auditor implements BeforeAllCallback {
+    @Override
+    public void beforeAll(ExtensionContext context) {
+      SpringExtension.getApplicationContext(context).getBean(TestKafka.class).produce("audit", "a");
+    }
+  }
+
+  static class AuditsFirst extends Audits {
+    @Test
+    void first() {}
+  }
+
+  @ExtendWith(Auditor.class)
+  static class AuditsSecond extends Audits {
+    @BeforeAll
+    static void setUp() {}
+
+    @Test
+    void second(TestKafka kafka) {
+      kafka.createTopic("audit", 3);
     }
   }
 

@@ -2,6 +2,7 @@ package dev.samsa.kafka;
 
 import java.lang.reflect.Method;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -22,6 +23,8 @@ class ManagedFixture implements AutoCloseable {
   private final Set<Method> sharedSetUp = new HashSet<>();
   /** The class whose set-up is not recorded yet, STARTUP, or null. */
   private String settingUp = STARTUP;
+  /** The topics before the extensions of that class ran, or null once its @BeforeAll starts. */
+  private List<String> topicsBeforeExtensions;
   /** The last class that had a set-up of its own, or null. */
   private volatile Class<?> lastSetUp;
   private volatile String removedRecordsAdvice = "";
@@ -57,8 +60,22 @@ class ManagedFixture implements AutoCloseable {
     return !keepsRecords && !kafka.hasSavedState();
   }
 
+  /** Starts a class's set-up early, so that its reset does not delete what extensions produce. */
+  final synchronized void beforeExtensions(Class<?> testClass, Method method) {
+    boolean followsTest = settingUp == null;
+    beforeSetUp(testClass, method);
+    if (followsTest && settingUp != null) {
+      topicsBeforeExtensions = topicNames();
+    }
+  }
+
   /** Separates a class's @BeforeAll method from the startup and from the tests of other classes. */
   final synchronized void beforeSetUp(Class<?> testClass, Method method) {
+    // The set-up's topics last as long as the context, but an extension's must not.
+    if (topicsBeforeExtensions != null && !topicsBeforeExtensions.equals(topicNames())) {
+      kafka.reset();
+    }
+    topicsBeforeExtensions = null;
     if (keepsRecords && STARTUP.equals(settingUp) && method.getDeclaringClass() != testClass) {
       sharedSetUp.add(method);
     }
@@ -117,6 +134,11 @@ class ManagedFixture implements AutoCloseable {
       kafka.control().post(path, Map.of("keepRecords", true));
     }
     settingUp = null;
+    topicsBeforeExtensions = null;
+  }
+
+  private List<String> topicNames() {
+    return kafka.control().get("/topics").strings("names");
   }
 
   @Override

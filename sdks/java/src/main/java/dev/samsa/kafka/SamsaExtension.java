@@ -7,7 +7,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
@@ -73,7 +72,7 @@ final class SamsaExtension
     AnnotationSupport.findAnnotatedMethods(
             context.getRequiredTestClass(), BeforeAll.class, HierarchyTraversalMode.TOP_DOWN)
         .stream().findFirst()
-        .ifPresent(first -> startSetUp(context, first, ManagedFixture::mayKeepExtensionRecords));
+        .ifPresent(first -> startSetUp(context, first, true));
   }
 
   /** Injects again, because @DirtiesContext can replace the fixture after beforeAll. */
@@ -87,20 +86,23 @@ final class SamsaExtension
         context.getRequiredTestClass(),
         context.getTestInstance().orElse(null),
         () -> fixtureOf(context).kafka());
-    startSetUp(context, method.getExecutable(), fixture -> true);
+    startSetUp(context, method.getExecutable(), false);
     invocation.proceed();
   }
 
-  private static void startSetUp(
-      ExtensionContext context, Method method, Predicate<ManagedFixture> isDue) {
+  private static void startSetUp(ExtensionContext context, Method method, boolean isEarly) {
     // Loading a Spring context here would be too early if the method prepares its environment.
     ManagedFixture fixture = startedFixtureOf(context);
-    if (fixture != null && isDue.test(fixture)) {
+    if (fixture != null && (!isEarly || fixture.mayKeepExtensionRecords())) {
       fixture.ran(() -> false);
       // Parallel classes on one broker cannot each have their own set-up.
       if (!Boolean.parseBoolean(context.getConfigurationParameter(PARALLEL).orElse(""))) {
         context.getStore(NAMESPACE).put(context.getRequiredTestClass(), new Use(fixture));
-        fixture.beforeSetUp(context.getRequiredTestClass(), method);
+        if (isEarly) {
+          fixture.beforeExtensions(context.getRequiredTestClass(), method);
+        } else {
+          fixture.beforeSetUp(context.getRequiredTestClass(), method);
+        }
       }
     }
   }
