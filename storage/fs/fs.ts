@@ -94,7 +94,9 @@ export interface FileSystem {
   /** Number of files and sockets that this process may open; Infinity if unknown. */
   descriptorLimit(): number
   /** Locks the directory. Resolves to undefined if it is already locked, even by this process. */
-  lock(directory: string, onDoubt?: OnDoubt): Promise<DirectoryLock | undefined>
+  lock(directory: string, onDoubt: OnDoubt | undefined): Promise<DirectoryLock | undefined>
+  /** This form can be passed to `map`, whose further arguments are ignored. */
+  lock(directory: string): Promise<DirectoryLock | undefined>
   /** Whether any process holds the lock of the directory. Changes nothing. */
   isHeld(directory: string): Promise<boolean>
   /** Pins an existing file. Returns undefined if no other program can reach the files. */

@@ -28,7 +28,7 @@ import {
   write,
   writeSync,
 } from 'node:fs'
-import type { FileHandle, FileStat, FileSystem, OpenMode } from './fs.ts'
+import type { FileHandle, FileStat, FileSystem, OpenMode, OnDoubt } from './fs.ts'
 import { codeOf, FsError } from './fs-error.ts'
 import { isDirectoryHeld, lockDirectory } from './node-lock.ts'
 import { pinFile } from './node-pin.ts'
@@ -63,7 +63,8 @@ export function nodeFileSystem(): FileSystem {
     syncDirectoryLater,
     space,
     descriptorLimit,
-    lock: lockDirectory,
+    lock: (directory: string, onDoubt?: OnDoubt) =>
+      lockDirectory(directory, typeof onDoubt === 'function' ? onDoubt : undefined),
     isHeld: isDirectoryHeld,
     pin: pinFile,
   }

@@ -26,6 +26,7 @@ export async function main(): Promise<number> {
   const names: (string | null)[] = decode(Metadata.request, 1, body).topics!.map(({ name }) => name)
   const batch: Uint8Array = buildBatch([{ timestamp: 0, key: null, value: body }], {}, new Codecs())
   const options: Partial<LogOptions> = { fs: nodeFileSystem(), tail: new TailCache(batch.length) }
+  await Promise.all(['a', 'b'].map(options.fs!.lock, options.fs))
   await broker.stop()
   const kafka: TestKafka = await startKafka({ topics: { orders: 3 } })
   const record: KafkaRecord = await kafka.waitFor('orders', ({ key }) => key === 'a')
