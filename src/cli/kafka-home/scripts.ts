@@ -26,11 +26,11 @@ export function scriptFiles(context: CommandContext, root: string, layout: '3' |
   add('kafka-server-start', start, ...BATCH_LOG, batchCall('start'))
   add('kafka-server-stop', stop, ...batchStop('start'))
   const addMissing = (name: string, lines: readonly string[]): void => {
-    const shell = `#!/bin/sh\ncat >&2 <<'END'\n${lines.join('\n')}\nEND\nexit 127\n`
+    const advice = `cat >&2 <<'END'\n${lines.join('\n')}\nEND\nexit 127\n`
     const batch = lines.map(
       (line) => `>&2 echo ${line.replace(/bin\/(\S+)\.sh/, 'bin\\windows\\$1.bat')}`,
     )
-    add(name, shell, ...batch, 'exit /b 127')
+    add(name, shellFallback(name) + advice, ...batchFallback(name), ...batch, 'exit /b 127')
   }
   for (const name of CONNECT_SCRIPTS) addMissing(`connect-${name}`, connectAlternative(name))
   if (layout === '4') return files
@@ -38,6 +38,32 @@ export function scriptFiles(context: CommandContext, root: string, layout: '3' |
   add('zookeeper-server-start', forZooKeeper(start), batchCall('__zookeeper'))
   add('zookeeper-server-stop', forZooKeeper(stop), ...batchStop('__zookeeper'))
   return files
+}
+
+/** Marks the scripts that only print advice, so that two of them do not call each other. */
+const STAND_IN = 'samsa-stand-in'
+
+/** If this folder is on the PATH, its stand-in must not hide Apache Kafka's script. */
+function shellFallback(name: string): string {
+  return `#!/bin/sh
+IFS=:
+for folder in $PATH; do
+  script=$folder/${name}.sh
+  [ -x "$script" ] && ! grep -q ${STAND_IN} "$script" && exec "$script" "$@"
+done
+`
+}
+
+function batchFallback(name: string): string[] {
+  return [
+    'set "SCRIPT="',
+    `for /f "delims=" %%F in ('where ${name}.bat 2^>nul') do if not defined SCRIPT (`,
+    `  findstr ${STAND_IN} "%%F" >nul || set "SCRIPT=%%F"`,
+    ')',
+    'if not defined SCRIPT goto advice',
+    '"%SCRIPT%" %*',
+    ':advice',
+  ]
 }
 
 const CONNECT_SCRIPTS = ['standalone', 'distributed', 'mirror-maker', 'plugin-path']

@@ -151,6 +151,20 @@ test.for(['3', '4'])('the missing scripts of layout %s name an alternative', (la
   else expect(readdirSync(`${home}/bin`).join()).not.toContain('zookeeper')
 })
 
+test("a missing script does not hide Apache Kafka's, which is later on the PATH", (context) => {
+  skipWithout(context, 'shell')
+  const [first, second, apache] = [scratchDirectory(), scratchDirectory(), scratchDirectory()]
+  create(first)
+  create(second)
+  writeFileSync(`${apache}/connect-standalone.sh`, '#!/bin/sh\necho "$1"\n', { mode: 0o755 })
+  const run = (...folders) => {
+    const env = { PATH: [`${first}/bin`, `${second}/bin`, ...folders, process.env.PATH].join(':') }
+    return spawnSync('connect-standalone.sh', ['a b'], { env, encoding: 'utf8' })
+  }
+  expect(run(apache)).toMatchObject({ status: 0, stdout: 'a b\n' })
+  expect(run()).toMatchObject({ status: 127 })
+})
+
 test('-daemon returns only when the broker has deleted its starting file', (context) => {
   skipWithout(context, 'shell')
   const home = scratchDirectory()
