@@ -88,6 +88,20 @@ test.each([
   expect(messages).toHaveLength(one === other ? 0 : 1)
 })
 
+test.each(['primary key', 'new key'])(
+  'a join by %s stays quiet if every partition has a copy of each row',
+  async (join) => {
+    const { joined, messages, write, admin, pass } = await setUp('crc32', 'crc32', [], [])
+    const keys = KEYS.slice(0, 5)
+    const copies = keys.flatMap((one) =>
+      [0, 1, 2].map((partition) => ({ key: Buffer.from(one), value: Buffer.from(one), partition })),
+    )
+    await pass(produce(admin, 'rows', copies))
+    await write('in', 'crc32', keys)
+    expect([await joined(join), messages]).toEqual([keys.length, []])
+  },
+)
+
 test('stays quiet for windowed keys, which are partitioned without their window', async () => {
   const { run, close, create, messages } = await setUp('murmur2', 'murmur2')
   await create('counts', 3)

@@ -28,7 +28,8 @@ interface Sample {
   readonly partitionCount: number
   /** The size of the window at the end of each key, which is not hashed. */
   readonly windowBytes: number
-  readonly partitions: Map<string, number>
+  /** A key is in several partitions if its producer copies it to each of them. */
+  readonly partitions: Map<string, number[]>
   /** The hashes that fit all of these keys. */
   hashes: readonly Partitioner[]
 }
@@ -63,7 +64,19 @@ export class JoinPartitions {
     }))
   }
 
-  check({ topic, topicId, partition, records }: PolledPartition): void {
+  /** Samples the whole poll first, because it may have a key's copies in other partitions. */
+  check(polled: readonly PolledPartition[]): void {
+    for (const one of polled)
+      this.#visitKeys(one, (_, sample, key) => remember(sample, key, one.partition))
+    for (const one of polled) {
+      this.#visitKeys(one, (join, sample, key) => this.#checkKey(join, sample, key, one.partition))
+    }
+  }
+
+  #visitKeys(
+    { topic, topicId, records }: PolledPartition,
+    visit: (join: Join, sample: Sample, key: Uint8Array) => void,
+  ): void {
     const partitionCount = this.#options.planner.partitionCount(topic)
     if (partitionCount < 2) return
     for (const join of this.#joinsOf(topic)) {
@@ -79,8 +92,7 @@ export class JoinPartitions {
         join.samples.set(topic, sample)
       }
       for (const { key } of records.slice(0, MAX_CHECKED_PER_POLL)) {
-        if (key !== null && key.length <= MAX_KEY_BYTES)
-          this.#checkKey(join, sample, key, partition)
+        if (key !== null && key.length <= MAX_KEY_BYTES) visit(join, sample, key)
       }
     }
   }
@@ -103,31 +115,27 @@ export class JoinPartitions {
 
   #checkKey(join: Join, sample: Sample, key: Uint8Array, partition: number): void {
     const { topic, partitionCount, partitions } = sample
-    const hashed = key.subarray(0, key.length - sample.windowBytes)
-    const partitionBy = (hash?: Partitioner) => partitionOfKey(hashed, partitionCount, hash)
+    const text = binaryString(key)
+    const here = partitions.get(text) ?? [partition]
+    const expected = partitionIn(sample, key)
     const found = () => `the key ${describeKey(key)} is in ${topic}-${partition}`
     if (join.repartitioned !== undefined) {
-      if (partitionBy() !== partition)
+      if (expected !== partition && !here.includes(expected))
         this.#warn(
           join,
           topic,
-          `${found()}, but belongs in partition ${partitionBy()}, as on the repartitioned side`,
+          `${found()}, but belongs in partition ${expected}, as on the repartitioned side`,
         )
       return
     }
-    const text = binaryString(key)
-    if (partitions.size < MAX_REMEMBERED_KEYS && !partitions.has(text)) {
-      partitions.set(text, partition)
-      sample.hashes = sample.hashes.filter((hash) => partitionBy(hash) === partition)
-    }
     for (const other of join.samples.values()) {
       if (other === sample || other.partitionCount !== partitionCount) continue
-      const there = other.partitions.get(text) ?? partition
+      const there = other.partitions.get(text) ?? here
       const [hash, otherHash] = [hashOf(sample), hashOf(other)]
       const isKnown = Math.max(partitions.size, other.partitions.size) >= MIN_KEYS_FOR_HASH
-      if (there !== partition) {
-        const evidence = `${found()} and in ${other.topic}-${there}`
-        this.#warn(join, partitionBy() === partition ? other.topic : topic, evidence)
+      if (!there.some((one) => here.includes(one))) {
+        const evidence = `${found()} and in ${other.topic}-${there[0]}`
+        this.#warn(join, expected === partition ? other.topic : topic, evidence)
       } else if (isKnown && hash && otherHash && hash !== otherHash) {
         const evidence = `the keys of ${topic} fit the hash ${hash}, but those of ${other.topic} fit ${otherHash}`
         this.#warn(join, hash === 'murmur2' ? other.topic : topic, evidence)
@@ -146,6 +154,22 @@ export class JoinPartitions {
         'toTable() for a table. Then use a new applicationId. This warning is not repeated',
     )
   }
+}
+
+function remember(sample: Sample, key: Uint8Array, partition: number): void {
+  const text = binaryString(key)
+  const known = sample.partitions.get(text)
+  if (
+    known === undefined ? sample.partitions.size >= MAX_REMEMBERED_KEYS : known.includes(partition)
+  )
+    return
+  sample.partitions.set(text, [...(known ?? []), partition])
+  sample.hashes = sample.hashes.filter((hash) => partitionIn(sample, key, hash) === partition)
+}
+
+function partitionIn(sample: Sample, key: Uint8Array, hash?: Partitioner): number {
+  const hashed = key.subarray(0, key.length - sample.windowBytes)
+  return partitionOfKey(hashed, sample.partitionCount, hash)
 }
 
 function hashOf({ partitions, hashes }: Sample): Partitioner | undefined {

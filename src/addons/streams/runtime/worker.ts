@@ -292,6 +292,7 @@ export class Worker {
       }
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
     }
+    this.#joinPartitions.check(polled)
     for (const one of polled) {
       const task = this.#taskOf(one)
       await task?.active.prepare(one)
@@ -307,7 +308,6 @@ export class Worker {
     const expected = topicId === knownId ? next : 0
     if (topicId !== knownId) this.#options.drops.noteTopic(topic, topicId)
     if (offset !== expected) this.#options.drops.jumped({ topic, partition, offset }, expected)
-    this.#joinPartitions.check(polled)
     task.add(polled)
   }
 
