@@ -38,7 +38,9 @@ export const DRAWING_CHECKS: Record<string, Check> = {
       await page.emulateMedia({ colorScheme })
       const colours = await page
         .locator('.cell .key')
-        .evaluateAll((keys) => keys.map((key) => getComputedStyle(key).backgroundColor))
+        .evaluateAll((keys) =>
+          keys.map((key) => key.ownerDocument.defaultView.getComputedStyle(key).backgroundColor),
+        )
       assert.equal(new Set(colours).size, 8)
       assert.deepEqual(await seriousFaults({ page }), [])
     }

@@ -30,7 +30,7 @@ check(
       "groupId: 'billing' }, 'auto.commit.interval.ms': 60_000",
     ),
   ],
-  /allow a longer timeout/,
+  /no commit followed.*may need a longer timeout/,
 )
 check('platformatic', [...under('Platformatic'), REPEAT], PASSED)
 
