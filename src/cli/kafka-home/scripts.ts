@@ -54,14 +54,17 @@ done
 `
 }
 
+/** Removes this folder from the PATH, so that two stand-ins do not call each other. */
 function batchFallback(name: string): string[] {
   return [
-    'set "SCRIPT="',
-    `for /f "delims=" %%F in ('where ${name}.bat 2^>nul') do if not defined SCRIPT (`,
-    `  findstr ${STAND_IN} "%%F" >nul || set "SCRIPT=%%F"`,
-    ')',
+    'set "HERE=%~dp0"',
+    'set "HERE=%HERE:~0,-1%"',
+    'call set "PATH=%%PATH:%HERE%=%%"',
+    `for %%F in (${name}.bat) do set "SCRIPT=%%~$PATH:F"`,
     'if not defined SCRIPT goto advice',
-    '"%SCRIPT%" %*',
+    'if /i "%SCRIPT%"=="%~f0" goto advice',
+    'call "%SCRIPT%" %*',
+    'exit /b %errorlevel%',
     ':advice',
   ]
 }
