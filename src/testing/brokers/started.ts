@@ -1,6 +1,5 @@
 // The fixture's handle on its running brokers. No public declaration may name this type, because
 // that would pull half of the broker into the package's type declarations.
-import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import type { RunningMqttPort } from '../../addons/mqtt/port/port.ts'
 import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
 import type { RunningBroker } from '../../broker/lifecycle/running.ts'
@@ -73,13 +72,6 @@ export function runningInternals(started: StartedCluster): FixtureControls[] {
 export function imageOf(started: StartedCluster): MetadataImage {
   const images = runningInternals(started).map(({ metadata }) => metadata.image())
   return images.reduce((newest, image) => (image.offset > newest.offset ? image : newest))
-}
-
-/** Returns the sorted names of the topics that any running broker knows, except internal ones. */
-export function topicNames(started: StartedCluster): string[] {
-  const images = runningInternals(started).map(({ metadata }) => metadata.image())
-  const names = new Set(images.flatMap(({ topicsByName }) => [...topicsByName.keys()]))
-  return [...names].filter((name) => !isInternalTopic(name)).toSorted()
 }
 
 export function stopBrokers({ broker, nodes, single, instruments }: StartedCluster): Promise<void> {

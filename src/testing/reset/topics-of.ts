@@ -5,7 +5,8 @@ import { RETAINED_TOPIC, SESSIONS_TOPIC } from '../../addons/mqtt/own-topics.ts'
 import { connectClient } from '../../client/client.ts'
 import { describeTopicConfigs } from '../../client/configs.ts'
 import type { TopicDeclaration } from '../arguments/start-options.ts'
-import type { StartedCluster } from '../brokers/started.ts'
+import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
+import { runningInternals, type StartedCluster } from '../brokers/started.ts'
 
 export async function topicsOf({
   instruments,
@@ -37,4 +38,11 @@ export async function topicsOf({
   } finally {
     await client.close()
   }
+}
+
+/** Returns the sorted names of the topics that any running broker knows, except internal ones. */
+export function topicNames(started: StartedCluster): string[] {
+  const images = runningInternals(started).map(({ metadata }) => metadata.image())
+  const names = new Set(images.flatMap(({ topicsByName }) => [...topicsByName.keys()]))
+  return [...names].filter((name) => !isInternalTopic(name)).toSorted()
 }

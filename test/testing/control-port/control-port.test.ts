@@ -239,3 +239,9 @@ test.each(['/topics/orders/records', '/topics/orders/wait', '/faults'])(
     ])
   },
 )
+
+test('the status lists the topics only on request', async () => {
+  await kafka.produce('audit', 'a')
+  expect((await call('GET', '/status')).response).not.toHaveProperty('topics')
+  expect((await call('GET', '/status?topics=true')).response.topics).toEqual(['audit', 'orders'])
+})

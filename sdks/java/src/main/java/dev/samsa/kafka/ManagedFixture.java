@@ -138,7 +138,7 @@ class ManagedFixture implements AutoCloseable {
   }
 
   private List<String> topicNames() {
-    return kafka.control().get("/topics").strings("names");
+    return kafka.control().get("/status?topics=true").strings("topics");
   }
 
   @Override
