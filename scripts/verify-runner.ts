@@ -1,7 +1,5 @@
 // Selects stages of `npm run verify`, runs them in order and reports the results.
-import { mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
-import path from 'node:path'
+import { statSync } from 'node:fs'
 import { parseArgs } from 'node:util'
 import { changedFiles } from './changed-files.ts'
 import {
@@ -13,6 +11,7 @@ import {
   SKIPPED,
   stop,
 } from './verify-command.ts'
+import { durationsOf, keepTime, lastSeconds } from './verify-durations.ts'
 import { Inputs } from './verify-inputs.ts'
 import type { Area } from './verify-stages/areas.ts'
 import type { Stage } from './verify-stages.ts'
@@ -28,14 +27,6 @@ interface Job {
   readonly usesBuild: boolean
 }
 
-/**
- * The durations of the stages depend on the machine and not on the clone, so they are stored
- * outside the repository.
- */
-const TIMES = path.join(
-  process.env['TEST_CACHE_DIR'] ?? path.join(homedir(), '.cache', 'samsa'),
-  'verify-seconds.json',
-)
 const USAGE = 'npm run verify [-- NAME... --changed[=COMMIT] --short --list --seed N --json]'
 const BUILD_INPUT = /^(base|native|protocol|src|storage)\/|^scripts\/[\w-]+\.mjs$|^package.*\.json$/
 
@@ -55,8 +46,7 @@ export async function verify(
   const { jobs, files, seed, isJson, isList } = requested
   if (jobs.length === 0) say('No stage covers these files.')
   if (isList) {
-    const times = lastTimes()
-    const listed = jobs.map((job) => ({ ...job, seconds: times[timeKey(job)] ?? null }))
+    const listed = jobs.map((job) => ({ ...job, seconds: lastSeconds(job) ?? null }))
     if (isJson) print(JSON.stringify(listed, null, 2))
     else if (jobs.length > 0) print(plan(jobs))
     return 0
@@ -159,38 +149,18 @@ function report(outcome: Outcome): void {
   if (outcome.result === 'failed') say(`  full output: ${outcome.log}`)
 }
 
-/** Returns the duration in seconds of each stage's last successful run. */
-function lastTimes(): Readonly<Record<string, number>> {
-  try {
-    return JSON.parse(readFileSync(TIMES, 'utf8')) as Record<string, number>
-  } catch {
-    return {}
-  }
-}
-
-function timeKey({ name, form }: Job): string {
-  return form === 'full' ? name : `${name} --short`
-}
-
-function keepTime(job: Job, seconds: number): void {
-  mkdirSync(path.dirname(TIMES), { recursive: true })
-  writeFileSync(TIMES, `${JSON.stringify({ ...lastTimes(), [timeKey(job)]: seconds }, null, 2)}\n`)
-}
-
 function plan(jobs: readonly Job[]): string {
-  const times = lastTimes()
-  const durations = jobs.map((job) => times[timeKey(job)])
+  const durations = durationsOf(jobs)
   const width = process.stdout.columns || Infinity
   const rows = jobs.flatMap(({ name, area, covers }, i) => {
-    const last = durations[i] === undefined ? '?' : clock(durations[i])
-    const row = `  ${name.padEnd(16)} ${last.padStart(6)}  ${covers}`.slice(0, width)
+    const row = `  ${name.padEnd(16)} ${durations.each[i]!.padStart(7)}  ${covers}`.slice(0, width)
     return area === jobs[i - 1]?.area ? row : [`${area.name}: for changes to ${area.after}`, row]
   })
-  const known = durations.filter((seconds) => seconds !== undefined)
-  const sum = known.reduce((all, seconds) => all + seconds, 0)
-  const unknown = jobs.length - known.length
-  const more = unknown === 0 ? '' : `, without ${unknown} that never passed on this machine`
-  return [...rows, `${'total'.padEnd(18)} ${clock(sum).padStart(6)}  last time${more}`].join('\n')
+  return [
+    ...rows,
+    `${'total'.padEnd(18)} ${durations.total.padStart(7)}`,
+    ...durations.legend,
+  ].join('\n')
 }
 
 function line({ name, result, seconds, slow }: Outcome): string {

@@ -6,8 +6,8 @@ export interface Stage {
   /** A shell command. It can read the seed of this run from $SEED. Exit code 77 means skipped. */
   readonly command: string
   /**
-   * A command that takes under a minute and can fail for the same reasons as `command`. Omit it if
-   * `command` is already that short.
+   * A quicker command that can fail for the same reasons as `command`. Omit it if `command` takes
+   * about a minute.
    */
   readonly short?: string
   /**

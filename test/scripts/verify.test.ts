@@ -36,6 +36,12 @@ describe('the stage table', () => {
     expect(AREAS.filter(({ name }) => names.includes(name))).toEqual([])
   })
 
+  test('every stage has a typical duration', () => {
+    const typical = JSON.parse(readFileSync('scripts/verify-stages/typical-seconds.json', 'utf8'))
+    const keys = STAGES.map(({ name, short }) => (short === undefined ? name : `${name} --short`))
+    expect(keys.filter((key) => !(typical[key] >= 0))).toEqual([])
+  })
+
   test('every path in the table matches a file', () => {
     const patterns = [...NPM_TEST_ONLY, ...STAGES.flatMap(({ sources }) => sources)]
     const isStale = (pattern) => !inputs.files.some((file) => matchesAny(file, [pattern]))
@@ -147,6 +153,15 @@ describe('the runner', () => {
     expect(names('first')).toEqual(['one', 'two'])
     expect(names('last two three')).toEqual(['two', 'three'])
     expect(verify('--list').stdout).toMatch(/^first: .*\n {2}one .*\n {2}two .*\nlast: /)
+  })
+
+  test('the list shows the last duration on this machine, or else a typical one', () => {
+    const typical = { 'one --short': 30, 'two --short': 20, three: 61 }
+    write('scripts/verify-stages/typical-seconds.json', JSON.stringify(typical))
+    const times = (words) => verify(`--list ${words}`).stdout.match(/[~>]?\d:\d\d/g)
+    expect(times('--short')).toEqual(['~0:30', '~0:20', '~1:01', '~1:51'])
+    write('logs/verify-seconds.json', JSON.stringify({ one: 5 }))
+    expect(times('first last')).toEqual(['0:05', '>0:20', '~1:01', '>1:26'])
   })
 
   fullTest('--due is another name for --changed', () => {
