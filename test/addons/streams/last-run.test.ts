@@ -17,7 +17,7 @@ import {
 import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metadata.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
 import { deleteGroup, increasePartitions } from '../../../src/client/admin.ts'
-import { Client, Consumer } from '../../../src/client/index.ts'
+import { Client, commitOffsets, Consumer } from '../../../src/client/index.ts'
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/9f0bcf9e/changelogs-application.ts'
@@ -102,11 +102,37 @@ test.each([
   ['no layout', '{"times":[]}'],
 ])('state of a release that committed %s causes no warning', async (_, metadata) => {
   const stage = await virtualStage({ in: 1, out: 1, 'app-n-changelog': 1 })
-  await stage.send('app-n-changelog', ['\0\0\0\0\0\0\0\x01'])
-  await stage.send('in', ['a', 'b'])
+  const earlier = { timestamp: stage.now() - 1 }
+  await stage.send('in', ['a'], earlier)
+  await stage.send('app-n-changelog', ['\0\0\0\0\0\0\0\x01'], earlier)
   await commit(stage, 'in', 1, metadata)
+  await stage.send('in', ['b'])
   await stage.run(counting)
   expect([await stage.values('out'), stage.messages]).toEqual([['2'], []])
+})
+
+test('a reset is reported if the state has the event times of an extractor', async () => {
+  const stage = await virtualStage({ in: 1 })
+  const historic = (builder) => builder.stream('in', timed).groupByKey().count({ as: 'n' })
+  await stage.send('in', [stage.now() - DAY_MS, stage.now() - HOUR_MS])
+  await stage.run(historic)
+  await stage.close()
+  await commit(stage, 'in', 1)
+  await stage.run(historic)
+  expect(stage.messages).toEqual(matching(/in-0 was reset to 1/))
+})
+
+test('a reset is reported if only a partition with a higher offset repeats records', async () => {
+  const stage = await virtualStage({ in: 2, out: 1 })
+  await stage.send('in', ['a'], { partition: 0 })
+  await stage.send('in', ['a', 'b', 'c'], { partition: 1 })
+  await stage.run(counting)
+  await stage.close()
+  const offsets = new Map([1, 2].entries())
+  await stage.pass(commitOffsets(stage.admin, 'app', new Map([['in', offsets]])))
+  await stage.send('in', ['b'], { partition: 0 })
+  await stage.run(counting)
+  expect(stage.messages).toEqual(matching(/in-1 was reset to 2/))
 })
 
 test('the offsets that 6cc728f5 has committed, without a layout, cause no warning', async () => {
@@ -221,9 +247,9 @@ describe('a group without offsets', () => {
     expect([(await values('app-ticks-changelog'))[0], messages]).toEqual(['v', []])
   })
 
-  test('is not reported for the state of an earlier release, which may have crashed', async () => {
-    const { send, run, messages } = await virtualStage({ in: 1, out: 1, 'app-n-changelog': 1 })
-    await send('app-n-changelog', ['\0\0\0\0\0\0\0\x01'])
+  test('is not reported for state older than the input, as a punctuator of 0.6.0 left', async () => {
+    const { send, run, now, messages } = await virtualStage({ in: 1, out: 1, 'app-n-changelog': 1 })
+    await send('app-n-changelog', ['\0\0\0\0\0\0\0\x01'], { timestamp: now() - 1 })
     await send('in', ['a'])
     await run(counting)
     expect(messages).toEqual([])
@@ -240,12 +266,12 @@ describe('a group without offsets', () => {
   })
 })
 
-test('the header of a changelog record has a value, which readers can decode', async () => {
+test('a changelog record has no headers, as in 0.6.0', async () => {
   const { send, run, records } = await virtualStage({ in: 1, out: 1 })
   await send('in', ['a'])
   await run(counting)
   const [record] = await records('app-n-changelog')
-  expect(record!.headers.map(({ value }) => value?.length)).toEqual([0])
+  expect(record!.headers).toEqual([])
 })
 
 test.each(GUARANTEES)(

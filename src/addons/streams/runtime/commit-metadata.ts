@@ -2,7 +2,6 @@
 // which the next run compares with its own. Every release must be able to read it.
 import { crc32c } from '../../../../protocol/records/crc32c.ts'
 import type { TimedInput } from '../processor.ts'
-import type { Headers } from '../record.ts'
 import type { StoreKind } from '../state/state-store.ts'
 
 export interface CommitMetadata {
@@ -36,17 +35,6 @@ export interface StoreLayout extends Named {
   readonly windows: string | undefined
   /** True if no repartition topic is between the input and the store. */
   readonly isDirect: boolean
-}
-
-/**
- * The headers of the first changelog record of each batch. Tools commit no metadata, and neither
- * did early releases, so only a mark outside the offsets can tell a reset from an upgrade. The
- * value is not null, because programs that read all topics often decode headers without a check.
- */
-export const COMMITS_METADATA = [{ key: 'samsa', value: new Uint8Array(0) }] as const
-
-export function isMarked({ headers }: { readonly headers: Headers }): boolean {
-  return headers[0]?.key === COMMITS_METADATA[0].key
 }
 
 /**

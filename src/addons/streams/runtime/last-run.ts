@@ -3,13 +3,16 @@
 // silent if an earlier release has left no evidence.
 import type { Warnings } from '../../../../base/warnings.ts'
 import { findGroup } from '../../../client/admin.ts'
-import { type Client, committedOffsetsAndMetadata } from '../../../client/index.ts'
+import {
+  type Client,
+  committedOffsetsAndMetadata,
+  type ConsumedRecord,
+} from '../../../client/index.ts'
 import { isGeneratedName } from '../describe.ts'
 import { storeKind } from '../state/state-store.ts'
 import type { Topology } from '../topology.ts'
 import {
   checksumOf,
-  isMarked,
   type Layout,
   type Named,
   parseMetadata,
@@ -18,7 +21,6 @@ import {
 import { describeMovedKey, findRecord } from './evidence.ts'
 import { inputsOf, type Names } from './plan.ts'
 import type { Planner } from './planner.ts'
-import { endOf } from './restore.ts'
 import { START_AGAIN } from './state-warnings.ts'
 import { listOf } from './waits.ts'
 
@@ -218,39 +220,57 @@ async function compareRepartitionTopics(comparison: Comparison): Promise<void> {
   }
 }
 
+/** Returns the oldest of the next records in the partitions whose offsets no task has committed. */
+async function oldestUnread({ client, committed }: Comparison, topic: string) {
+  const commits = committed.get(topic)
+  let oldest: ConsumedRecord | undefined
+  for (const { partitionIndex: at } of (await client.topic(topic)).partitions) {
+    const commit = commits?.get(at)
+    if (commits && (commit === undefined || commit.metadata)) continue
+    const next = await findRecord(client, topic, undefined, new Map([[at, commit?.offset ?? 0]]))
+    if (next && next.timestamp < (oldest?.timestamp ?? Infinity)) oldest = next
+  }
+  return oldest
+}
+
 /** Finds offsets that were reset or deleted under stores and repartition topics with data. */
 async function compareOffsets(comparison: Comparison): Promise<void> {
   const { client, names, planner, topology, committed, layouts, warn } = comparison
   const isCommitted = (store: string) =>
     [...committed.keys()].some((one) => layouts.get(one)?.stores.some(({ name }) => name === store))
   for (const [topic, { stores }] of layouts) {
-    let reset: { partition: number; offset: number } | undefined
-    for (const [partition, { offset, metadata }] of committed.get(topic) ?? [])
-      if (!metadata && offset < (reset?.offset ?? Infinity))
-        if (offset < (await endOf(client, { topic, partition }))) reset = { partition, offset }
-    if (reset === undefined && (committed.has(topic) || planner.hasCreated(topic))) continue
-    // Early releases committed offsets without metadata, as tools do. Up to 0.6.0, a task that only
-    // a punctuator had changed did not commit at all.
-    let isProven = reset ? reset.offset === 0 : stores.length === 0
-    const kept: string[] = []
+    const commits = committed.get(topic)
+    if (commits ? [...commits.values()].every((one) => one.metadata) : planner.hasCreated(topic))
+      continue
+    const [changelogs, kept] = [[] as string[], [] as string[]]
     for (const { name } of stores) {
       const changelog = names.changelog(name)
-      if (planner.hasCreated(changelog) || (reset === undefined && isCommitted(name))) continue
+      if (planner.hasCreated(changelog) || (!commits && isCommitted(name))) continue
+      changelogs.push(changelog)
       // A table that reads its records again ends with the same rows.
       const isTable = /^(KTABLE-SOURCE|KSTREAM-TOTABLE)-/.test(topology.writersOf(name)[0]!)
       if (!isTable && (await findRecord(client, changelog))) kept.push(name)
-      isProven ||= (await findRecord(client, changelog, isMarked)) !== undefined
     }
-    const isRepeated = names.isOwn(topic) && (reset !== undefined || committed.size === 0)
-    if (!isProven || (kept.length === 0 && !isRepeated) || !(await findRecord(client, topic)))
-      continue
+    const isRepeated = names.isOwn(topic) && (commits !== undefined || committed.size === 0)
+    const next = kept.length > 0 || isRepeated ? await oldestUnread(comparison, topic) : undefined
+    if (next === undefined) continue
+    const reset = commits?.get(next.partition)
+    // Up to 0.3.0, Samsa committed offsets without metadata, as tools do. Up to 0.6.0, a task that
+    // only a punctuator had changed did not commit at all. Both leave state that is older than the
+    // unread records. The event times of an extractor cannot be compared with their timestamps.
+    const hasExtractor = topology.sources().some((one) => one.timestamp && names.isRead(one, topic))
+    const isAhead = ({ timestamp }: ConsumedRecord) => hasExtractor || timestamp >= next.timestamp
+    let isProven = reset ? reset.offset === 0 : stores.length === 0
+    for (const one of changelogs)
+      isProven ||= (await findRecord(client, one, isAhead)) !== undefined
+    if (!isProven) continue
     // A running instance may be about to commit for the first time, or be of an early release.
     const state = (await findGroup(client, names.applicationId))?.groupState
     // A crash before the first commit leaves the group without offsets too, but does not delete it.
     const hasOtherInput = [...committed.keys()].some((one) => !layouts.has(one))
     if (state && (state !== 'Empty' || (!reset && (kept.length === 0 || !hasOtherInput)))) continue
     const change = reset
-      ? `The offset of ${topic}-${reset.partition} was reset to ${reset.offset}`
+      ? `The offset of ${topic}-${next.partition} was reset to ${reset.offset}`
       : `Group ${names.applicationId} has no offsets for ${topic} (they were deleted or have expired, or the topic is new)`
     const holder =
       kept.length > 0

@@ -9,7 +9,6 @@ import { rawOf } from '../record-queue.ts'
 import { keyScratch, valueScratch } from '../scratch-bytes.ts'
 import type { ChangelogWriter } from '../state/state-store.ts'
 import type { OutgoingRecord } from '../task.ts'
-import { COMMITS_METADATA } from './commit-metadata.ts'
 import { Origins, type OutputSource } from './origins.ts'
 import type { OutputRetention } from './output-retention.ts'
 import type { Names } from './plan.ts'
@@ -169,8 +168,6 @@ export class Outbox {
 }
 
 const NO_HEADERS: Headers = []
-/** A larger value gets no header, which could push it over the size limit of its topic. */
-const MAX_MARKED_BYTES = 64 * 1024
 
 class ChangelogBuffer implements ChangelogWriter {
   /** The most recent change. */
@@ -192,9 +189,7 @@ class ChangelogBuffer implements ChangelogWriter {
 
   put(key: string, value: Binary | null, timestamp: number): void {
     const { partition } = this.#outbox.options
-    const isMarked = this.#target === null && (value?.length ?? 0) <= MAX_MARKED_BYTES
-    const headers = isMarked ? COMMITS_METADATA : NO_HEADERS
-    const record = { partition, key, value, timestamp, headers }
+    const record = { partition, key, value, timestamp, headers: NO_HEADERS }
     this.#outbox.addTo(this.#ensureTarget(), record, this.#outbox.changeTag())
     this.last.key = key
     this.last.value = value
