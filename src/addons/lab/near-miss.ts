@@ -11,8 +11,11 @@ export interface NearMiss {
 /** Shorter values differ in one or two characters without being typos, such as `tea` and `pie`. */
 const MIN_TYPO_LENGTH = 5
 
-/** Matches a quoted value. A JSON object or array may contain quotes itself. */
-export const QUOTED = /"(\{.*?\}|\[.*?\]|[^"]+)"/g
+/**
+ * Matches a quoted value. A JSON object or array may contain quotes itself, but a value such as
+ * `[INFO] started` ends at the first quote that a space, a comma or the end of the line follows.
+ */
+export const QUOTED = /"([^"]+(?="(?:,? |$))|\{.*?\}|\[.*?\]|[^"]+)"/g
 const WRITTEN = new RegExp(`^write ${QUOTED.source}(?:, ${QUOTED.source})*`)
 
 /** Returns the latest write that resembles a value which the step's checks are still missing. */

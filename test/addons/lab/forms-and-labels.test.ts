@@ -40,6 +40,16 @@ test('a JSON value keeps its quotes in a check and in the suggestion', () => {
   expect(suggestedValue([`write "${json}" with key up`], emptyView())).toBe(json)
 })
 
+test('values that only start and end with brackets stay separate, as in 0.6.0', () => {
+  const values = ['[INFO] started', '{name} left', '[WARN] disk [sda]', 'hello {name}']
+  const does = [`write ${values.map((one) => `"${one}"`).join(', ')}`]
+  const view = { ...emptyView(), writes: new Map() }
+  for (const value of values) {
+    expect(suggestedValue(does, view)).toBe(value)
+    view.writes.set(value, { value })
+  }
+})
+
 test('labels that would overlap get different lanes, and the last one is flipped', () => {
   const labels = [
     { leftPx: 0, text: 'auto @25' },
