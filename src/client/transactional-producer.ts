@@ -151,7 +151,8 @@ export class TransactionalProducer {
 
   /**
    * Adds a group's offsets to the transaction. Rejects with ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID
-   * if the group has rebalanced without the member given in `committer`.
+   * if the group has rebalanced without the member given in `committer`. After
+   * OFFSET_METADATA_TOO_LARGE the transaction stays usable, so the offsets can be sent again.
    */
   async sendOffsets(
     groupId: string,
@@ -166,7 +167,7 @@ export class TransactionalProducer {
       if (this.#protocol === 1) await this.#addGroup(groupId)
       await this.#commitOffsets(groupId, offsets, committer)
     } catch (error) {
-      this.#fail(asError(error))
+      if (!hasCode(error, errors.OFFSET_METADATA_TOO_LARGE)) this.#fail(asError(error))
       throw error
     }
   }

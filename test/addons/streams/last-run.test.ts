@@ -278,12 +278,15 @@ test.each(GUARANTEES)(
   'a job runs if offset.metadata.max.bytes has no room for its layout (%s)',
   async (processingGuarantee) => {
     const stage = await virtualStage({ in: 1, out: 1 }, ['offset.metadata.max.bytes=150'])
+    const peek = vi.fn()
+    const job = (builder) => write(input(builder).peek(peek).groupByKey().count({ as: 'n' }))
     for (let i = 0; i < 2; i++) {
       await stage.send('in', ['a'])
-      await stage.run(counting, { processingGuarantee })
+      await stage.run(job, { processingGuarantee })
       await stage.close()
     }
     expect([await stage.values('out'), stage.messages]).toEqual([['1', '2'], []])
+    expect(peek).toHaveBeenCalledTimes(2)
   },
 )
 

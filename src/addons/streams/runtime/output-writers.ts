@@ -7,7 +7,6 @@ import {
   type Consumer,
   hasCode,
   isRetriableError,
-  KafkaError,
   type Producer,
   type ProducerOptions,
   type RecordBuffer,
@@ -16,13 +15,15 @@ import {
 } from '../../../client/index.ts'
 import { withoutLayout } from './commit-metadata.ts'
 
+type Offsets = readonly TopicPartitionOffset[]
+
 interface Delivery {
   readonly results: readonly RecordBuffer[]
   /** Each task's changelog records, with each store before the stores that are upstream of it. */
   readonly changes: readonly (readonly RecordBuffer[])[]
   /** Called when the results are written. Returns the dead letters for those that were rejected. */
   readonly deadLetters: () => Promise<readonly RecordBuffer[]>
-  readonly offsets: readonly TopicPartitionOffset[]
+  readonly offsets: Offsets
   /**
    * Called once when all records are written and, if transactional, committed. `markers` is the
    * number of transaction markers that follow them in each partition. After a failure before this
@@ -45,16 +46,14 @@ export type OpenOutputWriter = (task: string) => Promise<OutputWriter>
 class MetadataLimit {
   #isLow = false
 
-  fit(offsets: readonly TopicPartitionOffset[]): readonly TopicPartitionOffset[] {
-    if (!this.#isLow) return offsets
-    return offsets.map((one) => ({ ...one, metadata: withoutLayout(one.metadata!) }))
-  }
-
-  /** Returns true if `fit` may now avoid the error with which `sent` was rejected. */
-  lowerAfter(error: unknown, sent: readonly TopicPartitionOffset[]): boolean {
-    if (!hasCode(error, errors.OFFSET_METADATA_TOO_LARGE)) return false
-    if (sent.every(({ metadata }) => metadata === withoutLayout(metadata!))) return false
-    return (this.#isLow = true)
+  async commit(offsets: Offsets, send: (offsets: Offsets) => Promise<void>): Promise<void> {
+    try {
+      if (!this.#isLow) return await send(offsets)
+    } catch (error) {
+      if (!hasCode(error, errors.OFFSET_METADATA_TOO_LARGE)) throw error
+      this.#isLow = true
+    }
+    return send(offsets.map((one) => ({ ...one, metadata: withoutLayout(one.metadata!) })))
   }
 }
 
@@ -73,13 +72,7 @@ export function atLeastOnce(producer: Producer, consumer: Consumer): OpenOutputW
         await sendAll(producer, buffers)
       }
       wrote(0)
-      const sent = limit.fit(offsets)
-      try {
-        await consumer.commit(sent)
-      } catch (error) {
-        if (!limit.lowerAfter(error, sent)) throw error
-        await consumer.commit(limit.fit(offsets))
-      }
+      await limit.commit(offsets, (sent) => consumer.commit(sent))
     },
     close: () => Promise.resolve(),
   }
@@ -96,23 +89,21 @@ export function exactlyOnce(
   return async (task) => {
     const transactionalId = `${group}-${task}`
     const producer = await TransactionalProducer.open({ ...options, transactionalId })
+    const sendOffsets = (sent: Offsets) => producer.sendOffsets(group, sent, consumer.committer())
     return {
       createBuffer: (topic) => producer.createBuffer(topic),
       async deliver({ results, changes, deadLetters, offsets, wrote }) {
-        const sent = limit.fit(offsets)
         try {
           await sendAll(producer, results.concat(changes.flat()))
           await sendAll(producer, await deadLetters())
-          if (sent.length > 0) await producer.sendOffsets(group, sent, consumer.committer())
+          if (offsets.length > 0) await limit.commit(offsets, sendOffsets)
           await producer.commit()
           wrote(1)
         } catch (error) {
           // Abort, because read_committed consumers are blocked until the transaction ends. If the
           // cluster is unreachable or rejects the abort, the task's next producer ends it.
           if (!isRetriableError(error)) await producer.abort().catch(() => undefined)
-          if (!limit.lowerAfter(error, sent)) throw error
-          // This error makes the task process the batch again.
-          throw new KafkaError(errors.TRANSACTION_ABORTABLE, 'The offset metadata was too large')
+          throw error
         }
       },
       close: () => producer.close(),
