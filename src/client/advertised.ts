@@ -30,7 +30,7 @@ export async function otherClusterProblem(
     message:
       `Cluster ${own.clusterId} advertises ${formatAddress(brokers[at]!)}, but requests to ` +
       `that address reach another cluster (${found[at]!.clusterId}).`,
-    fix: `Correct advertised.listeners of broker ${brokers[at]!.nodeId}.`,
+    fix: `Correct advertised.listeners of broker ${brokers[at]!.brokerId}.`,
   }
 }
 

@@ -274,16 +274,19 @@ export class Client {
 
   /**
    * Asks one address for its cluster ID and brokers, by default the first that has responded. It
-   * does not cache them. Resolves with undefined after an error or `timeoutMs`.
+   * does not cache them. Resolves with undefined after an error or `timeoutMs`, or if the broker
+   * is older than Apache Kafka 2.8. It sends DescribeCluster, because an extra Metadata request
+   * would use up a fault rule that a test has added for the command's or its application's lookups.
    */
   identify(
     timeoutMs: number,
     address = this.#cache.lastResponder!,
-  ): Promise<ClusterMetadata | undefined> {
+  ): Promise<ResponseOf<typeof DescribeCluster> | undefined> {
+    const draft = { includeClusterAuthorizedOperations: false }
     return new Promise((resolve) => {
       const alarm = this.clock.at(this.clock.monotonic() + timeoutMs, () => resolve(undefined))
       void this.#link(address)
-        .then((link) => link.call({ api: Metadata, draft: { topics: [] } }))
+        .then((link) => link.call({ api: DescribeCluster, draft }))
         .then(resolve, () => resolve(undefined))
         .finally(() => alarm.cancel())
     })

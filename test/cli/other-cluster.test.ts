@@ -1,12 +1,21 @@
 // Runs commands against a broker whose advertised.listeners names the port of another cluster.
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { runCommand } from '../../src/cli/commands.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
+import { startKafka } from '../../src/testing/index.ts'
 import { load, startTarget, text } from '../addons/seed/harness.ts'
 import { startCommand } from '../security/running-command.ts'
 import { freePorts } from '../support/port.ts'
 import { fakeContext } from './fake-context.ts'
+
+async function runAt(servers: string, line: string) {
+  const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock() })
+  context.addFile('/s/seed.yaml', 'topics: {t: {records: [{value: new}]}}')
+  const code = await runCommand(context, `${line} --bootstrap-server ${servers}`.split(' '))
+  const { out, error } = context.printed
+  return { code, namesCause: /another\s+cluster/.test(out + error) }
+}
 
 test('deletions and resets stop, other commands warn, and the Kafka scripts do neither', async () => {
   const first = await startTarget()
@@ -20,16 +29,7 @@ test('deletions and resets stop, other commands warn, and the Kafka scripts do n
     `--console-port=${port + 1}`,
     advertised,
   ])
-  const run = async (line: string) => {
-    const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock() })
-    context.addFile('/s/seed.yaml', 'topics: {t: {records: [{value: new}]}}')
-    const code = await runCommand(
-      context,
-      `${line} --bootstrap-server 127.0.0.1:${port}`.split(' '),
-    )
-    const { out, error } = context.printed
-    return { code, namesCause: /another\s+cluster/.test(out + error) }
-  }
+  const run = (line: string) => runAt(`127.0.0.1:${port}`, line)
   for (const line of [
     'seed /s --reload -y',
     'topics delete t',
@@ -51,4 +51,16 @@ test('deletions and resets stop, other commands warn, and the Kafka scripts do n
     expect(await response.text()).toContain('another cluster')
   }
   expect((await first.records('t')).map(({ value }) => text(value))).toEqual(['precious'])
+})
+
+test.each([
+  ['topics list', 1],
+  ['topics delete t', 0],
+  ['groups list', 1],
+])("'%s' triggers a fault rule for Metadata as often as in 0.7.0", async (line, count) => {
+  const kafka = await startKafka({ topics: { t: 1 } })
+  onTestFinished(() => kafka.stop())
+  const fault = kafka.faults.add({ api: 'Metadata', then: { delay: 1 } })
+  expect(await runAt(kafka.bootstrapServers, line)).toEqual({ code: 0, namesCause: false })
+  expect(fault.fired).toBe(count)
 })
