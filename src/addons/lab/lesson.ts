@@ -189,10 +189,14 @@ class LessonReader {
   }
 }
 
-/** Continues a paragraph. As in Markdown, only a bullet or the number 1 starts a list in prose. */
+/**
+ * Continues a paragraph. As in Markdown, only a bullet or the number 1 starts a list in prose.
+ * Unlike in Markdown, it cannot interrupt a sentence, where “+ 1” is a part of a wrapped formula.
+ */
 function withLine(paragraph: string, line: string): string {
   const [marker, number = '1'] = LIST_ITEM.exec(line) ?? []
-  const isItem = marker !== undefined && (number === '1' || LIST_ITEM.test(paragraph))
+  const startsList = number === '1' && /([:.!?]|\*\*)$/.test(paragraph)
+  const isItem = marker !== undefined && (startsList || LIST_ITEM.test(paragraph))
   return `${paragraph}${isItem ? '\n' : ' '}${line}`
 }
 
@@ -247,7 +251,9 @@ function adviceFor(
   if (/!\[.*\]\(|^\|[ :]*--/.test(line.text)) return 'Images and tables are not supported.'
   for (const [, name] of line.text.matchAll(/`[^`]*`|\[([\w -]{5,})\](?!\()/g)) {
     const term = name && !findTerm(name) && closestMatch(name, Object.keys(TERMS))
-    if (term) return `[${name}] is not a glossary term. Did you mean [${term}]?`
+    // With another first letter, as in [reader] and [leader], it is probably a word of its own.
+    if (term && term[0]!.toLowerCase() === name[0]!.toLowerCase())
+      return `[${name}] is not a glossary term. Did you mean [${term}]?`
   }
   if (word === 'show' && /^(only|also|everything) /.test(rest))
     return 'See docs/reference/lesson-files.md for the concepts that “show: ” accepts.'

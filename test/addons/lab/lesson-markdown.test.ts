@@ -100,6 +100,20 @@ test('keeps the items of a list apart, with the hash of Samsa 0.7.0', () => {
   expect(read('Kill node\n2. Then wait.').text).toEqual(['Kill node 2. Then wait.'])
 })
 
+test.each(['+ 1.', '- the committed offset.', '* 2.', '1. Then write.'])(
+  'keeps %j in the sentence that it continues',
+  (line) => {
+    for (const start of ['It is the end offset', 'It is `end`', 'It is the [offset]'])
+      expect(read(`${start}\n${line}`).text).toEqual([`${start} ${line}`])
+    for (const start of ['Steps:', 'Read this.', '**Goals**', '- an item'])
+      expect(read(`${start}\n${line}`).text).toEqual([`${start}\n${line}`])
+  },
+)
+
+test('does not take another word for a misspelled glossary term', () => {
+  expect(read('The [reader] sees the [header].').warnings).toEqual([])
+})
+
 test.each([
   ['**a *b***', 'strong'],
   ['[a](https://example.com/b_(c))', 'a'],
@@ -107,7 +121,13 @@ test.each([
   ['[a](javascript:alert(1))', ''],
   ['[a](\u0001JavaScript:b)', ''],
   ['[a](data:text/html,b)', ''],
+  ['[a](../slides)', 'a'],
+  ['[a](?lesson=2)', 'a'],
+  ['[a](javascript:b.c)', ''],
   ['[record](s)', ''],
+  ['[a](1,2,3)', ''],
+  ['[a](0.5)', ''],
+  ['[a](node-1)', ''],
   ['![a](b.png)', ''],
   ['<b>a</b>', ''],
 ])('renders %j as the element %j', (text, tag) => {

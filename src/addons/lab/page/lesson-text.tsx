@@ -65,8 +65,8 @@ export function termsIn(text: string): TermName[] {
 
 const INLINE_MARKUP =
   /(`[^`]+`|\*\*\S.*?\*\*(?!\*)|\*[^*]+\*|(?<!!)\[[^\]]+\]\((?:[^\s()]|\([^\s()]*\))+\)|\[[^\]]+\])/
-/** Matches an http, https or relative URL. A bare word is a suffix, as in “[record](s)”. */
-const LINK_TARGET = /^(?!\p{L}+$)(https?:\/\/|[^:]*([/?#]|$))/iu
+/** Matches an http, https or relative URL, but not the text in “[record](s)” or “[ISR](1,2)”. */
+const LINK_TARGET = /^(https?:\/\/|[^:]*([/?#]|\.[a-z]\w*$))/i
 
 /** Renders `code`, **bold text**, *UI labels*, [links](URL), and [terms] with their tooltips. */
 export function inline(text: string): ComponentChildren[] {
