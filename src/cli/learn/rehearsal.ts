@@ -42,13 +42,18 @@ async function play(
     if (replicas > NODES.length) warn(`Topic ${name} gets 3 replicas, because the lab has 3 nodes.`)
   }
   const lab = await Lab.start(setup)
+  // After a step without checks, the response to its request arrives during a later step.
+  const requestSteps = new Map<string, string>()
   for (const step of steps) {
     if (step.checks.length > 0 && step.does.length === 0) return
     if (step.checks.length > 0 && step.checks.every((check) => holds(check, lab.view)))
       warn(`Step “${step.title}” is complete before its first action: ${step.checks.join(', ')}`)
     await playSteps(lab, [step], async (event) => {
+      const request = event.changes.find((one) => one.table === 'requests')
+      if (request && !requestSteps.has(request.key)) requestSteps.set(request.key, step.title)
+      const title = request ? requestSteps.get(request.key) : step.title
       const problem = problemIn(event)
-      if (problem !== undefined) warn(`Step “${step.title}”: ${problem}`)
+      if (problem !== undefined) warn(`Step “${title}”: ${problem}`)
       if (event.number % EVENTS_PER_SLICE === 0) await pause()
     }).catch((cause: unknown) => {
       const partitions = [...lab.view.partitions.keys()].filter((name) => !isInternal(name))

@@ -156,6 +156,7 @@ test.for([
     'topic: a\n## S\ndo: set retention=1 for a\ndo: write "\\"b"',
     /^(?=.*not escape).*“S”: Cannot set retention=1/,
   ],
+  ['topic: a\n## S\ndo: set retention=1 for a\n## T\ndo: write "b"', /“S”: Cannot set/],
   ['## S\ndo: kill node 1\ncheck: node 2 is running', /“S” is complete before/],
   ['## S\ncheck: node 1 is down\n## T\ndo: kill node 0', /^$/],
 ] as const)('--site plays %j, and still exits with 0', async ([text, warning]) => {
