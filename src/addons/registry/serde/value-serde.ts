@@ -39,6 +39,8 @@ export interface ValueSerdeOptions {
  * another schema version from a misspelled one. MAX_CACHED_SCHEMAS limits what each serde adds.
  */
 const readableFields = new Map<string, number>()
+/** Warnings that a program that only reads does not need. Any serde's next write emits them. */
+const warningsForWriting = new Map<string, () => void>()
 
 export async function openValueSerde(
   registry: RegistryClient,
@@ -48,13 +50,13 @@ export async function openValueSerde(
   const own = await (schema === undefined
     ? registry.version(subject)
     : registry.register(subject, schema, options))
-  const { warn, onLoss, dropsField } = warningsOf(subject)
+  const { warnAtWrite, onLoss, dropsField } = warningsOf(subject)
   const encode = framedEncoder(own, message, { avroLengthPrefix, dropsField }, PLAIN)
   const type = recordTypeOf(own.schema, message)
   const reader = schema !== undefined && type.type === 'AVRO' ? own.schema : undefined
   const decoderOf = ({ schema: writer }: RegisteredSchema) => {
     for (const change of reader ? [] : textChanges(writer, own.schema))
-      warn(`${change}. Bytes are base64 text, so a value that is passed on changes.`)
+      warnAtWrite(`${change}. Bytes are base64 text, so a value that is passed on changes.`)
     return notingFields(writer, framedDecoder(writer, PLAIN, { reader, avroLengthPrefix, onLoss }))
   }
   // Unlike the client's cache, this map never evicts, because a state store may hold records with
@@ -70,6 +72,7 @@ export async function openValueSerde(
   }
   return {
     serialize(value) {
+      if (warningsForWriting.size > 0) for (const emit of warningsForWriting.values()) emit()
       try {
         return encode(value)
       } catch (error) {
@@ -94,20 +97,26 @@ export async function openValueSerde(
       if (decode !== undefined) {
         const { name, value } = decode(bytes)
         if (type.type === 'PROTOBUF' && name !== type.message.fullName)
-          warn(`A record has the type ${name}, but this serde writes ${type.message.fullName}.`)
+          warnAtWrite(
+            `A record has the type ${name}, but this serde writes ${type.message.fullName}.`,
+          )
         return value
       }
       // This throws the registry's error if a recent lookup failed.
       registry.known(key, subject)
-      throw new InvalidRecord(
-        fetched.size < MAX_CACHED_SCHEMAS
-          ? `The schema ${key} is not in the registry, or has not been fetched yet. Call the ` +
-              "serde's prepare() before deserializing."
-          : `Cannot deserialize the record: it needs schema ${key}, but this serde has already ` +
-              `loaded its limit of ${MAX_CACHED_SCHEMAS} different schemas.`,
-      )
+      throw missingSchema(key, fetched.size)
     },
   }
+}
+
+function missingSchema(key: SchemaKey, fetchedCount: number): InvalidRecord {
+  return new InvalidRecord(
+    fetchedCount < MAX_CACHED_SCHEMAS
+      ? `The schema ${key} is not in the registry, or has not been fetched yet. Call the ` +
+          "serde's prepare() before deserializing."
+      : `Cannot deserialize the record: it needs schema ${key}, but this serde has already ` +
+          `loaded its limit of ${MAX_CACHED_SCHEMAS} different schemas.`,
+  )
 }
 
 /** Adds the schema's fields to `readableFields` at its first record. */
@@ -130,6 +139,14 @@ function warningsOf(subject: string) {
     const advice = 'To pass records on unchanged, use Serdes.bytes.'
     process.emitWarning(`schemaSerde for ${subject}: ${text} ${advice}`, 'SamsaWarning')
   }
+  const warnAtWrite = (text: string): void => {
+    if (emitted.has(text)) return
+    const key = `${subject} ${text}`
+    warningsForWriting.set(key, () => {
+      warningsForWriting.delete(key)
+      warn(text)
+    })
+  }
   const onLoss: LossListener = (detail, cursor) => warn(cursor.describe(detail), detail)
   const dropsField: FieldDropper = ({ fullName, fields }, name) => {
     const number = readableFields.get(`${fullName}.${name}`)
@@ -138,5 +155,5 @@ function warningsOf(subject: string) {
     warn(`${fullName}.${name} is dropped, because the schema for writing lacks this field.`)
     return true
   }
-  return { warn, onLoss, dropsField }
+  return { warnAtWrite, onLoss, dropsField }
 }

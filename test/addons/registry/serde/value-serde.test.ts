@@ -323,6 +323,20 @@ describe('values that are passed on', () => {
     expect(warnings).toEqual([expect.stringContaining('stays a string')])
   })
 
+  test.each([
+    ['another message type', 'syntax = "proto3"; message N { string a = 1; }', 'writes M'],
+    ['a string that was bytes', proto('bytes a = 1;'), 'base64'],
+  ])('%s causes a warning only once the process writes', async (_, written, warning) => {
+    const warnings = captureWarnings()
+    const input = await serdeOf('PROTOBUF', written, proto('string a = 1;'))
+    const output = await serdeOf('PROTOBUF', proto('string a = 1;'))
+    const read = () => input.decode(Buffer.from('0a0178', 'hex'))
+    read()
+    expect(warnings).toEqual([])
+    for (let i = 0; i < 2; i++) output.encode(read())
+    expect(warnings).toEqual([expect.stringContaining(warning)])
+  })
+
   test('an added Protobuf field is dropped, but a misspelled or renamed one is rejected', async () => {
     const warnings = captureWarnings()
     const newer = await serdeOf('PROTOBUF', proto('int32 cents = 1; int32 tip = 2;'))
