@@ -19,8 +19,9 @@ export function watchRetainedImports(
       const origin = own ? `'${own.text}' may have published` : 'an earlier run may have written'
       log(
         'warn',
-        `Route '${route.text}' is importing retained messages that ${origin}, such as ${topic}. ` +
-          'If an old value now follows a newer one in Kafka, produce the newer one again',
+        `Route '${route.text}' may be importing retained messages that ${origin}, such as ` +
+          `${topic}. With unchanged routes, they are probably new messages instead. If an ` +
+          'old value now follows a newer one in Kafka, produce the newer one again',
       )
     }
   }
