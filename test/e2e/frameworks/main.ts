@@ -108,8 +108,12 @@ async function pause(order: string): Promise<void> {
     Object.entries(problemsIn(views)).filter(
       ([name, all]) => name !== 'Clients' && all.length === 0,
     )
-  const views = await look('pause', (seen) => silent(seen).length === 0)
+  // The terminal looks for problems only every few seconds, and omits those that have ended by then.
+  const unnamed = ({ terminal }: Views) =>
+    groups.filter((group) => !terminal.replaceAll(/\s+/g, ' ').includes(`from group ${group},`))
+  const views = await look('pause', (seen) => silent(seen).length + unnamed(seen).length === 0)
   check('pause: the views show a problem', silent(views), [])
+  check('pause: the terminal names each group', unnamed(views), [])
   checkMap('pause', views)
   for (const one of services) one.signal('SIGCONT')
 }
