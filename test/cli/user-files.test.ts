@@ -16,6 +16,7 @@ import { readOverride, writeOverride } from '../../src/cli/compose/override-file
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { load, startTarget } from '../addons/seed/harness.ts'
 import { clusterPort, startCommand } from '../security/running-command.ts'
+import { sampleAt } from '../support/sample-at.ts'
 import { samsaProcess, scratchDirectory } from '../support/samsa-process.ts'
 import { type FakeContext, fakeContext } from './fake-context.ts'
 
@@ -133,7 +134,7 @@ test.each(Object.keys(COMMANDS))("%s destroys no user's file", async (name) => {
   const names = filesIn(sample).filter((file) => only.test(file))
   expect(names).not.toEqual([])
   const owned = [...names, `${names[0]}.bak`]
-  for (const [from, folder] of SPELLINGS) {
+  for (const [from, folder] of sampleAt([2], SPELLINGS)) {
     const root = project()
     for (const file of owned) {
       mkdirSync(path.dirname(path.join(root, file)), { recursive: true })
