@@ -37,10 +37,10 @@ export function parseExact(text: string): unknown {
 export function textOfExact(value: unknown, indent = 0): string | undefined {
   let mark = FIRST_MARK
   let longs = 0
-  const replacer = (_: string, each: unknown): unknown => {
-    if (typeof each !== 'bigint') return each
+  const replacer = (_: string, member: unknown): unknown => {
+    if (typeof member !== 'bigint') return member
     longs++
-    return `${mark}${each}`
+    return `${mark}${member}`
   }
   let text = JSON.stringify(value, replacer, indent)
   if (longs === 0) return text

@@ -246,9 +246,11 @@ class TopicReader {
       const isRead = fetcher.has({ topic, partition })
       if (isRead ? isRecreated : followsAll) fetcher.addAt({ topic, partition }, 0)
     }
-    for (const one of fetcher.partitions().filter(({ partition }) => !existing.has(partition))) {
-      if (followsAll) fetcher.remove(one)
-      else fetcher.clear(noPartitionError(topic, one.partition))
+    for (const missing of fetcher
+      .partitions()
+      .filter(({ partition }) => !existing.has(partition))) {
+      if (followsAll) fetcher.remove(missing)
+      else fetcher.clear(noPartitionError(topic, missing.partition))
     }
   }
 }

@@ -328,9 +328,12 @@ export class Consumer {
       if (revoked.length > 0) await this.#autoCommit()
       await this.#listener.revoked?.(revoked)
     } finally {
-      for (const one of revoked.filter((each) => this.#fetcher.has(each))) {
-        this.#revokedPositions.set(formatTopicPartition(one), this.#fetcher.position(one))
-        this.#fetcher.remove(one)
+      for (const partition of revoked.filter((each) => this.#fetcher.has(each))) {
+        this.#revokedPositions.set(
+          formatTopicPartition(partition),
+          this.#fetcher.position(partition),
+        )
+        this.#fetcher.remove(partition)
       }
       const { memberId, generationId } = membership.committer()
       if (revoked.length > 0) this.#revokedBy = generationId > 0 ? memberId : undefined
@@ -347,9 +350,9 @@ export class Consumer {
     // Pass the position that the partition had before the rebalance. That position is ahead of the
     // committed offset if the member does not commit or its commit failed.
     const isLost = this.#revokedBy !== this.committer().memberId
-    for (const one of added) {
-      const earlier = this.#revokedPositions.get(formatTopicPartition(one))
-      this.#fetcher.add(one, earlier && { ...earlier, isLost })
+    for (const partition of added) {
+      const earlier = this.#revokedPositions.get(formatTopicPartition(partition))
+      this.#fetcher.add(partition, earlier && { ...earlier, isLost })
     }
     this.#hasNewPartitions ||= added.length > 0
     return added
@@ -441,11 +444,11 @@ export class Consumer {
   }
 
   #positions(): TopicPartitionOffset[] {
-    return this.assignment().flatMap((one) => {
-      const place = this.#fetcher.offsetAndEpochOf(one)
+    return this.assignment().flatMap((partition) => {
+      const place = this.#fetcher.offsetAndEpochOf(partition)
       return place === undefined
         ? []
-        : [{ ...one, ...place, topicId: this.#fetcher.position(one)?.topicId }]
+        : [{ ...partition, ...place, topicId: this.#fetcher.position(partition)?.topicId }]
     })
   }
 

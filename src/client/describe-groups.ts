@@ -297,9 +297,9 @@ type Tasks = StreamsGroup['members'][number]['assignment']
  */
 function streamsGroup(group: StreamsGroup): DescribedGroup {
   const sources = new Map(
-    group.topology?.subtopologies?.map((each) => [
-      each.subtopologyId,
-      [...each.sourceTopics, ...each.repartitionSourceTopics.map(({ name }) => name)],
+    group.topology?.subtopologies?.map((subtopology) => [
+      subtopology.subtopologyId,
+      [...subtopology.sourceTopics, ...subtopology.repartitionSourceTopics.map(({ name }) => name)],
     ]),
   )
   const readBy = ({ activeTasks }: Tasks): TopicPartitions[] =>

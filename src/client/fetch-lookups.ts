@@ -184,9 +184,9 @@ export class FetchLookups {
     const start = all[0]!.start as StartingPoint
     const states = all.filter((one) => timeOf(one.start) === timeOf(start))
     const topics = Array.from(byTopic(states), ([name, group]) => {
-      const partitions = group.map((one) => ({
-        partitionIndex: one.partition,
-        leaderId: one.leader!.nodeId,
+      const partitions = group.map((state) => ({
+        partitionIndex: state.partition,
+        leaderId: state.leader!.nodeId,
       }))
       return { name, partitions }
     })

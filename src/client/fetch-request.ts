@@ -74,12 +74,12 @@ export async function sendFetch(
   })
   if (errorCode !== errors.NONE) throw new KafkaError(errorCode, 'Failed to fetch')
   const partitions = responses.flatMap((response) =>
-    response.partitions.map((one) => ({
-      ...one,
+    response.partitions.map((partition) => ({
+      ...partition,
       topic: response.topic || (names.get(response.topicId) ?? ''),
-      partition: one.partitionIndex,
-      bytes: upConvert(one.records ?? NO_BYTES),
-      aborted: one.abortedTransactions ?? [],
+      partition: partition.partitionIndex,
+      bytes: upConvert(partition.records ?? NO_BYTES),
+      aborted: partition.abortedTransactions ?? [],
     })),
   )
   return { partitions, throttleTimeMs }

@@ -137,9 +137,9 @@ export class GroupMember {
       memberId: this.#memberId,
       groupInstanceId: this.#instanceId,
       protocolType: 'consumer',
-      protocols: this.#offered.map((one) => ({
-        name: one.name,
-        metadata: subscriptionBytes(one, this.#topics),
+      protocols: this.#offered.map((assignor) => ({
+        name: assignor.name,
+        metadata: subscriptionBytes(assignor, this.#topics),
       })),
     }
     const timeoutMs = this.#rebalanceTimeoutMs + JOIN_LAPSE_MS

@@ -102,10 +102,14 @@ export async function fetchStableOffsets(
   for (const { name, partitions } of group.topics) {
     const places = new Map<number, OffsetAndMetadata>()
     found.set(name, places)
-    for (const one of partitions) {
-      check(one.errorCode)
-      const { partitionIndex, committedOffset: offset, committedLeaderEpoch: leaderEpoch } = one
-      const metadata = one.metadata ?? ''
+    for (const committed of partitions) {
+      check(committed.errorCode)
+      const {
+        partitionIndex,
+        committedOffset: offset,
+        committedLeaderEpoch: leaderEpoch,
+      } = committed
+      const metadata = committed.metadata ?? ''
       if (offset >= 0) places.set(partitionIndex, { offset, leaderEpoch, metadata })
     }
   }

@@ -70,10 +70,10 @@ export async function countReadable(
       if (open.length === 0) break
       for (const [leader, partitions] of byLeader(topic, open)) {
         const about = { topic: topic.name!, topicId: topic.topicId }
-        const at = partitions.map((one) => ({
+        const at = partitions.map((partition) => ({
           ...about,
-          partition: one,
-          offset: scans.get(one)!.next,
+          partition,
+          offset: scans.get(partition)!.next,
         }))
         const fetched = await sendFetch(client, leader, at, { ...limits, committed })
         for (const partition of partitions) {

@@ -56,10 +56,10 @@ export function json(value: unknown): string {
   return JSON.stringify(value, function (this: Record<string, unknown>, key: string) {
     // Read the original value, because toJSON has already converted a Buffer in the second
     // argument.
-    const one = this[key]
-    if (typeof one === 'bigint') return one.toString()
-    if (typeof one === 'number' && !Number.isFinite(one)) return String(one)
-    return isBytes(one) ? jsonBytes(one) : one
+    const original = this[key]
+    if (typeof original === 'bigint') return original.toString()
+    if (typeof original === 'number' && !Number.isFinite(original)) return String(original)
+    return isBytes(original) ? jsonBytes(original) : original
   })
 }
 

@@ -347,9 +347,9 @@ function toolOutput(
 
 function withAncestors(pid: number, programOf: (pid: number) => Program | undefined): Program[] {
   const found: Program[] = []
-  for (let one = programOf(pid); one !== undefined; one = programOf(one.parent)) {
-    if (found.includes(one) || one.pid === process.pid) break
-    found.push(one)
+  for (let program = programOf(pid); program !== undefined; program = programOf(program.parent)) {
+    if (found.includes(program) || program.pid === process.pid) break
+    found.push(program)
   }
   return found
 }

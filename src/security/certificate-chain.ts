@@ -29,8 +29,8 @@ export function describeIdentity(keys: readonly KeyEntry[]): string {
   return `${nameOf(own)} (issued by ${issuerOf(own)}, valid until ${own.validTo})${choice}`
 }
 
-export function describeValidity(one: X509Certificate): string {
-  return `${nameOf(one)} is valid only from ${one.validFrom} to ${one.validTo}`
+export function describeValidity(certificate: X509Certificate): string {
+  return `${nameOf(certificate)} is valid only from ${certificate.validFrom} to ${certificate.validTo}`
 }
 
 /** Names the certificate that caused an OpenSSL error. `pems` has the peer's chain, then the CAs. */

@@ -53,11 +53,12 @@ function decryptBlock(key: readonly number[], block: Buffer): Buffer {
     for (let i = 3; i >= 0; i--) {
       const rotated = r[i]!
       const by = ROTATIONS[i]!
-      const one = r[(i + 3) % 4]!
-      const two = r[(i + 2) % 4]!
-      const three = r[(i + 1) % 4]!
+      const previous = r[(i + 3) % 4]!
+      const secondPrevious = r[(i + 2) % 4]!
+      const thirdPrevious = r[(i + 1) % 4]!
       const word = ((rotated >>> by) | (rotated << (16 - by))) & 0xffff
-      r[i] = (word - key[next--]! - (one & two) - (~one & three)) & 0xffff
+      r[i] =
+        (word - key[next--]! - (previous & secondPrevious) - (~previous & thirdPrevious)) & 0xffff
     }
     if (!MASHES.includes(round)) continue
     for (let i = 3; i >= 0; i--) r[i] = (r[i]! - key[r[(i + 3) % 4]! & 63]!) & 0xffff

@@ -76,11 +76,11 @@ export function listProblems(sources: ProblemSources): Problem[] {
     if (kind === undefined) return true
     if (isIgnored({ ...problem, kind })) return false
     return !findings.some(
-      (one) =>
-        one.kind === kind &&
-        one.group === group &&
-        one.topic === topic &&
-        !recovery?.fromFinding(one),
+      (finding) =>
+        finding.kind === kind &&
+        finding.group === group &&
+        finding.topic === topic &&
+        !recovery?.fromFinding(finding),
     )
   })
   const ofClients = [

@@ -39,13 +39,16 @@ export type { UseKafkaOptions } from './index.ts'
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
   const ended = new WeakSet<object>()
-  const each = (reset: () => Promise<void>): void =>
+  const beforeEachTest = (reset: () => Promise<void>): void =>
     beforeEach((context) => {
       // Node aborts the signal when the test has ended, but Deno only runs the afterEach hook.
       const isRunning = () => !ended.has(context) && !(context.signal?.aborted ?? true)
       return tests.start(context, { fullName: (context as TestOutcome).fullName, isRunning }, reset)
     })
-  const { kafka, endTest } = connectHooks({ first: before, each, last: after }, options)
+  const { kafka, endTest } = connectHooks(
+    { first: before, each: beforeEachTest, last: after },
+    options,
+  )
   const finish = afterTest(kafka, options.trace)
   afterEach(async (context) => {
     ended.add(context)

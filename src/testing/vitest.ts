@@ -33,13 +33,16 @@ export type { UseKafkaOptions } from './index.ts'
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
-  const each = (reset: () => Promise<void>): void =>
+  const beforeEachTest = (reset: () => Promise<void>): void =>
     beforeEach(({ task }) => {
       // Vitest sets the duration after the test's last hook.
       const isRunning = () => task.result?.duration === undefined && task.result?.state !== 'skip'
       return tests.start(task, { isRunning }, reset)
     })
-  const { kafka, endTest } = connectHooks({ first: beforeAll, each, last: afterAll }, options)
+  const { kafka, endTest } = connectHooks(
+    { first: beforeAll, each: beforeEachTest, last: afterAll },
+    options,
+  )
   const finish = afterTest(kafka, options.trace)
   afterEach(async ({ task }) => {
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined

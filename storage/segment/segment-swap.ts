@@ -164,8 +164,8 @@ export class SegmentSwap {
       yield 'sync'
       const segment = this.#installSegment()
       const aside: string[][] = []
-      for (const each of old) {
-        aside.push(renameToDeleted(each, places))
+      for (const replaced of old) {
+        aside.push(renameToDeleted(replaced, places))
         yield 'more'
       }
       if (old.length > 1) yield 'sync'

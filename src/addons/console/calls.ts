@@ -151,6 +151,6 @@ async function describeCluster(session: ClusterSession): Promise<ClusterInfo> {
 }
 
 function withoutCredentials(urls: string): string {
-  const each = urls.split(/,\s*(?=https?:)/)
-  return each.map((url) => url.replace(/^(\s*https?:\/\/)?.*@/is, '$1')).join(', ')
+  const entries = urls.split(/,\s*(?=https?:)/)
+  return entries.map((url) => url.replace(/^(\s*https?:\/\/)?.*@/is, '$1')).join(', ')
 }

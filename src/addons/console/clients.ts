@@ -49,18 +49,18 @@ function groupByClient(
 
 function sumByApi(all: readonly ApiUsage[]): ApiUsage[] {
   const byApi = new Map<string, ApiUsage>()
-  for (const one of all) {
-    const before = byApi.get(one.api)
+  for (const usage of all) {
+    const before = byApi.get(usage.api)
     if (before === undefined) {
-      byApi.set(one.api, one)
+      byApi.set(usage.api, usage)
       continue
     }
-    const count = before.count + one.count
+    const count = before.count + usage.count
     const ms =
-      one.ms === null || before.ms === null
-        ? (one.ms ?? before.ms)
-        : (one.ms * one.count + before.ms * before.count) / count
-    byApi.set(one.api, { api: one.api, count, refused: before.refused + one.refused, ms })
+      usage.ms === null || before.ms === null
+        ? (usage.ms ?? before.ms)
+        : (usage.ms * usage.count + before.ms * before.count) / count
+    byApi.set(usage.api, { api: usage.api, count, refused: before.refused + usage.refused, ms })
   }
   return [...byApi.values()].toSorted((one, other) => other.count - one.count)
 }

@@ -111,10 +111,10 @@ async function requestQuorum(client: Client): Promise<Quorum | 'denied'> {
   const { leaderId: leader, leaderEpoch: epoch, highWatermark, currentVoters, observers } = found
   const all = [...currentVoters, ...observers]
   const end = maxOf(all.map(({ logEndOffset }) => logEndOffset))
-  const replicas = all.map((each) => ({
-    id: each.replicaId,
-    isVoter: currentVoters.includes(each),
-    lag: Math.max(0, end - each.logEndOffset),
+  const replicas = all.map((replica) => ({
+    id: replica.replicaId,
+    isVoter: currentVoters.includes(replica),
+    lag: Math.max(0, end - replica.logEndOffset),
   }))
   return { leader, epoch, highWatermark, replicas }
 }

@@ -147,17 +147,17 @@ export async function describeTopic(
     id: topic.topicId,
     isInternal: topic.isInternal,
     partitions: topic.partitions
-      .map((each) => ({
-        partition: each.partitionIndex,
-        leader: each.leaderId,
-        leaderEpoch: each.leaderEpoch,
-        replicas: each.replicaNodes,
-        inSync: each.isrNodes,
-        start: starts.get(name)?.get(each.partitionIndex) ?? 0,
-        lastStable: stable.get(name)?.get(each.partitionIndex) ?? 0,
-        end: ends.get(name)?.get(each.partitionIndex) ?? 0,
-        ...([starts, ends].some((all) => !all.get(name)?.has(each.partitionIndex)) && UNKNOWN),
-        bytes: sizes.get(name)?.get(each.partitionIndex) ?? null,
+      .map((partition) => ({
+        partition: partition.partitionIndex,
+        leader: partition.leaderId,
+        leaderEpoch: partition.leaderEpoch,
+        replicas: partition.replicaNodes,
+        inSync: partition.isrNodes,
+        start: starts.get(name)?.get(partition.partitionIndex) ?? 0,
+        lastStable: stable.get(name)?.get(partition.partitionIndex) ?? 0,
+        end: ends.get(name)?.get(partition.partitionIndex) ?? 0,
+        ...([starts, ends].some((all) => !all.get(name)?.has(partition.partitionIndex)) && UNKNOWN),
+        bytes: sizes.get(name)?.get(partition.partitionIndex) ?? null,
       }))
       .toSorted((one, other) => one.partition - other.partition),
     settings: Object.fromEntries(set.map((each) => [each.name, each.value ?? ''])),

@@ -17,15 +17,15 @@ export async function openTransactions(session: ClusterSession): Promise<Transac
   const all = await listTransactions(client, 'open', 'partial')
   const starts = await startOffsets(client, all)
   return all
-    .map((one): TransactionInfo => ({
-      transactionalId: one.transactionalId,
-      state: one.transactionState,
-      producerId: one.producerId,
-      startedAt: one.transactionStartTimeMs,
-      timeoutMs: one.transactionTimeoutMs,
-      places: one.topics.flatMap(({ topic, partitions }) =>
+    .map((transaction): TransactionInfo => ({
+      transactionalId: transaction.transactionalId,
+      state: transaction.transactionState,
+      producerId: transaction.producerId,
+      startedAt: transaction.transactionStartTimeMs,
+      timeoutMs: transaction.transactionTimeoutMs,
+      places: transaction.topics.flatMap(({ topic, partitions }) =>
         partitions.map((partition) => {
-          const startOffset = starts.get(`${topic} ${partition} ${one.producerId}`) ?? null
+          const startOffset = starts.get(`${topic} ${partition} ${transaction.producerId}`) ?? null
           return { topic, partition, startOffset }
         }),
       ),

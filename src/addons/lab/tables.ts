@@ -391,9 +391,9 @@ function same(before: unknown, after: unknown): boolean {
   if (before === after) return true
   if (typeof before !== 'object' || typeof after !== 'object') return false
   if (before === null || after === null) return false
-  const one = before as Record<string, unknown>
-  const other = after as Record<string, unknown>
-  const names = Object.keys(one)
-  if (names.length !== Object.keys(other).length) return false
-  return names.every((name) => same(one[name], other[name]))
+  const beforeFields = before as Record<string, unknown>
+  const afterFields = after as Record<string, unknown>
+  const names = Object.keys(beforeFields)
+  if (names.length !== Object.keys(afterFields).length) return false
+  return names.every((name) => same(beforeFields[name], afterFields[name]))
 }

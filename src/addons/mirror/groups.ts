@@ -107,9 +107,9 @@ export class MirroredGroups {
     const { memory, topics, warnOnce } = this.#options
     // Cap each offset at the local log end offset. A consumer with a higher offset would be reset
     // to the start or end of the log.
-    const offsets = all.flatMap((one) => {
-      const log = topics.logOf(one.topic, one.partition)
-      return log === undefined ? [] : [{ ...one, offset: Math.min(one.offset, log.end) }]
+    const offsets = all.flatMap((commit) => {
+      const log = topics.logOf(commit.topic, commit.partition)
+      return log === undefined ? [] : [{ ...commit, offset: Math.min(commit.offset, log.end) }]
     })
     if (offsets.length === 0) return undefined
     const present = await this.#localOffsets(groupId)
@@ -122,10 +122,10 @@ export class MirroredGroups {
     }
     const changes = offsets.filter((one) => present.get(formatTopicPartition(one)) !== one.offset)
     const remembered = new Map(Array.from(present, ([name, offset]) => [name, [offset]]))
-    for (const one of changes) {
-      remembered.set(formatTopicPartition(one), [
-        ...(remembered.get(formatTopicPartition(one)) ?? []),
-        one.offset,
+    for (const change of changes) {
+      remembered.set(formatTopicPartition(change), [
+        ...(remembered.get(formatTopicPartition(change)) ?? []),
+        change.offset,
       ])
     }
     memory.groups.set(groupId, remembered)

@@ -277,15 +277,15 @@ class Compiler {
 
   #binary(node: SyntaxNode, locals: readonly string[]): Evaluate {
     const { operator, left, right, start, end } = node
-    const one = this.compile(left, locals)
-    const other = this.compile(right, locals)
+    const evaluateLeft = this.compile(left, locals)
+    const evaluateRight = this.compile(right, locals)
     if (/^\d{4}-\d\d?-\d\d?$/.test(this.#text.slice(start, end)))
       this.#fail(start, "put a date in quotes, as in '2026-12-24'")
     const mismatch = this.#mismatchOf(node)
     if (operator in ARITHMETIC) {
       return (scope) => {
-        const first = one(scope)
-        const second = other(scope)
+        const first = evaluateLeft(scope)
+        const second = evaluateRight(scope)
         const result = calculate(operator, first, second, mismatch)
         if (!Number.isNaN(result)) return result
         if (!isAbsent(first) && !isAbsent(second)) mismatch()
@@ -298,7 +298,7 @@ class Compiler {
     if (given && !locals.includes('time') && /^['"]\d\d?[:./]/.test(given.raw ?? ''))
       this.#fail(given.start, "a time must start with the date, as in '2026-12-24T18:00'")
     const compare = comparison(operator, this.#timeOf, mismatch)
-    return (scope) => compare(one(scope), other(scope))
+    return (scope) => compare(evaluateLeft(scope), evaluateRight(scope))
   }
 
   #template({ quasis, expressions }: SyntaxNode, locals: readonly string[]): Evaluate {

@@ -71,13 +71,13 @@ export class Catalog {
         setOrDelete(this.#modes, change.scope, change.mode)
         break
       case 'DELETE_SUBJECT':
-        for (const one of this.versions(change.subject)) {
-          if (one.version <= change.version) this.#put({ ...one, deleted: true })
+        for (const stored of this.versions(change.subject)) {
+          if (stored.version <= change.version) this.#put({ ...stored, deleted: true })
         }
         break
       case 'CLEAR_SUBJECT':
-        for (const one of this.inScope(change.scope)) {
-          if (one.deleted) this.#remove(one.subject, one.version)
+        for (const stored of this.inScope(change.scope)) {
+          if (stored.deleted) this.#remove(stored.subject, stored.version)
         }
         break
       case 'CONTEXT':
@@ -95,15 +95,16 @@ export class Catalog {
    * reusing one for a different schema would decode records incorrectly.
    */
   forget(): void {
-    for (const one of [...this.#subjects.values()].flat()) {
-      const keys = [idKey(contextOf(one.subject), one.id), one.guid, versionKey(one)]
+    for (const stored of [...this.#subjects.values()].flat()) {
+      const keys = [idKey(contextOf(stored.subject), stored.id), stored.guid, versionKey(stored)]
       for (const key of keys) {
         for (const old of this.#forgotten.get(key)) {
-          if (old.id === one.id && old.subject === one.subject) this.#forgotten.delete(key, old)
+          if (old.id === stored.id && old.subject === stored.subject)
+            this.#forgotten.delete(key, old)
         }
-        this.#forgotten.add(key, one)
+        this.#forgotten.add(key, stored)
       }
-      this.#remove(one.subject, one.version)
+      this.#remove(stored.subject, stored.version)
     }
     for (const settings of [this.#configs, this.#modes, this.#contexts]) settings.clear()
   }
@@ -251,13 +252,17 @@ export class Catalog {
     return other === undefined || other.schema === schema
   }
 
-  #put(one: Version): void {
-    this.#remove(one.subject, one.version)
-    const versions = this.#subjects.get(one.subject) ?? []
-    versions.splice(versions.findLastIndex(({ version }) => version < one.version) + 1, 0, one)
-    this.#subjects.set(one.subject, versions)
-    for (const [index, key] of this.#entriesOf(one)) index.add(key, one)
-    this.#updateMaxId(contextOf(one.subject), one.id)
+  #put(stored: Version): void {
+    this.#remove(stored.subject, stored.version)
+    const versions = this.#subjects.get(stored.subject) ?? []
+    versions.splice(
+      versions.findLastIndex(({ version }) => version < stored.version) + 1,
+      0,
+      stored,
+    )
+    this.#subjects.set(stored.subject, versions)
+    for (const [index, key] of this.#entriesOf(stored)) index.add(key, stored)
+    this.#updateMaxId(contextOf(stored.subject), stored.id)
   }
 
   #remove(subject: string, version: number): void {
@@ -320,12 +325,12 @@ class Index {
     return this.#sets.get(key)?.values().next().value
   }
 
-  add(key: string, one: Version): void {
-    this.#sets.set(key, (this.#sets.get(key) ?? new Set<Version>()).add(one))
+  add(key: string, version: Version): void {
+    this.#sets.set(key, (this.#sets.get(key) ?? new Set<Version>()).add(version))
   }
 
-  delete(key: string, one: Version): void {
+  delete(key: string, version: Version): void {
     const set = this.#sets.get(key)
-    if (set?.delete(one) === true && set.size === 0) this.#sets.delete(key)
+    if (set?.delete(version) === true && set.size === 0) this.#sets.delete(key)
   }
 }

@@ -24,25 +24,25 @@ export function deleteVersion(
   const all = catalog.versions(subject, true)
   if (all.length === 0) throw noSubject(subject)
   const live = number === LATEST && !isPermanent ? catalog.version(subject, LATEST) : undefined
-  const one = live ?? catalog.version(subject, number, true)
-  if (one === undefined) throw noVersion(number)
-  const { version } = one
+  const target = live ?? catalog.version(subject, number, true)
+  if (target === undefined) throw noVersion(number)
+  const { version } = target
   const what = `Version ${version} of '${subject}'`
-  if (one.deleted && !isPermanent) {
+  if (target.deleted && !isPermanent) {
     throw restError(
       'versionSoftDeleted',
       `${what} is already soft-deleted. ${PERMANENT_DELETE_HINT}.`,
     )
   }
   rejectIfReadOnly(catalog, subject)
-  rejectIfReferenced(catalog, [one], isPermanent)
+  rejectIfReferenced(catalog, [target], isPermanent)
   if (!isPermanent) {
-    const stored = { ...one, deleted: true }
+    const stored = { ...target, deleted: true }
     return { versions: [version], changes: [{ kind: 'SCHEMA', subject, version, stored }] }
   }
-  if (!one.deleted) throw restError('versionNotSoftDeleted', `${what} ${SOFT_DELETE_FIRST}.`)
+  if (!target.deleted) throw restError('versionNotSoftDeleted', `${what} ${SOFT_DELETE_FIRST}.`)
   const settings = all.length === 1 ? withoutSettings(catalog, subject) : []
-  return { versions: [version], changes: [...removalOf(catalog, [one]), ...settings] }
+  return { versions: [version], changes: [...removalOf(catalog, [target]), ...settings] }
 }
 
 /** Returns the changes that delete a subject. Throws RestError if the deletion is not allowed. */
@@ -123,14 +123,14 @@ function rejectIfReferenced(
   isPermanent: boolean,
 ): void {
   const all = new Set(removed)
-  for (const one of removed) {
+  for (const removedVersion of removed) {
     const referrer = catalog
-      .referrers(one)
+      .referrers(removedVersion)
       .find((other) => !all.has(other) && (isPermanent || !other.deleted))
     if (referrer === undefined) continue
     const named = ({ subject, version }: Version): string => `version ${version} of '${subject}'`
     const state = referrer.deleted ? ', which is only soft-deleted,' : ''
     const why = `${named(referrer)}${state} references it`
-    throw restError('referenceExists', `Cannot delete ${named(one)} because ${why}.`)
+    throw restError('referenceExists', `Cannot delete ${named(removedVersion)} because ${why}.`)
   }
 }

@@ -262,20 +262,28 @@ export class Registration {
     if (exact !== undefined) return exact
     const numbered = versionIn(content.metadata)
     const wanted = serializeWithoutText(withoutVersionProperty(content))
-    for (const one of versions.toReversed()) {
-      if (numbered !== undefined && numbered !== (versionIn(one.metadata) ?? `${one.version}`))
+    for (const candidate of versions.toReversed()) {
+      if (
+        numbered !== undefined &&
+        numbered !== (versionIn(candidate.metadata) ?? `${candidate.version}`)
+      )
         continue
       // Classes generated from Avro schemas have their referenced types inlined.
       const isInlined =
-        one.schemaType === 'AVRO' && one.references.length > 0 && content.references.length === 0
-      const references = isInlined ? [] : one.references
-      if (one.schemaType !== content.schemaType || references.length !== content.references.length)
+        candidate.schemaType === 'AVRO' &&
+        candidate.references.length > 0 &&
+        content.references.length === 0
+      const references = isInlined ? [] : candidate.references
+      if (
+        candidate.schemaType !== content.schemaType ||
+        references.length !== content.references.length
+      )
         continue
       // Compare the text first, because it is cached and large metadata is slow to compare.
-      const text = await this.#texts.formatVersion(one, isInlined ? 'resolved' : 'canonical')
+      const text = await this.#texts.formatVersion(candidate, isInlined ? 'resolved' : 'canonical')
       if (text !== content.schema) continue
-      if (serializeWithoutText(withoutVersionProperty({ ...one, references })) === wanted)
-        return one
+      if (serializeWithoutText(withoutVersionProperty({ ...candidate, references })) === wanted)
+        return candidate
     }
     return undefined
   }
@@ -324,15 +332,15 @@ export class Registration {
     return [
       ...(isNewContext ? [{ kind: 'CONTEXT', context, exists: true } as const] : []),
       { kind: 'SCHEMA', subject, version, stored: { ...content, id, deleted: false } },
-      ...replaced.map((one) => {
-        return { kind: 'SCHEMA', subject, version: one.version, stored: undefined } as const
+      ...replaced.map((old) => {
+        return { kind: 'SCHEMA', subject, version: old.version, stored: undefined } as const
       }),
     ]
   }
 }
 
-function unchangedResult(one: Version): Registered {
-  return { version: one.version, id: one.id, content: one, changes: [] }
+function unchangedResult(existing: Version): Registered {
+  return { version: existing.version, id: existing.id, content: existing, changes: [] }
 }
 
 /**

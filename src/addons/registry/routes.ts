@@ -157,10 +157,10 @@ function listSchemas(call: Call): RestResponse {
 }
 
 async function schemaOfId(call: Call): Promise<RestResponse> {
-  const one = withId(call)[0]!
+  const stored = withId(call)[0]!
   const wantsMax = flagOf(call.request, 'fetchMaxId')
-  const maxId = wantsMax ? call.catalog.maxId(contextOf(one.subject)) : undefined
-  return json({ ...(await entityOf(call, one)), id: undefined, maxId })
+  const maxId = wantsMax ? call.catalog.maxId(contextOf(stored.subject)) : undefined
+  return json({ ...(await entityOf(call, stored)), id: undefined, maxId })
 }
 
 /**
@@ -173,9 +173,9 @@ function withId(call: Call): Version[] {
   const id = /^-?\d{1,10}$/.test(values[0]!) ? Number(values[0]) : Number.NaN
   const { context, name } = splitSubject(resolveAlias(call, request.query.get('subject') ?? ''))
   const searched = name !== '' && context === DEFAULT_CONTEXT ? catalog.contexts() : [context]
-  for (const each of name === '' ? [] : searched) {
-    const all = catalog.withId(each, id)
-    const own = all.findLast(({ subject }) => subject === joinSubject(each, name))
+  for (const candidate of name === '' ? [] : searched) {
+    const all = catalog.withId(candidate, id)
+    const own = all.findLast(({ subject }) => subject === joinSubject(candidate, name))
     if (own !== undefined) return [own, ...all.filter((one) => one !== own)]
   }
   const all = catalog.withId(context, id)
@@ -193,12 +193,12 @@ function usesOfId(call: Call): Pick<Version, 'subject' | 'version'>[] {
 
 async function schemaOfGuid(call: Call): Promise<RestResponse> {
   const guid = asUuid(call.values[0]!)
-  const one = call.catalog.withGuid(guid)[0] ?? call.catalog.forgotten(guid)
-  if (one === undefined) throw noSchema(guid)
+  const stored = call.catalog.withGuid(guid)[0] ?? call.catalog.forgotten(guid)
+  if (stored === undefined) throw noSchema(guid)
   // A GUID does not belong to a context, so its references must be qualified.
-  const references = unlessEmpty(one.references.map((each) => targetOf(one.subject, each)))
+  const references = unlessEmpty(stored.references.map((each) => targetOf(stored.subject, each)))
   const placeless = { subject: undefined, version: undefined, id: undefined }
-  return json({ ...(await entityOf(call, one)), ...placeless, references })
+  return json({ ...(await entityOf(call, stored)), ...placeless, references })
 }
 
 function idsOfGuid({ catalog, values }: Call): RestResponse {
@@ -269,12 +269,12 @@ async function register(call: Call): Promise<RestResponse> {
   const submitted = schemaRequestOf(call)
   const { subject } = submitted
   checkSubject(subject, 'schemas')
-  const respond = async (one: Version): Promise<RestResponse> => {
+  const respond = async (stored: Version): Promise<RestResponse> => {
     // Version 7 returns the schema only if the registry may have added something to it.
     const isAsSent =
-      (one.metadata ?? one.ruleSet) === undefined && submitted.content.schema.trim() !== ''
-    if (call.isVersion7 && isAsSent) return json({ id: one.id })
-    const { id, subject: _, ...fields } = await entityOf(call, one)
+      (stored.metadata ?? stored.ruleSet) === undefined && submitted.content.schema.trim() !== ''
+    if (call.isVersion7 && isAsSent) return json({ id: stored.id })
+    const { id, subject: _, ...fields } = await entityOf(call, stored)
     return json({ id, ...fields })
   }
   // This registry may not have read a referenced schema yet, so only the leader may reject the
@@ -289,8 +289,8 @@ async function register(call: Call): Promise<RestResponse> {
   const decide = async (): Promise<Decision> => {
     const { version, id, content, changes } = await registration.register(submitted, isForced)
     const stored = (): Version => {
-      const one = catalog.version(subject, version)
-      if (one?.id === id && isSameContent(one, content)) return one
+      const found = catalog.version(subject, version)
+      if (found?.id === id && isSameContent(found, content)) return found
       throw restError(
         'storeFailed',
         'Another registry wrote a conflicting change at the same time. Try again.',
@@ -494,9 +494,10 @@ function versionOf(call: Call, withDeleted = flagOf(call.request, 'deleted')): V
   const number = numberOf(call.values[1]!)
   const subject = subjectOf(call)
   const subjects = matchingSubjects(call, subject, withDeleted)
-  for (const each of subjects) {
+  for (const candidate of subjects) {
     const found =
-      call.catalog.version(each, number) ?? call.catalog.version(each, number, withDeleted)
+      call.catalog.version(candidate, number) ??
+      call.catalog.version(candidate, number, withDeleted)
     if (found !== undefined) return found
   }
   throw subjects.length === 0 ? noSubject(subject) : noVersion(number)
@@ -509,21 +510,21 @@ function numberOf(text: string): number {
   throw restError('invalidVersion', `Invalid version '${text}': expected ${allowed}.`)
 }
 
-async function versionResponse(call: Call, one: Version): Promise<RestResponse> {
-  return json(await entityOf(call, one))
+async function versionResponse(call: Call, stored: Version): Promise<RestResponse> {
+  return json(await entityOf(call, stored))
 }
 
-async function entityOf(call: Call, one: Version): Promise<ReturnType<typeof fieldsOf>> {
+async function entityOf(call: Call, stored: Version): Promise<ReturnType<typeof fieldsOf>> {
   const isQualified = call.request.query.get('referenceFormat') === 'qualified'
-  const references = one.references.map((each) =>
-    isQualified ? targetOf(one.subject, each) : each,
+  const references = stored.references.map((each) =>
+    isQualified ? targetOf(stored.subject, each) : each,
   )
-  return fieldsOf({ ...one, references, schema: await textOf(call, one) })
+  return fieldsOf({ ...stored, references, schema: await textOf(call, stored) })
 }
 
-function fieldsOf(one: Version) {
-  const { subject, version, id, guid, schemaType, metadata, ruleSet, schema, ts, deleted } = one
-  const references = unlessEmpty(one.references)
+function fieldsOf(stored: Version) {
+  const { subject, version, id, guid, schemaType, metadata, ruleSet, schema, ts, deleted } = stored
+  const references = unlessEmpty(stored.references)
   return {
     subject,
     version,
@@ -539,9 +540,9 @@ function fieldsOf(one: Version) {
   }
 }
 
-function textOf({ texts, request }: Call, one: Version): string | Promise<string> {
+function textOf({ texts, request }: Call, stored: Version): string | Promise<string> {
   const format = request.query.get('format')?.trim().toLowerCase() ?? ''
-  return format === '' ? one.schema : texts.format(one.subject, one, format)
+  return format === '' ? stored.schema : texts.format(stored.subject, stored, format)
 }
 
 function page(call: Call, all: readonly unknown[]): RestResponse {

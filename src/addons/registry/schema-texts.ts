@@ -79,16 +79,16 @@ export class SchemaTexts {
    * Formats a stored version, which another registry may have formatted differently. A text that
    * cannot be parsed is returned unchanged.
    */
-  async formatVersion(one: Version, form: 'canonical' | 'resolved'): Promise<string> {
-    const forms = this.#textsByVersion.get(one) ?? new Map<string, string>()
-    this.#textsByVersion.set(one, forms)
+  async formatVersion(stored: Version, form: 'canonical' | 'resolved'): Promise<string> {
+    const forms = this.#textsByVersion.get(stored) ?? new Map<string, string>()
+    this.#textsByVersion.set(stored, forms)
     if (!forms.has(form)) {
-      const text = await this.format(one.subject, one, form).catch((error: unknown) => {
-        if (isInvalidSchema(error)) return one.schema
+      const text = await this.format(stored.subject, stored, form).catch((error: unknown) => {
+        if (isInvalidSchema(error)) return stored.schema
         throw error
       })
       // Reuse the stored string if the text is equal, to save memory.
-      forms.set(form, text === one.schema ? one.schema : text)
+      forms.set(form, text === stored.schema ? stored.schema : text)
     }
     return forms.get(form)!
   }
@@ -120,8 +120,8 @@ export class SchemaTexts {
       isLenient,
     } as const
     while (compared.length > 0) {
-      const some = compared.splice(0, VERSIONS_PER_JOB).map((one) => {
-        return { version: one.version, source: this.#sourceOf(one.subject, one, false) }
+      const some = compared.splice(0, VERSIONS_PER_JOB).map((stored) => {
+        return { version: stored.version, source: this.#sourceOf(stored.subject, stored, false) }
       })
       const reasons = await this.#runJob({ ...job, earlier: some })
       if (reasons.length > 0) return reasons

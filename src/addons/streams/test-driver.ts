@@ -155,10 +155,10 @@ export class TopologyTestDriver {
         topic.pipeKeyValueList(pairs, start, advanceMs)
       },
       pipeRecordList(records) {
-        for (const one of records) {
-          if (one?.key === undefined && one?.value === undefined)
-            throw wrongType('pipeRecordList expects records such as { key, value }', one)
-          topic.pipeInput(one.key ?? null, one.value, one.timestamp, one.headers)
+        for (const record of records) {
+          if (record?.key === undefined && record?.value === undefined)
+            throw wrongType('pipeRecordList expects records such as { key, value }', record)
+          topic.pipeInput(record.key ?? null, record.value, record.timestamp, record.headers)
         }
       },
     }

@@ -152,9 +152,9 @@ export class Topology {
   ancestorsOf(name: string): ReadonlySet<string> {
     const sinks = [...this.#nodes.values()].filter((node) => node.kind === 'sink')
     const reached = new Set([name])
-    for (const each of reached) {
-      for (const parent of this.#parents.get(each)!) reached.add(parent)
-      const node = this.#nodes.get(each)!
+    for (const nodeName of reached) {
+      for (const parent of this.#parents.get(nodeName)!) reached.add(parent)
+      const node = this.#nodes.get(nodeName)!
       if (node.kind !== 'source' || !this.repartitionTopics.has(node.topics[0]!)) continue
       for (const sink of sinks) if (sink.topic === node.topics[0]) reached.add(sink.name)
     }

@@ -102,11 +102,11 @@ function unrelatedPairs(members: readonly TracedMember[]): [TracedMember, Traced
       .filter((word) => !COMMON_WORDS.has(word))
     return words.length === 0 ? [] : [{ member, words }]
   })
-  return named.flatMap((one) =>
+  return named.flatMap((first) =>
     named
-      .filter(({ member }) => member.group === one.member.group)
-      .filter(({ words }) => !words.some((word) => one.words.includes(word)))
-      .map(({ member }): [TracedMember, TracedMember] => [one.member, member]),
+      .filter(({ member }) => member.group === first.member.group)
+      .filter(({ words }) => !words.some((word) => first.words.includes(word)))
+      .map(({ member }): [TracedMember, TracedMember] => [first.member, member]),
   )
 }
 

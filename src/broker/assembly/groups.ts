@@ -72,9 +72,9 @@ function recordLoss(
   const idLength = Math.max(loss.group.length, loss.clientId.length)
   if (telemetry === undefined || idLength > MAX_RECORDED_ID_LENGTH) return
   const unfinished = positions
-    .map((one) => ({
-      ...one,
-      endOffset: partitions.get(one.topic, one.partition)?.highWatermark ?? 0,
+    .map((position) => ({
+      ...position,
+      endOffset: partitions.get(position.topic, position.partition)?.highWatermark ?? 0,
     }))
     .filter(({ committedOffset, endOffset }) => (committedOffset ?? 0) < endOffset)
   telemetry.lostMembers.add({ ...loss, unfinished: unfinished.slice(0, MAX_RECORDED_POSITIONS) })

@@ -33,14 +33,14 @@ export function alterClientQuotas(
 ): { readonly records: readonly MetadataRecord[]; readonly response: AlterClientQuotasResponse } {
   const records: MetadataRecord[] = []
   const results = new Map<string, Result>()
-  for (const each of request.entries) {
+  for (const entry of request.entries) {
     // If an entity type appears twice, the last value wins.
-    const parts = new Map(each.entity.map((part) => [part.entityType, part]))
+    const parts = new Map(entry.entity.map((part) => [part.entityType, part]))
     const entity = inHashMapOrder([...parts.values()], hashOfType, 2)
     const key = quotaKey(entity)
     const outcome = results.has(key)
       ? reject('The entity appears more than once in the request.')
-      : alter(state, { ...each, entity })
+      : alter(state, { ...entry, entity })
     if (Array.isArray(outcome)) pushAll(records, outcome)
     const { code, message } = Array.isArray(outcome) ? NO_ERROR : outcome
     results.set(key, { errorCode: code, errorMessage: message, entity })

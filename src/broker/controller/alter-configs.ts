@@ -99,23 +99,25 @@ function alterResources(
   context: AlterConfigsContext,
 ): ConfigsDecision {
   const counts = new Map<string, number>()
-  for (const each of request.resources) {
-    counts.set(keyOf(each), (counts.get(keyOf(each)) ?? 0) + 1)
+  for (const altered of request.resources) {
+    counts.set(keyOf(altered), (counts.get(keyOf(altered)) ?? 0) + 1)
   }
   const records: MetadataRecord[] = []
-  const responses = request.resources.map((each) => {
-    const { resourceType, resourceName } = each
-    const isRepeated = counts.get(keyOf(each))! > 1
-    let error = malformedResource(each.configs, isRepeated) ?? firstError(state, each)
+  const responses = request.resources.map((altered) => {
+    const { resourceType, resourceName } = altered
+    const isRepeated = counts.get(keyOf(altered))! > 1
+    let error = malformedResource(altered.configs, isRepeated) ?? firstError(state, altered)
     // For broker resources, validation errors take precedence over authorization errors, because
     // Kafka's broker validates before its controller authorizes. A request that was sent directly
     // to a controller is authorized before its values are validated.
-    const denial = error === undefined ? authorizationError(context.permissions, each) : undefined
-    if (each.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(each)
-    else if (context.permissions.isDirect === true) error ??= denial ?? newCordonError(state, each)
+    const denial =
+      error === undefined ? authorizationError(context.permissions, altered) : undefined
+    if (altered.resourceType !== RESOURCE_BROKER) error ??= denial ?? operationError(altered)
+    else if (context.permissions.isDirect === true)
+      error ??= denial ?? newCordonError(state, altered)
     if (error === undefined) {
       const resource = { type: resourceType, name: resourceName }
-      const changes = changesOf(state, each)
+      const changes = changesOf(state, altered)
       const how = { validators: context.validators, newResource: false }
       const outcome = changeConfigs(state, resource, changes, how)
       error = outcome.error
@@ -249,11 +251,11 @@ const NO_CORDON = apiError(
   'The cordoned.log.dirs configuration value cannot be set because it requires metadata.version >= 4.3-IV0',
 )
 
-function changesOf(state: MetadataState, each: AlteredResource): ConfigChanges {
+function changesOf(state: MetadataState, altered: AlteredResource): ConfigChanges {
   const changes = new Map<string, { operation: number; value: string | null }>()
-  for (const { name, operation, value } of each.configs) changes.set(name, { operation, value })
-  if (each.replaces !== true) return changes
-  for (const name of configsOf(state, each.resourceType, each.resourceName).keys()) {
+  for (const { name, operation, value } of altered.configs) changes.set(name, { operation, value })
+  if (altered.replaces !== true) return changes
+  for (const name of configsOf(state, altered.resourceType, altered.resourceName).keys()) {
     if (!changes.has(name)) changes.set(name, { operation: DELETE, value: null })
   }
   return changes

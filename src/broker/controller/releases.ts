@@ -73,9 +73,9 @@ export function nameOfLevel(level: number): string | undefined {
 export function levelOfRelease(release: string): number | undefined {
   const parts = release.replace(/\.+$/, '').split('.')
   const name = parts.length > 2 ? parts.slice(0, 2).join('.') : release
-  const place = NAMES.findLastIndex((each, i) => {
+  const place = NAMES.findLastIndex((levelName, i) => {
     const isReleased = i + MINIMUM_METADATA_VERSION <= NEWEST_RELEASED_LEVEL
-    return each === name || (isReleased && each.startsWith(`${name}-IV`))
+    return levelName === name || (isReleased && levelName.startsWith(`${name}-IV`))
   })
   return place < 0 ? undefined : place + MINIMUM_METADATA_VERSION
 }

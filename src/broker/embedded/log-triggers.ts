@@ -119,10 +119,10 @@ function selectReplicas(deps: LogTriggerDeps, topic?: string, index?: number): P
   if (topic !== undefined && found.length === 0)
     throw new Error(`Topic ${topic} does not exist on this broker.`)
   if (index === undefined) return found
-  const one = found.filter((partition) => partition.index === index)
-  if (one.length === 0)
+  const matching = found.filter((partition) => partition.index === index)
+  if (matching.length === 0)
     throw new Error(`Partition ${index} of topic ${topic} does not exist on this broker.`)
-  return one
+  return matching
 }
 
 function rollAll(

@@ -178,8 +178,8 @@ class PendingShareFetch {
     const sent = this.#applyQuota(read).filter((partition) => this.#mustSend(partition))
     const { leaderOf, nodeEndpoints } = leadersOf(this.#context, sent)
     const open = new Map(acknowledged.map((one) => [`${one.partitionIndex}:${one.topicId}`, one]))
-    const partitions = sent.map((one) => {
-      const { topicId, partitionIndex, errorCode, records, acquiredRecords } = one
+    const partitions = sent.map((result) => {
+      const { topicId, partitionIndex, errorCode, records, acquiredRecords } = result
       const key = `${partitionIndex}:${topicId}`
       const acknowledgement = open.get(key)
       open.delete(key)
@@ -187,7 +187,7 @@ class PendingShareFetch {
         partitionIndex,
         errorCode,
         ...outcomeOf(acknowledgement),
-        currentLeader: leaderOf(one),
+        currentLeader: leaderOf(result),
         records,
         acquiredRecords,
       }

@@ -38,11 +38,11 @@ export const alterShareGroupOffsets = handle(
         )
         const responses = response.responses.map((topic) => ({
           ...topic,
-          partitions: topic.partitions.map((one) => {
-            const failure = failures.get(`${topic.topicId}:${one.partitionIndex}`)
-            if (failure === undefined) return one
+          partitions: topic.partitions.map((partition) => {
+            const failure = failures.get(`${topic.topicId}:${partition.partitionIndex}`)
+            if (failure === undefined) return partition
             const { errorCode: code, errorMessage } = failure
-            return { ...one, errorCode: code, errorMessage }
+            return { ...partition, errorCode: code, errorMessage }
           }),
         }))
         const isUnknown = ({ topicId }: { readonly topicId: string }) => topicId === ZERO_UUID

@@ -14,11 +14,11 @@ export function guardDirectories(
   fail: (error: Error) => void,
 ): void {
   guardedFs.guard(directory, META_PROPERTIES, fail)
-  for (const each of logDirectories.all.filter(({ path }) => path !== directory)) {
+  for (const logDirectory of logDirectories.all.filter(({ path }) => path !== directory)) {
     // Deferred, so that the directory does not go offline inside one of its own operations.
-    guardedFs.guard(each.path, META_PROPERTIES, (error) =>
+    guardedFs.guard(logDirectory.path, META_PROPERTIES, (error) =>
       clock.endOfTurn(() => {
-        if (!logDirectories.failed(each, error)) fail(error)
+        if (!logDirectories.failed(logDirectory, error)) fail(error)
       }),
     )
   }

@@ -43,8 +43,8 @@ export function directoryWatch(deps: DirectoryWatchDeps): DirectoryWatch {
     if (!isRunning || !(metadata.controller.mayBeRemote() || partitions.directories.areSeveral))
       return
     for (const name of topics) {
-      for (const each of metadata.image().topicsByName.get(name)?.partitions ?? []) {
-        reports.check(each)
+      for (const partition of metadata.image().topicsByName.get(name)?.partitions ?? []) {
+        reports.check(partition)
       }
     }
     reports.send()

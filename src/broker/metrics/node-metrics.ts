@@ -79,28 +79,28 @@ function clusterMetrics(node: Node, image: MetadataImage): MetricFamily[] {
       if (leader !== replicas[0]) elsewhere++
     }
   }
-  const one = (name: string, help: string, value: number): MetricFamily =>
+  const controllerGauge = (name: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_controller_kafkacontroller_${name}`, help, [[{}, value]])
   return [
-    one(
+    controllerGauge(
       'activecontrollercount',
       '1 if this node is the active controller, otherwise 0',
       leaderId === node.id ? 1 : 0,
     ),
-    one(
+    controllerGauge(
       'activebrokercount',
       'Number of active brokers',
       brokers.filter(({ fenced }) => !fenced).length,
     ),
-    one(
+    controllerGauge(
       'fencedbrokercount',
       'Number of fenced brokers',
       brokers.filter((one) => one.fenced).length,
     ),
-    one('globaltopiccount', 'Number of topics in the cluster', image.topicsByName.size),
-    one('globalpartitioncount', 'Number of partitions in the cluster', partitions),
-    one('offlinepartitionscount', 'Number of partitions without a leader', offline),
-    one(
+    controllerGauge('globaltopiccount', 'Number of topics in the cluster', image.topicsByName.size),
+    controllerGauge('globalpartitioncount', 'Number of partitions in the cluster', partitions),
+    controllerGauge('offlinepartitionscount', 'Number of partitions without a leader', offline),
+    controllerGauge(
       'preferredreplicaimbalancecount',
       'Number of partitions not led by their preferred replica',
       elsewhere,
@@ -113,14 +113,14 @@ function replicaMetrics(node: Node, image: MetadataImage, telemetry: Telemetry):
   const led = held.filter(({ leads }) => leads)
   const stateOf = ({ topic, index }: Partition): PartitionImage | undefined =>
     image.topicsByName.get(topic)?.partitions[index]
-  const missing = led.filter((each) => {
-    const state = stateOf(each)
+  const missing = led.filter((partition) => {
+    const state = stateOf(partition)
     return state !== undefined && state.isr.length < state.replicas.length
   })
   const tooFew = new Set(
-    led.filter((each) => {
-      const state = stateOf(each)
-      return state !== undefined && lacksReplicas(state, each.settings)
+    led.filter((partition) => {
+      const state = stateOf(partition)
+      return state !== undefined && lacksReplicas(state, partition.settings)
     }),
   )
   const manager = (name: string, help: string, value: number): MetricFamily =>
@@ -325,13 +325,13 @@ async function groupMetrics({ groups }: Node): Promise<MetricFamily[]> {
   const found = await new Promise<readonly { readonly groupState: string }[]>((resolve) => {
     groups.list({ caller, request }, ({ response }) => resolve(response ?? []))
   })
-  const one = (suffix: string, help: string, value: number): MetricFamily =>
+  const groupGauge = (suffix: string, help: string, value: number): MetricFamily =>
     gauge(`kafka_coordinator_group_groupmetadatamanager_numgroups${suffix}`, help, [[{}, value]])
   return [
-    one('', 'Number of classic consumer groups that this node coordinates', found.length),
+    groupGauge('', 'Number of classic consumer groups that this node coordinates', found.length),
     ...GROUP_STATES.map((state) => {
       const count = found.filter(({ groupState }) => groupState === state).length
-      return one(
+      return groupGauge(
         state.toLowerCase(),
         `Number of classic consumer groups in the state ${state}`,
         count,

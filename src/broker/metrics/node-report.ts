@@ -102,10 +102,10 @@ function errorsOf({ node, telemetry }: ReportSources, diagnosis?: Diagnosis): Re
 
 async function rejectedReport(of: ReportSources): Promise<Reports['refused']> {
   const now = of.telemetry.now()
-  const isRoutine = (one: Rejection): boolean =>
-    (one.isUsual && !isLasting(one, now)) ||
-    isRepeatedSetup(one) ||
-    now - one.lastAt >= RECENT_PROBLEM_MS
+  const isRoutine = (rejection: Rejection): boolean =>
+    (rejection.isUsual && !isLasting(rejection, now)) ||
+    isRepeatedSetup(rejection) ||
+    now - rejection.lastAt >= RECENT_PROBLEM_MS
   if (of.telemetry.rejections.list().every(isRoutine)) return { count: 0 }
   const errors = errorsOf(of, await diagnosisOf(of.node))
   return { count: errors.filter(({ isWarning }) => isWarning).length }

@@ -60,8 +60,8 @@ export class LogDirectories {
     this.#options = options
     this.paths = options.logDirectories.map(({ path }) => path)
     const usable = options.logDirectories.filter((each) => 'id' in each)
-    this.all = usable.map((each) => {
-      const created: LogDirectory = new LogDirectory(each, {
+    this.all = usable.map((directory) => {
+      const created: LogDirectory = new LogDirectory(directory, {
         ...options,
         opened: () => this.partitionsIn(created),
         topicIds: () => options.topicIds(created),

@@ -632,14 +632,14 @@ export class ReplicaManager {
   /** Lists the partitions whose log or log directory has failed, or that could not be opened. */
   failures(): { topic: string; index: number; cause: string; isStarved: boolean }[] {
     const fenced = [...this.opened()].filter(({ state }) => state === 'failed')
-    return [...fenced, ...this.#offline.values()].flatMap((one) => {
-      const failure = 'log' in one ? one.log.failure : one.failure
+    return [...fenced, ...this.#offline.values()].flatMap((partition) => {
+      const failure = 'log' in partition ? partition.log.failure : partition.failure
       const isStarved =
-        'log' in one ? this.#fencing.isStarved(one) : shortageOf(failure) === 'space'
+        'log' in partition ? this.#fencing.isStarved(partition) : shortageOf(failure) === 'space'
       // A partition that is only paused for a move has no failure.
-      if (!failure && !isStarved && this.directories.of(one)?.isOnline === true) return []
+      if (!failure && !isStarved && this.directories.of(partition)?.isOnline === true) return []
       const cause = isError(failure) ? failure.message : 'the log directory is offline'
-      return { topic: one.topic, index: one.index, cause, isStarved }
+      return { topic: partition.topic, index: partition.index, cause, isStarved }
     })
   }
 

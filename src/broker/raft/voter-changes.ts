@@ -361,10 +361,10 @@ function isSupportedLevel(level: number, versions: Versions): boolean {
 }
 
 function noEndpoint(endpoints: readonly VoterEndpoint[], listener: string): string {
-  const each = endpoints.map(({ name, host, port }) => {
+  const entries = endpoints.map(({ name, host, port }) => {
     return `ListenerName(${name.toUpperCase()})=${host}/<unresolved>:${port}`
   })
-  const named = `Endpoints(endpoints={${each.join(', ')}})`
+  const named = `Endpoints(endpoints={${entries.join(', ')}})`
   return `Add voter request didn't include the endpoint (${named}) for the default listener ListenerName(${listener})`
 }
 

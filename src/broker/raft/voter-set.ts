@@ -82,8 +82,8 @@ export function replicaText({ nodeId, directoryId = ZERO_UUID }: Replica): strin
 }
 
 export function votersText(voters: VoterSet): string {
-  const each = voters.map(({ voterId: nodeId, voterDirectoryId: directoryId }) =>
+  const entries = voters.map(({ voterId: nodeId, voterDirectoryId: directoryId }) =>
     replicaText({ nodeId, directoryId }),
   )
-  return `[${each.join(', ')}]`
+  return `[${entries.join(', ')}]`
 }

@@ -353,9 +353,9 @@ export class ShareLeader {
 
   #sendDeadLetters(deadLetters: readonly DeadLetters[]): void {
     this.#pendingWrites += deadLetters.length
-    for (const one of deadLetters) {
-      this.#dependencies.deadLetters.enqueue(this.#partition, one, () => {
-        const change = this.#isStopped ? null : this.#records!.archive(one)
+    for (const range of deadLetters) {
+      this.#dependencies.deadLetters.enqueue(this.#partition, range, () => {
+        const change = this.#isStopped ? null : this.#records!.archive(range)
         if (change !== null) this.#write(change)
         this.#pendingWrites--
         this.#endIfDrained()

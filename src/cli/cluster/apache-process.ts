@@ -89,9 +89,9 @@ export function runningApache(
 ): { readonly pid: number; readonly isByHand: boolean; readonly wasPaused: boolean } | undefined {
   const ofSamsa = realPath(settingsFile(directory, id))
   const ofApache = realPath(apacheSettingsFile(directory, id))
-  for (const each of apacheProcesses()) {
-    const { pid, isPaused: wasPaused } = each
-    const file = realPath(path.resolve(workingDirectoryOf(pid), settingsArgument(each)))
+  for (const candidate of apacheProcesses()) {
+    const { pid, isPaused: wasPaused } = candidate
+    const file = realPath(path.resolve(workingDirectoryOf(pid), settingsArgument(candidate)))
     if (file === ofApache || file === ofSamsa) return { pid, wasPaused, isByHand: file === ofSamsa }
   }
   return undefined

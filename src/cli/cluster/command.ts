@@ -240,8 +240,8 @@ async function command(
       ? nodes.map((node) => ({ name, node: Number(node) }))
       : [{ name, ...(options.voter && { voter: true }) }]
   // Nodes are handled one at a time, so that a restart of several nodes is a rolling restart.
-  for (const each of commands) {
-    const response = (await executeCommand(context, directory, each)) as
+  for (const command of commands) {
+    const response = (await executeCommand(context, directory, command)) as
       | { readonly text: string }
       | undefined
     if (response === undefined) throw noCluster(directory)

@@ -151,9 +151,9 @@ function additionalListeners(secured: FormerSettings['secured'], plan: ClusterPl
     { name: 'PLAINTEXT', protocol: 'PLAINTEXT', port: clientPort },
     { name: 'CONTROLLER', protocol: 'PLAINTEXT', port: controllerAddress(plan, plan.first).port },
     // The node needs these two names for its own listeners.
-    ...secured.map((each) => ({
-      ...each,
-      name: each.name.replace(/^(PLAINTEXT|CONTROLLER)$/, '$1_2'),
+    ...secured.map((listener) => ({
+      ...listener,
+      name: listener.name.replace(/^(PLAINTEXT|CONTROLLER)$/, '$1_2'),
     })),
   ]
   const listeners = all.map(({ name, port }) => `${name}://${addressText({ host, port })}`)

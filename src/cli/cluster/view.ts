@@ -217,10 +217,10 @@ function changesOfTopic(topic: string, all: readonly Change[]): string[] {
       was.inSync.length !== now.inSync.length || now.inSync.some((id) => !was.inSync.includes(id)),
   )
   if (synced.length <= most) {
-    const each = synced.map(
+    const changeLines = synced.map(
       ({ was, now }) => `${now.name}: in sync ${list(was.inSync)} -> ${list(now.inSync)}`,
     )
-    return [...lines, ...each]
+    return [...lines, ...changeLines]
   }
   const ids = new Set(synced.flatMap(({ was, now }) => [...was.inSync, ...now.inSync]))
   for (const id of [...ids].toSorted((a, b) => a - b)) {

@@ -30,14 +30,14 @@ export function reportOf(
   files: Pick<Report, 'file' | 'earlierFiles'>,
   compose: Readonly<Record<'withSamsa' | 'original', readonly string[]>>,
 ): Report {
-  const replaced = replacements.map((one) => ({
-    service: one.name,
-    role: one.role,
-    image: one.service.image ?? null,
-    like: one.get('samsa.like') ?? null,
-    volume: one.dataVolume ?? null,
-    consoleUrl: one.console ? `http://localhost:${one.console.published}` : null,
-    profiles: one.service.profiles ?? [],
+  const replaced = replacements.map((replacement) => ({
+    service: replacement.name,
+    role: replacement.role,
+    image: replacement.service.image ?? null,
+    like: replacement.get('samsa.like') ?? null,
+    volume: replacement.dataVolume ?? null,
+    consoleUrl: replacement.console ? `http://localhost:${replacement.console.published}` : null,
+    profiles: replacement.service.profiles ?? [],
   }))
   const own = replacements.flatMap((one) =>
     one.warnings.map((message) => ({ service: one.name, message })),
@@ -78,18 +78,18 @@ export function reportText(report: Report, program: string): string {
   return printableLines(`${texts.join('\n\n')}\n`)
 }
 
-function serviceLines(one: ReplacedService): string[] {
+function serviceLines(replaced: ReplacedService): string[] {
   const details = Object.entries({
-    replaces: one.image?.split('@')[0] ?? 'its own build',
-    like: one.like && `Apache Kafka ${one.like}`,
-    volume: one.volume,
-    console: one.consoleUrl,
-    profiles: one.profiles.join(', '),
+    replaces: replaced.image?.split('@')[0] ?? 'its own build',
+    like: replaced.like && `Apache Kafka ${replaced.like}`,
+    volume: replaced.volume,
+    console: replaced.consoleUrl,
+    profiles: replaced.profiles.join(', '),
   })
   const lines = details.flatMap(([label, value]) =>
     value ? [`  ${label.padEnd(10)}${value}`] : [],
   )
-  return [`${one.service} (${one.role})`, ...lines]
+  return [`${replaced.service} (${replaced.role})`, ...lines]
 }
 
 /** Services with the same warning share one paragraph. */

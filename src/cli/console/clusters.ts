@@ -58,10 +58,10 @@ export function clustersOf(context: CommandContext, options: ClusterOptions): Na
       `The cluster name ${twice.name} is used twice. Give each cluster its own name.`,
     )
   const registries = registriesOf(options['schema-registry'], all)
-  return all.map((one) => ({
-    ...one,
-    registry: registries.get(one.name) ?? one.registry,
-    isReadOnly: one.isReadOnly || options['read-only'],
+  return all.map((cluster) => ({
+    ...cluster,
+    registry: registries.get(cluster.name) ?? cluster.registry,
+    isReadOnly: cluster.isReadOnly || options['read-only'],
   }))
 }
 

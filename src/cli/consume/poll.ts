@@ -39,9 +39,9 @@ export async function followTopics(
   const consumer = new Consumer({ ...consumerOptions(reading), reset: () => 'earliest' })
   try {
     consumer.assign(partitionsIn(topics))
-    for (const one of topics) {
-      const { topic, start } = one
-      let { partitions } = one
+    for (const selected of topics) {
+      const { topic, start } = selected
+      let { partitions } = selected
       if (isStartingPoint(start)) {
         // The consumer looks up the start of an offline partition when that has a leader again.
         const offline = byLeader(await client.topic(topic), partitions).get(-1) ?? []
@@ -49,7 +49,7 @@ export async function followTopics(
         partitions = partitions.filter((partition) => !offline.includes(partition))
       }
       const query = { topic, partitions, start, committed, signal }
-      const offsets = one.offsets ?? (await findStartOffsets(context, client, query))
+      const offsets = selected.offsets ?? (await findStartOffsets(context, client, query))
       for (const [partition, offset] of offsets) consumer.seek({ topic, partition }, offset)
     }
     let refreshAt = client.clock.monotonic() + METADATA_MAX_AGE_MS
@@ -80,10 +80,10 @@ export async function readInGroup(
   const { context, client, printer, selection } = reading
   await checkGroupType(reading, groupId)
   const starts = new Map<string, StartingPoint>()
-  for (const one of topics) {
-    if (!isStartingPoint(one.start)) continue
-    for (const partition of partitionsIn([one]))
-      starts.set(formatTopicPartition(partition), one.start)
+  for (const selected of topics) {
+    if (!isStartingPoint(selected.start)) continue
+    for (const partition of partitionsIn([selected]))
+      starts.set(formatTopicPartition(partition), selected.start)
   }
   const options = consumerOptions(reading)
   const progress: Progress = { outage: undefined, ends: undefined }

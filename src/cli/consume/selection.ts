@@ -84,10 +84,10 @@ export async function selectTopics(reading: ConsumeRun): Promise<SelectedTopic[]
     if (missing.length === 0) return selection.names.map((name) => selected.get(name)!)
     if (attempt === 0) {
       // Records that arrive in the existing topics during the wait are new, and must be printed.
-      for (const one of reading.start === 'latest' ? selected.values() : []) {
+      for (const existing of reading.start === 'latest' ? selected.values() : []) {
         const end = { from: 'latest', committed } as const
-        const offsets = await startingOffsets(client, one.topic, one.partitions, end)
-        selected.set(one.topic, { ...one, offsets })
+        const offsets = await startingOffsets(client, existing.topic, existing.partitions, end)
+        selected.set(existing.topic, { ...existing, offsets })
       }
       for (const topic of missing) context.error(`Waiting for topic ${topic}\n`)
     }

@@ -49,10 +49,10 @@ function topicLines({ name, partitions }: FlowTopic, clients: readonly FlowClien
       .flatMap((one) => labelledLines('written by', trafficText(client, one))),
   )
   const readers = clients.flatMap((client) =>
-    client.reads.filter(isHere).flatMap((one) => {
-      const bound = one.isLagPartial ? 'at least ' : ''
-      const lag = one.lag === null ? '' : `, lag ${bound}${numberText(one.lag)}`
-      return labelledLines('read by', trafficText(client, one) + lag)
+    client.reads.filter(isHere).flatMap((read) => {
+      const bound = read.isLagPartial ? 'at least ' : ''
+      const lag = read.lag === null ? '' : `, lag ${bound}${numberText(read.lag)}`
+      return labelledLines('read by', trafficText(client, read) + lag)
     }),
   )
   const size = partitions === 0 ? 'does not exist' : plural(partitions, 'partition')

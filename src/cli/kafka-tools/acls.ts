@@ -230,9 +230,9 @@ async function describedAcls(
   const { errorCode, errorMessage, resources } = await client.send(DescribeAcls, filter)
   throwIfError(errorCode, errorMessage)
   return new Map(
-    resources.map((one) => [
-      describedResource(one),
-      new Map(one.acls.map((acl) => [describedEntry(acl), acl])),
+    resources.map((resource) => [
+      describedResource(resource),
+      new Map(resource.acls.map((acl) => [describedEntry(acl), acl])),
     ]),
   )
 }

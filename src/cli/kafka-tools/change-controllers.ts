@@ -131,8 +131,8 @@ function controllerListeners(config: Config): VoterEndpoint[] {
   if (names === undefined) {
     throw new ToolFailure(`controller.listener.names was not found. ${NOT_A_CONTROLLER}`)
   }
-  return names.split(',').map((each) => {
-    const name = each.trim().toUpperCase()
+  return names.split(',').map((entry) => {
+    const name = entry.trim().toUpperCase()
     const listener = known.get(name)
     if (listener !== undefined) return listener
     throw new ToolFailure(`Cannot find information about controller listener name: ${name}`)

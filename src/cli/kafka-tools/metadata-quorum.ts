@@ -107,7 +107,7 @@ function statusText(clusterId: string, { nodes }: Quorum, state: State): string 
   const times = [leader?.lastCaughtUpTimestamp ?? -1, last.lastCaughtUpTimestamp]
   const lagMs = last === leader ? 0 : times.includes(-1) ? -1 : times[0]! - times[1]!
   const list = (replicas: readonly Replica[]): string => {
-    const each = replicas.map(({ replicaId, replicaDirectoryId }) => {
+    const entries = replicas.map(({ replicaId, replicaDirectoryId }) => {
       const facts = [`"id": ${replicaId}`]
       if (replicaDirectoryId !== ZERO_UUID) facts.push(`"directoryId": "${replicaDirectoryId}"`)
       const { listeners } = nodes.find(({ nodeId }) => nodeId === replicaId) ?? { listeners: [] }
@@ -115,7 +115,7 @@ function statusText(clusterId: string, { nodes }: Quorum, state: State): string 
       if (endpoints.length > 0) facts.push(`"endpoints": [${endpoints.join(', ')}]`)
       return `{${facts.join(', ')}}`
     })
-    return `[${each.join(', ')}]`
+    return `[${entries.join(', ')}]`
   }
   const rows = {
     ClusterId: clusterId,

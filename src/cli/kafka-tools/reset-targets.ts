@@ -135,11 +135,13 @@ export async function newOffsets(
     )
   }
   const offsets: GroupOffsets = new Map(Array.from(scope.keys(), (topic) => [topic, new Map()]))
-  for (const one of inHashMapOrder(found, (each) => partitionHash(each.topic, each.partition))) {
-    const { topic, partition } = one
+  for (const position of inHashMapOrder(found, (each) =>
+    partitionHash(each.topic, each.partition),
+  )) {
+    const { topic, partition } = position
     const knownOffset = knownOffsets.get(topic)?.get(partition)
     // A lookup by time gives the log end offset only if there is no record at or after that time.
-    if (inLog.target.to === 'time' && one.offset === one.end) {
+    if (inLog.target.to === 'time' && position.offset === position.end) {
       context.out(
         `\nWarn: Partition ${partition} from topic ${topic} is empty. ` +
           'Falling back to latest known offset.\n',
@@ -148,8 +150,8 @@ export async function newOffsets(
     const name = `${topic}-${partition}`
     const requested = requestedOffset(options, target, { name, knownOffset })
     // --to-current keeps the current offset, even if it is below the log start offset.
-    const known = target === 'to-current' ? (knownOffset ?? one.offset) : one.offset
-    const offset = requested === undefined ? known : withinLog(context, name, requested, one)
+    const known = target === 'to-current' ? (knownOffset ?? position.offset) : position.offset
+    const offset = requested === undefined ? known : withinLog(context, name, requested, position)
     offsets.get(topic)!.set(partition, offset)
   }
   return offsets

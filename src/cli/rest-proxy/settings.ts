@@ -76,10 +76,10 @@ export function proxySettings(
 }
 
 function checkedUrl(url: string | undefined): string | undefined {
-  const isUrl = (one: string): boolean =>
-    one.includes('://')
-      ? /^https?:\/\//i.test(one) && URL.canParse(one)
-      : URL.canParse(`http://${one}`)
+  const isUrl = (entry: string): boolean =>
+    entry.includes('://')
+      ? /^https?:\/\//i.test(entry) && URL.canParse(entry)
+      : URL.canParse(`http://${entry}`)
   if (url === undefined || url.split(/,\s*(?=https?:)/).every(isUrl)) return url
   // The message omits the value, because it may contain a password.
   throw usageFailure(

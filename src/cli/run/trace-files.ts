@@ -182,10 +182,13 @@ function pageOf(harm: BrokerVerdict, attempts: readonly TracedAttempt[]): Page[]
 function withVerdict(timeline: TestTimeline, { event }: BrokerVerdict): TestTimeline {
   const { kind, group, topic, offset, outcome, message: text } = event
   const clusters = timeline.clusters.map((events) =>
-    events.map((one) =>
-      one.name === kind && one.group === group && one.topic === topic && one.offset === offset
-        ? { ...one, outcome, text }
-        : one,
+    events.map((event) =>
+      event.name === kind &&
+      event.group === group &&
+      event.topic === topic &&
+      event.offset === offset
+        ? { ...event, outcome, text }
+        : event,
     ),
   )
   return { ...timeline, clusters }

@@ -78,8 +78,8 @@ export async function schemaRegistry(
       }
       ports.push(await takePort(serverOptions, '--port'))
     }
-    const bound = settings.listeners.map((one, i) => ({
-      ...one,
+    const bound = settings.listeners.map((listener, i) => ({
+      ...listener,
       port: ports[i]!.listening.address.port,
     }))
     const first = bound[0]!

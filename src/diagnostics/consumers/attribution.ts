@@ -238,10 +238,11 @@ export class Attribution {
     this.#updateVacantIndex(pool, peer)
     this.#unclaimedReaders.add(peer.clientId, reader)
     const strays = this.#unclaimedReaders.get(peer.clientId)
-    for (const one of strays.size > MAX_COMPARED ? [reader] : strays) {
-      if (one.pool.claims.size > 0 || !(one.peer.service || one.peer.isServicePending)) continue
-      this.poolFor(one.peer, one.startOffset, now).take([], [one])
-      if (one.pool.claims.size > 0) this.#unclaimedReaders.delete(peer.clientId, one)
+    for (const stray of strays.size > MAX_COMPARED ? [reader] : strays) {
+      if (stray.pool.claims.size > 0 || !(stray.peer.service || stray.peer.isServicePending))
+        continue
+      this.poolFor(stray.peer, stray.startOffset, now).take([], [stray])
+      if (stray.pool.claims.size > 0) this.#unclaimedReaders.delete(peer.clientId, stray)
     }
     return true
   }

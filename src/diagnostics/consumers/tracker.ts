@@ -163,9 +163,9 @@ export class ConsumerTracker {
     if (reader === undefined) return
     const isFirst = reader.fetchOffset < 0
     reader.recordFetch(offset, peer.activeAt)
-    for (const one of this.listeners) {
-      if (isFirst) one.onFirstFetch?.(reader, topicId)
-      one.onFetchRequest?.(reader, peer.activeAt)
+    for (const listener of this.listeners) {
+      if (isFirst) listener.onFirstFetch?.(reader, topicId)
+      listener.onFetchRequest?.(reader, peer.activeAt)
     }
   }
 
@@ -246,9 +246,9 @@ export class ConsumerTracker {
     this.#forEachPartition(request.topics, (partition, { timestamp }) => {
       if (timestamp === LATEST) ends.add(partition)
     })
-    this.#forEachPartition(response.topics, (one, { errorCode, offset = -1 }) => {
+    this.#forEachPartition(response.topics, (partition, { errorCode, offset = -1 }) => {
       if (errorCode === errors.NONE)
-        one.recordListOffsets(peer, offset, ends.has(one), peer.activeAt)
+        partition.recordListOffsets(peer, offset, ends.has(partition), peer.activeAt)
     })
   }
 

@@ -118,9 +118,9 @@ export class TwoPartitioners {
       const hash = hashOf(writer)
       return hash === undefined ? [] : [{ writer, hash, rank: rankOf(writer, hash) }]
     })
-    for (const one of writers) {
+    for (const hashing of writers) {
       for (const other of writers) {
-        const finding = other.rank < one.rank ? conflictOf(other, one) : undefined
+        const finding = other.rank < hashing.rank ? conflictOf(other, hashing) : undefined
         if (finding === undefined) continue
         yield finding
         break

@@ -65,9 +65,9 @@ export class GroupMember {
     expected: ErrorName = 'NONE',
   ): PendingResponse<void> {
     const shareOf = ({ name }: GroupMember) => `${name} in generation ${this.generationId}`
-    const assignments = members.map((one) => ({
-      memberId: one.memberId,
-      assignment: Buffer.from(shareOf(one)),
+    const assignments = members.map((member) => ({
+      memberId: member.memberId,
+      assignment: Buffer.from(shareOf(member)),
     }))
     const pending = this.#cluster.connect(1).send(api.SyncGroup, { ...this.#identity, assignments })
     this.#run.note(`${this.name} sent SyncGroup${members.length > 0 ? ' with assignments' : ''}`)

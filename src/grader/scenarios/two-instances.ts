@@ -73,10 +73,14 @@ async function stopDuringOrder(
   }
   const cause = `${instance.name} stopped cleanly, but did not commit the order.`
   const hint = 'The next owner of a partition starts at its committed offset. What is it at exit?'
-  pipeline.onResult = (one) => {
-    if (!inputs.includes(one) || one.results.length < 2 || one.results[0]!.instance !== instance)
+  pipeline.onResult = (input) => {
+    if (
+      !inputs.includes(input) ||
+      input.results.length < 2 ||
+      input.results[0]!.instance !== instance
+    )
       return
-    if (one.results[1]!.instance !== instance) trial.fail(duplicate(one, cause, hint))
+    if (input.results[1]!.instance !== instance) trial.fail(duplicate(input, cause, hint))
   }
 }
 

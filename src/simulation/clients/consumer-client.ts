@@ -169,9 +169,9 @@ export class LabConsumer {
 
   /** Seeks before the next poll, in one assigned partition (such as orders-0) or in all. */
   seek(to: Seek['to'], name?: string): void {
-    for (const one of this.#consumer.assignment())
-      if (name === undefined || name === formatTopicPartition(one))
-        this.#dueSeeks.set(one.partition, to)
+    for (const assigned of this.#consumer.assignment())
+      if (name === undefined || name === formatTopicPartition(assigned))
+        this.#dueSeeks.set(assigned.partition, to)
   }
 
   async #run(): Promise<void> {

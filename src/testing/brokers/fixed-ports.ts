@@ -61,8 +61,8 @@ export async function withPortFallback<Options extends SeededKafkaOptions & Brok
   if (listed !== 0 && listed !== port) {
     warn(`Ignoring port ${listed} in \`listeners\`, because the port option is ${port}.`)
   }
-  for (const one of others.filter((other) => other !== 0 && other < FIRST_OUTSIDE_PORT)) {
-    warn(`Ignoring port ${one} in \`listeners\`: use a port from ${FIRST_OUTSIDE_PORT} up.`)
+  for (const ignored of others.filter((other) => other !== 0 && other < FIRST_OUTSIDE_PORT)) {
+    warn(`Ignoring port ${ignored} in \`listeners\`: use a port from ${FIRST_OUTSIDE_PORT} up.`)
   }
   try {
     checkPort('port', port, brokers)

@@ -34,14 +34,14 @@ export function stopsOf(survey: Survey, readings: readonly Reading[], goal: Goal
     topic === undefined
       ? groupStops(survey, readings, goal)
       : topicStops(survey, readings, { ...goal, topic })
-  const unmentioned = failuresOf(survey).flatMap((one): Stop[] => {
-    if (found.some(({ fact }) => fact.includes(one.error))) return []
-    if (goal.group !== undefined && (one.group ?? goal.group) !== goal.group) return []
-    const isMissing = one.error === 'UNKNOWN_TOPIC_OR_PARTITION' && one.api === 'Metadata'
+  const unmentioned = failuresOf(survey).flatMap((failure): Stop[] => {
+    if (found.some(({ fact }) => fact.includes(failure.error))) return []
+    if (goal.group !== undefined && (failure.group ?? goal.group) !== goal.group) return []
+    const isMissing = failure.error === 'UNKNOWN_TOPIC_OR_PARTITION' && failure.api === 'Metadata'
     if (isMissing && found.some(({ rank }) => rank === 'broken')) return []
     const fact = isMissing
-      ? `${writerName(one)} asked for topic ${one.topics[0]}, which does not exist.`
-      : `${writerName(one)} has a problem: its ${failureText(one)}.`
+      ? `${writerName(failure)} asked for topic ${failure.topics[0]}, which does not exist.`
+      : `${writerName(failure)} has a problem: its ${failureText(failure)}.`
     return [{ fact, rank: 'unusual' }]
   })
   // A stop that several trails share is about none of their keys in particular.
@@ -66,9 +66,12 @@ export function absentService(survey: Survey, stops: readonly Stop[], { topic }:
 
 function topicStops(survey: Survey, readings: readonly Reading[], goal: TopicGoal): Stop[] {
   // A reader of the awaited topic can be on the way to a later record there, but rarely is.
-  const troubles = readings.flatMap((one) => {
-    const stop = consumerStop(survey, one.topic === goal.topic ? { ...one, missed: [] } : one)
-    return stop === undefined ? [] : [{ ...stop, id: idOf(one) }]
+  const troubles = readings.flatMap((reading) => {
+    const stop = consumerStop(
+      survey,
+      reading.topic === goal.topic ? { ...reading, missed: [] } : reading,
+    )
+    return stop === undefined ? [] : [{ ...stop, id: idOf(reading) }]
   })
   const rejected = [...survey.writes.keys()].flatMap((one) => rejectedWrite(survey, one) ?? [])
   const placesOf = (trail?: Trail): Stop[] => {

@@ -71,11 +71,14 @@ export function trailsOf(survey: Survey, goal: string, wanted: string | undefine
       ([place, end]) => end > 0 && place.startsWith(`${next}-`),
     )
     // A rejected record, and one whose key a service has changed, may belong to any key.
-    const unknown = all.filter((one) => {
-      const origin = (paths.get(one.key)?.[0] ?? one).topic
-      if (one.at < first.at || topics.includes(one.topic) || after.includes(one.topic)) return false
-      if (way !== undefined && one.topic !== goal && !leadsOn(one.topic)) return false
-      return one.error ? rejected.has(one.topic) : !(sources.has(origin) || origin === first.topic)
+    const unknown = all.filter((write) => {
+      const origin = (paths.get(write.key)?.[0] ?? write).topic
+      if (write.at < first.at || topics.includes(write.topic) || after.includes(write.topic))
+        return false
+      if (way !== undefined && write.topic !== goal && !leadsOn(write.topic)) return false
+      return write.error
+        ? rejected.has(write.topic)
+        : !(sources.has(origin) || origin === first.topic)
     })
     const records = [...same.flat().filter(({ topic }) => !passed.includes(topic)), ...unknown]
     return {

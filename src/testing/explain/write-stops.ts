@@ -56,12 +56,12 @@ export function hiddenWrite(survey: Survey, topic: string): Stop | undefined {
   const isIsolated =
     isAwaited || readers.length === 0 || readers.some(({ peer }) => peer.isReadCommitted)
   const writes = survey.writes.get(topic)?.filter(({ error }) => error === undefined) ?? []
-  const write = writes.findLast((one) => {
-    const obstacle = obstacleOf(survey, one)
-    const isAborted = one.transaction?.end === 'aborted'
+  const write = writes.findLast((candidate) => {
+    const obstacle = obstacleOf(survey, candidate)
+    const isAborted = candidate.transaction?.end === 'aborted'
     return obstacle?.isInTransaction
       ? isIsolated || isAborted
-      : obstacle && (isAwaited || one.hasNoAcks)
+      : obstacle && (isAwaited || candidate.hasNoAcks)
   })
   // A later write of the same client is often the retry.
   const isLast = writes.findLast((one) => one.clientId === write?.clientId) === write

@@ -99,17 +99,22 @@ export async function progressOf(
         members.flatMap(({ clientId }) =>
           seen.members.candidatesOf(group, { clientId, topic, partition }),
         )
-      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map((one) => {
-        // A consumer at `latest` skips the seed's records, and may never commit in their partition.
-        const seeded = seen.readers.initialEndOf(one)
-        const fetches = fetchesOf(one.partition)
-        const hasSkipped =
-          one.committed === null &&
-          fetches.length > 0 &&
-          fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
-        const from = hasSkipped && seeded <= one.end ? Math.max(one.from, seeded) : one.from
-        return { ...one, from, lag: one.end - from }
-      })
+      const byOffsets = offsetLags(topic, bounds, committed.get(topic), fetchesOf).map(
+        (partitionLag) => {
+          // A consumer at `latest` skips the seed's records, and may never commit in their partition.
+          const seeded = seen.readers.initialEndOf(partitionLag)
+          const fetches = fetchesOf(partitionLag.partition)
+          const hasSkipped =
+            partitionLag.committed === null &&
+            fetches.length > 0 &&
+            fetches.every(({ first, before }) => (before?.first ?? first) >= seeded)
+          const from =
+            hasSkipped && seeded <= partitionLag.end
+              ? Math.max(partitionLag.from, seeded)
+              : partitionLag.from
+          return { ...partitionLag, from, lag: partitionLag.end - from }
+        },
+      )
       return readableLags(source, bounds.metadata, byOffsets, precision)
     }),
   )
@@ -135,10 +140,10 @@ const REBALANCING_STATES: ReadonlySet<string> = new Set([
  * partitions has a committed offset or is already being fetched.
  */
 export function isUpToDate({ lags, unread }: GroupProgress): boolean {
-  const hasOffset = (one: TopicPartition): boolean =>
+  const hasOffset = (wanted: TopicPartition): boolean =>
     lags.some(
       ({ topic, partition, committed }) =>
-        topic === one.topic && partition === one.partition && committed !== null,
+        topic === wanted.topic && partition === wanted.partition && committed !== null,
     )
   return totalOf(lags) === 0 && unread.every(hasOffset)
 }

@@ -102,9 +102,11 @@ export class DataPath {
       for (const read of all) delayMs = Math.max(delayMs, read.delayMs)
       const responses = response.responses.map((topic) => ({
         ...topic,
-        partitions: topic.partitions.map((one) => {
-          const read = reads.get(one)
-          return read === undefined ? one : { ...one, ...read.offsets, records: read.records }
+        partitions: topic.partitions.map((partition) => {
+          const read = reads.get(partition)
+          return read === undefined
+            ? partition
+            : { ...partition, ...read.offsets, records: read.records }
         }),
       }))
       return { ...response, responses }
@@ -126,21 +128,21 @@ export class DataPath {
     const reads = new Map<FetchedPartition, PartitionRead>()
     for (const { topic: name, topicId, partitions } of responses) {
       const topic = name || topicName(topicId)
-      for (const one of partitions) {
-        if (topic === undefined || one.errorCode !== errors.NONE) continue
-        const key = readerKey(clientId, topic, one.partitionIndex)
+      for (const fetched of partitions) {
+        if (topic === undefined || fetched.errorCode !== errors.NONE) continue
+        const key = readerKey(clientId, topic, fetched.partitionIndex)
         const source: ReadSource = {
           ...client,
           topic,
-          partition: one.partitionIndex,
+          partition: fetched.partitionIndex,
           // The request does not repeat an unchanged offset within a fetch session.
           fetchOffset: readers.fetchOffsetOf(key, connection) ?? 0,
-          highWatermark: one.highWatermark ?? -1,
-          records: one.records,
-          aborted: one.abortedTransactions ?? [],
+          highWatermark: fetched.highWatermark ?? -1,
+          records: fetched.records,
+          aborted: fetched.abortedTransactions ?? [],
           members: ownersOf(key, candidates),
         }
-        reads.set(one, new PartitionRead(source, this.#codecs))
+        reads.set(fetched, new PartitionRead(source, this.#codecs))
       }
     }
     return reads

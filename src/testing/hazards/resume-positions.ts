@@ -92,13 +92,14 @@ export class ResumePositions {
     if (!members.some((member) => member.clientId === (clientId ?? ''))) return topics
     return topics.map((topic) => {
       const name = topic.name || (topicName(topic.topicId ?? '') ?? '')
-      const partitions = topic.partitions.map((one) => {
-        const key = `${name}-${one.partitionIndex}`
+      const partitions = topic.partitions.map((partition) => {
+        const key = `${name}-${partition.partitionIndex}`
         const position = isKept || !state.resumed.has(key) ? state.positions.get(key) : undefined
-        const isMissing = one.errorCode === errors.NONE && (one.committedOffset ?? -1) < 0
-        if (!isMissing || position === undefined) return one
+        const isMissing =
+          partition.errorCode === errors.NONE && (partition.committedOffset ?? -1) < 0
+        if (!isMissing || position === undefined) return partition
         state.reported.add(key)
-        return { ...one, committedOffset: position }
+        return { ...partition, committedOffset: position }
       })
       return { ...topic, partitions }
     })

@@ -123,8 +123,8 @@ export class Skew implements Behavior {
     )
     // Add the assignment, because a consumer may not have fetched all of its partitions yet.
     for (const { partitions } of read.source.members) {
-      for (const one of partitions ?? []) {
-        if (context.selectsTopic(one.topic)) all.set(nameOf(one), one)
+      for (const partition of partitions ?? []) {
+        if (context.selectsTopic(partition.topic)) all.set(nameOf(partition), partition)
       }
     }
     if (all.size < 2) {

@@ -60,8 +60,8 @@ export class StartOffsets {
     return (response) => {
       const served: OffsetsResponse = responseTo(arrived, response)
       const { topics = [], groups = [] } = served
-      for (const one of [{ groupId, topics }, ...groups]) {
-        this.#recordCommitted(arrived, one.groupId, one.topics)
+      for (const group of [{ groupId, topics }, ...groups]) {
+        this.#recordCommitted(arrived, group.groupId, group.topics)
       }
       return response
     }

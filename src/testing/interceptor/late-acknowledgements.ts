@@ -52,15 +52,15 @@ export class LateAcknowledgements {
   #onFetchResponse(member: string, response: FetchResponse): FetchResponse {
     const responses = response.responses.map(({ topicId, partitions }) => ({
       topicId,
-      partitions: partitions.map((one) => {
-        const key = partitionKey(topicId, one.partitionIndex)
-        const isLate = this.#isLate(member, key, one.acknowledgeErrorCode)
-        if (one.acquiredRecords.length > 0) {
+      partitions: partitions.map((partition) => {
+        const key = partitionKey(topicId, partition.partitionIndex)
+        const isLate = this.#isLate(member, key, partition.acknowledgeErrorCode)
+        if (partition.acquiredRecords.length > 0) {
           add(this.#acquiredSinceReset, member, key)
           this.#acquiredBeforeReset.get(member)?.delete(key)
         }
-        if (!isLate) return one
-        return { ...one, acknowledgeErrorCode: errors.NONE, acknowledgeErrorMessage: null }
+        if (!isLate) return partition
+        return { ...partition, acknowledgeErrorCode: errors.NONE, acknowledgeErrorMessage: null }
       }),
     }))
     return { ...response, responses }
@@ -69,10 +69,10 @@ export class LateAcknowledgements {
   #onAcknowledgeResponse(member: string, response: AcknowledgeResponse): AcknowledgeResponse {
     const responses = response.responses.map(({ topicId, partitions }) => ({
       topicId,
-      partitions: partitions.map((one) => {
-        const key = partitionKey(topicId, one.partitionIndex)
-        if (!this.#isLate(member, key, one.errorCode)) return one
-        return { ...one, errorCode: errors.NONE, errorMessage: null }
+      partitions: partitions.map((partition) => {
+        const key = partitionKey(topicId, partition.partitionIndex)
+        if (!this.#isLate(member, key, partition.errorCode)) return partition
+        return { ...partition, errorCode: errors.NONE, errorMessage: null }
       }),
     }))
     return { ...response, responses }

@@ -69,20 +69,20 @@ export class RestartOffsets {
           clients
             .members()
             .find(
-              (one) =>
-                mayBeSameClient(one.peer, peer) &&
-                one.topics.includes(topic) &&
-                attribution.claimsOf(one.group).every(({ pool }) => pool.openReaders === 0),
+              (candidate) =>
+                mayBeSameClient(candidate.peer, peer) &&
+                candidate.topics.includes(topic) &&
+                attribution.claimsOf(candidate.group).every(({ pool }) => pool.openReaders === 0),
             )
         const cause = positions.isOutdated(key) ? 'old position' : 'out of range'
         this.#add(key, { peer, cause, group: member?.group, isAnswered: false })
       },
       fetched: ({ peer, partition: { topic, index: partition } }) => {
         if (this.#searches.size === 0) return
-        this.#retain(readerKey(peer.clientId, topic, partition), (one) => {
-          if (one.cause === 'no commit')
-            return !one.isAnswered && this.#isStarting(one, { topic, partition })
-          return one.peer !== peer && !one.isAnswered
+        this.#retain(readerKey(peer.clientId, topic, partition), (search) => {
+          if (search.cause === 'no commit')
+            return !search.isAnswered && this.#isStarting(search, { topic, partition })
+          return search.peer !== peer && !search.isAnswered
         })
       },
     })
@@ -134,10 +134,12 @@ export class RestartOffsets {
       const served = responseTo(arrived, response)
       const topics = served.topics.map(({ name, partitions }) => ({
         name,
-        partitions: partitions.map((one) => {
+        partitions: partitions.map((partition) => {
           const offset =
-            one.errorCode === errors.NONE ? restartOf(name, one.partitionIndex) : undefined
-          return offset === undefined ? one : { ...one, offset }
+            partition.errorCode === errors.NONE
+              ? restartOf(name, partition.partitionIndex)
+              : undefined
+          return offset === undefined ? partition : { ...partition, offset }
         }),
       }))
       return { ...served, topics }

@@ -40,12 +40,12 @@ export function redirectToLeader(
   return (response) => {
     for (const topic of responseTo(arrived, response).responses) {
       const name = nameOf(arrived, topic)
-      for (const one of topic.partitions) {
-        if (one.errorCode !== errors.OFFSET_OUT_OF_RANGE) continue
+      for (const partition of topic.partitions) {
+        if (partition.errorCode !== errors.OFFSET_OUT_OF_RANGE) continue
         const partitions = arrived.node.metadata.image().topicsByName.get(name)?.partitions
-        const isFollower = partitions?.[one.partitionIndex]?.leader !== arrived.nodeId
-        if (isFollower && isSelected(readerKey(arrived.clientId, name, one.partitionIndex)))
-          Object.assign(one, { errorCode: errors.NOT_LEADER_OR_FOLLOWER })
+        const isFollower = partitions?.[partition.partitionIndex]?.leader !== arrived.nodeId
+        if (isFollower && isSelected(readerKey(arrived.clientId, name, partition.partitionIndex)))
+          Object.assign(partition, { errorCode: errors.NOT_LEADER_OR_FOLLOWER })
       }
     }
     return response

@@ -83,8 +83,8 @@ export function complete(struct: Kind, version: number, given: Fields): Fields {
 
 function elements(request: unknown, name: string, more: Fields): readonly Fields[] {
   if (!Array.isArray(request)) return []
-  return request.map((one: string | Fields) => ({
+  return request.map((entry: string | Fields) => ({
     ...more,
-    [name]: typeof one === 'string' ? one : one[name],
+    [name]: typeof entry === 'string' ? entry : entry[name],
   }))
 }

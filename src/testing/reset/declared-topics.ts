@@ -44,10 +44,10 @@ export class DeclaredTopics {
       const { partitions, config } = settingsOfTopic(name, declaration)
       const entries = Object.entries(config)
       const layout = [this.#layouts.get(name), layoutOf(image, name)].find(
-        (one) =>
-          one?.replicas.length === partitions &&
-          one.config.size === entries.length &&
-          entries.every(([key, value]) => one.config.get(key) === value),
+        (candidate) =>
+          candidate?.replicas.length === partitions &&
+          candidate.config.size === entries.length &&
+          entries.every(([key, value]) => candidate.config.get(key) === value),
       )
       if (layout !== undefined) layouts.set(name, layout)
     }

@@ -116,9 +116,9 @@ function hasReplicas(topic: TopicImage | undefined, { replicas }: TopicLayout): 
   return (
     topic?.partitions.length === replicas.length &&
     topic.partitions.every(
-      (one, i) =>
-        one.replicas.length === replicas[i]!.length &&
-        one.replicas.every((id) => replicas[i]!.includes(id)),
+      (partition, i) =>
+        partition.replicas.length === replicas[i]!.length &&
+        partition.replicas.every((id) => replicas[i]!.includes(id)),
     )
   )
 }

@@ -89,10 +89,10 @@ function resultsOf(all: readonly StartedTest[], endedAt: number): TestResult[] {
   const parents = new Set(all.map(({ start }) => start['parent']))
   const explained = new Set(all.filter(hasFailed).map(({ start }) => start['parent']))
   return all
-    .filter((one) => {
-      const id = one.start['id']
+    .filter((test) => {
+      const id = test.start['id']
       if (!parents.has(id)) return true
-      return hasFailed(one) && (!explained.has(id) || one.end?.['isOwn'] === true)
+      return hasFailed(test) && (!explained.has(id) || test.end?.['isOwn'] === true)
     })
     .map(({ start, end }): TestResult => {
       const name = textOf(start['name']).replaceAll(/[\r\n]/g, ' ')

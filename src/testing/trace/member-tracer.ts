@@ -131,9 +131,9 @@ export class MemberTracer {
     if (this.#watchedConnections.has(connection)) return
     this.#watchedConnections.add(connection)
     connection.whenClosed(() => {
-      for (const one of this.#members.values()) {
-        if (one.connection !== connection) continue
-        this.#add(one, { kind: 'disconnect', text: `Without leaving group ${one.group}` })
+      for (const member of this.#members.values()) {
+        if (member.connection !== connection) continue
+        this.#add(member, { kind: 'disconnect', text: `Without leaving group ${member.group}` })
       }
     })
   }

@@ -119,8 +119,8 @@ export class ReadProgress {
   /** Notes where the partitions without a committed offset start. Never rejects. */
   async findStarts(partitions: readonly TopicPartition[]): Promise<void> {
     try {
-      for (const one of partitions) {
-        this.#moveTo({ ...one, offset: await this.#options.consumer.position(one) })
+      for (const partition of partitions) {
+        this.#moveTo({ ...partition, offset: await this.#options.consumer.position(partition) })
       }
     } catch {
       // Polls fail for the same reason, and the wait of the partition reports it.

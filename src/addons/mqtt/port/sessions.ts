@@ -418,10 +418,10 @@ export class Sessions {
     session.expirySeconds = expirySeconds
     session.host = host
     if (host !== undefined) session.permissions = this.#options.permissionsOf(user, host)
-    for (const one of stored.subscriptions) {
-      const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = one
+    for (const subscription of stored.subscriptions) {
+      const { filter, qos, noLocal = false, retainAsPublished = false, id = 0 } = subscription
       const options = { filter, qos, noLocal, retainAsPublished, id, replayed: new Map() }
-      const since = this.#restoreOffsets(one.since)
+      const since = this.#restoreOffsets(subscription.since)
       this.#add(session, { ...options, subscriber: session, since, isRestored: true })
     }
     this.#restoreQueue(session, [...session.subscriptions.keys()], undelivered)

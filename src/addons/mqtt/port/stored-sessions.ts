@@ -76,8 +76,8 @@ export function readSession(text: string): StoredSession | undefined {
   if (typeof user !== 'string' || !isStoredOffsets(owed) || !Array.isArray(subscriptions)) {
     return undefined
   }
-  const areValid = subscriptions.every((one: Record<string, unknown> | null) => {
-    const { filter, qos, since, id = 0 } = one ?? {}
+  const areValid = subscriptions.every((subscription: Record<string, unknown> | null) => {
+    const { filter, qos, since, id = 0 } = subscription ?? {}
     const isQos = qos === 0 || qos === 1 || qos === 2
     return typeof filter === 'string' && isQos && isStoredOffsets(since) && isCount(id)
   })

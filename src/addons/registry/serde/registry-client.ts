@@ -286,9 +286,9 @@ export class RegistryClient {
   async versionsWithId(id: number, context = ''): Promise<Omit<SchemaReference, 'name'>[]> {
     const path = `/schemas/ids/${id}/versions${subjectQuery(context)}`
     const found = (await this.#list(path)) as (Partial<SchemaReference> | null)[]
-    return found.flatMap((each) => {
-      if (typeof each?.subject !== 'string') return []
-      return [{ subject: each.subject, version: Number(each.version) }]
+    return found.flatMap((reference) => {
+      if (typeof reference?.subject !== 'string') return []
+      return [{ subject: reference.subject, version: Number(reference.version) }]
     })
   }
 

@@ -130,12 +130,12 @@ async function subscribe(instance: Instance, body: Fields): Promise<void> {
 
 function seek(instance: Instance, body: Fields): Promise<void> {
   body.only('offsets', 'timestamps')
-  const offsets = (body.objects('offsets') ?? []).map((one) => {
-    return { ...partitionIn(one), to: one.requireInteger('offset', 0, MAX_OFFSET) }
+  const offsets = (body.objects('offsets') ?? []).map((entry) => {
+    return { ...partitionIn(entry), to: entry.requireInteger('offset', 0, MAX_OFFSET) }
   })
-  const times = (body.objects('timestamps') ?? []).map((one) => {
-    const timestamp = timeIn(one, 'timestamp') ?? one.missing('timestamp')
-    return { ...partitionIn(one), to: { timestamp } }
+  const times = (body.objects('timestamps') ?? []).map((entry) => {
+    const timestamp = timeIn(entry, 'timestamp') ?? entry.missing('timestamp')
+    return { ...partitionIn(entry), to: { timestamp } }
   })
   return instance.seek(checkListSize([...offsets, ...times]))
 }
@@ -146,10 +146,10 @@ function seek(instance: Instance, body: Fields): Promise<void> {
  */
 async function commit({ consumer }: Instance, request: ConsumerRequest): Promise<ServedResponse> {
   const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
-  const offsets = given?.map((one) => ({
-    ...partitionIn(one),
-    offset: one.requireInteger('offset', 0, MAX_OFFSET) + 1,
-    metadata: one.text('metadata') ?? '',
+  const offsets = given?.map((entry) => ({
+    ...partitionIn(entry),
+    offset: entry.requireInteger('offset', 0, MAX_OFFSET) + 1,
+    metadata: entry.text('metadata') ?? '',
   }))
   await consumer.commit(offsets && checkListSize(offsets))
   return json([])

@@ -61,10 +61,10 @@ function routesAt(
     ),
     [`POST ${path}:alter`]: route((call, owner) => {
       const body = Fields.of(call.request.body).only('data', 'validate_only')
-      const changes = body.requireObjects('data').map((one) => ({
-        name: one.requireText('name'),
-        value: one.text('value') ?? null,
-        isDeleted: one.word('operation', ['SET', 'DELETE']) === 'DELETE',
+      const changes = body.requireObjects('data').map((entry) => ({
+        name: entry.requireText('name'),
+        value: entry.text('value') ?? null,
+        isDeleted: entry.word('operation', ['SET', 'DELETE']) === 'DELETE',
       }))
       return change(call, owner, changes, body.flag('validate_only'))
     }),

@@ -215,17 +215,17 @@ export class KStream<K, V> {
   merge(other: KStream<K, V>): KStream<K, V> {
     if (!(other instanceof KStream))
       throw invalid(`merge expects a KStream, but got ${kindOf(other)}`)
-    const one = this.#stage
-    const two = other.stage
-    const name = one.graph.newName('KSTREAM-MERGE-')
-    one.graph.process(name, forwardAll, [one.name, two.name])
+    const left = this.#stage
+    const right = other.stage
+    const name = left.graph.newName('KSTREAM-MERGE-')
+    left.graph.process(name, forwardAll, [left.name, right.name])
     return new KStream({
-      ...one,
+      ...left,
       name,
-      key: one.key === two.key ? one.key : null,
-      value: one.value === two.value ? one.value : null,
-      sources: new Set([...one.sources, ...two.sources]),
-      isMisplaced: one.isMisplaced || two.isMisplaced,
+      key: left.key === right.key ? left.key : null,
+      value: left.value === right.value ? left.value : null,
+      sources: new Set([...left.sources, ...right.sources]),
+      isMisplaced: left.isMisplaced || right.isMisplaced,
     })
   }
 

@@ -71,12 +71,12 @@ export function materializeJoin<K, V>(
 
 function tablesOf<K, V, VO>(left: TableParts<K, V>, right: TableParts<K, VO>): TableJoin {
   const { topology } = left.stage.graph
-  const one = topology.upstreamOf(left.stage.name)
-  const other = topology.upstreamOf(right.stage.name)
+  const leftUpstream = topology.upstreamOf(left.stage.name)
+  const rightUpstream = topology.upstreamOf(right.stage.name)
   const stores = [...left.view.stores(), ...right.view.stores()]
-  const upstream = [...new Set([...one, ...other])]
+  const upstream = [...new Set([...leftUpstream, ...rightUpstream])]
   const tables = upstream.filter((node) => stores.some(({ name }) => topology.mayUse(node, name)))
-  const shared = tables.filter((node) => one.has(node) && other.has(node))
+  const shared = tables.filter((node) => leftUpstream.has(node) && rightUpstream.has(node))
   // A lookup in a deferred join is also ahead of its changes.
   const inherited = upstream.flatMap((node) => topology.tableJoins.get(node)?.sharedTables ?? [])
   return { tables, sharedTables: [...new Set([...shared, ...inherited])] }
@@ -141,10 +141,12 @@ class JoinedTable<K, V, VO, VR> implements TableView<K, VR> {
     const left = tolerantGetter(context, this.#left, version)
     const right = tolerantGetter(context, this.#right, version)
     return (key) => {
-      const one = left(key)
-      const other = right(key)
-      const value = computeRow(context, () => this.#join(one?.value ?? null, other?.value ?? null))
-      return value === null ? null : { value, timestamp: latestTimestamp(one, other) }
+      const leftRow = left(key)
+      const rightRow = right(key)
+      const value = computeRow(context, () =>
+        this.#join(leftRow?.value ?? null, rightRow?.value ?? null),
+      )
+      return value === null ? null : { value, timestamp: latestTimestamp(leftRow, rightRow) }
     }
   }
 

@@ -68,8 +68,10 @@ export class JoinPartitions {
   check(polled: readonly PolledPartition[]): void {
     for (const one of polled)
       this.#visitKeys(one, (_, sample, key) => remember(sample, key, one.partition))
-    for (const one of polled) {
-      this.#visitKeys(one, (join, sample, key) => this.#checkKey(join, sample, key, one.partition))
+    for (const fetched of polled) {
+      this.#visitKeys(fetched, (join, sample, key) =>
+        this.#checkKey(join, sample, key, fetched.partition),
+      )
     }
   }
 

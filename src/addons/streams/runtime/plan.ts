@@ -207,9 +207,9 @@ function partitionCounts(
 /** Returns the topic and all topics that it is joined with, directly or indirectly. */
 function joinedWith(topic: string, groups: readonly { topics: readonly string[] }[]): string[] {
   const found = new Set([topic])
-  for (const each of found) {
+  for (const joined of found) {
     for (const { topics } of groups)
-      if (topics.includes(each)) for (const one of topics) found.add(one)
+      if (topics.includes(joined)) for (const one of topics) found.add(one)
   }
   return [...found]
 }

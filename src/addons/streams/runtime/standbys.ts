@@ -126,33 +126,36 @@ export class Standbys {
       consumer.assign(read.map(({ topic, partition }) => ({ topic, partition })))
     }
     assign()
-    for (const one of this.#changelogs.filter(({ kept }) => kept === null)) {
-      const { topic, partition, builder } = one
+    for (const changelog of this.#changelogs.filter(({ kept }) => kept === null)) {
+      const { topic, partition, builder } = changelog
       const extent = await fetchTopicOffsets(client, topic, partition)
-      if (!this.#changelogs.includes(one)) continue
+      if (!this.#changelogs.includes(changelog)) continue
       replicas.requireKind(builder, partition, extent)
       await replicas.take(builder.name, partition, extent).verify(this.#options, topic)
-      if (!this.#changelogs.includes(one)) continue
+      if (!this.#changelogs.includes(changelog)) continue
       const replica = replicas.take(builder.name, partition, extent)
-      one.kept = { replica, store: replica.build(builder) }
-      one.end = extent.ends.get(partition)!
-      one.next = Math.min(one.end, replica.offsets.get(partition) ?? extent.starts.get(partition)!)
+      changelog.kept = { replica, store: replica.build(builder) }
+      changelog.end = extent.ends.get(partition)!
+      changelog.next = Math.min(
+        changelog.end,
+        replica.offsets.get(partition) ?? extent.starts.get(partition)!,
+      )
       assign()
-      if (replica.isReusable) consumer.seek({ topic, partition }, one.next)
+      if (replica.isReusable) consumer.seek({ topic, partition }, changelog.next)
     }
   }
 
   async #receive(polled: PolledPartition): Promise<void> {
-    const one = this.#find(polled)
-    if (one === undefined || one.kept === null) return
-    if (polled.fromOffset !== one.next) {
+    const changelog = this.#find(polled)
+    if (changelog === undefined || changelog.kept === null) return
+    if (polled.fromOffset !== changelog.next) {
       // The changelog was truncated or recreated. `#openAssigned` checks whether the local state is
       // still usable.
-      one.kept = null
+      changelog.kept = null
       return
     }
-    one.next = polled.nextOffset
-    one.end = polled.highWatermark
-    await apply(one.kept, polled.records, one.partition, one.next)
+    changelog.next = polled.nextOffset
+    changelog.end = polled.highWatermark
+    await apply(changelog.kept, polled.records, changelog.partition, changelog.next)
   }
 }

@@ -301,10 +301,10 @@ export class Worker {
       if ((await monitor.during(wait, persist(verify))).includes(false)) return false
     }
     this.#joinPartitions.check(polled)
-    for (const one of polled) {
-      const task = this.#taskOf(one)
-      await task?.active.prepare(one)
-      if (task?.isVerified === true) this.#receive(task.active, one)
+    for (const fetched of polled) {
+      const task = this.#taskOf(fetched)
+      await task?.active.prepare(fetched)
+      if (task?.isVerified === true) this.#receive(task.active, fetched)
     }
     for (const { active } of this.#tasks.values()) active.updateEnds()
     return true

@@ -37,8 +37,8 @@ function encodeTxnRecord({ transactionalId, value, version }: TxnRecord): {
 }
 
 function encodeTransaction(value: Transaction, version: 0 | 1): Buffer {
-  const partitions = value.partitions.map((one) => {
-    return { topic: one.topic, partitionIds: one.partitions }
+  const partitions = value.partitions.map((entry) => {
+    return { topic: entry.topic, partitionIds: entry.partitions }
   })
   return encodeValue(TransactionLog, version, {
     producerId: value.producerId,
@@ -75,8 +75,8 @@ function decodeTxnRecord(key: Uint8Array, value: Uint8Array | null): TxnRecord |
     nextProducerId: found.nextProducerId,
     timeoutMs: found.transactionTimeoutMs,
     state,
-    partitions: (found.transactionPartitions ?? []).map((one) => {
-      return { topic: one.topic, partitions: one.partitionIds }
+    partitions: (found.transactionPartitions ?? []).map((entry) => {
+      return { topic: entry.topic, partitions: entry.partitionIds }
     }),
     startTimestamp: found.transactionStartTimestampMs,
     lastUpdateTimestamp: found.transactionLastUpdateTimestampMs,

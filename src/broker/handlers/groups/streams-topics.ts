@@ -46,10 +46,10 @@ function withDetail(
   statuses: readonly GroupStatus[] | null | undefined,
   detail: string,
 ): readonly GroupStatus[] {
-  return (statuses ?? []).map((one) =>
-    one.statusCode === STATUS.MISSING_INTERNAL_TOPICS
-      ? status(one.statusCode, `${one.statusDetail}; ${detail}.`)
-      : one,
+  return (statuses ?? []).map((current) =>
+    current.statusCode === STATUS.MISSING_INTERNAL_TOPICS
+      ? status(current.statusCode, `${current.statusDetail}; ${detail}.`)
+      : current,
   )
 }
 

@@ -183,12 +183,13 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
     const maxBytes = Math.max(1, Math.floor(this.#maxBytes / Math.max(1, open.length)))
     let unusableBytes = Math.max(0, this.#maxBytes - maxBytes * open.length)
     const end = this.#isolation === 'read_committed' ? 'lastStableOffset' : 'highWatermark'
-    for (const one of open) {
-      const read = this.#readOne(one, maxBytes, found.length === 0)
-      if (typeof read === 'number') rejected.push(withoutRecords(one.session, read))
-      else if (read === undefined) idle.push(withoutRecords(one.session, errors.NONE))
+    for (const target of open) {
+      const read = this.#readOne(target, maxBytes, found.length === 0)
+      if (typeof read === 'number') rejected.push(withoutRecords(target.session, read))
+      else if (read === undefined) idle.push(withoutRecords(target.session, errors.NONE))
       else found.push(read)
-      if (read === undefined && one.fetchOffset < one.partition[end]) unusableBytes += maxBytes
+      if (read === undefined && target.fetchOffset < target.partition[end])
+        unusableBytes += maxBytes
     }
     return { rejected, found, idle, isOpen: open.length > 0, unusableBytes }
   }
@@ -225,13 +226,13 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
 
   /** Returns the records, an error code, or undefined if there are no records. */
   #readOne(
-    one: Omit<AcquirableRecords, 'records' | 'hasLaterSegments'>,
+    target: Omit<AcquirableRecords, 'records' | 'hasLaterSegments'>,
     maxBytes: number,
     minOneMessage: boolean,
   ): AcquirableRecords | number | undefined {
-    const { partition, leader } = one
+    const { partition, leader } = target
     const isolation = this.#isolation
-    let { fetchOffset } = one
+    let { fetchOffset } = target
     if (fetchOffset < partition.log.logStartOffset) {
       leader.logStartMoved(partition.log.logStartOffset)
       fetchOffset = leader.records?.nextFetchOffset() ?? fetchOffset
@@ -247,7 +248,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
       return undefined
     }
     const hasLaterSegments = partition.continuesInLaterSegment(fetchOffset, isolation)
-    return { ...one, fetchOffset, records, hasLaterSegments }
+    return { ...target, fetchOffset, records, hasLaterSegments }
   }
 
   #isSatisfied({ found, isOpen, unusableBytes }: ReadAttempt): boolean {
@@ -259,8 +260,8 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
 
   #acquire(found: readonly AcquirableRecords[]): SharedPartition[] {
     let left = this.#request.maxRecords
-    return found.map((one) => {
-      const taken = this.#acquireFrom(one, left)
+    return found.map((acquirable) => {
+      const taken = this.#acquireFrom(acquirable, left)
       for (const range of taken.acquiredRecords) left -= range.lastOffset - range.firstOffset + 1
       return taken
     })

@@ -51,11 +51,13 @@ const LAST_PORT = 65_535 - CONTROLLER_PORTS
 
 /** Parses the value of --plan, such as `a,b:9093`. Throws StartFailure. */
 export function machinesIn(text: string): Address[] {
-  const machines = splitList(text).map((each) => {
-    const [, host = each.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(each.trim()) ?? []
+  const machines = splitList(text).map((entry) => {
+    const [, host = entry.trim(), digits] = /^([^:]+|\[.+\]):(\d+)$/.exec(entry.trim()) ?? []
     const port = Number(digits ?? DEFAULT_PORT)
     if (port >= 1 && port <= LAST_PORT) return { host: hostIn('--plan', host), port }
-    throw usageFailure(`Invalid value '${each}' in --plan: expected a port from 1 to ${LAST_PORT}.`)
+    throw usageFailure(
+      `Invalid value '${entry}' in --plan: expected a port from 1 to ${LAST_PORT}.`,
+    )
   })
   const taken = machines.flatMap((each) => [each, controllerOn(each)]).map(addressText)
   const twice = taken.find((address, i) => taken.indexOf(address) !== i)

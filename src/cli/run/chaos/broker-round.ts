@@ -107,10 +107,11 @@ function outputsIn({ calm: { sends = [] }, accepted }: Evidence): SendRecording[
   const distinct = sends
     .filter((one) => one === sends.find((other) => isSamePair(one, other)))
     .map((one) => sends.find((other) => isSamePair(one, other) && other.doubt) ?? one)
-  const rank = (one: SendRecording): number => {
-    if (one.doubt !== undefined || accepted.acceptsTopic(one.output, 'failed-send')) return 3
-    if (isDeadLetterTopic(one.output, one.input)) return 2
-    return distinct.find(({ output }) => output === one.output) === one ? 0 : 1
+  const rank = (recording: SendRecording): number => {
+    if (recording.doubt !== undefined || accepted.acceptsTopic(recording.output, 'failed-send'))
+      return 3
+    if (isDeadLetterTopic(recording.output, recording.input)) return 2
+    return distinct.find(({ output }) => output === recording.output) === recording ? 0 : 1
   }
   return distinct.toSorted((a, b) => rank(a) - rank(b))
 }

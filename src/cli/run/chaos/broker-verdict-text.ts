@@ -15,15 +15,15 @@ export function brokerVerdictLines(
   const rank = (one: BrokerVerdict): number => (isNewHarm(one) ? 0 : one.verdict === 'safe' ? 2 : 1)
   const distinct = new Map(all.map((one) => [`${one.verdict} ${maskedTopic(one.topic)}`, one]))
   const shown = [...distinct.values()].sort((a, b) => rank(a) - rank(b)).slice(0, detail.items)
-  const lines = shown.flatMap((one, index) => {
-    const { verdict, topic, accepted, event } = one
-    const label = isNewHarm(one) ? verdict.toUpperCase() : accepted ? 'accepted' : verdict
+  const lines = shown.flatMap((judged, index) => {
+    const { verdict, topic, accepted, event } = judged
+    const label = isNewHarm(judged) ? verdict.toUpperCase() : accepted ? 'accepted' : verdict
     const isExplained = index < detail.causes && (detail.hasBackground || verdict !== 'safe')
     const own = [
       `    ${label.padEnd(7)}  ${topic}`,
       ...(isExplained ? paragraph(event.message, DETAIL_INDENT) : []),
     ]
-    if (outcome !== 'failed' || !isNewHarm(one) || index > 0 || !detail.hasBackground) return own
+    if (outcome !== 'failed' || !isNewHarm(judged) || index > 0 || !detail.hasBackground) return own
     return [
       ...own,
       ...paragraph(

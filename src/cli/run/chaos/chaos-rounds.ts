@@ -260,10 +260,10 @@ export class ChaosRounds {
       const mayRepeat = matcher(output.mayRepeat)
       return candidates
         .filter(
-          (one) =>
-            one.isRepeatable ||
-            one.isPlainDuplicate ||
-            (one.change === 'more' && !one.hasCopies && mayRepeat(one.topic)),
+          (difference) =>
+            difference.isRepeatable ||
+            difference.isPlainDuplicate ||
+            (difference.change === 'more' && !difference.hasCopies && mayRepeat(difference.topic)),
         )
         .map(warningOf)
     }

@@ -51,12 +51,12 @@ export function outputCandidates(
       )
     return first
       .filter(({ topic }) => others.every((list) => list.some((one) => one.topic === topic)))
-      .map((one) => {
-        const isRepeatable = witnesses.some((other) => isReproduced(one.topic, calm, other))
+      .map((difference) => {
+        const isRepeatable = witnesses.some((other) => isReproduced(difference.topic, calm, other))
         const mayBeCopies =
-          one.change === 'more' &&
-          runs.some(({ execution }) => mayHaveRepeated(execution, one.topic))
-        return { ...one, round, isRepeatable, mayBeCopies }
+          difference.change === 'more' &&
+          runs.some(({ execution }) => mayHaveRepeated(execution, difference.topic))
+        return { ...difference, round, isRepeatable, mayBeCopies }
       })
   })
   // Other contents in every round are random, and not worth a repetition of the calm round.

@@ -116,11 +116,11 @@ export function listenersOf(
     const port = wanted ?? (key === undefined ? usualPort : portNumber('port', key))
     return [{ scheme: 'http', host: isInContainer ? '' : '127.0.0.1', port }]
   }
-  return text.split(',').map((each, i) => {
-    const match = /^(https?):\/\/(?:\[([^\]]+)\]|([^:/]*)):(\d+)\/?$/i.exec(each.trim())
+  return text.split(',').map((entry, i) => {
+    const match = /^(https?):\/\/(?:\[([^\]]+)\]|([^:/]*)):(\d+)\/?$/i.exec(entry.trim())
     if (match === null) {
       throw usageFailure(
-        `Invalid entry '${each}' in listeners: expected http://HOST:PORT or https://HOST:PORT.`,
+        `Invalid entry '${entry}' in listeners: expected http://HOST:PORT or https://HOST:PORT.`,
       )
     }
     const host = match[2] ?? match[3]!

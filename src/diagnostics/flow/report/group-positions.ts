@@ -31,10 +31,10 @@ export interface PartitionPosition {
 /** Covers the assigned partitions or, in a group without members, those that have an offset. */
 export function positionsOf(survey: Survey, group: Group): PartitionPosition[] {
   const byTopic = new Map<string, Position[]>()
-  for (const one of group.positions) {
-    const positions = byTopic.get(one.topic) ?? []
-    positions[one.partition] = one
-    byTopic.set(one.topic, positions)
+  for (const position of group.positions) {
+    const positions = byTopic.get(position.topic) ?? []
+    positions[position.partition] = position
+    byTopic.set(position.topic, positions)
   }
   const standingIn = (topic: string, index: number, member?: Member): PartitionPosition[] => {
     const partition = survey.node.partitions.get(topic, index)

@@ -125,9 +125,9 @@ async function membersOf(node: Node, groupId: string, type: string): Promise<Mem
 async function streamsMembers(node: Node, groupId: string): Promise<Member[]> {
   const group = (await query(node, 'streams-describe', groupId, { groups: [groupId] }))?.[0]
   const sources = new Map(
-    group?.topology?.subtopologies?.map((one) => [
-      one.subtopologyId,
-      [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+    group?.topology?.subtopologies?.map((subtopology) => [
+      subtopology.subtopologyId,
+      [...subtopology.sourceTopics, ...subtopology.repartitionSourceTopics.map(({ name }) => name)],
     ]),
   )
   const subscribed = [...sources.values()].flat()

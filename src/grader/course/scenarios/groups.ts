@@ -158,8 +158,8 @@ async function threeMembers({ cluster }: Setup): Promise<void> {
 async function rebalance(members: readonly GroupMember[], protocol: string): Promise<void> {
   const [leader, ...others] = members
   const waiting = []
-  for (const one of others.toReversed()) {
-    waiting.push(one.sendJoin())
+  for (const follower of others.toReversed()) {
+    waiting.push(follower.sendJoin())
     await leader!.heartbeatUntilRebalance()
   }
   const joined = await leader!.sendJoin().response()

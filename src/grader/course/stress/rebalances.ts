@@ -89,9 +89,9 @@ class RacingGroup {
       const identity = { groupId, memberId, generationId }
       const who = `${memberId} in generation ${generationId} of ${groupId}`
       const shareOf = (id: string) => `for ${id} in generation ${generationId}`
-      const assignments = members.map((one) => ({
-        memberId: one.memberId,
-        assignment: Buffer.from(shareOf(one.memberId)),
+      const assignments = members.map((member) => ({
+        memberId: member.memberId,
+        assignment: Buffer.from(shareOf(member.memberId)),
       }))
       const synced = await connection.send(SyncGroup, { ...identity, assignments }).response()
       const isComplete = this.#generations

@@ -42,11 +42,11 @@ export function compareOutput(
     [...before.keys()].some((topic) => !after.has(topic)) &&
     [...after.keys()].some((topic) => !before.has(topic))
   return [...new Set([...before.keys(), ...after.keys()])].sort().flatMap((topic) => {
-    const one = before.get(topic)
-    const other = after.get(topic)
-    if (one === null || other === null) return []
-    const pairs = pairsOf(one ?? {}, other ?? {})
-    const isInBoth = one !== undefined && other !== undefined
+    const calmOutput = before.get(topic)
+    const hazardOutput = after.get(topic)
+    if (calmOutput === null || hazardOutput === null) return []
+    const pairs = pairsOf(calmOutput ?? {}, hazardOutput ?? {})
+    const isInBoth = calmOutput !== undefined && hazardOutput !== undefined
     const isRandom = !isInBoth && isRenamed
     return isRandom || pairs.every(isEqual) ? [] : [comparisonOf(topic, pairs)]
   })
@@ -70,10 +70,12 @@ function alignedTopics(
   first: readonly TopicOutput[],
   second: readonly TopicOutput[],
 ): [Topics, Topics] {
-  const one = first.filter(isWritten)
-  const two = second.filter(isWritten)
-  const names = [one, two].map((output) => new Set(output.map(({ topic }) => topic)))
-  const patterns = [...new Set([...one, ...two].map(({ topic }) => topic))]
+  const firstWritten = first.filter(isWritten)
+  const secondWritten = second.filter(isWritten)
+  const names = [firstWritten, secondWritten].map(
+    (output) => new Set(output.map(({ topic }) => topic)),
+  )
+  const patterns = [...new Set([...firstWritten, ...secondWritten].map(({ topic }) => topic))]
     .filter((topic) => topic.includes('*'))
     .sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
     .map((topic) => {
@@ -90,7 +92,7 @@ function alignedTopics(
     const merged = mergeOutput(output.map((it) => ({ ...it, topic: nameOf(it.topic) })))
     return new Map(merged.map(({ topic, records }) => [topic, records]))
   }
-  return [align(one), align(two)]
+  return [align(firstWritten), align(secondWritten)]
 }
 
 function isWritten({ records }: TopicOutput): boolean {

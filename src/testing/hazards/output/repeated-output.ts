@@ -126,8 +126,9 @@ export class RepeatedOutput implements Behavior {
       if (write.losesResponse) this.#lostAt.set(connection, moment)
       const lostAt = this.#lostAt.get(connection)
       if (lostAt === undefined || isIdempotent) return
-      for (const one of this.#originals) {
-        if (one.connection === connection && one.moment >= lostAt) one.isUnconfirmed ??= true
+      for (const original of this.#originals) {
+        if (original.connection === connection && original.moment >= lostAt)
+          original.isUnconfirmed ??= true
       }
     })
   }
@@ -204,10 +205,10 @@ export class RepeatedOutput implements Behavior {
   #claimOriginal(output: Output): Output | undefined {
     const { topic, exact, masked, connection } = output
     const equal = this.#originals.filter(
-      (one) =>
-        (one.exact === exact || one.masked === masked) &&
-        one.topic === topic &&
-        one.state === 'written',
+      (original) =>
+        (original.exact === exact || original.masked === masked) &&
+        original.topic === topic &&
+        original.state === 'written',
     )
     const retried = equal.find(
       (one) => one.isUnconfirmed === true && one.exact === exact && one.connection !== connection,

@@ -260,10 +260,10 @@ export class HazardRunner implements Hazards {
   #remove(hazard: Hazard): void {
     this.#ended = this.#ended.filter((one) => one !== hazard)
     const now = this.#clock.monotonic()
-    this.#active = this.#active.flatMap((one): ActiveHazard[] => {
-      const { kind, behavior, isRemoved = false } = one
-      if (one.hazard === hazard) behavior.turnOff?.()
-      else if (!isRemoved) return [one]
+    this.#active = this.#active.flatMap((active): ActiveHazard[] => {
+      const { kind, behavior, isRemoved = false } = active
+      if (active.hazard === hazard) behavior.turnOff?.()
+      else if (!isRemoved) return [active]
       return (behavior.runningUntil?.() ?? 0) > now ? [{ kind, behavior, isRemoved: true }] : []
     })
   }

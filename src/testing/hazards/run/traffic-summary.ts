@@ -46,9 +46,9 @@ export class TrafficSummary {
     if ((!isFetch && apiName !== 'Produce') || !this.#unspared.has(clientId ?? '')) return
     if (!isFetch) return void this.#seenKinds.add('produce')
     if (apiName === 'Fetch' && isFollowerFetch(request)) return
-    for (const one of request.topics) {
-      const { topicId, partitions } = one
-      const name = ('topic' in one && one.topic) || (topicName(topicId) ?? topicId)
+    for (const requested of request.topics) {
+      const { topicId, partitions } = requested
+      const name = ('topic' in requested && requested.topic) || (topicName(topicId) ?? topicId)
       if (!this.#unsparedTopics.has(name)) continue
       this.#seenKinds.add('consume')
       for (const [pattern, selection] of this.#topics) {

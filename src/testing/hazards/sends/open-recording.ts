@@ -94,15 +94,17 @@ export class OpenRecording {
 
   fetched(groups: readonly string[]): void {
     if (this.#cluster.now() <= this.#stopDeadline) return
-    for (const one of this.#trackedWriters.filter(({ writer }) => groups.includes(writer.group))) {
-      if (++one.lateFetches > MAX_LATE_FETCHES) one.writer.hasContinued = true
+    for (const tracked of this.#trackedWriters.filter(({ writer }) =>
+      groups.includes(writer.group),
+    )) {
+      if (++tracked.lateFetches > MAX_LATE_FETCHES) tracked.writer.hasContinued = true
     }
   }
 
   /** `keys` has an entry for each record that the group did not hold already. */
   delivered(group: string, read: PartitionRead, keys: readonly string[]): void {
-    for (const one of this.#trackedWriters) {
-      const { writer } = one
+    for (const tracked of this.#trackedWriters) {
+      const { writer } = tracked
       const isSuccessor =
         writer.group === group ||
         (maskedTopic(read.topic) === maskedTopic(writer.topic) &&
@@ -113,12 +115,12 @@ export class OpenRecording {
         this.isClosed = true
       }
       if (writer.group !== group || this.isClosed) continue
-      if (countIn(one.input, group, read) > 0) writer.isReread = true
-      if (keys.length === 0 || one.ignored.has(read.topic)) continue
+      if (countIn(tracked.input, group, read) > 0) writer.isReread = true
+      if (keys.length === 0 || tracked.ignored.has(read.topic)) continue
       if (writer.periods.length >= MAX_PERIODS) return this.#truncate()
       const inputs = writer.periods.at(-1)!.inputs + keys.length
       writer.periods.push({ inputs, stored: this.recording.stored.length, isCommitted: false })
-      one.since = this.#cluster.realTime()
+      tracked.since = this.#cluster.realTime()
       const room = writer.keys.length === 0 ? 0 : Math.max(0, MAX_RECORDS - writer.keys.length)
       for (const key of keys.slice(0, room)) writer.keys.push(key)
     }
@@ -126,22 +128,22 @@ export class OpenRecording {
 
   /** `held` has the records that the group still holds. */
   committed(commit: Commit, held: readonly HeldRange[]): void {
-    const one = this.#trackedWriters.find(({ writer }) => writer.group === commit.group)
-    if (one === undefined) return
-    const { writer } = one
+    const tracked = this.#trackedWriters.find(({ writer }) => writer.group === commit.group)
+    if (tracked === undefined) return
+    const { writer } = tracked
     // A commit can move backwards, as when a consumer seeks and then auto-commits on close.
     const isSamePartition = ({ topic, partition }: HeldRange): boolean =>
       topic === commit.topic && partition === commit.partition
-    one.uncommitted = [
-      ...one.uncommitted.filter((range) => !isSamePartition(range)),
-      ...uncommitted(one.input.filter(isSamePartition), commit),
+    tracked.uncommitted = [
+      ...tracked.uncommitted.filter((range) => !isSamePartition(range)),
+      ...uncommitted(tracked.input.filter(isSamePartition), commit),
     ]
-    if (recordsIn(one.uncommitted) < recordsIn(one.input)) writer.hasContinued = true
-    if (one.uncommitted.length > 0) delete writer.commit
+    if (recordsIn(tracked.uncommitted) < recordsIn(tracked.input)) writer.hasContinued = true
+    if (tracked.uncommitted.length > 0) delete writer.commit
     else
       writer.commit ??= { period: writer.periods.length - 1, stored: this.recording.stored.length }
-    if (held.every(({ topic }) => one.ignored.has(topic)))
-      writer.periods.at(-1)!.isCommitted = one.uncommitted.length === 0
+    if (held.every(({ topic }) => tracked.ignored.has(topic)))
+      writer.periods.at(-1)!.isCommitted = tracked.uncommitted.length === 0
   }
 
   /** Called for the writes of all clients, including the fixture. */

@@ -43,11 +43,11 @@ export function aclsOf(form: AclForm): Acl[] {
     return []
   const on = (type: ResourceType, text: string, ...operations: readonly string[]): Acl[] => {
     const isPrefix = text.length > 1 && text.endsWith('*')
-    return operations.map((each) => ({
+    return operations.map((aclOperation) => ({
       principal: who.includes(':') ? who : `User:${who}`,
       host: form.host.trim() || '*',
       permission: role === 'other' && isDenied ? 'DENY' : 'ALLOW',
-      operation: each,
+      operation: aclOperation,
       resourceType: type,
       resourceName: isPrefix ? text.slice(0, -1) : text,
       patternType: isPrefix ? 'PREFIXED' : 'LITERAL',

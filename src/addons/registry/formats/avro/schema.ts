@@ -199,14 +199,14 @@ class Parser {
     const fields = json.get('fields')
     if (!Array.isArray(fields)) this.#fail(`The record ${record.name} must have a "fields" array`)
     const outer = this.#place
-    for (const each of fields) {
-      const name = each instanceof Map ? textOf(each, 'name') : undefined
+    for (const declaration of fields) {
+      const name = declaration instanceof Map ? textOf(declaration, 'name') : undefined
       if (name === undefined) this.#fail(`A field of ${record.name} has no "name"`)
       this.#checkName(name)
       if (record.fields.has(name))
         this.#fail(`The record ${record.name} has a duplicate field ${quoted(name)}`)
       this.#place = `${record.name}.${name}`
-      record.fields.set(name, this.#field(each as JsonObject, name, record.namespace))
+      record.fields.set(name, this.#field(declaration as JsonObject, name, record.namespace))
       this.#place = outer
     }
     return record

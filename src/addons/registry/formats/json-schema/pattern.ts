@@ -61,9 +61,9 @@ function simplePatternOf(term: Term): SimplePattern | undefined {
   if (term.kind !== 'sequence' || term.terms[0]?.kind !== 'start') return undefined
   const hasEndAnchor = term.terms.at(-1)?.kind === 'end'
   const runs: SimplePattern['runs'][number][] = []
-  for (const each of term.terms.slice(1, hasEndAnchor ? -1 : undefined)) {
+  for (const part of term.terms.slice(1, hasEndAnchor ? -1 : undefined)) {
     const { body, min, max } =
-      each.kind === 'repeat' && each.isGreedy ? each : { body: each, min: 1, max: 1 }
+      part.kind === 'repeat' && part.isGreedy ? part : { body: part, min: 1, max: 1 }
     if (body.kind !== 'character') return undefined
     runs.push({ set: body.set, cost: body.cost, min, max })
   }

@@ -285,10 +285,10 @@ export class ProtobufDecoder<Value> {
       plan ??= this.#planOf(type)
       const keys: string[] = []
       const values: unknown[] = []
-      for (let each = first; each !== 0; each = occurrences.next(each)) {
+      for (let occurrence = first; occurrence !== 0; occurrence = occurrences.next(occurrence)) {
         const entry = plan.initial.slice()
         input.cursor.enter(keys.length)
-        this.#readFields(plan, occurrences.seek(input, each), entry)
+        this.#readFields(plan, occurrences.seek(input, occurrence), entry)
         input.cursor.leave()
         keys.push(keyText(entry[key]))
         values.push(entry[value])
@@ -301,9 +301,9 @@ export class ProtobufDecoder<Value> {
     const occurrences = this.#occurrences
     return (input, first) => {
       const items: unknown[] = []
-      for (let each = first; each !== 0; each = occurrences.next(each)) {
+      for (let occurrence = first; occurrence !== 0; occurrence = occurrences.next(occurrence)) {
         input.cursor.enter(items.length)
-        items.push(read(occurrences.seek(input, each)))
+        items.push(read(occurrences.seek(input, occurrence)))
         input.cursor.leave()
       }
       return items
@@ -325,8 +325,8 @@ export class ProtobufDecoder<Value> {
     const occurrences = this.#occurrences
     return (input, first) => {
       const values: unknown[] = []
-      for (let each = first; each !== 0; each = occurrences.next(each)) {
-        occurrences.seek(input, each)
+      for (let occurrence = first; occurrence !== 0; occurrence = occurrences.next(occurrence)) {
+        occurrences.seek(input, occurrence)
         for (; input.left > 0; input.cursor.count()) values.push(read(input))
       }
       return values

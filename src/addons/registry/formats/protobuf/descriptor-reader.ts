@@ -80,9 +80,9 @@ class Reader {
       nested.delete(name)
       return group
     }
-    const oneofs = listOf(json, 'oneof_decl').map((each) => ({
-      name: nameOf(each),
-      options: optionsOf(each),
+    const oneofs = listOf(json, 'oneof_decl').map((oneof) => ({
+      name: nameOf(oneof),
+      options: optionsOf(oneof),
     }))
     for (const field of listOf(json, 'field')) fields?.push(this.#field(field, oneofs, take))
     const extensions = groupBy(listOf(json, 'extension'), (field) =>

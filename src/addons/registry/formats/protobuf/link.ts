@@ -101,11 +101,11 @@ export class ProtoSchema {
     }
     // The file itself comes last, so that its types win over imported ones of the same name.
     const ordered = [...files].reverse()
-    for (const each of ordered) {
-      const parts = each.package === '' ? [] : each.package.split('.')
+    for (const file of ordered) {
+      const parts = file.package === '' ? [] : file.package.split('.')
       if (parts.length > MAX_PACKAGE_PARTS)
         fail(`The package name exceeds the limit of ${MAX_PACKAGE_PARTS} dot-separated parts`)
-      this.#declare(each, parts.reduce(childOf, this.#root), each)
+      this.#declare(file, parts.reduce(childOf, this.#root), file)
     }
     for (const each of ordered) this.#link(each, each)
     for (const { request, response } of file.services.flatMap(({ rpcs }) => rpcs)) {

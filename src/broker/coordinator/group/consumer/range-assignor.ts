@@ -42,7 +42,7 @@ function byName(left: MemberSpec, right: MemberSpec): number {
   if ((left.instanceId === null) !== (right.instanceId === null)) {
     return left.instanceId === null ? 1 : -1
   }
-  const one = left.instanceId ?? left.memberId
-  const other = right.instanceId ?? right.memberId
-  return one < other ? -1 : Number(one > other)
+  const leftName = left.instanceId ?? left.memberId
+  const rightName = right.instanceId ?? right.memberId
+  return leftName < rightName ? -1 : Number(leftName > rightName)
 }
