@@ -1,14 +1,16 @@
-// Records the files that a build read and wrote, so that `prepare` can skip a build that would
-// produce the same dist/. npm runs `prepare` twice when it installs from Git: after it has installed
-// the clone's dependencies, and again before it packs the clone. Files are compared by content.
+// Records the files that a build read and wrote, so that set-up.mjs and `prepare` can skip a build
+// that would produce the same dist/. npm runs `prepare` twice when it installs from Git: after it has
+// installed the clone's dependencies, and again before it packs the clone. Files are compared by
+// content.
 import { createHash } from 'node:crypto'
-import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 /** `npm ci` deletes node_modules, so it always builds. */
 const RECORD = 'node_modules/.cache/samsa-build.json'
 const SOURCES = [
   'base',
+  'bin/chunk-file.cjs',
   'docs/course',
   'exercises',
   'native',
@@ -27,19 +29,22 @@ const SOURCES = [
 
 /** Returns whether the last build in `root` finished, and none of its files has changed since. */
 export function isUpToDate(root) {
-  let record
   try {
-    record = JSON.parse(readFileSync(path.join(root, RECORD), 'utf8'))
+    const { sources, paths, results } = JSON.parse(readFileSync(path.join(root, RECORD), 'utf8'))
+    return sources === digestOf(root, SOURCES) && results === digestOf(root, paths)
   } catch {
+    // The record is missing or truncated, or another process is replacing the files.
     return false
   }
-  return (
-    record.sources === digestOf(root, SOURCES) && record.results === digestOf(root, record.paths)
-  )
+}
+
+/** Returns whether any build in `root` has finished since the dependencies were installed. */
+export function wasBuilt(root) {
+  return existsSync(path.join(root, RECORD))
 }
 
 /**
- * Deletes the record of the last build, and returns a function to call when the new build has
+ * Empties the record of the last build, and returns a function to call when the new build has
  * succeeded. That function takes the files that esbuild read. The sources are hashed now, so that
  * an edit during the build counts as a change.
  * @param {string} root
@@ -47,7 +52,7 @@ export function isUpToDate(root) {
  */
 export function startRecord(root) {
   const file = path.join(root, RECORD)
-  rmSync(file, { force: true })
+  if (wasBuilt(root)) writeFileSync(file, '{}')
   const sources = digestOf(root, SOURCES)
   return (inputs) => {
     const others = inputs.filter((input) => !SOURCES.includes(input.split('/')[0]))

@@ -133,6 +133,8 @@ export const COMPATIBILITY: readonly Stage[] = [
       'scripts/fixture.mjs',
       'scripts/native.mjs',
       'scripts/help.mjs',
+      'scripts/installed-packages.mjs',
+      'scripts/set-up',
       'scripts/version.mjs',
       'storage/fs/',
       'src/net/',

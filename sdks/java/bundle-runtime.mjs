@@ -1,5 +1,6 @@
 // Adds Samsa's JavaScript to the jar's classes, with the index from which BundledRuntime.java
-// unpacks it. Maven runs this script. SAMSA_RUNTIME_DIR selects a runtime that is already staged.
+// unpacks it. Maven runs this script. It first sets up the clone as `npm start` does, unless
+// SAMSA_RUNTIME_DIR selects a runtime that is already staged.
 // Usage: node bundle-runtime.mjs BUILD_DIRECTORY CLASSES_DIRECTORY
 import { execFileSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
@@ -12,14 +13,19 @@ const [build, classes] = process.argv.slice(2)
 function stagedRuntime() {
   if (process.env.SAMSA_RUNTIME_DIR) return process.env.SAMSA_RUNTIME_DIR
   const directory = path.join(build, 'runtime')
-  const script = fileURLToPath(new URL('../../scripts/stage-runtime.mjs', import.meta.url))
+  runScript('set-up.mjs')
+  runScript('stage-runtime.mjs', directory)
+  return directory
+}
+
+function runScript(name, ...words) {
+  const script = fileURLToPath(new URL(`../../scripts/${name}`, import.meta.url))
   try {
-    execFileSync(process.execPath, [script, directory], { stdio: 'inherit' })
+    execFileSync(process.execPath, [script, ...words], { stdio: 'inherit' })
   } catch {
     // The script has printed its error.
     process.exit(1)
   }
-  return directory
 }
 
 /** Maven leaves files such as .gitignore out of a jar, so the index must not list them. */

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Lints and tests both Java jars. Needs JDK 17 or newer, Maven, and a checkout in which `npm ci` has run. Arguments
-# are passed to Maven. The tests with Spring are in spring-tests/run.sh.
+# Lints and tests both Java jars. Needs JDK 17 or newer, and Maven. Arguments are passed to Maven.
+# The tests with Spring are in spring-tests/run.sh.
 set -euo pipefail
 cd "$(dirname "$0")"
 export MAVEN_OPTS="${MAVEN_OPTS:--XX:TieredStopAtLevel=1}"

@@ -56,12 +56,14 @@ export function readmeSteps(
   }
 
   const install: Step = {
-    title: 'npm ci',
+    title: 'npm start installs and builds',
     timeoutMs: INSTALL_TIMEOUT_MS,
     async run() {
       unpackSource(machine.home)
       machine.beforeInstall?.(cwd)
-      await expectExit(start('npm ci', [], { isOnline: true }), 0)
+      const server = start('npm start', ['--', '--memory', '--port', '0'], { isOnline: true })
+      await project.printed(server, /\bready after\b/)
+      await server.pressCtrlC()
       machine.afterInstall?.(cwd)
     },
   }

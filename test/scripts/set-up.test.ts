@@ -1,0 +1,299 @@
+// Tests how `npm start`, `npm test` and Maven set up a clone. The clone has the real scripts, and
+// stand-ins for npm, the build, the broker and Vitest that append their names to a file.
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import * as fs from 'node:fs'
+import path from 'node:path'
+import { beforeEach, describe, expect, onTestFinished, test } from 'vitest'
+import { whyInstall } from '../../scripts/installed-packages.mjs'
+import { lockHolder } from '../../scripts/set-up-lock.mjs'
+import { skipWithout } from '../support/platform.ts'
+import { scratchDirectory } from '../support/samsa-process.ts'
+import { localEnvironment } from '../support/subprocess.ts'
+
+const { scripts } = JSON.parse(fs.readFileSync('package.json', 'utf8'))
+const COPIED = [
+  ...fs.readdirSync('bin').flatMap((name) => (name.endsWith('.sh') ? [] : `bin/${name}`)),
+  ...['build-record', 'help', 'installed-packages', 'set-up', 'set-up-lock', 'stage-runtime'].map(
+    (name) => `scripts/${name}.mjs`,
+  ),
+  'sdks/java/bundle-runtime.mjs',
+]
+const HERE = { optional: true, os: [process.platform], cpu: [process.arch] }
+const LOCKED = {
+  '': { version: '1.0.0' },
+  'node_modules/tool': { version: '2.0.0', dev: true, bin: { tool: 'tool.js' } },
+  'node_modules/tool/node_modules/@scope/nested': { version: '3.0.0', bin: { nested: 'a.js' } },
+  'node_modules/binary-glibc': { version: '2.0.0', ...HERE },
+  'node_modules/binary-musl': { version: '2.0.0', ...HERE },
+  'node_modules/binary-other': { version: '2.0.0', ...HERE, os: ['other'] },
+}
+const INSTALLED = {
+  'node_modules/tool/package.json': '{"version":"2.0.0"}',
+  'node_modules/tool/node_modules/@scope/nested/package.json': '{"version":"3.0.0"}',
+  'node_modules/binary-glibc/package.json': '{"version":"2.0.0"}',
+  'node_modules/.bin/tool': '',
+  'node_modules/.package-lock.json': '{}',
+}
+/** A step fails while the file NAME.fails exists, and pauses while NAME.pauses does. */
+const STEP = `import fs from 'node:fs'
+  import path from 'node:path'
+  const write = (file, text) => {
+    fs.mkdirSync(path.dirname(file), { recursive: true })
+    fs.writeFileSync(file, text)
+  }
+  async function step(name) {
+    fs.appendFileSync('steps', name + '\\n')
+    console.log('in ' + name)
+    while (fs.existsSync(name + '.pauses')) await new Promise((done) => setTimeout(done, 10))
+    if (fs.existsSync(name + '.fails')) process.exit(7)
+  }`
+const NPM = `${STEP}
+  write('npm-arguments', process.argv.slice(2).join(' '))
+  fs.rmSync('node_modules', { recursive: true, force: true })
+  const files = Object.entries(${JSON.stringify(INSTALLED)})
+  for (const [file, text] of files.slice(0, -2)) write(file, text)
+  await step('install')
+  for (const [file, text] of files.slice(-2)) write(file, text)`
+const BUILD = `${STEP}
+  import { startRecord } from './build-record.mjs'
+  import { joinChunks } from '../bin/chunk-file.cjs'
+  const finish = startRecord('.')
+  await step('build')
+  const code = '(function (module) { module.exports.main = async () => {' +
+    fs.readFileSync('src/main.js') + '} })'
+  write('dist/cli.cjs', joinChunks([['cli', Buffer.from(code), 0]], 0))
+  finish([])`
+
+let root: string
+
+beforeEach(() => {
+  root = path.join(scratchDirectory(), 'my clone')
+  for (const name of COPIED) write(name, fs.readFileSync(name, 'utf8'))
+  write('package.json', '{"dependencies":{}}')
+  write('package-lock.json', JSON.stringify({ packages: LOCKED }))
+  write('npm/package.json', '{"type":"module"}')
+  write('npm/npm-cli.js', NPM)
+  write('scripts/build.mjs', BUILD)
+  write('src/main.js', "console.log('old', process.argv.slice(2))")
+  for (const name of ['LICENSE', 'config/server.properties', 'steps']) write(name, '')
+})
+
+function write(name: string, text: string): void {
+  fs.mkdirSync(path.dirname(path.join(root, name)), { recursive: true })
+  fs.writeFileSync(path.join(root, name), text)
+}
+
+const read = (name: string) => fs.readFileSync(path.join(root, name), 'utf8')
+const remove = (name: string) => fs.rmSync(path.join(root, name), { recursive: true })
+const install = () => Object.entries(INSTALLED).forEach(([name, text]) => write(name, text))
+
+/** Returns the steps that have run since the last call. */
+function steps(): string[] {
+  const names = read('steps').split('\n').slice(0, -1)
+  write('steps', '')
+  return names
+}
+
+function node(words: string[], variables = {}) {
+  const env = {
+    ...localEnvironment(),
+    NODE_DISABLE_COMPILE_CACHE: '1',
+    SAMSA_RUNTIME_DIR: undefined,
+    npm_execpath: path.join(root, 'npm', 'npm-cli.js'),
+    ...variables,
+  }
+  const child = spawn(process.execPath, words, { cwd: root, env })
+  onTestFinished(() => void child.kill())
+  const output = { out: '', error: '' }
+  child.stdout.on('data', (text) => (output.out += text))
+  child.stderr.on('data', (text) => (output.error += text))
+  return {
+    child,
+    result: once(child, 'close').then(([exitCode]) => ({ exitCode, ...output })),
+    async printed(text: string) {
+      while (!output.error.includes(text)) await once(child.stderr, 'data')
+    },
+  }
+}
+
+/** Runs the first command of a script in package.json, with npm's variables. */
+function npm(name: string, ...words: string[]) {
+  const command = scripts[name].split(' && ')[0].split(' ').slice(1)
+  const variables = { npm_lifecycle_event: name, npm_lifecycle_script: scripts[name] }
+  return node([...command, ...words], variables)
+}
+
+describe('the installed packages', () => {
+  beforeEach(install)
+
+  test('are right without the optional packages that npm skips, and with further packages', () => {
+    write('node_modules/further/package.json', '{"version":"1.0.0"}')
+    expect(whyInstall(root)).toBeUndefined()
+  })
+
+  test.each(['.package-lock.json', '.bin'])('are right without %s', (name) => {
+    remove(`node_modules/${name}`)
+    expect(whyInstall(root)).toBeUndefined()
+  })
+
+  test('are right after a change to the lock file that affects no package', () => {
+    write('package-lock.json', JSON.stringify({ packages: { ...LOCKED, '': { version: '2' } } }))
+    expect(whyInstall(root)).toBeUndefined()
+  })
+
+  test('are left alone without a lock file', () => {
+    remove('package-lock.json')
+    expect(whyInstall(root)).toBeUndefined()
+  })
+
+  test.each([
+    ['', 'node_modules is missing'],
+    ['tool', 'tool is missing'],
+    ['tool/node_modules', 'tool/node_modules/@scope/nested is missing'],
+    ['binary-glibc', `the packages for ${process.platform}-${process.arch} are missing`],
+  ])('are wrong without node_modules/%s', (name, reason) => {
+    remove(`node_modules/${name}`)
+    expect(whyInstall(root)).toBe(reason)
+  })
+
+  test.each(['tool', 'binary-musl'])('are wrong if %s has another version', (name) => {
+    write(`node_modules/${name}/package.json`, '{"version":"2.0.1"}')
+    expect(whyInstall(root)).toBe(`${name} is 2.0.1, but package-lock.json has 2.0.0`)
+  })
+
+  test('are wrong if a manifest is truncated', () => {
+    write('node_modules/tool/package.json', '{"vers')
+    expect(whyInstall(root)).toBe('tool is missing')
+  })
+
+  test('cannot be compared with a lock file that has a merge conflict', () => {
+    write('package-lock.json', '<<<<<<< HEAD')
+    expect(() => whyInstall(root)).toThrow(/^Cannot read .*package-lock\.json: .*Git\.$/s)
+  })
+})
+
+describe('npm start', () => {
+  test('sets up a fresh clone, passes on its arguments, and is silent the next time', async () => {
+    const out = "old [ 'start', '--set', 'a=b c' ]\n"
+    expect(await npm('start', '--set', 'a=b c').result).toEqual({
+      exitCode: 0,
+      out,
+      error:
+        'samsa: installing the dependencies, because node_modules is missing\nin install\n' +
+        'samsa: building dist/, because it is missing or out of date\nin build\n',
+    })
+    expect(read('npm-arguments')).toMatch(/^ci --include=dev --include=optional --ignore-scripts/)
+    remove('.cache')
+    expect(await npm('start', '--set', 'a=b c').result).toEqual({ exitCode: 0, out, error: '' })
+    expect(steps()).toEqual(['install', 'build'])
+    expect(fs.existsSync(path.join(root, '.cache'))).toBe(false)
+  })
+
+  test('runs the new code after an edit in its own process, without installing', async () => {
+    install()
+    await npm('start').result
+    write('src/main.js', 'console.log(process.pid); process.exitCode = 3')
+    const { child, result } = npm('start')
+    expect(await result).toMatchObject({ exitCode: 3, out: `${child.pid}\n` })
+    expect(steps()).toEqual(['build', 'build'])
+  })
+
+  test.each([
+    ['install', 'installation', ['install', 'install', 'build']],
+    ['build', 'build', ['install', 'build', 'build']],
+  ])('starts no broker if the %s step fails, and repeats it', async (step, name, expected) => {
+    write(`${step}.fails`, '')
+    const error = expect.stringContaining(`samsa: The ${name} failed (exit code 7).`)
+    expect(await npm('start').result).toEqual({ exitCode: 1, out: '', error })
+    remove(`${step}.fails`)
+    expect((await npm('start').result).exitCode).toBe(0)
+    expect(steps()).toEqual(expected)
+  })
+
+  test('sets up nothing in the packed package, and neither does bin/samsa alone', async () => {
+    await npm('start').result
+    write('src/main.js', "console.log('new')")
+    const unchanged = { exitCode: 0, out: "old [ 'start' ]\n", error: '' }
+    const project = { npm_lifecycle_event: 'start', npm_lifecycle_script: 'samsa start' }
+    expect(await node(['bin/samsa', 'start'], project).result).toEqual(unchanged)
+    for (const name of ['scripts', 'src', 'node_modules']) remove(name)
+    expect(await npm('start').result).toEqual(unchanged)
+  })
+})
+
+describe('npm test', () => {
+  test('installs and builds a fresh clone, and does not build after an edit', async () => {
+    expect(scripts.test).toMatch(/ && vitest run$/)
+    expect((await npm('test').result).exitCode).toBe(0)
+    write('src/main.js', '')
+    expect(await npm('test').result).toEqual({ exitCode: 0, out: '', error: '' })
+    expect(steps()).toEqual(['install', 'build'])
+  })
+
+  test('repeats the build of an installation, but no later build that has failed', async () => {
+    write('build.fails', '')
+    await npm('test').result
+    remove('build.fails')
+    await npm('test').result
+    expect(steps()).toEqual(['install', 'build', 'build'])
+    write('src/main.js', '')
+    write('build.fails', '')
+    await npm('start').result
+    expect((await npm('test').result).exitCode).toBe(0)
+    expect(steps()).toEqual(['build'])
+  })
+})
+
+describe('two commands', () => {
+  test.each(['install', 'build'])('take turns if one arrives during the %s', async (step) => {
+    write(`${step}.pauses`, '')
+    const first = npm('test')
+    await first.printed(`in ${step}`)
+    const second = npm('start')
+    await second.printed(`samsa: waiting for process ${first.child.pid},`)
+    remove(`${step}.pauses`)
+    expect((await first.result).exitCode).toBe(0)
+    expect((await second.result).out).toBe("old [ 'start' ]\n")
+    expect(steps()).toEqual(['install', 'build'])
+  })
+
+  test('set up once if they start together after a killed one', async () => {
+    write(`.cache/set-up/${spawnSync(process.execPath, ['--version']).pid}`, '')
+    const results = await Promise.all([npm('test').result, npm('start').result])
+    expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 0])
+    expect(steps()).toEqual(['install', 'build'])
+  })
+
+  test('ignore an old claim whose process ID is in use again', () => {
+    const claim = `.cache/set-up/${process.ppid}`
+    write(claim, '')
+    expect(lockHolder(root)).toBe(process.ppid)
+    fs.utimesSync(path.join(root, claim), 0, 0)
+    expect(lockHolder(root)).toBeUndefined()
+  })
+})
+
+test('a signal stops the installation, and the next command repeats it', async (context) => {
+  skipWithout(context, 'signals')
+  write('install.pauses', '')
+  const stopped = npm('test')
+  await stopped.printed('in install')
+  stopped.child.kill('SIGTERM')
+  expect((await stopped.result).exitCode).toBe(143)
+  expect(fs.readdirSync(path.join(root, '.cache/set-up'))).toEqual([])
+  remove('install.pauses')
+  expect((await npm('test').result).error).toContain('the last installation did not finish')
+  expect(steps()).toEqual(['install', 'install', 'build'])
+})
+
+test('Maven bundles the current source, unless it is given a staged runtime', async () => {
+  const maven = ['sdks/java/bundle-runtime.mjs', 'target', 'classes']
+  await npm('start').result
+  write('src/main.js', "console.log('new')")
+  expect((await node(maven).result).exitCode).toBe(0)
+  expect(read('classes/dev/samsa/kafka/runtime/dist/cli.cjs')).toContain("log('new')")
+  write('src/main.js', "console.log('newer')")
+  expect((await node(maven, { SAMSA_RUNTIME_DIR: 'target/runtime' }).result).exitCode).toBe(0)
+  expect(steps()).toEqual(['install', 'build', 'build'])
+})
