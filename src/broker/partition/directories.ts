@@ -2,12 +2,8 @@
 // renames or removes them. Ownership is decided by the topic id inside, not by the name. After a
 // crash between the commit of a deletion and the rename, the name of a recreated topic still leads
 // to the records of the old one. The suffixes are Apache Kafka's (`-delete`, `-stray`, `-future`).
-import type { Clock } from '../../../base/clock.ts'
-import type { Random } from '../../../base/random.ts'
-import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'
-import type { FileSystem } from '../../../storage/fs/fs.ts'
-import { codeOf, isFileInUse } from '../../../storage/fs/fs-error.ts'
+import { isFileInUse } from '../../../storage/fs/fs-error.ts'
 import { join, nameOf } from '../../../storage/fs/path.ts'
 import { readFile, removeFile, syncFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import {
@@ -15,21 +11,17 @@ import {
   readPartitionMetadata,
   writePartitionMetadata,
 } from '../../../storage/directory/identity.ts'
-import { METADATA_DIRECTORY } from '../controller/format.ts'
 import {
   futureName,
   parsePartitionDirectory,
-  removeDirectoryLater,
   renameForRemoval,
   renameToStray,
 } from '../../../storage/directory/removal.ts'
 import { LOG_SUFFIX } from '../../../storage/segment/segment-file.ts'
+import { METADATA_DIRECTORY } from '../controller/format.ts'
+import { type RemovalOptions, RemovalQueue, uniqueId } from './removal-queue.ts'
 
-export interface DirectoriesOptions {
-  readonly fs: FileSystem
-  readonly clock: Clock
-  readonly random: Random
-  readonly directory: string
+export interface DirectoriesOptions extends RemovalOptions {
   /** The topic ids that the previous process checkpointed, by topic name. */
   readonly previousTopicIds: ReadonlyMap<string, Uuid>
   /** The partitions that the previous process checkpointed. */
@@ -39,8 +31,6 @@ export interface DirectoriesOptions {
    * partition directory that was found on disk.
    */
   wasDeleted?(topicId: Uuid): boolean
-  /** Writes a line to the broker's log output. */
-  note(level: 'info' | 'warn' | 'error', line: string): void
 }
 
 /**
@@ -59,18 +49,9 @@ export type ReplicaLocator = (
  */
 export const MOVING_FROM = 'samsa.moving.from'
 
-/** Time between attempts while Windows reports that a file is in use. */
-export const IN_USE_RETRY_MS = 200
-
 export class PartitionDirectories {
   readonly #options: DirectoriesOptions
-  readonly #toRemove: string[] = []
-  /** Directories of deleted partitions that have not been renamed yet. */
-  readonly #released = new Set<string>()
-  /** The number of renames, and how many of them have been synced and survive a power loss. */
-  #renameCount = 0
-  #syncedRenameCount = 0
-  #isSyncing = false
+  readonly #removals: RemovalQueue
   #isReconciled = false
   /**
    * Directory names that existed at startup or were claimed since. No other name is on disk. The
@@ -80,17 +61,12 @@ export class PartitionDirectories {
   #ignoresCase = false
   /** Paths of future replicas left by an earlier process, by partition name. */
   #futures: Map<string, string[]> | undefined
-  /** Directories whose files could not be removed yet, because they are in use. */
-  readonly #toRemoveAgain: string[] = []
-  /** Paths that were logged as in use and are still being retried. */
-  readonly #inUse = new Set<string>()
-  #isRetryScheduled = false
-  #isRemoving = false
-  #isRenaming = false
-  #state: 'open' | 'closed' = 'open'
 
   constructor(options: DirectoriesOptions) {
     this.#options = options
+    this.#removals = new RemovalQueue(options, (name) =>
+      this.#knownNames?.delete(this.#keyOf(name)),
+    )
   }
 
   pathOf(topic: string, index: number): string {
@@ -100,12 +76,12 @@ export class PartitionDirectories {
   /** Whether a directory exists that belongs, or may belong, to the partition. Changes nothing. */
   hasPartition(topic: string, index: number, topicId: Uuid): boolean {
     const name = `${topic}-${index}`
-    if (this.#names().get(this.#keyOf(name)) !== name || this.#released.has(name)) return false
+    if (this.#nameOnDisk(name) !== name || this.#removals.awaitsRename(name)) return false
     const { fs } = this.#options
     const path = this.pathOf(topic, index)
     const owner = readPartitionMetadata(fs, path)
     if (typeof owner === 'string') return owner === topicId
-    return fs.stat(path) !== undefined && fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
+    return fs.stat(path) !== undefined && this.#hasSegments(path)
   }
 
   /**
@@ -114,55 +90,66 @@ export class PartitionDirectories {
    * needs no file operation.
    */
   claim(topic: string, index: number, topicId: Uuid): 'found' | 'missing' {
-    const { fs, previousTopicIds } = this.#options
+    const { fs } = this.#options
     const name = `${topic}-${index}`
     const path = this.pathOf(topic, index)
-    const seen = this.#names()
-    const key = this.#keyOf(name)
-    const there = seen.get(key)
-    if (there !== undefined && this.#released.has(there)) this.#freeName(there)
-    if (!seen.has(key)) {
-      seen.set(key, name)
+    this.#freeIfReleased(name)
+    const nameOnDisk = this.#nameOnDisk(name)
+    if (nameOnDisk === undefined) {
+      this.#reserve(name)
       return 'missing'
     }
+
     const owner = readPartitionMetadata(fs, path)
-    if (owner !== topicId && there !== name && !this.#isDeleted(owner)) {
+    if (nameOnDisk !== name && owner !== topicId && !this.#isDeleted(owner)) {
       throw new Error(
-        `The partition directory ${name} conflicts with the existing directory ${there}, ` +
+        `The partition directory ${name} conflicts with the existing directory ${nameOnDisk}, ` +
           'because this file system is case-insensitive',
       )
     }
-    seen.set(key, name)
+    this.#reserve(name)
     if (owner === topicId) return 'found'
     if (owner === undefined && fs.stat(path) === undefined) return 'missing'
-    const ownerId = owner ?? previousTopicIds.get(topic)
-    // Even an empty directory of an earlier topic is not reused, because the checkpoints have that
-    // topic's offsets under its name.
-    if (ownerId === undefined || ownerId === topicId) {
-      // If the process stopped before it created the first segment, there are no records to lose.
-      const isEmpty = !fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
-      if (isEmpty && owner === undefined) return 'found'
-      if (isEmpty || ownerId === topicId) {
-        syncFile(fs, writePartitionMetadata(fs, path, topicId))
-        if (!isEmpty) this.#logRestoredMetadata(path, topicId)
-        return 'found'
-      }
-    }
-    if (this.#isDeleted(owner) && this.#wasHosted(there!, owner)) {
-      this.#freeName(name)
+    if (typeof owner !== 'string' && this.#adopt(path, topic, topicId, owner === null))
+      return 'found'
+
+    if (this.#isDeleted(owner) && this.#wasHosted(nameOnDisk, owner)) {
+      this.#removals.freeName(name)
       this.#logRemoval(path, 'its topic was deleted')
-      seen.set(key, name)
+      this.#reserve(name)
       return 'missing'
     }
-    const whose = owner === undefined || owner === null ? 'an unknown topic' : `topic id ${owner}`
+    const whose = typeof owner === 'string' ? `topic id ${owner}` : 'an unknown topic'
     this.#renameToStray(path, `it belongs to ${whose}, but the id of ${topic} is ${topicId}`)
     return 'missing'
+  }
+
+  /**
+   * Decides whether a directory whose partition.metadata is missing or corrupt can serve the topic,
+   * and repairs that file if necessary.
+   */
+  #adopt(path: string, topic: string, topicId: Uuid, isCorrupt: boolean): boolean {
+    const { fs, previousTopicIds } = this.#options
+    const checkpointedId = previousTopicIds.get(topic)
+    // Even an empty directory of an earlier topic is not reused, because the checkpoints have that
+    // topic's offsets under its name.
+    if (checkpointedId !== undefined && checkpointedId !== topicId) return false
+    if (!this.#hasSegments(path)) {
+      // If the process stopped before it created the first segment, there are no records to lose.
+      if (isCorrupt) syncFile(fs, writePartitionMetadata(fs, path, topicId))
+      return true
+    }
+    if (checkpointedId === undefined) return false
+    syncFile(fs, writePartitionMetadata(fs, path, topicId))
+    const line = `restored the missing or corrupt partition.metadata in ${path} with topic id ${topicId}`
+    this.#options.note('warn', line)
+    return true
   }
 
   /** Marks the directory of a deleted partition, if it exists, for removal by `removeReleased`. */
   release(topic: string, index: number): void {
     const name = `${topic}-${index}`
-    if (this.#names().get(this.#keyOf(name)) === name) this.#released.add(name)
+    if (this.#nameOnDisk(name) === name) this.#removals.add(name)
   }
 
   /**
@@ -170,12 +157,7 @@ export class PartitionDirectories {
    * in the background.
    */
   removeReleased(): void {
-    if (this.#isRenaming) return
-    this.#isRenaming = true
-    inSlices(this.#options.clock, this.#renameSteps(), () => {
-      this.#isRenaming = false
-      this.#scheduleRemoval()
-    })
+    this.#removals.startRenaming()
   }
 
   /** Lists the future replicas left by an earlier process. */
@@ -239,22 +221,21 @@ export class PartitionDirectories {
   promote(future: string, topic: string, index: number): void {
     const { fs, directory } = this.#options
     const name = `${topic}-${index}`
-    const there = this.#names().get(this.#keyOf(name))
-    if (there !== undefined && this.#released.has(there)) this.#freeName(there)
+    this.#freeIfReleased(name)
     const path = this.pathOf(topic, index)
     if (fs.stat(path) !== undefined)
       this.#renameToStray(path, `${name} is being moved to this log directory`)
     this.markComplete(future)
     fs.rename(future, path)
-    this.#names().set(this.#keyOf(name), name)
+    this.#reserve(name)
     this.#forgetFuture(future)
     fs.syncDirectory(directory)
   }
 
   removeFuture(path: string): void {
     this.#forgetFuture(path)
-    this.#rename(nameOf(path))
-    this.#scheduleRemoval()
+    this.#removals.rename(nameOf(path))
+    this.#removals.startDeleting()
   }
 
   /**
@@ -265,11 +246,11 @@ export class PartitionDirectories {
     const { fs, random, directory } = this.#options
     const path = this.pathOf(topic, index)
     if (fs.stat(path) !== undefined) {
-      this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
+      this.#removals.addRenamed(renameForRemoval(fs, path, uniqueId(random)))
     }
     this.#names().delete(this.#keyOf(`${topic}-${index}`))
     fs.syncDirectory(directory)
-    this.#scheduleRemoval()
+    this.#removals.startDeleting()
   }
 
   /**
@@ -279,9 +260,9 @@ export class PartitionDirectories {
    */
   *reconcile(assigned: ReplicaLocator, failed: (error: unknown) => void): Generator<void, void> {
     const { fs, directory } = this.#options
-    let markedCount = 0
+    let leftoverCount = 0
     for (const name of this.#names().values()) {
-      if (this.#state === 'closed') return
+      if (this.#removals.isClosed) return
       const found = parsePartitionDirectory(name)
       if (found === undefined || name === METADATA_DIRECTORY) continue
       const path = join(directory, name)
@@ -289,19 +270,20 @@ export class PartitionDirectories {
       const isUnassigned = found.state === 'live' && place?.where !== 'here'
       try {
         if (found.state === 'delete') {
-          markedCount++
-          this.#toRemove.push(path)
-        } else if (isUnassigned && fs.stat(path)?.kind === 'directory')
+          leftoverCount++
+          this.#removals.addRenamed(path)
+        } else if (isUnassigned && fs.stat(path)?.kind === 'directory') {
           this.#removeOrMarkStray(name, found.topic, place)
+        }
       } catch (error) {
         failed(error)
       }
       yield
     }
-    if (markedCount > 0)
-      this.#logRemoval(join(directory, '*-delete'), `${markedCount} left by an earlier run`)
+    if (leftoverCount > 0)
+      this.#logRemoval(join(directory, '*-delete'), `${leftoverCount} left by an earlier run`)
     this.#isReconciled = true
-    this.#scheduleRemoval()
+    this.#removals.startDeleting()
   }
 
   #removeOrMarkStray(name: string, topic: string, place: ReturnType<ReplicaLocator>): void {
@@ -309,16 +291,10 @@ export class PartitionDirectories {
     const path = join(directory, name)
     // If a power loss corrupted partition.metadata, fall back on the checkpointed topic id.
     const owner = readPartitionMetadata(fs, path) ?? previousTopicIds.get(topic)
-    const isOfTopic = owner !== undefined && owner === place?.topicId
-    const isReassigned = isOfTopic && place.where === 'gone'
-    const isDeleted = this.#isDeleted(owner)
-    let why = 'it does not belong to any topic of this cluster'
-    if (isDeleted) why = 'its topic was deleted'
-    else if (isReassigned) why = 'the partition is now on other brokers'
-    else if (isOfTopic) why = 'the partition is now in another log directory'
-    if ((isReassigned || isDeleted) && this.#wasHosted(name, owner)) {
+    const { why, isObsolete } = this.#whyUnassigned(owner, place)
+    if (isObsolete && this.#wasHosted(name, owner)) {
       this.#logRemoval(path, why)
-      this.#rename(name)
+      this.#removals.rename(name)
       return
     }
     try {
@@ -331,26 +307,25 @@ export class PartitionDirectories {
     }
   }
 
+  /** A directory is obsolete if the metadata shows that this broker no longer needs its records. */
+  #whyUnassigned(
+    owner: Uuid | undefined,
+    place: ReturnType<ReplicaLocator>,
+  ): { why: string; isObsolete: boolean } {
+    if (this.#isDeleted(owner)) return { why: 'its topic was deleted', isObsolete: true }
+    if (place === undefined || place.topicId !== owner)
+      return { why: 'it does not belong to any topic of this cluster', isObsolete: false }
+    if (place.where === 'gone')
+      return { why: 'the partition is now on other brokers', isObsolete: true }
+    return { why: 'the partition is now in another log directory', isObsolete: false }
+  }
+
   /**
    * Whether all released directories have been renamed durably, so that no startup can find them
    * under their old names. If only the sync is missing, it is started in the background.
    */
   mayForgetDeleted(): boolean {
-    if (this.#released.size > 0 || !this.#isReconciled) return false
-    if (this.#syncedRenameCount === this.#renameCount) return true
-    if (this.#isSyncing) return false
-    this.#isSyncing = true
-    const renamed = this.#renameCount
-    this.#options.fs.syncDirectoryLater(this.#options.directory, (error) => {
-      this.#isSyncing = false
-      if (error === null) this.#syncedRenameCount = renamed
-    })
-    return false
-  }
-
-  #logRestoredMetadata(path: string, topicId: Uuid): void {
-    const line = `restored the missing or corrupt partition.metadata in ${path} with topic id ${topicId}`
-    this.#options.note('warn', line)
+    return this.#isReconciled && this.#removals.areRenamesDurable()
   }
 
   /**
@@ -358,15 +333,12 @@ export class PartitionDirectories {
    * startup cannot mistake them for strays.
    */
   close(): void {
-    this.#state = 'closed'
-    for (const name of this.#released) this.#rename(name)
-    this.#released.clear()
+    this.#removals.close()
   }
 
   /** Stops all renames and removals because the disk has failed. */
   abandon(): void {
-    this.#state = 'closed'
-    this.#released.clear()
+    this.#removals.abandon()
   }
 
   #futurePaths(): Map<string, string[]> {
@@ -400,59 +372,24 @@ export class PartitionDirectories {
     return this.#ignoresCase ? name.toLowerCase() : name
   }
 
-  *#renameSteps(): Generator<void, void> {
-    for (const name of this.#released) {
-      this.#rename(name)
-      yield
-    }
+  /** Returns the name under which a directory may exist. It can differ from `name` in case. */
+  #nameOnDisk(name: string): string | undefined {
+    return this.#names().get(this.#keyOf(name))
   }
 
-  /** Renames a directory whose name is needed now. Throws if the directory is in use. */
-  #freeName(name: string): void {
-    const inUse = this.#rename(name)
-    if (inUse !== undefined) throw inUse
+  #reserve(name: string): void {
+    this.#names().set(this.#keyOf(name), name)
   }
 
-  /** Renames a directory for removal. If it is in use, schedules a retry and returns the error. */
-  #rename(name: string): unknown {
-    const { fs, random, directory } = this.#options
-    const path = join(directory, name)
-    try {
-      this.#toRemove.push(renameForRemoval(fs, path, uniqueId(random)))
-      this.#renameCount++
-    } catch (error) {
-      if (isFileInUse(error)) {
-        this.#released.add(name)
-        this.#retryLater(path, error)
-        return error
-      }
-      if (codeOf(error) !== 'ENOENT') {
-        this.#released.delete(name)
-        // The leftover directory is not served, because of the topic id stored in it. The next
-        // startup tries to remove it again.
-        this.#options.note('error', `${path} could not be removed: ${String(error)}`)
-        return undefined
-      }
-    }
-    this.#released.delete(name)
-    this.#inUse.delete(path)
-    this.#knownNames?.delete(this.#keyOf(name))
-    return undefined
+  /** Renames a deleted partition's directory that still has this name. Throws if it is in use. */
+  #freeIfReleased(name: string): void {
+    const nameOnDisk = this.#nameOnDisk(name)
+    if (nameOnDisk !== undefined && this.#removals.awaitsRename(nameOnDisk))
+      this.#removals.freeName(nameOnDisk)
   }
 
-  #retryLater(path: string, error: unknown): void {
-    const { clock } = this.#options
-    if (!this.#inUse.has(path)) {
-      this.#inUse.add(path)
-      this.#options.note('warn', `${path} is in use; retrying its removal: ${String(error)}`)
-    }
-    if (this.#isRetryScheduled || this.#state === 'closed') return
-    this.#isRetryScheduled = true
-    clock.at(clock.monotonic() + IN_USE_RETRY_MS, () => {
-      this.#isRetryScheduled = false
-      for (const directory of this.#toRemoveAgain.splice(0)) this.#toRemove.push(directory)
-      this.removeReleased()
-    })
+  #hasSegments(path: string): boolean {
+    return this.#options.fs.readdir(path).some((file) => file.endsWith(LOG_SUFFIX))
   }
 
   /**
@@ -482,38 +419,4 @@ export class PartitionDirectories {
     const target = renameToStray(fs, path, uniqueId(random))
     this.#options.note('warn', `${path} was renamed to ${target}: ${why}`)
   }
-
-  #scheduleRemoval(): void {
-    if (this.#isRemoving || this.#toRemove.length === 0) return
-    this.#isRemoving = true
-    this.#options.clock.endOfTurn(() => this.#removeNext())
-  }
-
-  #removeNext(): void {
-    const next = this.#state === 'closed' ? undefined : this.#toRemove.pop()
-    if (next === undefined) return
-    const done = (error: Error | null): void => {
-      if (isFileInUse(error)) {
-        this.#toRemoveAgain.push(next)
-        this.#retryLater(next, error)
-      } else {
-        this.#inUse.delete(next)
-        // The next startup retries the removal.
-        if (error !== null) {
-          this.#options.note('warn', `${next} could not be removed: ${String(error)}`)
-        }
-      }
-      this.#isRemoving = false
-      this.#scheduleRemoval()
-    }
-    try {
-      removeDirectoryLater(this.#options.fs, next, done)
-    } catch (error) {
-      done(error as Error)
-    }
-  }
-}
-
-function uniqueId(random: Random): string {
-  return Buffer.from(random.bytes(16)).toString('hex')
 }

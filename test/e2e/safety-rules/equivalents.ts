@@ -15,7 +15,7 @@ const BY_FILE: Record<string, Record<string, string>> = {
       'The background write checks this before its first step. At worst, a later write is repeated.',
   },
   'src/broker/partition/directories.ts': {
-    'claim: always there !== undefined':
+    '#freeIfReleased: always nameOnDisk !== undefined':
       'The set of released names never has undefined. The condition only narrows the type.',
   },
   'src/broker/partition/directory-moves.ts': {
