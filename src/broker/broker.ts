@@ -327,20 +327,14 @@ function addEndOfTickSteps({ env, node, metadata, replicas }: Broker): void {
 
 /** Returns the components in startup order. `isNew` is true for a new data directory. */
 function brokerComponents(broker: Broker, isNew: boolean): Component[] {
-  const { env, node, listeners, shareCalls, metadata, member, fatal } = broker
+  const { env, node, listeners, metadata, member, fatal } = broker
   const { scheduler, fs } = env
-  const { partitions, groups, transactions, shareStates } = node
+  const { partitions } = node
   const abortable = (waited: Promise<void>): Promise<void> =>
     metadata.isOnlyController() ? waited : fatal.abortable(env.abortable(waited))
   const close = (): Promise<void> => {
     const closing = listeners.close()
-    // Each stopped request removes itself from the set.
-    for (const waiting of node.parked) waiting.stop()
-    groups.stop()
-    transactions.stop()
-    shareStates.stop()
-    shareCalls.stop()
-    scheduler.schedule()
+    failWaitingRequests(broker)
     return closing
   }
   return [
@@ -394,11 +388,26 @@ function brokerComponents(broker: Broker, isNew: boolean): Component[] {
   ]
 }
 
+/**
+ * Responds to every request that waits for something that a stopping node will not see, such as a
+ * follower's fetch, a rebalance or a controller. Clients get an error that they can retry.
+ */
+function failWaitingRequests({ env, node, metadata, links, shareCalls }: Broker): void {
+  node.parked.stop()
+  node.groups.stop()
+  node.transactions.stop()
+  node.shareStates.stop()
+  shareCalls.stop()
+  links.stop()
+  metadata.failWaitingRequests()
+  node.partitions.failUncommittedAppends()
+  env.scheduler.schedule()
+}
+
 /** Returns the components that a broker needs but a controller-only node does not. */
 function brokerRoleComponents({
   env,
   node,
-  links,
   replicas,
   coordinators,
   maintenance,
@@ -406,7 +415,6 @@ function brokerRoleComponents({
 }: Broker): Component[] {
   const { partitions, groups, shareStates, metadata } = node
   return [
-    { name: 'the connections to other brokers', stop: () => links.stop() },
     {
       name: 'the log directories',
       start() {

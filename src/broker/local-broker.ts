@@ -1,6 +1,6 @@
 // Starts a broker with the real network, clock and random numbers, and with either the real disk or
 // an in-memory file system.
-import { systemClock } from '../../base/clock.ts'
+import { keepProcessAlive, systemClock } from '../../base/clock.ts'
 import { randomBelow, systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import {
@@ -29,7 +29,7 @@ export async function startBroker(
   // Producers can outlive a broker in memory. If the next broker reused their IDs, it would drop
   // their records as duplicates of another producer's.
   const hasRandomIds = memory !== undefined && options.config.get('samsa.profile') !== 'kafka'
-  const broker = await startBrokerOn(
+  const starting = startBrokerOn(
     {
       clock,
       random,
@@ -52,9 +52,14 @@ export async function startBroker(
     },
     options,
     watch,
-  ).catch((error: unknown) => {
+  )
+  // Once the listeners are closed, by a stop or a failed start, only Clock alarms may be left.
+  const broker = await keepProcessAlive(() => starting).catch((error: unknown) => {
     memory?.discard()
     throw error
   })
-  return { ...broker, stop: (ending) => broker.stop(ending).finally(() => memory?.discard()) }
+  return {
+    ...broker,
+    stop: (ending) => keepProcessAlive(() => broker.stop(ending)).finally(() => memory?.discard()),
+  }
 }

@@ -9,7 +9,7 @@ import type { Address, Listening, Network, Socket } from './network.ts'
 import type { ServerTls, TlsListening } from './tls-server.ts'
 
 /** How long close() waits for peers to receive their last responses before it disconnects them. */
-const CLOSE_GRACE_MS = 2000
+export const CLOSE_GRACE_MS = 2000
 
 export interface ListenerOptions extends GateOptions {
   readonly address: Address

@@ -103,6 +103,7 @@ export class Cluster {
   /** Nodes whose last process shut down cleanly. */
   readonly #cleanlyStopped = new Set<number>()
   #newestImage: MetadataImage | undefined
+  #slowStop: Error | undefined
   #events = 0
   #eventsThisInstant = 0
 
@@ -244,11 +245,20 @@ export class Cluster {
     }
   }
 
-  /** Starts a graceful shutdown of a running node, like SIGTERM. */
+  /**
+   * Starts a graceful shutdown of a running node, like SIGTERM. `step` throws if the node needs the
+   * grace period of a listener for a client that reads its responses.
+   */
   stopLater(id: number, ending?: Parameters<RunningBroker['stop']>[0]): void {
     const node = this.#nodes.get(id)!
     node.state = 'stopping'
     this.askedToStop.add(id)
+    node.network.onGraceEnded = ({ unsent, remote }) => {
+      const isHealthy = node.wellSince !== Infinity
+      if (unsent > 0 || !isHealthy) return
+      const client = this.wires.owners.get(remote.port) ?? 'unknown'
+      this.#slowStop = new Error(`stopping node ${id} left a request of host ${client} waiting`)
+    }
     node.broker!.stop(ending).then(
       () => {
         if (this.#nodes.get(id) !== node) return
@@ -338,6 +348,7 @@ export class Cluster {
     this.#eventsThisInstant = this.clock.monotonic() > before ? 0 : this.#eventsThisInstant + 1
     if (this.#eventsThisInstant > MAX_EVENTS_AT_ONCE)
       throw new Error('virtual time is not advancing: too many events at the same instant')
+    if (this.#slowStop !== undefined) throw this.#slowStop
     await this.settle()
   }
 

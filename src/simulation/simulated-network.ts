@@ -4,6 +4,7 @@
 // connection that died during an outage may therefore close long after its replacement has opened.
 import { isError } from '../../base/built-in-types.ts'
 import type { Clock } from '../../base/clock.ts'
+import { CLOSE_GRACE_MS } from '../net/listener.ts'
 import { memoryNetwork } from '../net/memory-network.ts'
 import type { Address, Listening, Network, Socket, SocketEvents } from '../net/network.ts'
 import type { Part } from '../../protocol/wire/part.ts'
@@ -127,6 +128,8 @@ export class SimulatedNetwork {
 
 /** The network as seen by one simulated process. */
 export class NodeNetwork implements Network {
+  /** Called for each connection that is closed by force when a listener's grace period ends. */
+  onGraceEnded: ((socket: Socket) => void) | undefined
   readonly #network: SimulatedNetwork
   readonly #hostId: HostId
   readonly #clock: Clock
@@ -142,8 +145,12 @@ export class NodeNetwork implements Network {
   }
 
   async listen(...[address, accept]: Parameters<Network['listen']>): Promise<Listening> {
+    let graceEndMs = Infinity
     const listening = await this.#network.shared.listen(address, (socket) => {
       const created = this.#socket(socket)
+      created.beforeDestroy = () => {
+        if (!this.#isKilled && this.#clock.monotonic() >= graceEndMs) this.onGraceEnded?.(created)
+      }
       const events = accept(created)
       return events === undefined ? undefined : created.withEvents(events)
     })
@@ -152,7 +159,13 @@ export class NodeNetwork implements Network {
     // Free the port if the process was killed in the meantime.
     if (this.#isKilled) await listening.close()
     this.#listeners.push(listening)
-    return listening
+    return {
+      ...listening,
+      close: () => {
+        graceEndMs = this.#clock.monotonic() + CLOSE_GRACE_MS
+        return listening.close()
+      },
+    }
   }
 
   connect(...[address, events, connected]: Parameters<Network['connect']>): void {
@@ -203,6 +216,7 @@ export class NodeNetwork implements Network {
 /** One end of a connection. It holds back incoming events for the link's latency. */
 class NodeSocket implements Socket, SocketEvents {
   gone: () => void = () => undefined
+  beforeDestroy: (() => void) | undefined
   readonly #clock: Clock
   readonly #network: SimulatedNetwork
   readonly #hostId: HostId
@@ -269,6 +283,7 @@ class NodeSocket implements Socket, SocketEvents {
 
   /** Destroys the socket. A pending close event is delivered without waiting for the network. */
   destroy(): void {
+    this.beforeDestroy?.()
     this.#socket?.destroy()
     if (this.#close !== undefined) this.#clock.endOfTurn(this.#close)
   }

@@ -7,7 +7,8 @@ import type { ShareCoordinatorService } from '../coordinator/share-coordinator-s
 import type { TransactionCoordinator } from '../coordinator/transaction-coordinator.ts'
 import { imageCache } from '../handlers/dispatch/image-cache.ts'
 import { controllerHandlers, handlers, handlersWithMetrics } from '../handlers/index.ts'
-import type { Node, ParkedRequest } from '../handlers/dispatch/node.ts'
+import type { Node } from '../handlers/dispatch/node.ts'
+import { ParkedRequests } from '../handlers/dispatch/parked-requests.ts'
 import { ProducerIds } from '../handlers/transactions/producer-ids.ts'
 import { ReleaseCap } from '../handlers/dispatch/release-cap.ts'
 import { Verifications } from '../handlers/transactions/verifications.ts'
@@ -107,7 +108,7 @@ export function nodeOf(
     configLayers: env.layers,
     certificates,
     groupConfig: (groupId) => groups.settings().of(groupId),
-    parked: new Set<ParkedRequest>(),
+    parked: new ParkedRequests(env),
     limits: { fetchMaxBytes: config.get('fetch.max.bytes') },
     imageCache: imageCache(),
   }

@@ -146,6 +146,11 @@ export class ActiveController {
     this.#remote?.leaderChanged()
   }
 
+  /** Fails the requests that wait for a controller on another node, and all later ones. */
+  failRemoteRequests(): void {
+    this.#remote?.failRequests()
+  }
+
   close(): void {
     this.#remote?.close()
   }

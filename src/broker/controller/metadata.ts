@@ -470,6 +470,16 @@ export class Metadata {
   }
 
   /**
+   * Fails the requests that wait for other nodes, once this node's listeners are closing. The only
+   * controller commits on its own, and still has to record the shutdown of its own broker.
+   */
+  failWaitingRequests(): void {
+    this.controller.failRemoteRequests()
+    this.server.stop()
+    if (!this.isOnlyController()) this.#host.resign()
+  }
+
+  /**
    * Syncs and closes the log, and fails pending requests. The caller writes the clean shutdown
    * marker.
    */

@@ -60,7 +60,8 @@ export class RemoteController {
   readonly #links = new Map<string, Link>()
   /** The active controller at the last leader change, or -1 before the first. */
   #leaderId = -1
-  #inFlightCount = 0
+  /** The callbacks of the requests that have no response yet. */
+  readonly #pending = new Set<ControllerCallback<never>>()
   #isClosed = false
 
   constructor(options: RemoteControllerOptions) {
@@ -80,14 +81,14 @@ export class RemoteController {
     { version, client, requestedAt }: Origin = {},
   ): void {
     const { clock, maxOpenRequests } = this.#options
-    if (this.#inFlightCount >= maxOpenRequests)
+    if (this.#isClosed) return respond({ rejected: errors.NOT_CONTROLLER })
+    if (this.#pending.size >= maxOpenRequests)
       return respond({ rejected: errors.REQUEST_TIMED_OUT })
-    this.#inFlightCount++
     const requested = 'timeoutMs' in request ? request.timeoutMs : this.#options.timeoutMs
     const done: ControllerCallback<ResponseTo<Kind>> = (response) => {
-      this.#inFlightCount--
-      respond(response)
+      if (this.#pending.delete(done)) respond(response)
     }
+    this.#pending.add(done)
     const until = (requestedAt ?? clock.monotonic()) + requested
     this.#attempt({ kind, request, version, client, until }, done)
   }
@@ -134,9 +135,15 @@ export class RemoteController {
     this.#options.heartbeatsLost()
   }
 
-  /** Closes all connections and stops retrying. */
-  close(): void {
+  /** Fails the pending and all later requests with NOT_CONTROLLER. Heartbeats are still sent. */
+  failRequests(): void {
     this.#isClosed = true
+    for (const done of this.#pending) done({ rejected: errors.NOT_CONTROLLER })
+  }
+
+  /** Fails all requests, and closes all connections. */
+  close(): void {
+    this.failRequests()
     for (const link of this.#links.values()) link.close()
   }
 

@@ -92,6 +92,8 @@ export class TransactionCoordinator {
 
   stop(): void {
     for (const partition of this.#shards.partitions()) this.resign(partition)
+    // No more markers are written. Without a shard, each retry fails with NOT_COORDINATOR.
+    for (const transactionalId of this.#markerWaiters.keys()) this.#retryWaiting(transactionalId)
   }
 
   committed(): void {
@@ -247,6 +249,10 @@ export class TransactionCoordinator {
   #onMarkersWritten(ended: EndedTransaction): void {
     const { transactionalId } = ended
     this.#shards.notify(this.partitionOf(transactionalId), { kind: 'marked', ended })
+    this.#retryWaiting(transactionalId)
+  }
+
+  #retryWaiting(transactionalId: string): void {
     const waiting = this.#markerWaiters.get(transactionalId)
     if (waiting === undefined) return
     this.#markerWaiters.delete(transactionalId)

@@ -17,7 +17,7 @@ import type { FetchContext, FetchPartition } from '../partition/fetch-session.ts
 import type { Isolation, Partition } from '../partition/partition.ts'
 import type { ReadWaiter } from '../partition/purgatory.ts'
 import { type DeferredResponse, handle } from './dispatch/handler.ts'
-import type { ParkedRequest } from './dispatch/node.ts'
+import type { ParkedRequest } from './dispatch/parked-requests.ts'
 import { advancesLogStart, Follower } from './fetch/follower.ts'
 import { type Fetcher, readPartition } from './fetch/read.ts'
 import {

@@ -36,7 +36,7 @@ export const joinGroup = handle(JoinGroup, '0-9', (context, request) => {
     if (response === null) return later.respond(failure(version, errorCode, ''))
     const respond = (): void =>
       later.respond({ ...response, protocolName: protocolName(version, response.protocolName) })
-    if (isDelayed) node.deadlines.set(node.clock.monotonic() + KAFKA_PYTHON_DELAY_MS, respond)
+    if (isDelayed) node.parked.delay(KAFKA_PYTHON_DELAY_MS, respond)
     else respond()
   })
   return later

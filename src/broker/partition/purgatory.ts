@@ -82,6 +82,11 @@ export class DelayedOperationPurgatory {
     }
   }
 
+  /** Fails the appends that wait for the high watermark with this error. */
+  failUncommitted(errorCode: number): void {
+    for (const waiter of this.#commitWaiters.splice(0)) this.#notify(waiter, errorCode)
+  }
+
   wakeReaders(): void {
     if (this.#readers === undefined) return
     for (const reader of this.#readers) {

@@ -113,6 +113,7 @@ export class ReplicaManager {
   readonly #unopened = new UnopenedPartitions<TopicLimits, ReplicaRole>()
   #isRetryScheduled = false
   #isOpening = false
+  #isStopping = false
   /**
    * Queues the metadata changes applied at startup, and any that arrive while those are pending.
    */
@@ -138,7 +139,9 @@ export class ReplicaManager {
       this.directories.failed(this.directories.of(partition), error)
     const { mirrored } = this
     const now = (): number => clock.now()
-    this.#partitionOptions = { codecs, onError, fenced, diskFailed, isrLimits, mirrored, now }
+    const isStopping = (): boolean => this.#isStopping
+    const callbacks = { onError, fenced, diskFailed, isrLimits, isStopping, now }
+    this.#partitionOptions = { ...callbacks, codecs, mirrored }
     const isOurs = (partition: Partition): boolean => this.#isHosted(partition)
     const openAgain = (partition: Partition): void => this.reopen(partition)
     const directories = new LogDirectories({
@@ -392,6 +395,17 @@ export class ReplicaManager {
     for (;;) {
       const step = steps.next()
       if (step.done === true) return step.value
+    }
+  }
+
+  /**
+   * Fails the appends that wait for followers, now and from now on, because followers cannot fetch
+   * from a closed listener. Records that are committed by the end of the tick are acknowledged.
+   */
+  failUncommittedAppends(): void {
+    this.#isStopping = true
+    for (const partition of this.opened()) {
+      if (partition.replicas !== undefined) this.#options.settleSoon(partition)
     }
   }
 

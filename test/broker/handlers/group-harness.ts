@@ -2,6 +2,7 @@
 // Requests and responses are encoded and decoded, which checks that every field is valid in its
 // version.
 import { Deadlines } from '../../../base/deadlines.ts'
+import { ParkedRequests } from '../../../src/broker/handlers/dispatch/parked-requests.ts'
 import { seededRandom } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'
 import { decode, encode } from '../../../protocol/schema/codec.ts'
@@ -75,6 +76,7 @@ export class GroupHarness {
     const later = { respond: finish, skip() {}, close() {}, onAbandoned() {} }
     const context = {
       node: {
+        parked: new ParkedRequests({ clock: this.clock, deadlines: this.#deadlines }),
         clock: this.clock,
         deadlines: this.#deadlines,
         groups: this.coordinator,

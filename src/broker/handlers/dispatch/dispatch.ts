@@ -45,11 +45,11 @@ export class RequestDispatcher implements InterceptorSlot {
   }
 
   completeFetches(): void {
-    for (const request of Array.from(this.#node.parked)) if (request.isFetch) request.stop()
+    for (const request of this.#node.parked.list()) if (request.isFetch) request.stop()
   }
 
   endDelays(): void {
-    for (const request of Array.from(this.#node.parked)) request.endDelay?.()
+    for (const request of this.#node.parked.list()) request.endDelay?.()
   }
 
   #tableOf(listener: string): readonly (Handler | undefined)[] {

@@ -45,17 +45,9 @@ import type { Handler } from './handler.ts'
 import type { Verifications } from '../transactions/verifications.ts'
 import type { MetadataTarget } from '../../controller/restore.ts'
 import type { Inquire } from '../../../telemetry/inquiry.ts'
+import type { ParkedRequests } from './parked-requests.ts'
 import type { ReleaseCap } from './release-cap.ts'
 import type { StorageLimit } from '../../partition/append.ts'
-
-/** A waiting request that must be completed when the node shuts down. */
-export interface ParkedRequest {
-  /** A fetch can also be completed at any other time, because its client just fetches again. */
-  readonly isFetch?: true
-  /** Set if an interceptor delays the response. */
-  endDelay?(): void
-  stop(): void
-}
 
 interface FeatureRange {
   readonly name: string
@@ -190,7 +182,7 @@ export interface Node {
   readonly certificates: Certificates | undefined
   /** Returns the current configuration of a group. */
   groupConfig(groupId: string): GroupConfig
-  readonly parked: Set<ParkedRequest>
+  readonly parked: ParkedRequests
   readonly limits: { readonly fetchMaxBytes: number }
   readonly imageCache: ImageCache
   /**

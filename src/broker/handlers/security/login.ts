@@ -79,9 +79,8 @@ export function handleRawSaslToken(
   return hasResponse ? 'responded' : 'pending'
 }
 
-function afterDelay({ clock, deadlines, config, scheduler }: Node, run: () => void): void {
-  const delayMs = config.get('connection.failed.authentication.delay.ms')
-  deadlines.set(clock.monotonic() + delayMs, () => {
+function afterDelay({ parked, config, scheduler }: Node, run: () => void): void {
+  parked.delay(config.get('connection.failed.authentication.delay.ms'), () => {
     run()
     scheduler.schedule()
   })
