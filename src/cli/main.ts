@@ -1,7 +1,7 @@
 // The entry point of the `samsa` program. It passes the process's arguments, environment, streams
 // and signals to the commands as a CommandContext, and sets the exit code.
 import tty from 'node:tty'
-import { pause, systemClock } from '../../base/clock.ts'
+import { keepProcessAlive, pause, systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'
 import { runCommand } from './commands.ts'
@@ -33,7 +33,10 @@ export async function main(): Promise<void> {
   watchOutput()
   keepTerminalSettings()
   outliveTerminal()
-  process.exitCode = await runCommand(contextOfProcess(), process.argv.slice(2))
+  // A command that retries or stops may wait only for a Clock alarm. Node would exit with code 0.
+  process.exitCode = await keepProcessAlive(() =>
+    runCommand(contextOfProcess(), process.argv.slice(2)),
+  )
   abandonUnreadLog()
 }
 

@@ -1,6 +1,5 @@
 // Implements `samsa cluster start --schema-registry-port`. The registry runs in the launcher's
 // process, so it stays available while any node is killed.
-import { keepProcessAlive } from '../../../base/clock.ts'
 import { createLogger } from '../../../base/logger.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
@@ -60,10 +59,6 @@ export async function openRegistry(
       })
       return serve
     },
-    close: () =>
-      (closing ??= keepProcessAlive(async () => {
-        await port.close()
-        await started?.registry.close()
-      })),
+    close: () => (closing ??= port.close().then(() => started?.registry.close())),
   }
 }

@@ -211,6 +211,8 @@ function serveIpcConnections(server: Server): Promise<void> {
     socket.resume()
   })
   return new Promise((resolve) => {
+    // The parent may have exited while this process was starting.
+    if (!process.connected) resolve()
     process.once('disconnect', () => {
       // A server that never listened does not close them, so open pages would keep this process
       // alive.

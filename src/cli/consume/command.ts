@@ -11,6 +11,7 @@ import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
 import { integerOption } from '../shared/option-values.ts'
 import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
+import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { FILTER_OPTIONS, parseFilter } from './filter.ts'
 import { followTopics, readInGroup } from './poll.ts'
 import { Printer } from './printer.ts'
@@ -132,7 +133,7 @@ export async function consume(context: CommandContext, words: readonly string[])
   const printer = new Printer(context, { reader, filter, json, keySeparator, template, max })
   const stopping = new AbortController()
   // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
-  if (filter?.mayBacktrack !== true) void context.stopSignal().then(() => stopping.abort())
+  if (filter?.mayBacktrack !== true) void stopSignalWithHint(context).then(() => stopping.abort())
   const { signal } = stopping
   if (follow) void context.outputClosed?.().then(() => stopping.abort())
   const connected = withCommandConfig(context, options['command-config'])

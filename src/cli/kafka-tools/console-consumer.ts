@@ -4,6 +4,7 @@
 import type { ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'
+import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { CONSUMER_TUNING, Tuning } from './client-tuning.ts'
 import { formatterOf } from './formatters.ts'
 import {
@@ -251,7 +252,7 @@ class RecordOutput {
     this.#timeoutMs = limit('timeout-ms')
     this.#skipsErrors = options.has('skip-message-on-error')
     this.#lastAt = context.clock.monotonic()
-    void context.stopSignal().then(() => this.#end.abort())
+    void stopSignalWithHint(context).then(() => this.#end.abort())
     context.onBrokenPipe?.(() => {
       this.#isPipeBroken = true
       this.#end.abort()

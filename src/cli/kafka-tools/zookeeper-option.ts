@@ -30,14 +30,12 @@ export async function resolveZooKeeper(
   const names = others.flatMap((word) => /^--?([^=]+)/.exec(word)?.[1] ?? [])
   if (names.some((name) => (aliases?.[name] ?? name) === 'bootstrap-server')) return others
   const address = standInAddress(value, '--zookeeper')
-  // Keep the process alive between the attempts.
-  const awake = setInterval(() => undefined, TIMEOUT_MS)
   const servers = await retry(context.clock, () => findBrokers(context, address), {
     timeoutMs: TIMEOUT_MS,
     isRetriable: (error) => error instanceof ToolError,
     outageMs: 2000,
     onOutage: ({ message }) => context.error(notice(`${message} Waiting up to 30 s.`)),
-  }).finally(() => clearInterval(awake))
+  })
   return [...others, '--bootstrap-server', servers]
 }
 

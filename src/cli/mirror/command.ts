@@ -69,8 +69,6 @@ export async function mirror(
   const log = createLogger({ format: options.json ? 'json' : 'text', clock, write: context.log })
   const network = await withCommandConfig(context, options['command-config']).network()
   let source: Source | undefined
-  // Keep the process alive while the source is unreachable and no socket is open.
-  const awake = setInterval(() => undefined, 60_000)
   try {
     source = new Source(await connectClient({ network, clock, bootstrap, clientId: CLIENT_ID }))
     const run = { context, options, mirrorConfig, config, log, source, memory, files }
@@ -80,7 +78,6 @@ export async function mirror(
       throw new StartFailure(`${error.message}.`, EXIT_FAILURE, error)
     throw toStartFailure(error, bootstrap, 'Check the address in --from')
   } finally {
-    clearInterval(awake)
     files.release()
     await source?.close()
   }

@@ -12,6 +12,7 @@ import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
 import { deadLetterTopicOf, routesOf } from '../shared/servers/mqtt-routes.ts'
+import { stopSignalWithHint } from '../shared/signal-exit.ts'
 import { certificateAdvice, tlsOptionsOf } from './tls-files.ts'
 
 export const mqttDeclaration = {
@@ -82,7 +83,7 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   const log = createLogger({ level: 'info', format, clock: context.clock, write: context.out })
   const network = await context.network()
   const toKafka = await secured.network()
-  const stopSignal = context.stopSignal()
+  const stopSignal = stopSignalWithHint(context)
   for (const { text } of routes) log.info(`Route ${text}`)
   let fail: (message: string) => void
   const failure = new Promise<StartFailure>((resolve) => {
@@ -106,16 +107,10 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
     },
     failed: (message) => fail(message),
   })
-  // Keep the process alive while neither broker is reachable and no socket is open.
-  const awake = setInterval(() => undefined, 60_000)
-  try {
-    const end = await Promise.race([stopSignal, failure])
-    await bridge.stop()
-    if (end instanceof StartFailure) throw end
-    return 0
-  } finally {
-    clearInterval(awake)
-  }
+  const end = await Promise.race([stopSignal, failure])
+  await bridge.stop()
+  if (end instanceof StartFailure) throw end
+  return 0
 }
 
 function versionOf(text: string | undefined): BridgeOptions['mqtt']['version'] {

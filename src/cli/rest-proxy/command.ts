@@ -1,5 +1,4 @@
 // `samsa rest-proxy` runs a REST proxy for any Kafka cluster, in its own process.
-import { keepProcessAlive } from '../../../base/clock.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { Network } from '../../net/network.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
@@ -87,10 +86,8 @@ export async function restProxy(
     log.info('Stopping', { signal: await stopSignal })
     return 0
   } finally {
-    await keepProcessAlive(async () => {
-      for (const port of ports) await port.close()
-      await proxy.close()
-    })
+    for (const port of ports) await port.close()
+    await proxy.close()
   }
 }
 

@@ -1,5 +1,4 @@
 // `samsa schema-registry` runs a schema registry for any Kafka cluster, in its own process.
-import { keepProcessAlive } from '../../../base/clock.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { ClientTls } from '../../net/tls-network.ts'
 import type { RestPort } from '../../net/rest/port.ts'
@@ -100,10 +99,8 @@ export async function schemaRegistry(
     log.info('Stopping', { signal: await stopSignal })
     return 0
   } finally {
-    await keepProcessAlive(async () => {
-      for (const port of ports) await port.close()
-      await started?.registry.close()
-    })
+    for (const port of ports) await port.close()
+    await started?.registry.close()
   }
 }
 

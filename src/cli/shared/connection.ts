@@ -69,8 +69,6 @@ export async function withClient<Result>(
   }
   const cluster = { network, bootstrap, target: { bootstrap, commandConfig } }
   const client = new Client({ ...cluster, clock, clientId, requestTimeoutMs, onOutage })
-  // Keep the process alive while the client is retrying and no socket is open.
-  const awake = setInterval(() => undefined, 60_000)
   try {
     await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
     const other =
@@ -81,7 +79,6 @@ export async function withClient<Result>(
   } catch (error) {
     throw toStartFailure(error, bootstrap)
   } finally {
-    clearInterval(awake)
     await client.close()
   }
 }
