@@ -52,7 +52,12 @@ export function* checkDataDirectory(
     found.add(name)
     const logStartOffset = check.startOf(name)
     const isCompacted = check.compactedTopics.has(parsed.topic)
-    const known = { isCompacted, ...(logStartOffset !== undefined && { logStartOffset }) }
+    const cleaned = options.isSegmentsOnly ? {} : { cleanedOffset: check.cleanedOffsetOf(name) }
+    const known = {
+      isCompacted,
+      ...cleaned,
+      ...(logStartOffset !== undefined && { logStartOffset }),
+    }
     const verdict = checkTwice(fs, options.partitionPath ?? join(directory, name), {
       ...options,
       isClean,
@@ -119,6 +124,10 @@ class DirectoryCheck {
 
   startOf(name: string): number | undefined {
     return this.#checkpointEntries.get(checkpoints.LOG_START_OFFSET_CHECKPOINT)?.get(name)?.offset
+  }
+
+  cleanedOffsetOf(name: string): number {
+    return this.#checkpointEntries.get(checkpoints.CLEANER_CHECKPOINT)?.get(name)?.offset ?? 0
   }
 
   readCheckpoints(fileNames: readonly string[]): void {

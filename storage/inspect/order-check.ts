@@ -26,6 +26,8 @@ export class OrderCheck {
   nextOffset = 0
   /** The number of offset gaps inside segments, which indicate compaction. */
   gaps = 0
+  /** The base offset of the last segment that has such a gap. */
+  lastSegmentWithGap = 0
   #firstGap: (ReportPosition & { readonly what: string }) | undefined
   #epoch = -1
   /** The previous batch, if it followed an offset gap. */
@@ -131,7 +133,8 @@ export class OrderCheck {
     return 'the one before was wrong'
   }
 
-  #recordGap({ position, report }: ReportPosition, what: string): void {
+  #recordGap({ position, report, base }: BatchLocation, what: string): void {
+    this.lastSegmentWithGap = base
     this.gaps++
     this.#firstGap ??= { position, report, what }
   }

@@ -52,6 +52,8 @@ export interface PartitionOptions {
   readonly logStartOffset?: number
   /** True if cleaner-offset-checkpoint lists a partition of this topic. */
   readonly isCompacted?: boolean
+  /** This partition's offset in that file, or 0 if it has none. Unset if it was not read. */
+  readonly cleanedOffset?: number
 }
 
 export interface PartitionVerdict {
@@ -64,6 +66,16 @@ export interface PartitionVerdict {
   /** The base offset of the first segment. `endOffset` is the offset after the last valid batch. */
   readonly startOffset: number
   readonly endOffset: number
+  /**
+   * The first gap between segments above the part of a compacted log that is known to be compacted.
+   * Its finding is only a note, because a follower's healthy copy can have the same files.
+   */
+  readonly unexplainedGap?: OffsetRange
+}
+
+interface OffsetRange {
+  readonly first: number
+  readonly last: number
 }
 
 export function checkPartition(
@@ -77,7 +89,10 @@ export function checkPartition(
 interface Hole {
   readonly file: string
   readonly what: string
-  /** True if the files themselves show that compaction caused the hole. */
+  readonly offsets: OffsetRange
+  /** True if the hole is a segment that compaction has emptied. */
+  readonly isEmptied: boolean
+  /** True if the files themselves show that compaction may have caused the hole. */
   readonly isCompacted: boolean
 }
 
@@ -136,7 +151,7 @@ class PartitionCheck {
     }
     this.replay.end()
     this.order.end()
-    this.#reportHoles()
+    const unexplainedGap = this.#reportHoles()
     if (!this.options.isSegmentsOnly) this.#checkSmallFiles()
     const { batches, records, bytes, directory } = this
     return {
@@ -148,6 +163,7 @@ class PartitionCheck {
       bytes,
       startOffset: first,
       endOffset: this.order.nextOffset,
+      ...(unexplainedGap && { unexplainedGap }),
     }
   }
 
@@ -206,8 +222,10 @@ class PartitionCheck {
     const what = isEmpty
       ? `the segment is empty: offsets ${before} to ${base - 1} are not in any batch`
       : `offsets ${this.order.nextOffset} to ${base - 1} are missing before this segment`
-    const isCompacted = isEmpty ? this.#hasEmptyIndexes(before) : this.options.isCompacted === true
-    this.#holes.push({ file, what, isCompacted })
+    const isEmptied = isEmpty && this.#hasEmptyIndexes(before)
+    const isCompacted = isEmpty ? isEmptied : this.options.isCompacted === true
+    const offsets = { first: isEmpty ? before : this.order.nextOffset, last: base - 1 }
+    this.#holes.push({ file, what, offsets, isEmptied, isCompacted })
   }
 
   /**
@@ -223,15 +241,21 @@ class PartitionCheck {
 
   /**
    * Missing offsets between segments are normal in a compacted log, which can be recognized by gaps
-   * inside its segments. In any other log they indicate data loss.
+   * inside its segments. In any other log they indicate data loss. Returns the `unexplainedGap`.
    */
-  #reportHoles(): void {
-    for (const { file, what, isCompacted } of this.#holes) {
+  #reportHoles(): OffsetRange | undefined {
+    // Compaction works from the start of the log, so it has passed every offset below this one.
+    const { cleanedOffset = Infinity } = this.options
+    const compactedTo = Math.max(cleanedOffset, this.order.lastSegmentWithGap)
+    let unexplained: OffsetRange | undefined
+    for (const { file, what, offsets, isEmptied, isCompacted } of this.#holes) {
       const isUsual = isCompacted || this.order.gaps > 0
       const severity = isUsual ? 'note' : 'warning'
       const remedy = isUsual ? 'none' : 'restore'
       this.findings.add({ file, position: 0, code: 'offset-gap', severity, remedy, what })
+      if (isUsual && !isEmptied && offsets.last >= compactedTo) unexplained ??= offsets
     }
+    return unexplained
   }
 
   #checkSmallFiles(): void {

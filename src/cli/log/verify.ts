@@ -116,6 +116,9 @@ class VerifySummary {
 
   partition(verdict: PartitionVerdict): void {
     this.#totals.partitions++
+    if (verdict.unexplainedGap !== undefined && !this.notices.has('offset-gap')) {
+      this.notices.set('offset-gap', gapNotice(nameOf(verdict.directory), verdict.unexplainedGap))
+    }
     if (verdict.findings.some(({ severity }) => severity !== 'note')) this.#damaged++
     for (const field of ['segments', 'batches', 'records', 'bytes'] as const) {
       this.#totals[field] += verdict[field]
@@ -137,7 +140,8 @@ class VerifySummary {
     const lines = [`${path}: ${what.join(', ')} in ${seconds.toFixed(1)} s${rate}`]
     const hidden =
       options.notes || note === 0 ? '' : ` (use --notes to see ${plural(note, 'note')})`
-    const sought = this.notices.has('missing-partition') ? 'corrupt files' : 'problems'
+    const mayLackRecords = this.notices.has('missing-partition') || this.notices.has('offset-gap')
+    const sought = mayLackRecords ? 'corrupt files' : 'problems'
     if (this.isSound) return [`${lines[0]}: no ${sought} found${hidden}`]
     const counts = [plural(error, 'error'), plural(warning, 'warning')].join(', ')
     const where =
@@ -161,6 +165,15 @@ const NOTICES: Partial<Record<FileFinding['code'], (partition: string) => string
     `Warning: the directory ${partition} is missing (--notes lists any others).\n` +
     'Unless another log directory or a replica has its records, restore it from a\n' +
     'backup before you start the broker.',
+}
+
+function gapNotice(partition: string, { first, last }: { first: number; last: number }): string {
+  return (
+    `${partition} has no records at offsets ${first} to ${last}, and no compaction there is\n` +
+    'recorded (--notes lists all gaps). That is normal if a follower or a mirror has\n' +
+    'copied a compacted log, or if the broker was compacting it just now or when it\n' +
+    'crashed. Otherwise a segment is lost: restore it from a replica or a backup.'
+  )
 }
 
 const ADVICE: Readonly<Record<Remedy, string>> = {
