@@ -6,6 +6,7 @@ import { createHash } from 'node:crypto'
 import type { Uuid } from '../../../base/uuid.ts'
 import { DescribeCluster } from '../../../protocol/api/60-describe-cluster.ts'
 import { ENDPOINT_TYPE } from '../../../protocol/codes.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { usesStandIn } from '../../config/kafka-layout.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
@@ -18,7 +19,7 @@ import {
   WAITING_NOTICE_MS,
   waitingMessage,
 } from './cluster.ts'
-import { otherMetadataAdvice } from './start-failures.ts'
+import { otherMetadataAdvice, SUPER_USER_ADVICE } from './start-failures.ts'
 import {
   describeUnreachable,
   probeAddress,
@@ -63,6 +64,7 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
   // The stand-in for ZooKeeper chooses a random ID, which cannot be derived.
   const mayDerive = controllers.voters.has(nodeId) && others.length > 0 && !isStandIn
   let hint = isStandIn ? NO_STAND_IN : ''
+  let isDenied = false
   const waiting = deadlines.set(clock.monotonic() + WAITING_NOTICE_MS, () =>
     deps.note(waitingMessage(controllers) + hint),
   )
@@ -74,6 +76,7 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
       const reported = found.find(({ clusterId }) => clusterId !== undefined)
       if (reported !== undefined) return reported.clusterId
       if (mayDerive && found.every(({ isSilent }) => isSilent)) return idOf(controllers.voters)
+      isDenied = found.some((probed) => probed.isDenied)
       if (isStandIn)
         hint = found.some(({ hasConnected }) => hasConnected) ? OTHER_SERVER : NO_STAND_IN
       if (clock.monotonic() >= until) break
@@ -82,6 +85,15 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
   } finally {
     deadlines.cancel(waiting)
     cancelWarning()
+  }
+  if (isDenied) {
+    // With the stand-in for ZooKeeper, every start asks for the ID.
+    const formatting = isStandIn ? '' : " Or set samsa.cluster.id here to the cluster's ID."
+    throw new StartFailure(
+      `Cannot format the new metadata directory ${config.metadataDirectory}, because a ` +
+        'controller denied the request for the cluster ID (CLUSTER_AUTHORIZATION_FAILED), which ' +
+        `needs ALTER on the cluster. ${SUPER_USER_ADVICE}${formatting}`,
+    )
   }
   if (isStandIn) throw new StartFailure(`No response from ${formatControllers(controllers)}${hint}`)
   const advice =
@@ -151,6 +163,8 @@ interface Probed {
   /** True if the address accepts connections but does not respond, as a new node does. */
   readonly isSilent?: boolean
   readonly hasConnected?: boolean
+  /** True if the controller's authorizer rejected the request. */
+  readonly isDenied?: boolean
 }
 
 /** Queries all addresses at once. Resolves as soon as one of them reports a cluster ID. */
@@ -190,7 +204,8 @@ function probe(deps: QueryDeps, address: Address, timeoutMs?: number): Promise<P
       close()
       deps.probes.delete(close)
       if ('response' in result) {
-        const { clusterId, controllerId } = result.response
+        const { errorCode, clusterId, controllerId } = result.response
+        if (errorCode === errors.CLUSTER_AUTHORIZATION_FAILED) return resolve({ isDenied: true })
         return resolve(clusterId === '' ? {} : { clusterId, hasLeader: controllerId >= 0 })
       }
       if (!(result instanceof PeerError)) return resolve({})

@@ -18,7 +18,12 @@ import {
   waitingMessage,
 } from './cluster.ts'
 import { findMismatch, type QueryDeps } from './cluster-id.ts'
-import { duplicateIdAdvice, otherMetadataAdvice, registrationFailure } from './start-failures.ts'
+import {
+  duplicateIdAdvice,
+  otherMetadataAdvice,
+  registrationFailure,
+  SUPER_USER_ADVICE,
+} from './start-failures.ts'
 import type { Telemetry } from '../../telemetry/telemetry.ts'
 import { describeUnreachable, warnOfUnreachable } from './unreachable-controllers.ts'
 
@@ -355,6 +360,11 @@ async function explainedFailure(options: MembershipOptions, errorCode: number): 
     return registrationFailure(errorCode, cause, duplicateIdAdvice(config, metadata.self.brokerId))
   }
   const lacksLeader = errorCode === errors.NOT_CONTROLLER || errorCode === errors.REQUEST_TIMED_OUT
+  // A broker that may not fetch the metadata never learns which controller is the active one.
+  const denied = errors.CLUSTER_AUTHORIZATION_FAILED
+  if (errorCode === denied || (lacksLeader && options.metadata.server.raft.isFetchDenied())) {
+    return registrationFailure(denied, cause, SUPER_USER_ADVICE)
+  }
   const isForeign = errorCode === errors.INCONSISTENT_CLUSTER_ID
   if (cause || !(lacksLeader || isForeign)) return registrationFailure(errorCode, cause)
   const [mismatch, advice] = await Promise.all([

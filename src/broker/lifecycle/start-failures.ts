@@ -79,6 +79,8 @@ function settingName(config: BrokerConfig, key: BrokerKeyName): string {
   return config.sourceOf(key) === 'environment' ? variableOf(key) : key
 }
 
+export const SUPER_USER_ADVICE = "Add this node's principal to super.users on the controllers."
+
 /** `cause` is the error that made the local controller fail, if any. */
 export function registrationFailure(errorCode: number, cause: unknown, advice = ''): StartFailure {
   const why = isError(cause) ? `the controller failed with ${cause.message}` : errorName(errorCode)

@@ -38,6 +38,8 @@ export class RaftFollower {
   leaderHighWatermark = Infinity
   /** How the local log conflicts with the last fetch response, as the end of a sentence. */
   conflict: string | undefined
+  /** Whether a controller's authorizer rejected the last fetch that got a response. */
+  isDenied = false
 
   constructor(raft: KafkaRaftClient, options: RaftOptions & { readonly network: QuorumNetwork }) {
     this.#raft = raft
@@ -118,6 +120,7 @@ export class RaftFollower {
       this.#fetchSource = undefined
       if (this.#state === 'stopped') return
       if (!('response' in result)) return this.#scheduleRetry()
+      this.isDenied = result.response.errorCode === errors.CLUSTER_AUTHORIZATION_FAILED
       const response = result.response.responses[0]?.partitions[0]
       if (response === undefined) return this.#onFetchRejected(source, result.response.errorCode)
       for (const { nodeId, host, port } of result.response.nodeEndpoints) {

@@ -237,6 +237,10 @@ export class KafkaRaftClient {
     return this.#follower?.conflict
   }
 
+  isFetchDenied(): boolean {
+    return this.#follower?.isDenied === true
+  }
+
   status(): RaftStatus {
     const { role, leaderId } = this.quorum
     return {

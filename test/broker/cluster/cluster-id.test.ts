@@ -1,6 +1,7 @@
 // Tests how a node gets its cluster ID, and what happens if its directory has another one.
-import { expect, test } from 'vitest'
+import { describe, expect, test } from 'vitest'
 import { Produce } from '../../../protocol/api/00-produce.ts'
+import * as listenerSecurity from '../../../src/broker/listeners/listener-security.ts'
 import { CLUSTER_ID } from '../../../src/simulation/cluster.ts'
 import { batchOf } from '../../support/batches.ts'
 import { ClusterHarness } from '../../support/cluster-harness.ts'
@@ -139,4 +140,44 @@ test.each([
   expect((await cluster.running(3)).clusterId).toBe(CLUSTER_ID)
   await cluster.pass(5000)
   expect(cluster.failures).toEqual([])
+})
+
+describe('a broker whose principal the controller denies', () => {
+  const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+
+  async function failureOf(directory: 'empty' | 'formatted' | 'used'): Promise<string> {
+    let user = 'ANONYMOUS'
+    let ofBroker: string[] = []
+    const cluster = await ClusterHarness.start({
+      nodes: 2,
+      voters: 1,
+      findsClusterId: true,
+      security: () => Promise.resolve(listenerSecurity),
+      setOf: (id) => (id === 1 ? [AUTHORIZER, `super.users=User:${user}`] : ofBroker),
+    })
+    for (const id of [2, 1]) await cluster.stop(id)
+    user = 'admin'
+    cluster.boot(1)
+    const { clusterId } = await cluster.running(1)
+    if (directory !== 'used') cluster.replaceDisk(2)
+    if (directory === 'formatted') ofBroker = [`samsa.cluster.id=${clusterId}`]
+    cluster.boot(2)
+    await cluster.until(() => cluster.failures.length > 0, 120_000)
+    return String(cluster.failures[0])
+  }
+
+  test('names the denial and both remedies if its directory is empty', async () => {
+    expect(await failureOf('empty')).toMatch(
+      /Cannot format .* denied .*CLUSTER_AUTHORIZATION_FAILED.*super\.users.*samsa\.cluster\.id/,
+    )
+  })
+
+  test.each(['formatted', 'used'] as const)(
+    'names the denial with a %s directory',
+    async (kind) => {
+      expect(await failureOf(kind)).toMatch(
+        /Could not register .*: CLUSTER_AUTHORIZATION_FAILED\. .*super\.users/,
+      )
+    },
+  )
 })
