@@ -1,6 +1,6 @@
 // The commands, such as `samsa cluster kill 2`, that reach the launcher in another terminal through
 // a control socket in the cluster's directory.
-import { closeSync, fstatSync, openSync } from 'node:fs'
+import { closeSync, fstatSync, openSync, statSync } from 'node:fs'
 import { type LocalSocket, localSocket } from '../../platform/local-socket.ts'
 import {
   type ControlChannel,
@@ -39,7 +39,7 @@ export interface Command {
 }
 
 export interface Control extends ControlServer {
-  /** Whether the directory is known to be deleted. Unlike a moved one, it cannot return. */
+  /** Whether the directory is known to be deleted or emptied. Only a moved one can return. */
   isDeleted(): boolean
 }
 
@@ -60,12 +60,26 @@ export async function serveCommands(
   let fd: number | undefined = openSync(directory, 'r')
   return {
     ...server,
-    isDeleted: () => fd !== undefined && fstatSync(fd).nlink === 0,
+    isDeleted() {
+      if (fd === undefined) return false
+      return fstatSync(fd).nlink === 0 || (isInPlace(fd, directory) && !server.isReachable())
+    },
     close() {
       server.close()
       if (fd !== undefined) closeSync(fd)
       fd = undefined
     },
+  }
+}
+
+/** Whether `directory` still names the directory that is open as `fd`. */
+function isInPlace(fd: number, directory: string): boolean {
+  const opened = fstatSync(fd, { bigint: true })
+  try {
+    const { dev, ino } = statSync(directory, { bigint: true })
+    return dev === opened.dev && ino === opened.ino
+  } catch {
+    return false
   }
 }
 

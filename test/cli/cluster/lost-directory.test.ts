@@ -1,7 +1,7 @@
 // Takes the directory away from a real `samsa cluster start`.
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { clusterPort } from '../../security/running-command.ts'
 import { skipWithout } from '../../support/platform.ts'
@@ -96,6 +96,18 @@ test.runIf(process.platform === 'linux')('does not wait for a deleted directory'
   launcher.kill('SIGSTOP')
   rmSync(`${cwd}/samsa-cluster`, { recursive: true })
   launcher.kill('SIGCONT')
+  expect(await closed).toEqual([1, null])
+  expect(output.error).not.toContain('within a minute')
+})
+
+test('does not wait for a directory that was emptied in its place', async (context) => {
+  skipWithout(context, 'signals')
+  const cwd = scratchDirectory()
+  const { closed, output } = await startCluster(cwd)
+  await samsaProcess(['cluster', 'stop', '1'], { cwd })
+  for (const name of readdirSync(`${cwd}/samsa-cluster`)) {
+    rmSync(`${cwd}/samsa-cluster/${name}`, { recursive: true, force: true })
+  }
   expect(await closed).toEqual([1, null])
   expect(output.error).not.toContain('within a minute')
 })
