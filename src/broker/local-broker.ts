@@ -26,14 +26,20 @@ export async function startBroker(
   const clock = systemClock()
   const memory = options.memory === true ? memoryStorage(clock) : undefined
   const random = systemRandom()
-  // Producers can outlive a broker in memory. If the next broker reused their IDs, it would drop
-  // their records as duplicates of another producer's.
-  const hasRandomIds = memory !== undefined && options.config.get('samsa.profile') !== 'kafka'
+  // Producers can outlive a broker in memory. If the next broker at its address reused their IDs,
+  // it would drop their records as duplicates. A broker on port 0 has a new address, so its IDs
+  // start at 0, and all random ones are above that first block.
+  const hasFixedPort = options.config.listeners.some(
+    ({ isController, port, advertised }) =>
+      !isController && (port > 0 || (advertised?.port ?? 0) > 0),
+  )
+  const hasRandomIds =
+    memory !== undefined && hasFixedPort && options.config.get('samsa.profile') !== 'kafka'
   const starting = startBrokerOn(
     {
       clock,
       random,
-      firstProducerId: hasRandomIds ? 1000 * randomBelow(random, PRODUCER_ID_BLOCKS) : 0,
+      firstProducerId: hasRandomIds ? 1000 * (1 + randomBelow(random, PRODUCER_ID_BLOCKS)) : 0,
       fs: memory ?? nodeFileSystem(),
       storageLimit:
         memory &&
