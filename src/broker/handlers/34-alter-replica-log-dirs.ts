@@ -13,7 +13,7 @@ import { authorizeOnCluster } from './security/permissions.ts'
 
 type Request = RequestOf<typeof AlterReplicaLogDirs>
 type Response = ResponseDraft<typeof AlterReplicaLogDirs>
-type Result = Response['results'][number]
+type PartitionResult = Response['results'][number]['partitions'][number]
 
 export const alterReplicaLogDirs = handle(
   AlterReplicaLogDirs,
@@ -22,13 +22,13 @@ export const alterReplicaLogDirs = handle(
     const { node } = context
     const isAllowed = authorizeOnCluster(context, 'ALTER')
     const later = context.defer()
-    const results: Result[] = []
+    const byTopic = new Map<string, PartitionResult[]>()
     // The work is done in time slices, because each move creates a directory and fsyncs its parent.
     function* steps(): Generator<void, void> {
       for (const { path, topics } of request.dirs) {
         for (const { name, partitions: indexes } of topics) {
-          const partitions: Result['partitions'][number][] = []
-          results.push({ topicName: name, partitions })
+          const partitions = byTopic.get(name) ?? []
+          byTopic.set(name, partitions)
           for (const partitionIndex of indexes) {
             const errorCode = isAllowed
               ? move(node, path, name, partitionIndex)
@@ -40,6 +40,7 @@ export const alterReplicaLogDirs = handle(
       }
     }
     inSlices(node.clock, steps(), (error) => {
+      const results = Array.from(byTopic, ([topicName, partitions]) => ({ topicName, partitions }))
       if (error === undefined) return later.respond({ throttleTimeMs: 0, results })
       node.unexpected(error)
       later.close('an unexpected error occurred while handling the request')

@@ -30,3 +30,15 @@ test.each(versionsOf(alterReplicaLogDirs))(
     expect(new Set(codes('/elsewhere'))).toEqual(new Set([errors.LOG_DIR_NOT_FOUND]))
   },
 )
+
+test('responds with one entry for a topic whose partitions go to different directories', () => {
+  const dirs = [DATA, '/elsewhere'].map((path, index) => {
+    return { path, topics: [{ name: 'letters', partitions: [index] }] }
+  })
+  const partitions = [
+    { partitionIndex: 0, errorCode: errors.NONE },
+    { partitionIndex: 1, errorCode: errors.LOG_DIR_NOT_FOUND },
+  ]
+  const { results } = link.sendRequest(AlterReplicaLogDirs, 2, { dirs })
+  expect(results).toMatchObject([{ topicName: 'letters', partitions }])
+})
