@@ -96,8 +96,10 @@ function steps(): string[] {
 }
 
 function node(words: string[], variables = {}) {
+  // On Windows, an inherited NPM_EXECPATH would take precedence over the spelling below.
+  const inherited = Object.entries(localEnvironment()).filter(([name]) => !/^npm_/i.test(name))
   const env = {
-    ...localEnvironment(),
+    ...Object.fromEntries(inherited),
     NODE_DISABLE_COMPILE_CACHE: '1',
     SAMSA_RUNTIME_DIR: undefined,
     npm_execpath: path.join(root, 'npm', 'npm-cli.js'),
@@ -108,11 +110,17 @@ function node(words: string[], variables = {}) {
   const output = { out: '', error: '' }
   child.stdout.on('data', (text) => (output.out += text))
   child.stderr.on('data', (text) => (output.error += text))
+  const result = once(child, 'close').then(([exitCode]) => ({ exitCode, ...output }))
   return {
     child,
-    result: once(child, 'close').then(([exitCode]) => ({ exitCode, ...output })),
+    result,
     async printed(text: string) {
-      while (!output.error.includes(text)) await once(child.stderr, 'data')
+      while (!output.error.includes(text)) {
+        await Promise.race([
+          once(child.stderr, 'data'),
+          result.then(() => expect.fail(output.error)),
+        ])
+      }
     },
   }
 }
