@@ -169,7 +169,7 @@ export const SHORTCUTS: readonly Shortcut[] = [
   {
     name: 'immediate-registration',
     scopes: ['every-broker'],
-    gain: 'After a clean shutdown of a whole cluster, its brokers register again at once.',
+    gain: 'After a clean shutdown of a whole cluster, its brokers register again at once if all of them return with their own data.',
     kafka: 'Lets a broker that was not fenced wait until its old session has expired.',
     scenario: 'broker-restart',
   },

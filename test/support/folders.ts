@@ -22,3 +22,28 @@ export function replaceFolder(fs: FileSystem, path: string, copy: FolderCopy = n
   fs.mkdir(path)
   for (const [name, bytes] of copy) writeFile(fs, `${path}/${name}`, bytes)
 }
+
+/** Like `copyFolder`, with all subfolders. The keys are the folders' paths. */
+export function copyTree(fs: FileSystem, path: string): ReadonlyMap<string, FolderCopy> {
+  const below = subfolders(fs, path).flatMap((folder) => [...copyTree(fs, folder)])
+  return new Map([[path, copyFolder(fs, path)], ...below])
+}
+
+export function replaceTree(
+  fs: FileSystem,
+  path: string,
+  copy: ReadonlyMap<string, FolderCopy>,
+): void {
+  deleteTree(fs, path)
+  for (const [folder, files] of copy) replaceFolder(fs, folder, files)
+}
+
+function deleteTree(fs: FileSystem, path: string): void {
+  for (const folder of subfolders(fs, path)) deleteTree(fs, folder)
+  deleteFolder(fs, path)
+}
+
+function subfolders(fs: FileSystem, path: string): string[] {
+  const entries = fs.readdir(path).map((name) => `${path}/${name}`)
+  return entries.filter((entry) => fs.stat(entry)!.kind === 'directory')
+}

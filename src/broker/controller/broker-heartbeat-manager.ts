@@ -31,6 +31,11 @@ export class BrokerHeartbeatManager {
   readonly #awaitingResponse = new Set<number>()
   /** For each broker whose session was shortened, the event that caused it. */
   readonly #shortenedBy = new Map<number, string>()
+  /**
+   * The brokers that have shown this controller that they still have their records, by a heartbeat
+   * on an open connection or by a registration with the epoch of their clean shutdown.
+   */
+  readonly #intactBrokers = new Set<number>()
   readonly #limits: SessionLimits
 
   constructor(limits: SessionLimits) {
@@ -54,6 +59,19 @@ export class BrokerHeartbeatManager {
   heartbeatArrived(brokerId: number, now: number): void {
     this.renewSession(brokerId, now)
     this.#awaitingResponse.add(brokerId)
+    this.#intactBrokers.add(brokerId)
+  }
+
+  /**
+   * Records that a broker is back from a clean shutdown, and returns whether it may register before
+   * its old session has expired. A registration removes the broker from every ISR, and the last
+   * member of an ISR becomes the leader. That must not be a broker which only stays because it has
+   * lost records, so the other unfenced brokers have to be intact too.
+   */
+  returnedAfterCleanShutdown({ brokers }: MetadataState, brokerId: number): boolean {
+    if (this.#limits.endsAtCleanShutdown !== true) return false
+    this.#intactBrokers.add(brokerId)
+    return [...brokers.values()].every(({ id, fenced }) => fenced || this.#intactBrokers.has(id))
   }
 
   responded(brokerId: number, now: number): void {
@@ -69,6 +87,7 @@ export class BrokerHeartbeatManager {
   /** Shortens the session after the broker's side closed its heartbeat connection. */
   disconnected(brokerId: number, now: number, event = 'its connection closed'): void {
     this.#awaitingResponse.delete(brokerId)
+    this.#intactBrokers.delete(brokerId)
     const end = this.#expiryTimes.get(brokerId)
     if (end === undefined || end <= now + this.#limits.reconnectMs) return
     this.#expiryTimes.set(brokerId, now + this.#limits.reconnectMs)

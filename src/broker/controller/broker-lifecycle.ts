@@ -31,6 +31,11 @@ export interface LifecycleOptions {
   /** How long registration is retried (initial.broker.registration.timeout.ms). */
   readonly registrationMs: number
   /**
+   * True after a clean shutdown, if the controller may end the old session as soon as the other
+   * brokers are back. The registration is then retried without a backoff.
+   */
+  readonly expectsEarlySessionEnd?: boolean
+  /**
    * Called when this broker was unregistered, or another process has registered with its ID. This
    * broker must then stop serving.
    */
@@ -148,7 +153,10 @@ export class BrokerLifecycleManager {
         return
       }
       const isPassing = RETRIABLE_ERRORS.has(errorCode)
-      const at = clock.monotonic() + attempt.waitMs
+      const waitsForOthers =
+        errorCode === errors.DUPLICATE_BROKER_REGISTRATION &&
+        this.#options.expectsEarlySessionEnd === true
+      const at = clock.monotonic() + (waitsForOthers ? FAST_HEARTBEAT_MS : attempt.waitMs)
       if (!isPassing || at >= attempt.until) return attempt.done(errorCode)
       const waitMs = Math.min(attempt.waitMs * 2, 1000)
       deadlines.set(at, () => {

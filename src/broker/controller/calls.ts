@@ -244,14 +244,14 @@ const ROWS = {
     right: 'CLUSTER_ACTION',
     decide(state, request, { options, sessions, context }) {
       const { clusterId, nodeId, validators } = options
-      // A previous incarnation of this node cannot be alive, because this process now holds its
-      // directory. Neither can one that has written its epoch to the clean shutdown marker.
-      const hasLiveSession = ({ id, epoch, fenced }: BrokerImage): boolean =>
-        id !== nodeId &&
-        !(options.sessions.endsAtCleanShutdown === true && epoch === request.previousBrokerEpoch) &&
-        options.sessions.ownsAllNodes !== true &&
-        !fenced &&
-        sessions.isAlive(id, context.monotonic)
+      const hasLiveSession = ({ id, epoch, fenced }: BrokerImage): boolean => {
+        // A previous incarnation of this node cannot be alive, because this process now holds its
+        // directory.
+        if (fenced || id === nodeId || options.sessions.ownsAllNodes === true) return false
+        const wasClean = epoch === request.previousBrokerEpoch
+        if (wasClean && sessions.returnedAfterCleanShutdown(state, id)) return false
+        return sessions.isAlive(id, context.monotonic)
+      }
       const at = { clusterId, nextOffset: options.nextOffset() }
       return registerBroker(state, request, { ...at, validators, hasLiveSession })
     },

@@ -22,6 +22,8 @@ export interface BrokerOptions extends FixtureHooks {
   readonly log: Logger
   /** Called for each change of a topic, leader, ISR, group or segment. It must not throw. */
   readonly onEvent?: BrokerEventListener | undefined
+  /** Called with the logged warning when a follower truncates committed records. */
+  readonly onRecordsLost?: ((warning: string) => void) | undefined
   /**
    * Called once if the broker cannot continue, for example because its metadata log cannot be
    * written or another process has registered with its ID. The caller must then stop the broker.

@@ -44,6 +44,7 @@ export interface BrokerEnvironment extends HostInterfaces {
   readonly ownsAllNodes: BrokerOptions['ownsAllNodes']
   readonly inquire: BrokerOptions['inquire']
   readonly onEvent: BrokerOptions['onEvent']
+  readonly onRecordsLost: BrokerOptions['onRecordsLost']
   /** Logs a message at the given level. */
   readonly note: LogLine
   /**
@@ -92,6 +93,7 @@ export function createEnvironment(host: HostInterfaces, options: BrokerOptions):
     ownsAllNodes: options.ownsAllNodes,
     inquire: options.inquire,
     onEvent: options.onEvent,
+    onRecordsLost: options.onRecordsLost,
     note,
     unexpected,
     abortable: (waited) => (ended === undefined ? waited : Promise.race([waited, ended])),

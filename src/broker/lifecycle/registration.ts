@@ -240,6 +240,8 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
     directories: () => metadata.self.directories(),
     heartbeatMs: config.get('broker.heartbeat.interval.ms'),
     registrationMs: config.get('initial.broker.registration.timeout.ms'),
+    expectsEarlySessionEnd:
+      config.get('samsa.shortcuts') && request !== undefined && request.previousBrokerEpoch >= 0,
     isHealthy: () => !shouldYield(),
     replaced,
   })

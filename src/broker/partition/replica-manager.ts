@@ -32,7 +32,7 @@ import {
 import { ResourceWaiter } from './resource-waiter.ts'
 import type { PartitionSettings } from './settings.ts'
 import { closeLog, syncTogether } from './shutdown-sync.ts'
-import { Truncations } from './truncations.ts'
+import { Truncations, type TruncationsOptions } from './truncations.ts'
 import { UnopenedPartitions, type UnopenedPartition } from './unopened.ts'
 
 export interface ReplicaManagerOptions extends LogOpenerOptions {
@@ -56,6 +56,7 @@ export interface ReplicaManagerOptions extends LogOpenerOptions {
   isStarting?(): boolean
   settingsOf(image: MetadataImage, topic: string): TopicLimits
   readonly isrLimits?: PartitionOptions['isrLimits']
+  readonly onRecordsLost?: TruncationsOptions['onRecordsLost']
   wasDeleted?(topicId: Uuid): boolean
   /** Called with unexpected errors, such as one thrown by a partition's waiter. */
   readonly onError: (error: unknown) => void

@@ -14,6 +14,8 @@ export interface TruncationsOptions {
   readonly directories: LogDirectories
   readonly onError: (error: unknown) => void
   note(level: 'warn', line: string): void
+  /** Called with the warning if a truncation removes committed records. */
+  readonly onRecordsLost?: ((warning: string) => void) | undefined
   /**
    * Called when a truncation has finished, if the partition's role or leader epoch has changed in
    * the meantime.
@@ -68,16 +70,21 @@ export class Truncations {
   /** Warns unless the records that the leader lacks are known to be uncommitted. */
   #warnOfLoss(partition: Partition, offset: number): void {
     const { name, highWatermark, loadedEndOffset } = partition
-    const warn = (why: string): void =>
-      this.#options.note('warn', `truncating ${name} to offset ${offset}, ${why}`)
+    const { directories, onRecordsLost } = this.#options
+    const truncating = `truncating ${name} to offset ${offset}`
     // After a crash, the checkpointed high watermark can be several seconds old.
-    const hasCrashed = this.#options.directories.of(partition)?.cleanShutdown === false
+    const hasCrashed = directories.of(partition)?.cleanShutdown === false
     if (offset < highWatermark) {
-      warn(`below its high watermark ${highWatermark}: the leader lacks these committed records`)
+      const warning =
+        `${truncating}, below its high watermark ${highWatermark}: the leader lacks these ` +
+        'committed records'
+      this.#options.note('warn', warning)
+      onRecordsLost?.(warning)
     } else if (hasCrashed && offset < loadedEndOffset) {
-      warn(
-        `because the leader lacks the records up to offset ${loadedEndOffset - 1}. After its ` +
-          'unclean shutdown, this broker cannot tell whether they were acknowledged',
+      this.#options.note(
+        'warn',
+        `${truncating}, because the leader lacks the records up to offset ${loadedEndOffset - 1}. ` +
+          'After its unclean shutdown, this broker cannot tell whether they were acknowledged',
       )
     }
   }

@@ -57,15 +57,18 @@ export function startProcess(
     clearInterval(startupCheck)
     context.error(`samsa: Node ${id} is not ready yet: ${cause}\nSee ${log}.\n`)
   }, STARTUP_CHECK_MS).unref()
+  const repeat = warningRepeater(context, id, log)
   child.on('message', (message) => {
     if (message === READY) {
       clearInterval(startupCheck)
-      reportFileWarnings(context, id, textFrom(log, start), log)
+      for (const warning of fileWarningsIn(textFrom(log, start), id)) repeat(warning)
       events.ready()
     } else if (typeof message === 'object' && 'warning' in message)
       events.warned?.(message.warning as Warning)
     else if (typeof message === 'object' && 'change' in message)
       events.changed?.(message.change as string)
+    else if (typeof message === 'object' && 'recordsLost' in message)
+      repeat(message.recordsLost as string)
     else requester.onMessage(message)
   })
   child.on('error', (error) => events.ended('no process', error.message))
@@ -87,15 +90,21 @@ export function startProcess(
   }
 }
 
-const MAX_FILE_WARNINGS = 3
+const MAX_REPEATED_WARNINGS = 3
 
-/** Repeats a started node's warnings about its data directory, which can mean lost records. */
-function reportFileWarnings(context: CommandContext, id: number, text: string, log: string): void {
-  const pattern = new RegExp(`(?<=^\\S+ (WARN |ERROR) ).*\\bnode${id}[\\\\/].*`, 'gm')
-  const warnings = text.match(pattern) ?? []
-  for (const warning of warnings.slice(0, MAX_FILE_WARNINGS))
-    context.error(notice(`Node ${id}: ${warning}`))
-  if (warnings.length > MAX_FILE_WARNINGS) context.error(notice(`${log} has more such warnings.`))
+/** Returns a function that prints the first few warnings of a node, and then points to its log. */
+function warningRepeater(context: CommandContext, id: number, log: string) {
+  let count = 0
+  return (warning: string): void => {
+    count++
+    if (count <= MAX_REPEATED_WARNINGS) context.error(notice(`Node ${id}: ${warning}`))
+    if (count === MAX_REPEATED_WARNINGS + 1) context.error(notice(`${log} has more such warnings.`))
+  }
+}
+
+/** Returns a node's warnings about its data directory, which can mean lost records. */
+function fileWarningsIn(text: string, id: number): string[] {
+  return text.match(new RegExp(`(?<=^\\S+ (WARN |ERROR) ).*\\bnode${id}[\\\\/].*`, 'gm')) ?? []
 }
 
 function tryRemove({ fs }: CommandContext, file: string): void {

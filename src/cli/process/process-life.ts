@@ -206,7 +206,10 @@ export function notifyLauncher(responses?: (query: Query) => Promise<unknown>): 
   process.send?.(READY)
 }
 
-export function tellLauncher(message: { warning: Warning } | { change: string }): void {
+/** A message from a node of `samsa cluster`, which its launcher prints. */
+export type LauncherMessage = { warning: Warning } | { change: string } | { recordsLost: string }
+
+export function tellLauncher(message: LauncherMessage): void {
   if (process.env[CLUSTER_NODE_VARIABLE] !== undefined && process.connected)
     // Without a callback, a launcher that has just exited would cause an uncaught error.
     process.send?.(message, () => undefined)

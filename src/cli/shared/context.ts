@@ -14,7 +14,7 @@ import type { ServiceLookup } from '../../telemetry/services.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { Machine } from '../process/machine.ts'
 import type { Programs } from '../../platform/programs.ts'
-import type { Warning } from '../../telemetry/finding.ts'
+import type { LauncherMessage } from '../process/process-life.ts'
 
 export interface CommandContext {
   /**
@@ -66,7 +66,7 @@ export interface CommandContext {
    */
   readonly limitLog?: (options?: { readonly hasResults?: boolean }) => void
   /** Shows a cluster node's warning or event in the terminal of `samsa cluster start`. */
-  readonly tellLauncher?: (message: { warning: Warning } | { change: string }) => void
+  readonly tellLauncher?: (message: LauncherMessage) => void
   /** Receives the details for `samsa status`. Only a background broker has this function. */
   readonly reportDetails?: (details: BrokerDetails) => void
   /** Returns the current size of the terminal. */

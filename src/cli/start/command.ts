@@ -223,7 +223,8 @@ async function runBroker(
   const diagnostics = new Diagnostics(environment, telemetry, observer !== undefined)
   const { inquire, leniencies } = diagnostics
   const events = new EventLog(environment)
-  const watchers = { telemetry, observer, inquire, leniencies, onEvent: events.onEvent }
+  const { onEvent, onRecordsLost } = events
+  const watchers = { telemetry, observer, inquire, leniencies, onEvent, onRecordsLost }
   const inputs = { config, memory: parsed.options.memory, log, failed, givenUp, ...watchers }
   let broker: RunningBroker
   try {

@@ -32,6 +32,11 @@ export class EventLog {
     else if (event.kind === 'controller-elected') this.#election = event
   }
 
+  /** The broker has logged the warning, but a cluster's user sees only the launcher's terminal. */
+  readonly onRecordsLost = (warning: string): void => {
+    this.#environment.context.tellLauncher?.({ recordsLost: warning })
+  }
+
   #print(event: BrokerEvent): void {
     const { context, config, log } = this.#environment
     const isJson = config.get('samsa.log.format') === 'json'

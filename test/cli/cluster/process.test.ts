@@ -2,14 +2,15 @@ import { spawn } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { pause } from '../../../base/clock.ts'
 import { runningApache } from '../../../src/cli/cluster/apache-process.ts'
 import { pidFile, settingsFile } from '../../../src/cli/cluster/plan.ts'
-import { stopOrphanedNodes, reasonIn } from '../../../src/cli/cluster/process.ts'
+import { reasonIn, startProcess, stopOrphanedNodes } from '../../../src/cli/cluster/process.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
+import { fakeContext } from '../fake-context.ts'
 
 const directory = mkdtempSync(path.join(tmpdir(), 'samsa-cluster-'))
 afterAll(() => rmSync(directory, { recursive: true }))
@@ -80,4 +81,26 @@ test.each([
   ['12:00:00.000 INFO  started\n', /^see node2\.log\.$/],
 ])('extracts the exit reason from the last output of a process: %j', (text, reason) => {
   expect(reasonIn(text, 'node2.log')).toMatch(reason)
+})
+
+test("repeats a node's first truncations of committed records in the terminal", async () => {
+  const cwd = scratchDirectory()
+  const program = path.join(cwd, 'node.cjs')
+  writeFileSync(
+    program,
+    `for (let i = 0; i < 5; i++) process.send({ recordsLost: 'truncating t-' + i })
+    process.send('ready')
+    process.on('disconnect', () => process.exit())`,
+  )
+  const { argv } = process
+  process.argv = ['node', program]
+  onTestFinished(() => void (process.argv = argv))
+  const context = fakeContext({ fs: nodeFileSystem() })
+  await new Promise<unknown>((ended) => {
+    const node = startProcess(context, cwd, 2, { ready: () => node.end(), ended })
+  })
+  expect(context.printed.error.match(/Node 2: .*/g)).toEqual(
+    [0, 1, 2].map((index) => `Node 2: truncating t-${index}`),
+  )
+  expect(context.printed.error.match(/more\s+such\s+warnings/g)).toHaveLength(1)
 })
