@@ -36,11 +36,12 @@ function fetchNamed(context: GroupContext, request: OffsetFetchGroup): OffsetFet
     name,
     topicId,
     partitions: partitionIndexes.map((partition): ResponsePartition => {
+      const expectedId = topicId === ZERO_UUID ? currentId(context, name) : topicId
       const key = { group: request.groupId, topic: name, partition }
       if (isUnstable(context, request, key))
         return noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)
       const stored = getOffset(offsets.byGroup, key)
-      if (stored === undefined || isOfAnotherTopic(stored, topicId))
+      if (stored === undefined || isOfAnotherTopic(stored, expectedId))
         return noOffset(partition, errors.NONE)
       return toResponsePartition(partition, stored)
     }),
@@ -50,24 +51,32 @@ function fetchNamed(context: GroupContext, request: OffsetFetchGroup): OffsetFet
 function fetchAll(context: GroupContext, request: OffsetFetchGroup): OffsetFetchResponseTopic[] {
   const { groupId: group } = request
   const byTopic = context.state.hard.offsets.byGroup.get(group) ?? new Map<string, never>()
-  return Array.from(byTopic, ([topic, partitions]) => ({
-    name: topic,
-    topicId: ZERO_UUID,
-    partitions: Array.from(partitions, ([partition, stored]): ResponsePartition =>
-      isUnstable(context, request, { group, topic, partition })
-        ? noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)
-        : toResponsePartition(partition, stored),
-    ),
-  }))
+  return [...byTopic].flatMap(([topic, offsets]) => {
+    const partitions = [...offsets].flatMap(([partition, stored]): ResponsePartition[] => {
+      if (isUnstable(context, request, { group, topic, partition }))
+        return [noOffset(partition, errors.UNSTABLE_OFFSET_COMMIT)]
+      if (isOfAnotherTopic(stored, currentId(context, topic))) return []
+      return [toResponsePartition(partition, stored)]
+    })
+    return partitions.length === 0 ? [] : [{ name: topic, topicId: ZERO_UUID, partitions }]
+  })
 }
 
 function isUnstable(context: GroupContext, request: OffsetFetchGroup, key: OffsetKey): boolean {
   return request.requireStable && isPending(context.state.hard.offsets, key)
 }
 
-/** Returns whether the topic was deleted and recreated after the commit. */
+/**
+ * Returns whether the topic was deleted and recreated after the commit. Such an offset is still
+ * stored if no coordinator of the group was running when the topic was deleted.
+ */
 function isOfAnotherTopic(stored: StoredOffset, topicId: string): boolean {
   return stored.topicId !== ZERO_UUID && topicId !== ZERO_UUID && stored.topicId !== topicId
+}
+
+/** Returns the ID of the topic that has the name now, or ZERO_UUID if there is none. */
+function currentId(context: GroupContext, topic: string): string {
+  return context.environment.image.cluster.topicsByName.get(topic)?.id ?? ZERO_UUID
 }
 
 function toResponsePartition(partitionIndex: number, stored: StoredOffset): ResponsePartition {

@@ -1,4 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { ShardHarness } from '../shard-harness.ts'
 import { CLASSIC_PARTITIONS, ClassicClient } from './classic-client.ts'
@@ -109,7 +110,7 @@ test('offsets survive a change of group protocol', () => {
     topics: [
       {
         name: 'orders',
-        topicId: '',
+        topicId: ZERO_UUID,
         partitions: [
           {
             partitionIndex: 0,

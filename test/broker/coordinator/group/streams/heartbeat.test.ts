@@ -1,4 +1,5 @@
 import { beforeEach, expect, test } from 'vitest'
+import { ZERO_UUID } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { checkHeartbeat } from '../../../../../src/broker/coordinator/group/streams/check-heartbeat.ts'
 import { STATUS } from '../../../../../src/broker/coordinator/group/streams/status.ts'
@@ -187,7 +188,7 @@ test('reports missing client tags to the member', () => {
 test('a streams group replaces an empty classic group and keeps its offsets', () => {
   const partition = { partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }
   const topics = [
-    { name: 'lines', topicId: '', partitions: [{ ...partition, committedMetadata: '' }] },
+    { name: 'lines', topicId: ZERO_UUID, partitions: [{ ...partition, committedMetadata: '' }] },
   ]
   const commit = { groupId: 'g', memberId: '', groupInstanceId: null, retentionTimeMs: -1, topics }
   bench.now('offset-commit', { ...commit, generationIdOrMemberEpoch: -1 })
