@@ -67,6 +67,7 @@ const KILLED = [
   'af1d704e/cluster',
   '89326c74/cluster',
   'e33d545c/cluster',
+  'd4c55559/cluster',
 ]
 
 test.each(KILLED)(
