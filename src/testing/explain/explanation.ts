@@ -6,9 +6,8 @@ import { MAX_JOURNAL_EVENTS } from '../clients/journal.ts'
 import { absentService, type Goal, stopsOf } from './headline.ts'
 import { type Links, linksOf } from './links.ts'
 import { readingsOf } from './reading.ts'
-import { Survey, type SurveySource } from './survey.ts'
+import { isIdle, Survey, type SurveySource } from './survey.ts'
 import { capitalized, sinceText, type Stop } from './wording.ts'
-import { isIdle } from './write-stops.ts'
 
 const MAX_STOPS = 3
 const MAX_LINK_LINES = 10

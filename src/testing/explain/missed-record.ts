@@ -1,23 +1,19 @@
 // Says why a consumer has not received a record.
+import { maxOf, minOf } from '../../../base/arrays.ts'
 import { durationText, positionText } from '../../addons/trace/events.ts'
-import type { Member } from '../../diagnostics/consumers/members.ts'
-import type { Failure } from '../clients/journal.ts'
-import type { Reading, Receipt } from './reading.ts'
-import { type Consumer, isShareGroup, type Survey, usesLibrary } from './survey.ts'
+import type { Reader } from '../../diagnostics/consumers/reader.ts'
+import { type Consumer, hasPartition, isShareGroup, usesLibrary } from './consumers.ts'
+import { failuresOf } from './failures.ts'
+import type { Reading } from './reading.ts'
+import type { Receipt } from './receipts.ts'
+import type { Survey } from './survey.ts'
 import { failureText } from './wording.ts'
-import { isRetriable, obstacleOf } from './write-stops.ts'
+import { obstacleOf } from './write-stops.ts'
 
 /** A consumer that polls sends its next Fetch sooner, even on a busy machine. */
 export const SILENCE_MS = 1000
 /** A record that is younger than this may just be on its way. */
 const IN_FLIGHT_MS = 300
-/** A rebalance or one failure can explain a second attempt. */
-export const MIN_RETRIES = 3
-/** The failures of these requests keep no client from writing or reading. */
-const SIDE_REQUEST = /^(Delete|Describe|Leave|Heartbeat)|Telemetry/
-/** Healthy clients get these errors when they start, and after a rebalance or a reset. */
-const ROUTINE_ERROR =
-  /^(MEMBER_ID_REQUIRED|REBALANCE_IN_PROGRESS|OFFSET_OUT_OF_RANGE|TOPIC_ALREADY_EXISTS)$/
 
 export interface Reason {
   /** A clause such as 'it has been rebalancing for 2 s'. */
@@ -25,110 +21,147 @@ export interface Reason {
   readonly guess?: string
 }
 
+/** Returns the first reason that applies. */
 export function whyMissed(survey: Survey, reading: Reading, record: Receipt): Reason {
   const { consumer } = reading
-  const { topic, partition, offset, write } = record
-  const { exit, members } = consumer
-  const place = positionText({ topic, partition })
   if (survey.isFormer(consumer))
-    return { text: `it ${exit!.how} before the last reset, and has not come back` }
-  const obstacle = obstacleOf(survey, write)
-  if (obstacle?.isInTransaction === undefined && obstacle !== undefined)
-    return { text: `the record is ${obstacle.text}` }
-  const readers = reading.readers.filter((one) => one.partition.index === partition)
-  // After a reset, a reader has a position that does not exist until it has looked up a new one.
-  const end = survey.source.logOf(topic, partition)?.highWatermark ?? 0
-  const ahead = readers.find(
-    (one) => one.startOffset >= 0 && one.fetchOffset > offset && one.fetchOffset <= end,
+    return { text: `it ${consumer.exit!.how} before the last reset, and has not come back` }
+
+  const readers = reading.readers.filter(({ partition }) => partition.index === record.partition)
+  return (
+    notInLog(survey, record) ??
+    fetchesAfterRecord(survey, consumer, readers, record) ??
+    exited(consumer, record) ??
+    whyNotReading(survey, consumer) ??
+    stillInFlight(survey, record) ??
+    unfitOwner(consumer, record) ??
+    shareStartsAfterRecord(survey, consumer, record) ??
+    noReader(consumer, readers, record) ??
+    whyNotFetching(survey, readers, record)
   )
-  if (ahead?.startOffset !== undefined && ahead.startOffset > offset) {
-    const text = `it started at offset ${ahead.startOffset}`
-    if (!ahead.hadNoOffset) return { text, guess: 'It may have committed or sought that offset.' }
-    const isKafkaJs = usesLibrary(consumer, 'kafkajs')
-    const setting = isKafkaJs ? 'fromBeginning: false' : 'auto.offset.reset=latest'
-    const guess = `It probably has ${setting}, and joined after the write.`
-    return { text: `${text}, without a committed offset`, guess }
-  }
-  if (ahead !== undefined) return { text: `it skipped to offset ${ahead.fetchOffset}` }
-  if (exit !== undefined) {
-    const when = exit.at < write.at ? 'before' : 'after'
-    const gap = durationText(Math.abs(exit.at - write.at))
-    return { text: `it ${exit.how} ${gap} ${when} the write` }
-  }
-  const ofGroup = whyNotReading(survey, consumer)
-  if (ofGroup !== undefined) return ofGroup
-  if (survey.now - write.at < IN_FLIGHT_MS)
-    return { text: `the record is only ${durationText(survey.now - write.at)} old` }
-  const owner = members.find((one) => hasPartition(one, topic, partition))
-  if (owner?.peer.isOpen === false)
-    return {
-      text: `${place} belongs to client ${owner.peer.name}, which disconnected without leaving`,
-    }
-  const isMixed = new Set(members.map(({ topics }) => topics.toSorted().join())).size > 1
-  if (isMixed && owner?.topics.includes(topic) !== true) {
-    const text = `its members subscribe to different topics, and no subscriber has ${place}`
-    return { text, guess: 'They probably need separate groups.' }
-  }
-  const shareStart = survey.source.shareStartOf(consumer.group ?? '', topic, partition) ?? 0
-  if (isShareGroup(consumer) && shareStart > offset) {
-    const guess = 'It probably has share.auto.offset.reset=latest, and joined after the write.'
-    return { text: 'its start offset is after the record', guess }
-  }
-  if (owner === undefined && readers.length === 0)
-    return { text: members.length > 0 ? `no member has ${place}` : `it does not fetch ${place}` }
-  return whyNotFetching(survey, readers, place)
 }
 
 /** Returns what keeps a whole group from reading. */
 export function whyNotReading(survey: Survey, consumer: Consumer): Reason | undefined {
-  const { subscription, members } = consumer
-  const { joining } = survey.journal
   const [failure] = failuresOf(survey, consumer)
   if (failure !== undefined) return { text: `its ${failureText(failure)}` }
-  const peers = [...members.map(({ peer }) => peer), ...(subscription ? [subscription.peer] : [])]
-  const since = peers.flatMap((peer) => (peer.isOpen ? (joining.get(peer) ?? []) : []))
-  if (since.length === 0) return undefined
-  const text = `it has been rebalancing for ${durationText(survey.now - since.reduce((a, b) => Math.min(a, b)))}`
-  const absent = members.find(({ peer }) => !peer.isOpen || !joining.has(peer))
-  if (absent === undefined) return { text }
-  const age = absent.joinedAt < survey.journal.since ? ' from before the last reset' : ''
-  const waits = `${text}, and waits for its member ${absent.peer.name}${age}`
+  return pendingRebalance(survey, consumer)
+}
+
+function pendingRebalance({ journal, now }: Survey, consumer: Consumer): Reason | undefined {
+  const { members, subscription } = consumer
+  const peers = members.map(({ peer }) => peer)
+  if (subscription !== undefined) peers.push(subscription.peer)
+  const joinTimes = peers
+    .filter(({ isOpen }) => isOpen)
+    .flatMap((peer) => journal.joining.get(peer) ?? [])
+  if (joinTimes.length === 0) return undefined
+
+  const rebalancing = `it has been rebalancing for ${durationText(now - minOf(joinTimes))}`
+  const absent = members.find(({ peer }) => !peer.isOpen || !journal.joining.has(peer))
+  if (absent === undefined) return { text: rebalancing }
+
+  const age = absent.joinedAt < journal.since ? ' from before the last reset' : ''
+  const waits = `${rebalancing}, and waits for its member ${absent.peer.name}${age}`
   if (!absent.peer.isOpen) return { text: `${waits}, which disconnected without leaving` }
   const guess = 'That consumer is probably still open, but not polling.'
   return { text: `${waits}, which has not rejoined`, guess }
 }
 
+function notInLog(survey: Survey, { write }: Receipt): Reason | undefined {
+  const obstacle = obstacleOf(survey, write)
+  if (obstacle === undefined || obstacle.isInTransaction) return undefined
+  return { text: `the record is ${obstacle.text}` }
+}
+
+function fetchesAfterRecord(
+  { source }: Survey,
+  consumer: Consumer,
+  readers: readonly Reader[],
+  { topic, partition, offset }: Receipt,
+): Reason | undefined {
+  // After a reset, a reader has a position that does not exist until it has looked up a new one.
+  const end = source.logOf(topic, partition)?.highWatermark ?? 0
+  const positioned = readers.filter((one) => one.startOffset >= 0 && one.fetchOffset <= end)
+  const reader = positioned.find(({ fetchOffset }) => fetchOffset > offset)
+  if (reader === undefined) return undefined
+  if (reader.startOffset <= offset) return { text: `it skipped to offset ${reader.fetchOffset}` }
+
+  const text = `it started at offset ${reader.startOffset}`
+  if (!reader.hadNoOffset) return { text, guess: 'It may have committed or sought that offset.' }
+  const isKafkaJs = usesLibrary(consumer, 'kafkajs')
+  const setting = isKafkaJs ? 'fromBeginning: false' : 'auto.offset.reset=latest'
+  const guess = `It probably has ${setting}, and joined after the write.`
+  return { text: `${text}, without a committed offset`, guess }
+}
+
+function exited({ exit }: Consumer, { write }: Receipt): Reason | undefined {
+  if (exit === undefined) return undefined
+  const when = exit.at < write.at ? 'before' : 'after'
+  const gap = durationText(Math.abs(exit.at - write.at))
+  return { text: `it ${exit.how} ${gap} ${when} the write` }
+}
+
+function stillInFlight({ now }: Survey, { write }: Receipt): Reason | undefined {
+  const ageMs = now - write.at
+  if (ageMs >= IN_FLIGHT_MS) return undefined
+  return { text: `the record is only ${durationText(ageMs)} old` }
+}
+
+/** Finds a partition whose owner has disconnected, or that no subscriber of its topic has. */
+function unfitOwner({ members }: Consumer, { topic, partition }: Receipt): Reason | undefined {
+  const place = positionText({ topic, partition })
+  const owner = members.find((member) => hasPartition(member, topic, partition))
+  if (owner !== undefined && !owner.peer.isOpen) {
+    const text = `${place} belongs to client ${owner.peer.name}, which disconnected without leaving`
+    return { text }
+  }
+
+  const subscriptions = new Set(members.map(({ topics }) => topics.toSorted().join()))
+  if (subscriptions.size <= 1 || owner?.topics.includes(topic)) return undefined
+  const text = `its members subscribe to different topics, and no subscriber has ${place}`
+  return { text, guess: 'They probably need separate groups.' }
+}
+
+function shareStartsAfterRecord(
+  { source }: Survey,
+  consumer: Consumer,
+  { topic, partition, offset }: Receipt,
+): Reason | undefined {
+  if (!isShareGroup(consumer)) return undefined
+  const startOffset = source.shareStartOf(consumer.group ?? '', topic, partition) ?? 0
+  if (startOffset <= offset) return undefined
+  const guess = 'It probably has share.auto.offset.reset=latest, and joined after the write.'
+  return { text: 'its start offset is after the record', guess }
+}
+
+function noReader(
+  { members }: Consumer,
+  readers: readonly Reader[],
+  { topic, partition }: Receipt,
+): Reason | undefined {
+  const isAssigned = members.some((member) => hasPartition(member, topic, partition))
+  if (isAssigned || readers.length > 0) return undefined
+  const place = positionText({ topic, partition })
+  return { text: members.length > 0 ? `no member has ${place}` : `it does not fetch ${place}` }
+}
+
 function whyNotFetching(
   { journal, now }: Survey,
-  readers: Reading['readers'],
-  place: string,
+  readers: readonly Reader[],
+  { topic, partition }: Receipt,
 ): Reason {
-  const open = readers.filter(({ isOpen }) => isOpen)
-  const at = open.reduce((last, { peer }) => Math.max(last, journal.fetchedAt.get(peer) ?? 0), -1)
+  const place = positionText({ topic, partition })
   const guess = 'It may be paused, not polling, or stuck in a handler.'
+  const open = readers.filter(({ isOpen }) => isOpen)
   if (open.length === 0) return { text: `it has ${place}, but has not started to fetch it`, guess }
-  const since = at <= journal.since ? 'since the last reset' : `for ${durationText(now - at)}`
-  if (now - at >= SILENCE_MS) return { text: `it has not fetched ${since}`, guess }
-  return {
-    text: `its fetches return nothing from ${place}`,
-    guess: 'That partition may be paused.',
+
+  const fetchedAt = maxOf(open.map(({ peer }) => journal.fetchedAt.get(peer) ?? 0))
+  const silentMs = now - fetchedAt
+  if (silentMs < SILENCE_MS) {
+    const text = `its fetches return nothing from ${place}`
+    return { text, guess: 'That partition may be paused.' }
   }
-}
-
-/** Returns the lasting failures of a consumer's requests, or of all requests. */
-export function failuresOf({ journal, source }: Survey, consumer?: Consumer): Failure[] {
-  const clientIds = new Set(Array.from(consumer?.peers ?? [], ({ clientId }) => clientId))
-  return [...journal.failures.values()].filter(({ api, error, times, group, clientId, topics }) => {
-    if (SIDE_REQUEST.test(api) || ROUTINE_ERROR.test(error)) return false
-    if (consumer !== undefined) {
-      const isOwn = group === undefined ? clientIds.has(clientId) : group === consumer.group
-      if (!isOwn || !topics.every((topic) => consumer.topics.has(topic))) return false
-    }
-    if (api === 'Metadata' && isRetriable(error)) return !source.exists(topics[0]!)
-    return !isRetriable(error) || times >= MIN_RETRIES
-  })
-}
-
-export function hasPartition({ assignment }: Member, topic: string, partition: number): boolean {
-  return assignment.some((one) => one.topic === topic && one.partitions.includes(partition))
+  if (fetchedAt <= journal.since) return { text: 'it has not fetched since the last reset', guess }
+  return { text: `it has not fetched for ${durationText(silentMs)}`, guess }
 }

@@ -1,22 +1,16 @@
 // Collects the deliveries and commits of one consumer in one topic.
+import { pushAll } from '../../../base/arrays.ts'
 import { groupBy } from '../../../base/maps.ts'
-import { formatTopicPartition } from '../../client/topic-partition.ts'
 import type { Reader } from '../../diagnostics/consumers/reader.ts'
-import { commitKey, type Delivery, type Write } from '../clients/journal.ts'
-import type { Consumer, Survey } from './survey.ts'
+import { commitKey, type Delivery } from '../clients/journal.ts'
+import type { Consumer } from './consumers.ts'
+import { type Receipt, receiptsOf } from './receipts.ts'
+import type { Survey } from './survey.ts'
 import { names, SET_UP } from './wording.ts'
-import { obstacleOf } from './write-stops.ts'
 
-/** One record, and its deliveries to the consumer. */
-export interface Receipt {
-  readonly topic: string
-  readonly partition: number
-  readonly offset: number
-  readonly write: Write
-  readonly times: number
-  readonly isCommitted: boolean
-  readonly last: Delivery | undefined
-}
+/** The weights of `troubleScore`. A millisecond without a Fetch has the weight 1. */
+const NO_DELIVERY_WEIGHT = 1e12
+const DELIVERY_WEIGHT = 1e6
 
 export interface Reading {
   readonly consumer: Consumer
@@ -29,118 +23,91 @@ export interface Reading {
   readonly missed: readonly Receipt[]
 }
 
+type DeliveriesByReader = ReadonlyMap<Reader, readonly Delivery[]>
+
+/** Returns a reading for each consumer and topic that has received or missed a record. */
 export function readingsOf(survey: Survey): Reading[] {
   const deliveries = groupBy(survey.journal.deliveries, ({ reader }) => reader)
-  const served = Array.from(deliveries.keys(), ({ partition }) => partition.topic)
-  return [...new Set([...survey.writes.keys(), ...served])].flatMap((topic) =>
-    survey.subscribersOf(topic).flatMap((consumer) => {
-      const { readers, rivals } = readersOf(survey, consumer, topic, deliveries)
-      const own = readers.flatMap((reader) => deliveries.get(reader) ?? [])
-      const receipts = receiptsOf(survey, { consumer, topic, readers }, own)
-      const received = receipts.filter(({ times }) => times > 0)
-      // A consumer is expected to skip the records of the set-up.
-      const missed = receipts.filter(({ times, write }) => times === 0 && write.clientId !== SET_UP)
-      if (received.length + missed.length === 0) return []
-      return { consumer, rivals, topic, readers, received, missed }
-    }),
+  const servedTopics = Array.from(deliveries.keys(), ({ partition }) => partition.topic)
+  const topics = [...new Set([...survey.writes.keys(), ...servedTopics])]
+  const readings = topics.flatMap((topic) =>
+    survey.subscribersOf(topic).map((consumer) => readingOf(survey, consumer, topic, deliveries)),
   )
+  return readings.filter(({ received, missed }) => received.length + missed.length > 0)
 }
 
-/** Names the consumer and its rivals, except those that have committed `record`. */
-export function subjectOf({ journal }: Survey, reading: Reading, record?: Receipt): string {
-  const { consumer, rivals, topic } = reading
-  const open = rivals.filter(
-    (group) =>
-      !record ||
-      (journal.commits.get(commitKey(group, topic, record.partition))?.offset ?? 0) <=
-        record.offset,
-  )
-  return open.length === 0
-    ? consumer.name
-    : `group ${names([consumer.group!, ...open].sort(), 'or')}`
+function readingOf(
+  survey: Survey,
+  consumer: Consumer,
+  topic: string,
+  allDeliveries: DeliveriesByReader,
+): Reading {
+  const { readers, rivals } = readersOf(survey, consumer, topic, allDeliveries)
+  const deliveries = readers.flatMap((reader) => allDeliveries.get(reader) ?? [])
+  const isReadCommitted = readers.every(({ peer }) => peer.isReadCommitted)
+  const receipts = receiptsOf(survey, { consumer, topic, isReadCommitted, deliveries })
+  const received = receipts.filter(({ times }) => times > 0)
+  // A consumer is expected to skip the records of the set-up.
+  const missed = receipts.filter(({ times, write }) => times === 0 && write.clientId !== SET_UP)
+  return { consumer, rivals, topic, readers, received, missed }
 }
 
 /**
- * A Fetch request names no group. If running groups share a client ID, each is judged by the
+ * Returns the connections by which the consumer is judged. A Fetch request names no group, so the
+ * readers of groups with the same client ID share a pool. Each running group is then judged by the
  * connection that has done worst, so that a statement about all of them stays true.
  */
 function readersOf(
-  { journal, now }: Survey,
-  { readers, group, exit }: Consumer,
+  survey: Survey,
+  consumer: Consumer,
   topic: string,
-  deliveries: ReadonlyMap<Reader, readonly Delivery[]>,
+  deliveries: DeliveriesByReader,
 ): { readers: Reader[]; rivals: string[] } {
+  const scoreOf = (reader: Reader): number => troubleScore(survey, reader, deliveries)
+  const ofTopic = [...consumer.readers].filter(({ partition }) => partition.topic === topic)
+  const readers: Reader[] = []
   const rivals = new Set<string>()
-  const troubleOf = (reader: Reader): number => {
-    const own = deliveries.get(reader) ?? []
-    const silentMs = Math.max(0, now - (journal.fetchedAt.get(reader.peer) ?? now))
-    return (own.length === 0 ? 1e12 : own.length * 1e6) + silentMs
-  }
-  const ofTopic = [...readers].filter(({ partition }) => partition.topic === topic)
-  const kept = [...groupBy(ofTopic, ({ pool }) => pool)].flatMap(([{ claims }, pooled]) => {
-    const others = [...claims].filter(({ by }) => by.group !== group)
-    const live = new Set(others.flatMap(({ by, isLive }) => (isLive ? by.group : [])))
-    const open = pooled.filter(({ isOpen }) => isOpen).sort((a, b) => troubleOf(a) - troubleOf(b))
+  for (const [pool, pooled] of groupBy(ofTopic, (reader) => reader.pool)) {
+    const otherClaims = [...pool.claims].filter(({ by }) => by.group !== consumer.group)
     const closed = pooled.filter(({ isOpen }) => !isOpen)
-    if (others.length === 0) return pooled
-    if (exit !== undefined) return closed
-    for (const other of live) rivals.add(other)
-    const rest = open.slice(live.size)
-    return rest.length > 0 ? rest : closed
-  })
-  return { readers: kept, rivals: [...rivals] }
+    if (otherClaims.length === 0) {
+      pushAll(readers, pooled)
+    } else if (consumer.exit !== undefined) {
+      pushAll(readers, closed)
+    } else {
+      const running = new Set(otherClaims.filter(({ isLive }) => isLive).map(({ by }) => by.group))
+      for (const group of running) rivals.add(group)
+      // Each running rival is assumed to have one of the best connections.
+      const bestFirst = pooled
+        .filter(({ isOpen }) => isOpen)
+        .sort((a, b) => scoreOf(a) - scoreOf(b))
+      const worst = bestFirst.slice(running.size)
+      pushAll(readers, worst.length > 0 ? worst : closed)
+    }
+  }
+  return { readers, rivals: [...rivals] }
 }
 
-function receiptsOf(
-  survey: Survey,
-  { consumer, topic, readers }: Pick<Reading, 'consumer' | 'topic' | 'readers'>,
-  deliveries: readonly Delivery[],
-): Receipt[] {
-  const { source, journal } = survey
-  const byPartition = groupBy(deliveries, ({ reader }) => reader.partition.index)
-  const setUp = Array.from(byPartition.keys(), (partition): Write => {
-    const end = source.initialEnds.get(formatTopicPartition({ topic, partition })) ?? 0
-    const count = survey.isPartial ? 0 : end
-    return { at: -Infinity, clientId: SET_UP, topic, partition, count, offset: 0 }
-  })
-  const isReadCommitted = readers.every(({ peer }) => peer.isReadCommitted)
-  const writes = [...setUp, ...(survey.writes.get(topic) ?? [])].filter(
-    (one) =>
-      one.error === undefined && !(isReadCommitted && obstacleOf(survey, one)?.isInTransaction),
-  )
-  const receipts = [...groupBy(writes, ({ partition }) => partition)].flatMap(
-    ([partition, own]) => {
-      const { group = '' } = consumer
-      const committed =
-        source.shareStartOf(group, topic, partition) ??
-        journal.commits.get(commitKey(group, topic, partition))?.offset ??
-        0
-      // One sweep in the order of the offsets keeps the deliveries that contain the current one.
-      const ahead = (byPartition.get(partition) ?? []).toSorted(
-        (a, b) => b.from - a.from || b.at - a.at,
-      )
-      let current: Delivery[] = []
-      let end = Infinity
-      let times = 0
-      return own
-        .toSorted((a, b) => a.offset - b.offset)
-        .flatMap((write) =>
-          Array.from({ length: write.count }, (_, i): Receipt => {
-            const offset = write.offset + i
-            if (offset >= end || (ahead.at(-1)?.from ?? Infinity) <= offset) {
-              while ((ahead.at(-1)?.from ?? Infinity) <= offset) current.push(ahead.pop()!)
-              current = current.filter(({ to }) => to > offset).sort((a, b) => a.at - b.at)
-              end = current.reduce((min, { to }) => Math.min(min, to), Infinity)
-              // A consumer that fetches again from ever later offsets is not retrying this record.
-              const repeats = current.filter(({ from }) => from === current.at(-1)!.from).length
-              times = Math.min(current.length, repeats + 1)
-            }
-            const last = current.at(-1)
-            const isCommitted = offset < committed
-            return { topic, partition, offset, write, times, last, isCommitted }
-          }),
-        )
-    },
-  )
-  return receipts.sort((a, b) => a.write.at - b.write.at || 0)
+/** The worst is to have received nothing. Next come many deliveries, and then a long silence. */
+function troubleScore(
+  { journal, now }: Survey,
+  reader: Reader,
+  deliveries: DeliveriesByReader,
+): number {
+  const count = deliveries.get(reader)?.length ?? 0
+  const silentMs = Math.max(0, now - (journal.fetchedAt.get(reader.peer) ?? now))
+  return (count === 0 ? NO_DELIVERY_WEIGHT : count * DELIVERY_WEIGHT) + silentMs
+}
+
+/** Names the consumer and its rivals, except those that have committed `record`. */
+export function subjectOf(survey: Survey, { consumer, rivals }: Reading, record?: Receipt): string {
+  const suspects =
+    record === undefined ? rivals : rivals.filter((group) => !hasCommitted(survey, group, record))
+  if (suspects.length === 0) return consumer.name
+  return `group ${names([consumer.group!, ...suspects].sort(), 'or')}`
+}
+
+function hasCommitted({ journal }: Survey, group: string, record: Receipt): boolean {
+  const commit = journal.commits.get(commitKey(group, record.topic, record.partition))
+  return (commit?.offset ?? 0) > record.offset
 }
