@@ -1,5 +1,7 @@
 // Compares what clients wrote under a hazard with what they wrote in the calm round.
-import { mergeOutput, type RecordCount, type TopicOutput } from './output-log.ts'
+import { groupBy } from '../../../../base/maps.ts'
+import { alignTopics, type Records } from './align-topics.ts'
+import type { RecordCount, TopicOutput } from './output-log.ts'
 
 export interface OutputDifference {
   /** The topic's name, with * in place of IDs. */
@@ -19,14 +21,15 @@ export interface TopicComparison extends OutputDifference {
   readonly hasCopies: boolean
 }
 
-type Records = NonNullable<TopicOutput['records']>
-
-type Topics = ReadonlyMap<string, Records | null>
-
-interface Pair {
-  readonly key: string | null
+/** How many records each of the two runs has written. */
+interface Counts {
   readonly calm: number
   readonly hazard: number
+}
+
+/** The counts of the records that have one key and value after masking. */
+interface Tally extends Counts {
+  readonly key: string | null
 }
 
 /**
@@ -37,18 +40,15 @@ export function compareOutput(
   calm: readonly TopicOutput[],
   hazard: readonly TopicOutput[],
 ): TopicComparison[] {
-  const [before, after] = alignedTopics(calm, hazard)
-  const isRenamed =
-    [...before.keys()].some((topic) => !after.has(topic)) &&
-    [...after.keys()].some((topic) => !before.has(topic))
-  return [...new Set([...before.keys(), ...after.keys()])].sort().flatMap((topic) => {
-    const calmOutput = before.get(topic)
-    const hazardOutput = after.get(topic)
-    if (calmOutput === null || hazardOutput === null) return []
-    const pairs = pairsOf(calmOutput ?? {}, hazardOutput ?? {})
-    const isInBoth = calmOutput !== undefined && hazardOutput !== undefined
-    const isRandom = !isInBoth && isRenamed
-    return isRandom || pairs.every(isEqual) ? [] : [comparisonOf(topic, pairs)]
+  const [calmTopics, hazardTopics] = alignTopics(calm, hazard)
+  const all = [...new Set([...calmTopics.keys(), ...hazardTopics.keys()])].sort()
+  const shared = all.filter((topic) => calmTopics.has(topic) && hazardTopics.has(topic))
+  // If each run has a topic that the other lacks, their names are probably random.
+  const hasRandomNames = calmTopics.size > shared.length && hazardTopics.size > shared.length
+
+  return (hasRandomNames ? shared : all).flatMap((topic) => {
+    const tallies = talliesOf(calmTopics.get(topic), hazardTopics.get(topic))
+    return tallies?.some(hasChanged) ? comparisonOf(topic, tallies) : []
   })
 }
 
@@ -58,115 +58,85 @@ export function isReproduced(
   calm: readonly TopicOutput[],
   other: readonly TopicOutput[],
 ): boolean {
-  const [one, two] = alignedTopics(calm, other).map((topics) => topics.get(topic))
-  return one !== null && two !== null && pairsOf(one ?? {}, two ?? {}).every(isEqual)
+  const [calmTopics, otherTopics] = alignTopics(calm, other)
+  const tallies = talliesOf(calmTopics.get(topic), otherTopics.get(topic))
+  return tallies !== undefined && !tallies.some(hasChanged)
 }
 
-/**
- * Returns the written topics of two runs. A random word in a name is masked only if it has a digit,
- * so a name that only one run has is counted with a masked name that fits it.
- */
-function alignedTopics(
-  first: readonly TopicOutput[],
-  second: readonly TopicOutput[],
-): [Topics, Topics] {
-  const firstWritten = first.filter(isWritten)
-  const secondWritten = second.filter(isWritten)
-  const names = [firstWritten, secondWritten].map(
-    (output) => new Set(output.map(({ topic }) => topic)),
-  )
-  const patterns = [...new Set([...firstWritten, ...secondWritten].map(({ topic }) => topic))]
-    .filter((topic) => topic.includes('*'))
-    .sort((a, b) => a.length - b.length || (a < b ? -1 : 1))
-    .map((topic) => {
-      const source = topic
-        .replaceAll('.', String.raw`\.`)
-        .replaceAll(/\*+/g, '(?:[a-z\\d]{5,}|\\*)')
-      return { topic, expression: new RegExp(`^${source}$`, 'i') }
-    })
-  const nameOf = (topic: string): string =>
-    names.every((set) => set.has(topic))
-      ? topic
-      : (patterns.find(({ expression }) => expression.test(topic))?.topic ?? topic)
-  const align = (output: readonly TopicOutput[]): Topics => {
-    const merged = mergeOutput(output.map((it) => ({ ...it, topic: nameOf(it.topic) })))
-    return new Map(merged.map(({ topic, records }) => [topic, records]))
-  }
-  return [align(firstWritten), align(secondWritten)]
-}
-
-function isWritten({ records }: TopicOutput): boolean {
-  return records === null || Object.keys(records).length > 0
-}
-
-function pairsOf(calm: Records, hazard: Records): Pair[] {
+/** Returns undefined if the topic has reached a limit in either run, and so cannot be compared. */
+function talliesOf(calm: Records | null = {}, hazard: Records | null = {}): Tally[] | undefined {
+  if (calm === null || hazard === null) return undefined
   return Object.entries({ ...calm, ...hazard }).map(([id, { key }]) => {
     const expected = calm[id]?.count ?? 0
-    return { key, calm: expected, hazard: withoutRetries(hazard[id], expected) }
+    return { key, calm: expected, hazard: countWithoutRetries(hazard[id], expected) }
   })
 }
 
-function withoutRetries(found: Readonly<RecordCount> | undefined, expected: number): number {
-  const { count = 0, unconfirmed = 0 } = found ?? {}
-  return Math.min(count, Math.max(expected, count - unconfirmed, 1))
+/** Subtracts the copies that 'lost-ack' explains. They never make a record count as missing. */
+function countWithoutRetries(found: Readonly<RecordCount> | undefined, expected: number): number {
+  if (found === undefined) return 0
+  const surplus = Math.max(0, found.count - Math.max(1, expected))
+  return found.count - Math.min(surplus, found.unconfirmed)
 }
 
-function isEqual({ calm, hazard }: Pair): boolean {
-  return calm === hazard
-}
-
-function comparisonOf(topic: string, pairs: readonly Pair[]): TopicComparison {
-  const changed = pairs.filter((pair) => !isEqual(pair))
-  const hasMore = changed.some(({ calm, hazard }) => hazard > calm)
-  const hasFewer = changed.some(({ calm, hazard }) => hazard < calm)
-  const change = hasMore && hasFewer ? 'different' : hasMore ? 'more' : 'fewer'
-  const total = sumOf(pairs)
-  const keys = [...new Set(changed.map(({ key }) => key))]
-  const key = keys.find((one) => one !== null && one !== '*')
-  const shown = key === undefined ? total : sumOf(pairs.filter((pair) => pair.key === key))
-  const subject = `${records(shown.hazard)}${key === undefined ? '' : ` for key ${key}`}`
-  const others = key === undefined ? 0 : keys.length - 1
-  const message =
-    (shown.hazard === shown.calm
-      ? `${topic}: ${subject}, as without the hazard, but with other contents.`
-      : `${topic}: ${subject}, but ${shown.calm} without the hazard.`) +
-    (others === 0 ? '' : ` ${others} more ${others === 1 ? 'key differs' : 'keys differ'}.`)
-  const isPlainDuplicate =
-    (!hasFewer && changed.every(({ calm }) => calm === 1)) || repeatsOnlyKeys(pairs)
+function comparisonOf(topic: string, tallies: readonly Tally[]): TopicComparison {
+  const total = sumOf(tallies)
   return {
     topic,
-    change,
+    change: changeOf(tallies),
     records: total.hazard,
     calmRecords: total.calm,
-    message,
-    isPlainDuplicate,
-    hasCopies: changed.some(({ calm, hazard }) => calm > 0 && hazard > calm),
+    message: `${topic}: ${differenceText(tallies)}`,
+    isPlainDuplicate: tallies.filter(hasChanged).every(isDuplicated) || repeatsOnlyKeys(tallies),
+    hasCopies: tallies.some(({ calm, hazard }) => calm > 0 && hazard > calm),
   }
+}
+
+function changeOf(tallies: readonly Tally[]): OutputDifference['change'] {
+  const hasMore = tallies.some(({ calm, hazard }) => hazard > calm)
+  const hasFewer = tallies.some(({ calm, hazard }) => hazard < calm)
+  if (hasMore && hasFewer) return 'different'
+  return hasMore ? 'more' : 'fewer'
 }
 
 /** Values may differ in each run, as with a measured duration. Fixed keys still show a copy. */
-function repeatsOnlyKeys(pairs: readonly Pair[]): boolean {
-  const byKey = new Map<string | null, Pair>()
-  for (const pair of pairs) {
-    const known = byKey.get(pair.key)
-    byKey.set(pair.key, known === undefined ? pair : { key: pair.key, ...sumOf([known, pair]) })
-  }
-  const changed = [...byKey.values()].filter((pair) => !isEqual(pair))
-  return (
-    changed.length > 0 &&
-    changed.every(
-      ({ key, calm, hazard }) => key?.includes('*') === false && calm === 1 && hazard > 1,
-    )
-  )
+function repeatsOnlyKeys(tallies: readonly Tally[]): boolean {
+  const byKey = groupBy(tallies, ({ key }) => key)
+  const changed = Array.from(byKey, ([key, same]) => ({ key, ...sumOf(same) })).filter(hasChanged)
+  const isFixed = (key: string | null): boolean => key !== null && !key.includes('*')
+  return changed.length > 0 && changed.every((tally) => isFixed(tally.key) && isDuplicated(tally))
 }
 
-function sumOf(pairs: readonly Pair[]): Omit<Pair, 'key'> {
+/** Describes the first changed key that can be shown, or else the whole topic. */
+function differenceText(tallies: readonly Tally[]): string {
+  const changedKeys = [...new Set(tallies.filter(hasChanged).map(({ key }) => key))]
+  const shownKey = changedKeys.find((key) => key !== null && key !== '*')
+  if (shownKey === undefined) return countsText(sumOf(tallies), '')
+
+  const counts = sumOf(tallies.filter(({ key }) => key === shownKey))
+  const text = countsText(counts, ` for key ${shownKey}`)
+  const others = changedKeys.length - 1
+  if (others === 0) return text
+  return `${text} ${others} more ${others === 1 ? 'key differs' : 'keys differ'}.`
+}
+
+function countsText({ calm, hazard }: Counts, forKey: string): string {
+  const subject = `${hazard} ${hazard === 1 ? 'record' : 'records'}${forKey}`
+  if (hazard === calm) return `${subject}, as without the hazard, but with other contents.`
+  return `${subject}, but ${calm} without the hazard.`
+}
+
+function hasChanged({ calm, hazard }: Counts): boolean {
+  return calm !== hazard
+}
+
+function isDuplicated({ calm, hazard }: Counts): boolean {
+  return calm === 1 && hazard > 1
+}
+
+function sumOf(all: readonly Counts[]): Counts {
   return {
-    calm: pairs.reduce((sum, { calm }) => sum + calm, 0),
-    hazard: pairs.reduce((sum, { hazard }) => sum + hazard, 0),
+    calm: all.reduce((sum, { calm }) => sum + calm, 0),
+    hazard: all.reduce((sum, { hazard }) => sum + hazard, 0),
   }
-}
-
-function records(count: number): string {
-  return `${count} ${count === 1 ? 'record' : 'records'}`
 }
