@@ -2,20 +2,15 @@
 // about once a second while clients are active, so this must not count lags, which reads the logs.
 import type { Diagnosis, Forgotten, Problem } from '../../../telemetry/problem.ts'
 import { problemsOfNode } from '../../findings/problems.ts'
-import { listIn, sum } from './clients.ts'
+import { listIn } from './clients.ts'
 import { membershipProblems } from './membership.ts'
 import { progressProblems } from './progress.ts'
+import { sum } from './reader-sums.ts'
 import { Recovery } from './recovery.ts'
+import { comparesAll, mistypedSwitches, similarTopics } from './similar-topics.ts'
 import { assess, statusOf } from './status.ts'
 import type { Survey } from './survey.ts'
-import {
-  comparesAll,
-  isComplete,
-  mistypedSwitches,
-  similarTopics,
-  type TopicUse,
-  topicUses,
-} from './topic-uses.ts'
+import { isComplete, type TopicUse, topicUses } from './topic-uses.ts'
 import { MAX_SHOWN_INACTIVE } from '../../../telemetry/group-status.ts'
 import { MAX_MISSING_SUBSCRIPTIONS } from '../../../telemetry/problem-list.ts'
 

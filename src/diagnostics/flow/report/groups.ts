@@ -1,4 +1,5 @@
 // Asks the coordinator for the members and offsets of all groups, in one form for all protocols.
+import { errors } from '../../../../protocol/errors.ts'
 import { assignedTopics, subscribedTopics } from '../../../../protocol/state/subscription.ts'
 import type { GroupExchange, ListedGroup } from '../../../broker/coordinator/group/messages.ts'
 import type { Node } from '../../../broker/handlers/dispatch/node.ts'
@@ -58,59 +59,97 @@ const caller = { apiVersion: 9, clientId: '', clientHost: '', connection: -1 }
 /** Other protocols, such as that of Kafka Connect, assign no partitions. */
 const READING_PROTOCOLS: readonly string[] = ['', 'consumer', 'share', 'streams']
 
+interface RankedGroup {
+  readonly group: ListedGroup
+  readonly rank: number
+}
+
 export async function describeGroups(node: Node, readers: Iterable<Reader>): Promise<Groups> {
+  const all = await listGroups(node)
+  const isLoading = all === null
+  const reading = (all ?? []).filter(({ protocolType }) => READING_PROTOCOLS.includes(protocolType))
+  const ranked = rankByActivity(reading, readers)
+  const listed = ranked.slice(0, MAX_GROUPS)
+  const omitted = ranked.slice(MAX_GROUPS)
+  return {
+    listed: await Promise.all(listed.map(({ group }) => describe(node, group))),
+    omitted: new Set(omitted.map(({ group }) => group.groupId)),
+    omittedCrashing: omitted.filter(({ rank }) => rank >= CRASHING).length,
+    hasAllActive: !isLoading && omitted.every(({ rank }) => rank < RUNNING),
+    note: isLoading ? 'The coordinator is still loading the groups.' : omissionNote(omitted.length),
+  }
+}
+
+/** Resolves with null while the coordinator is loading. */
+function listGroups({ groups }: Node): Promise<readonly ListedGroup[] | null> {
   const request = { statesFilter: [], typesFilter: [], withCommitTimes: true }
-  const all = await new Promise<readonly ListedGroup[] | null>((resolve) => {
-    node.groups.list({ caller, request }, ({ response }) => resolve(response))
+  return new Promise((resolve) => {
+    groups.list({ caller, request }, ({ response }) => resolve(response))
   })
-  const readRanks = new Map<string | undefined, number>()
-  for (const { group, isOpen, failedRuns, meter, peer } of readers) {
-    const lastAt = Math.max(meter.lastAt, peer.timestamp)
-    const rank = isOpen ? RUNNING : lastAt + (failedRuns >= MIN_FAILED_RUNS ? CRASHING : 0)
-    readRanks.set(group, Math.max(rank, readRanks.get(group) ?? 0))
+}
+
+/** Returns the running groups first, then those that keep crashing, then the others. */
+function rankByActivity(groups: readonly ListedGroup[], readers: Iterable<Reader>): RankedGroup[] {
+  const readerRanks = new Map<string, number>()
+  for (const reader of readers) {
+    const { group } = reader
+    if (group === undefined) continue
+    readerRanks.set(group, Math.max(rankOfReader(reader), readerRanks.get(group) ?? 0))
   }
   const rankOf = ({ groupId, groupState, committedAt = 0 }: ListedGroup): number =>
-    groupState === 'Empty' ? Math.max(committedAt, readRanks.get(groupId) ?? 0) : RUNNING
-  const ranked = (all ?? [])
-    .filter(({ protocolType }) => READING_PROTOCOLS.includes(protocolType))
-    .map((group) => ({ group, rank: rankOf(group) }))
-    .sort((one, other) => other.rank - one.rank)
-  const rest = ranked.splice(MAX_GROUPS)
-  return {
-    listed: await Promise.all(ranked.map(({ group }) => describe(node, group))),
-    omitted: new Set(rest.map(({ group }) => group.groupId)),
-    omittedCrashing: rest.filter(({ rank }) => rank >= CRASHING).length,
-    hasAllActive: all !== null && rest[0]?.rank !== RUNNING,
-    note: all === null ? 'The coordinator is still loading the groups.' : omissionNote(rest.length),
-  }
+    groupState === 'Empty' ? Math.max(committedAt, readerRanks.get(groupId) ?? 0) : RUNNING
+  return groups.map((group) => ({ group, rank: rankOf(group) })).sort((a, b) => b.rank - a.rank)
 }
 
-async function describe(node: Node, listedGroups: ListedGroup): Promise<Group> {
-  const { groupId: id, groupState } = listedGroups
-  const type = listedGroups.groupType.toLowerCase()
-  const isShare = type === 'share'
+function rankOfReader({ isOpen, failedRuns, meter, peer }: Reader): number {
+  if (isOpen) return RUNNING
+  const lastActiveAt = Math.max(meter.lastAt, peer.timestamp)
+  return failedRuns >= MIN_FAILED_RUNS ? CRASHING + lastActiveAt : lastActiveAt
+}
+
+async function describe(node: Node, listed: ListedGroup): Promise<Group> {
+  const { groupId, groupState } = listed
+  const type = listed.groupType.toLowerCase()
   const [members, positions] = await Promise.all([
-    membersOf(node, id, type),
-    isShare ? startOffsets(node, id) : committedOffsets(node, id),
+    membersOf(node, groupId, type),
+    type === 'share' ? startOffsets(node, groupId) : committedOffsets(node, groupId),
   ])
-  const protocol = { isShare, isClassic: type === 'classic', isStreams: type === 'streams' }
-  return { id, ...protocol, isStable: groupState === 'Stable', members, positions }
+  return {
+    id: groupId,
+    isShare: type === 'share',
+    isClassic: type === 'classic',
+    isStreams: type === 'streams',
+    isStable: groupState === 'Stable',
+    members,
+    positions,
+  }
 }
 
-async function membersOf(node: Node, groupId: string, type: string): Promise<Member[]> {
-  const request = { groups: [groupId] }
+function membersOf(node: Node, groupId: string, type: string): Promise<Member[]> {
+  if (type === 'classic') return classicMembers(node, groupId)
   if (type === 'streams') return streamsMembers(node, groupId)
-  if (type === 'classic') {
-    const group = (await query(node, 'describe', groupId, request))?.[0]
-    return (group?.members ?? []).map(({ memberId, clientId, ...member }) => {
-      const subscribed = subscribedTopics(member.memberMetadata)
-      return { memberId, clientId, subscribed, assigned: assignedTopics(member.memberAssignment) }
-    })
-  }
+  return consumerOrShareMembers(node, groupId, type)
+}
+
+async function classicMembers(node: Node, groupId: string): Promise<Member[]> {
+  const group = (await query(node, 'describe', groupId, { groups: [groupId] }))?.[0]
+  return (group?.members ?? []).map((member) => ({
+    memberId: member.memberId,
+    clientId: member.clientId,
+    subscribed: subscribedTopics(member.memberMetadata),
+    assigned: assignedTopics(member.memberAssignment),
+  }))
+}
+
+async function consumerOrShareMembers(
+  node: Node,
+  groupId: string,
+  type: string,
+): Promise<Member[]> {
   const group =
     type === 'share'
       ? await query(node, 'share-describe', groupId, { groupId })
-      : (await query(node, 'consumer-describe', groupId, request))?.[0]
+      : (await query(node, 'consumer-describe', groupId, { groups: [groupId] }))?.[0]
   return (group?.members ?? []).map((member) => {
     const { memberId, clientId, subscribedTopicNames, assignment } = member
     const regex = 'subscribedTopicRegex' in member ? member.subscribedTopicRegex : null
@@ -122,18 +161,18 @@ async function membersOf(node: Node, groupId: string, type: string): Promise<Mem
   })
 }
 
+/** A member is assigned tasks. Each reads one partition of all inputs of its subtopology. */
 async function streamsMembers(node: Node, groupId: string): Promise<Member[]> {
   const group = (await query(node, 'streams-describe', groupId, { groups: [groupId] }))?.[0]
-  const sources = new Map(
-    group?.topology?.subtopologies?.map((subtopology) => [
-      subtopology.subtopologyId,
-      [...subtopology.sourceTopics, ...subtopology.repartitionSourceTopics.map(({ name }) => name)],
-    ]),
-  )
-  const subscribed = [...sources.values()].flat()
+  const inputs = new Map<string, string[]>()
+  for (const subtopology of group?.topology?.subtopologies ?? []) {
+    const repartitionTopics = subtopology.repartitionSourceTopics.map(({ name }) => name)
+    inputs.set(subtopology.subtopologyId, [...subtopology.sourceTopics, ...repartitionTopics])
+  }
+  const subscribed = [...inputs.values()].flat()
   return (group?.members ?? []).map(({ memberId, clientId, assignment }) => {
     const assigned = assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
-      (sources.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
+      (inputs.get(subtopologyId) ?? []).map((topic) => ({ topic, partitions })),
     )
     return { memberId, clientId, subscribed, assigned }
   })
@@ -151,20 +190,31 @@ async function committedOffsets(node: Node, groupId: string): Promise<Position[]
 
 async function startOffsets(node: Node, groupId: string): Promise<Position[]> {
   const topics = (await query(node, 'share-partitions', groupId, { groupId })) ?? []
-  const summary = (topicId: string, partition: number): Promise<Position[]> =>
-    new Promise((resolve) => {
-      const topic = node.metadata.image().topicsById.get(topicId)?.name
-      const of = { groupId, topicId, partition }
-      node.sharePersister.call('summary', of, { partition, leaderEpoch: 0 }, (state) => {
-        const { errorCode, startOffset: offset, deliveryCompleteCount: completed } = state
-        const isKnown = topic !== undefined && errorCode === 0 && offset >= 0 && completed >= 0
-        resolve(isKnown ? [{ topic, partition, offset, completed }] : [])
-      })
-    })
-  const requested = topics.flatMap((one) =>
-    one.partitions.map((index) => summary(one.topicId, index)),
+  const requests = topics.flatMap(({ topicId, partitions }) =>
+    partitions.map((partition) => startOffset(node, groupId, topicId, partition)),
   )
-  return (await Promise.all(requested)).flat()
+  const positions = await Promise.all(requests)
+  return positions.filter((position) => position !== undefined)
+}
+
+/** Resolves with undefined if the topic was deleted, or the share coordinator has no offset. */
+function startOffset(
+  node: Node,
+  groupId: string,
+  topicId: string,
+  partition: number,
+): Promise<Position | undefined> {
+  const topic = node.metadata.image().topicsById.get(topicId)?.name
+  const key = { groupId, topicId, partition }
+  return new Promise((resolve) => {
+    node.sharePersister.call('summary', key, { partition, leaderEpoch: 0 }, (summary) => {
+      const { errorCode, startOffset: offset, deliveryCompleteCount: completed } = summary
+      const hasOffset = errorCode === errors.NONE && offset >= 0 && completed >= 0
+      resolve(
+        topic !== undefined && hasOffset ? { topic, partition, offset, completed } : undefined,
+      )
+    })
+  })
 }
 
 function query<Kind extends keyof GroupExchange>(

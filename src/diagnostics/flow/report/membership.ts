@@ -1,7 +1,7 @@
 // Finds groups whose members seem to be different services, or leave work unassigned.
 import type { Problem } from '../../../telemetry/problem.ts'
 import type { Peer } from '../../consumers/peer.ts'
-import { clientName, joinNames } from './clients.ts'
+import { clientName, joinNames } from './names.ts'
 import type { Group, Member } from './groups.ts'
 
 const OWN_GROUP_FIX = 'If these are different services, give each its own group.id.'

@@ -6,7 +6,7 @@ import type { FlowClient, FlowProblem } from '../../../telemetry/flow.ts'
 import { STATUS_TITLES } from '../../../telemetry/group-status.ts'
 import type { Problem } from '../../../telemetry/problem.ts'
 import { isTypo, plainName } from '../../findings/mistyped-topic.ts'
-import { namesOf } from './clients.ts'
+import { namesOf } from './names.ts'
 import { isUnread, isUnwritten, type TopicUse } from './topic-uses.ts'
 
 const TITLES: Readonly<Record<Problem['kind'], string>> = {

@@ -1,24 +1,14 @@
 // Reports who wrote one record, and which groups have received and committed it.
-import type {
-  RecordPlace,
-  RecordReader,
-  RecordWayReport,
-  RecordWriter,
-} from '../../../telemetry/flow.ts'
-import type { Pool } from '../../consumers/attribution.ts'
+import type { RecordPlace, RecordWayReport, RecordWriter } from '../../../telemetry/flow.ts'
+import type { TopicImage } from '../../../broker/controller/image.ts'
+import type { Partition } from '../../../broker/partition/partition.ts'
+import type { SentBatch } from '../../../broker/share/log-batches.ts'
 import type { Reader } from '../../consumers/reader.ts'
-import { mayBeSameClient } from '../../consumers/peer.ts'
-import type { WriteRun } from '../write-history.ts'
-import {
-  type Client,
-  clientName,
-  isOwnTopic,
-  readersIn,
-  SHARED_ID_NOTE,
-  type SumBounds,
-  sumBoundsOf,
-} from './clients.ts'
+import { type Client, isOwnTopic } from './clients.ts'
 import { batchesBetween } from './logs.ts'
+import { clientName } from './names.ts'
+import { sumBoundsOf } from './reader-sums.ts'
+import { describeReader, type TrackedRecord } from './record-readers.ts'
 import type { Survey } from './survey.ts'
 
 const NOTES = {
@@ -31,61 +21,116 @@ const NOTES = {
   untracked: 'The broker has more partitions or consumers than it tracks.',
   forgottenWriter: 'The writer is no longer known, because many other writers have followed.',
   forgottenReaders: 'Some consumers that have disconnected are no longer known.',
-  forgottenDeliveries: 'Some deliveries of this record are no longer known.',
   aborted: 'The transaction was aborted, so read_committed consumers skip this record.',
   unstable: 'An open transaction holds this record back from read_committed consumers.',
 } as const
 
-interface FoundRecord extends RecordPlace {
-  /** The pools of the partition's readers. */
-  readonly pools: ReadonlySet<Pool>
-  /** The readers without a group that have received the record. */
-  readonly strays: readonly Reader[]
-  readonly deliveries: SumBounds
-  /** Whether the broker has watched all consumers since the record was written. */
-  readonly isWatched: boolean
+interface StoredRecord {
+  readonly place: RecordPlace
+  readonly topic: TopicImage
+  readonly partition: Partition
+  readonly batch: SentBatch
 }
 
 export function recordWay(survey: Survey, place: RecordPlace): RecordWayReport {
-  const { node, tracker, traffic, clients, groups } = survey
+  if (isOwnTopic(place.topic)) return onlyNote(NOTES.internal)
+  const record = findRecord(survey, place)
+  if (record === undefined) return onlyNote(NOTES.missing)
+  if (record.batch.isControl) return onlyNote(NOTES.marker)
+
+  const writer = writerOf(survey, record)
+  const tracked = trackRecord(survey, record)
+  const clients = survey.clients.all.filter(({ reads }) => reads.has(place.topic))
+  const described = clients.map((client) => describeReader(client, tracked))
+  const notes = new Set([
+    ...notesOnLimits(survey, record, writer),
+    ...notesOnTransaction(record),
+    ...described.flatMap((description) => description.notes),
+    ...clients.flatMap((client) => notesOnOwner(client, place)),
+  ])
+  return { writer, readers: described.map(({ reader }) => reader), notes: [...notes] }
+}
+
+function onlyNote(note: string): RecordWayReport {
+  return { writer: null, readers: [], notes: [note] }
+}
+
+function findRecord({ node }: Survey, place: RecordPlace): StoredRecord | undefined {
   const { offset } = place
-  const only = (note: string): RecordWayReport => ({ writer: null, readers: [], notes: [note] })
-  if (isOwnTopic(place.topic)) return only(NOTES.internal)
+  if (!Number.isSafeInteger(offset)) return undefined
   const topic = node.metadata.image().topicsByName.get(place.topic)
   const partition = node.partitions.get(place.topic, place.partition)
-  if (!topic || !partition || !Number.isSafeInteger(offset)) return only(NOTES.missing)
+  if (topic === undefined || partition === undefined) return undefined
   const [batch] = batchesBetween(partition, offset, offset + 1)
-  if (batch === undefined || batch.baseOffset > offset) return only(NOTES.missing)
-  if (batch.isControl) return only(NOTES.marker)
+  if (batch === undefined || batch.baseOffset > offset) return undefined
+  return { place, topic, partition, batch }
+}
 
-  const tracked = tracker.partitions.ofTopic(topic).get(place.partition)
+function writerOf(
+  { traffic, clients }: Survey,
+  { topic, place }: StoredRecord,
+): RecordWriter | null {
   const run = traffic.runs.get(topic.id)?.get(place.partition)
-  const isEarlier = offset < (run?.firstOffset ?? Infinity)
-  const writer = run === undefined ? null : writerOf(survey, run, offset)
-  const notes = new Set<string>(groups.note === undefined ? [] : [groups.note])
-  if (tracker.partitions.isFull) notes.add(NOTES.untracked)
-  else if (isEarlier) notes.add(NOTES.earlier)
-  else if (writer === null) notes.add(NOTES.forgottenWriter)
-  const hasForgotten =
-    offset < (tracked?.forgottenBelow ?? 0) || tracker.partitions.forgottenTopics.has(topic.name)
-  if (hasForgotten) notes.add(NOTES.forgottenReaders)
-  if (batch.isAborted) notes.add(NOTES.aborted)
-  else if (offset >= partition.lastStableOffset) notes.add(NOTES.unstable)
+  if (run === undefined) return null
+  const source = traffic.sources.writer(traffic.history.writerOf(run, place.offset) ?? -1)
+  if (source === undefined) return null
+  const { clientId, software, host } = source.identity
+  const client = clients.ofSource(source)
+  const name = client?.name ?? clientName(clientId)
+  return { id: client?.id ?? null, name, clientId, software, host }
+}
 
-  const isWatched = !isEarlier && !hasForgotten && !tracker.partitions.isFull
-  const countOf = ({ peer, deliveries }: Reader): number =>
-    batch.isAborted && peer.isReadCommitted ? 0 : deliveries.count(offset)
-  const all = tracked?.readers ?? []
-  const pools = new Set(all.map(({ pool }) => pool))
-  const strays = all.filter((one) => one.pool.claims.size === 0 && countOf(one) > 0)
-  const record = { ...place, pools, strays, deliveries: sumBoundsOf(countOf), isWatched }
-  const reading = clients.all.filter(({ reads }) => reads.has(place.topic))
-  const readers = reading.map((client) => readerOf(client, record, notes))
-  return { writer, readers, notes: [...notes, ...reading.flatMap((one) => ownerNote(one, place))] }
+function trackRecord(survey: Survey, record: StoredRecord): TrackedRecord {
+  const { partitions } = survey.tracker
+  const { topic, place, batch } = record
+  const readers = partitions.ofTopic(topic).get(place.partition)?.readers ?? []
+  const countDeliveries = ({ peer, deliveries }: Reader): number =>
+    batch.isAborted && peer.isReadCommitted ? 0 : deliveries.count(place.offset)
+  const withoutGroup = readers.filter(({ pool }) => pool.claims.size === 0)
+  const hasGaps =
+    partitions.isFull || isFromEarlierRun(survey, record) || hasForgottenReaders(survey, record)
+  return {
+    ...place,
+    pools: new Set(readers.map(({ pool }) => pool)),
+    strays: withoutGroup.filter((reader) => countDeliveries(reader) > 0),
+    deliveries: sumBoundsOf(countDeliveries),
+    isWatched: !hasGaps,
+  }
+}
+
+/** Whether the record was written before the broker was last started or reset. */
+function isFromEarlierRun({ traffic }: Survey, { topic, place }: StoredRecord): boolean {
+  const run = traffic.runs.get(topic.id)?.get(place.partition)
+  return run === undefined || place.offset < run.firstOffset
+}
+
+function hasForgottenReaders({ tracker }: Survey, { topic, place }: StoredRecord): boolean {
+  if (tracker.partitions.forgottenTopics.has(topic.name)) return true
+  const tracked = tracker.partitions.ofTopic(topic).get(place.partition)
+  return place.offset < (tracked?.forgottenBelow ?? 0)
+}
+
+function notesOnLimits(
+  survey: Survey,
+  record: StoredRecord,
+  writer: RecordWriter | null,
+): string[] {
+  const { groups, tracker } = survey
+  const notes = groups.note === undefined ? [] : [groups.note]
+  if (tracker.partitions.isFull) notes.push(NOTES.untracked)
+  else if (isFromEarlierRun(survey, record)) notes.push(NOTES.earlier)
+  else if (writer === null) notes.push(NOTES.forgottenWriter)
+  if (hasForgottenReaders(survey, record)) notes.push(NOTES.forgottenReaders)
+  return notes
+}
+
+function notesOnTransaction({ place, partition, batch }: StoredRecord): string[] {
+  if (batch.isAborted) return [NOTES.aborted]
+  return place.offset >= partition.lastStableOffset ? [NOTES.unstable] : []
 }
 
 /** Two services in one group can look like two instances, so the user has to tell them apart. */
-function ownerNote({ group }: Client, place: RecordPlace): string[] {
+function notesOnOwner({ group }: Client, place: RecordPlace): string[] {
   if (group === undefined || group.isShare || group.members.length < 2) return []
   const owner = group.members.find(({ assigned }) =>
     assigned.some((one) => one.topic === place.topic && one.partitions.includes(place.partition)),
@@ -96,63 +141,4 @@ function ownerNote({ group }: Client, place: RecordPlace): string[] {
       `them. This partition is now assigned to client ${clientName(owner.clientId)}. Different ` +
       'services need different groups.',
   ]
-}
-
-function writerOf(
-  { traffic, clients }: Survey,
-  run: WriteRun,
-  offset: number,
-): RecordWriter | null {
-  const source = traffic.sources.writer(traffic.history.writerOf(run, offset) ?? -1)
-  if (source === undefined) return null
-  const { clientId, software, host } = source.identity
-  const { id = null, name = clientName(clientId) } = clients.ofSource(source) ?? {}
-  return { id, name, clientId, software, host }
-}
-
-function readerOf(client: Client, record: FoundRecord, notes: Set<string>): RecordReader {
-  const { id, name, groupId, group } = client
-  const { topic, partition, offset, strays } = record
-  const pools = client.reads.get(topic)!.filter((pool) => record.pools.has(pool))
-  const readers = readersIn(pools)
-  const { min, max } = record.deliveries(pools)
-  const hasForgotten = readers.some(({ deliveries }) => offset < deliveries.exactFrom)
-  // A member that was fetching before it rejoined looks like a reader without a group.
-  const mayBeOwn = (reader: Reader): boolean =>
-    [...client.identities].some((one) => mayBeSameClient(one, reader.peer))
-  const isUndecided =
-    min < max || (group?.isShare === false && pools.length === 0 && strays.some(mayBeOwn))
-  if (isUndecided) notes.add(SHARED_ID_NOTE)
-  if (hasForgotten) notes.add(NOTES.forgottenDeliveries)
-  const position = group?.positions.find(
-    (one) => one.topic === topic && one.partition === partition,
-  )
-  // A streams application reads its changelogs and global tables outside its group.
-  const isOutside = pools.length > 0 && pools.every(({ claims }) => claims.size === 0)
-  const commits = group?.isShare === false && (position !== undefined || !isOutside)
-  const committedOffset = commits ? (position?.offset ?? null) : null
-  const isExact = record.isWatched && !isUndecided && !hasForgotten
-  const isCommitted = commits ? (committedOffset ?? 0) > offset : null
-  const [first] = readers.toSorted((one, other) => one.lowestStart - other.lowestStart)
-  if (
-    max === 0 &&
-    first !== undefined &&
-    first.lowestStart > offset &&
-    (isExact || first.hadNoOffset)
-  ) {
-    notes.add(
-      `Reader ${name} started this partition at offset ${first.lowestStart}, after this record.` +
-        (first.hadNoOffset ? ' Its group had no committed offset (see auto.offset.reset).' : '') +
-        (isCommitted === true ? ' A commit covers all earlier offsets, even skipped ones.' : ''),
-    )
-  }
-  return {
-    id,
-    name,
-    group: groupId,
-    deliveries: min,
-    isExact,
-    isCommitted,
-    committedOffset,
-  }
 }

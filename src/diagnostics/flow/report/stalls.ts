@@ -1,7 +1,8 @@
 // Finds the members of a group that have records to process, but make no progress.
 import type { Problem } from '../../../telemetry/problem.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
-import { joinNames, listIn } from './clients.ts'
+import { listIn } from './clients.ts'
+import { joinNames } from './names.ts'
 import type { Member } from './groups.ts'
 import { positionText, type PartitionPosition } from './group-positions.ts'
 import type { Survey } from './survey.ts'

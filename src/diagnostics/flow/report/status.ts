@@ -1,7 +1,7 @@
 // Gives each group one status. It states what the requests prove, and guesses no cause.
 import { type GroupStatus, STATUS_TITLES } from '../../../telemetry/group-status.ts'
 import type { Problem } from '../../../telemetry/problem.ts'
-import { clientName, joinNames } from './clients.ts'
+import { clientName, joinNames } from './names.ts'
 import type { Group } from './groups.ts'
 import { stallOf } from './stalls.ts'
 import { positionText, type PartitionPosition, positionsOf } from './group-positions.ts'
