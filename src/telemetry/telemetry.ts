@@ -75,6 +75,8 @@ export class Telemetry {
   readonly #openedAt = new WeakMap<Connection, number>()
   /** The errors after which the client has worked on a connection that is now closed. */
   readonly #overcome = new WeakSet<Rejection>()
+  /** The time at which a fault last affected each topic. */
+  readonly #affectedAt = new Map<string, number>()
   /** The problems about batches that had expired on arrival, by topic. */
   readonly expiredWrites = new Map<string, Problem & { isExpired: () => boolean }>()
   readonly totals = new Map<string, ApiTotal>()
@@ -175,6 +177,19 @@ export class Telemetry {
     let traffic = this.traffic.get(topic)
     if (traffic === undefined) this.traffic.set(topic, (traffic = newTraffic()))
     return traffic
+  }
+
+  /**
+   * Records the topics that a fault affects now. Returns them together with the topics that were
+   * affected so recently that their clients may not have caught up.
+   */
+  trackAffectedTopics(current: Iterable<string>): ReadonlySet<string> {
+    const now = this.now()
+    for (const topic of current) this.#affectedAt.set(topic, now)
+    for (const [topic, at] of this.#affectedAt) {
+      if (now - at >= OVER_AFTER_MS) this.#affectedAt.delete(topic)
+    }
+    return new Set(this.#affectedAt.keys())
   }
 
   /** Whether the error has stopped recurring, and its client works. */

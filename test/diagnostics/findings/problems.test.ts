@@ -4,7 +4,8 @@ import { VirtualClock } from '../../../base/virtual-clock.ts'
 import { similarTopic } from '../../../src/diagnostics/findings/problems.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
 import { Wire } from './wire.ts'
-import { listProblems, MISSING_TOPIC_GRACE_MS } from '../../../src/telemetry/problem-list.ts'
+import { MISSING_TOPIC_GRACE_MS } from '../../../src/telemetry/missing-topics.ts'
+import { listProblems } from '../../../src/telemetry/problem-list.ts'
 
 function harness() {
   const clock = new VirtualClock()

@@ -12,7 +12,7 @@ import { assess, statusOf } from './status.ts'
 import type { Survey } from './survey.ts'
 import { isComplete, type TopicUse, topicUses } from './topic-uses.ts'
 import { MAX_SHOWN_INACTIVE } from '../../../telemetry/group-status.ts'
-import { MAX_MISSING_SUBSCRIPTIONS } from '../../../telemetry/problem-list.ts'
+import { MAX_MISSING_SUBSCRIPTIONS } from '../../../telemetry/missing-topics.ts'
 
 const MAX_DERIVED_PROBLEMS = 300
 
