@@ -148,6 +148,14 @@ export function wasTried({ fired, events, notTried }: Attempt): boolean {
   return events.some(tookEffect) || (fired > events.length && notTried.length === 0)
 }
 
+/** Whether any round has put its hazard to the test. Otherwise the run proves nothing. */
+export function hasTried(results: readonly RoundResult[]): boolean {
+  return results.some(({ outcome, attempts }) => {
+    if (attempts.some(wasTried)) return true
+    return outcome !== 'not-tried' && attempts.some(({ fired }) => fired > 0)
+  })
+}
+
 function testCounts(result: ProbedResult): TestCounts {
   const { runners, tests } = result.tests
   const reached = result.hazards.map(({ kind }): [HazardKind, HazardCoverage | null] => {
