@@ -16,6 +16,24 @@ export interface TestTimeline extends TimelineSource {
   readonly mayBeForeign: boolean
 }
 
+interface ClusterTrace {
+  /** The test file that has started the cluster, or the process ID of the worker that uses it. */
+  readonly owner: string | number
+  readonly events: readonly TraceEvent[]
+  /** The events that arrived too quickly to be kept. */
+  readonly losses: readonly { readonly time: number; readonly count: number }[]
+  /** The time at which the file reached its limit, if it did. */
+  readonly fullAt: number | undefined
+}
+
+/** A period in milliseconds since the epoch. */
+interface TimeWindow {
+  readonly from: number
+  readonly to: number
+}
+
+const WHOLE_ATTEMPT: TimeWindow = { from: -Infinity, to: Infinity }
+
 /** The traces of an attempt's clusters, and the tests that ran in it. */
 export class AttemptTrace {
   readonly #tests: readonly TestResult[]
@@ -34,100 +52,109 @@ export class AttemptTrace {
    * selects one of several failures with the same name.
    */
   timelineOf(name: string | undefined, label?: string, nth = 1): TestTimeline {
-    const named = this.#tests.filter((one) => one.name === name)
-    const test = named.filter(({ status }) => status === 'failed')[nth - 1] ?? named[0]
-    const { from, to } = this.#windowOf(test)
-    const parts = this.#clustersOf(test).map(({ events }) => within(events, from, to))
-    const own = ownClusters(parts, test)
-    const buffers = (own.length > 0 ? own : [[]]).map(() => new EventBuffer())
-    // One buffer applies the limits to all clusters together.
-    const limited = new EventBuffer()
+    const test = this.#findTest(name, nth)
+    const window = this.#windowOf(test)
+    const candidates = this.#clustersOf(test).map(({ events }) => within(events, window))
+    const active = candidates.filter(isActive)
+    const quoted = quotedByFailure(candidates, test)
+    const shown = quoted === undefined ? active : [quoted]
     const markers = (test?.span ? [test] : this.#tests).flatMap(markersOf)
-    const owners = new Map(own.flatMap((events, i) => events.map((event) => [event, i])))
-    for (const event of [...markers, ...own.flat()].sort(byTime)) limited.add(event)
-    for (const event of limited.all()) buffers[owners.get(event) ?? 0]!.add(event)
-    const isShared = own.length === parts.filter(isActive).length && this.#overlaps(test)
-    const notices = [
-      name !== undefined &&
-        test?.span === undefined &&
+    const { clusters, omitted } = applyLimits(shown, markers)
+
+    // If the failure has ruled other active clusters out, the shown one belongs to this test.
+    const isShared = shown.length === active.length && this.#ranInParallel(test)
+    const notices: string[] = []
+    if (name !== undefined && test?.span === undefined) {
+      notices.push(
         'The runner did not report when this test ran, so the timeline shows the whole command.',
-      isShared && 'Other tests ran at the same time, so some events may belong to them.',
-      this.#clusters.some(({ fullAt }) => fullAt <= to) &&
+      )
+    }
+    if (isShared)
+      notices.push('Other tests ran at the same time, so some events may belong to them.')
+    if (this.#clusters.some(({ fullAt }) => fullAt !== undefined && fullAt <= window.to)) {
+      notices.push(
         `Left out: all events after a broker had recorded ${MAX_SPOOL_BYTES / 2 ** 20} MiB.`,
-    ]
-    const lost = this.#clusters
-      .flatMap(({ losses }) => losses)
-      .reduce((sum, { time, count }) => (from <= time && time <= to ? sum + count : sum), 0)
+      )
+    }
     return {
       label,
-      mayBeForeign: isShared && own.length > 1,
-      clusters: buffers.map((buffer) => buffer.all()),
-      omitted: limited.omitted + lost,
-      notices: notices.filter((notice) => typeof notice === 'string'),
+      mayBeForeign: isShared && shown.length > 1,
+      clusters,
+      omitted: omitted + this.#countLostEvents(window),
+      notices,
     }
+  }
+
+  /** Returns the `nth` failed test of this name, or else the first test of this name. */
+  #findTest(name: string | undefined, nth: number): TestResult | undefined {
+    const named = this.#tests.filter((test) => test.name === name)
+    return named.filter(({ status }) => status === 'failed')[nth - 1] ?? named[0]
+  }
+
+  /** A test's timeline starts when the previous test ends, so that it includes the suite's setup. */
+  #windowOf(test: TestResult | undefined): TimeWindow {
+    if (test?.span === undefined) return WHOLE_ATTEMPT
+    const { start, end } = test.span
+    let previousEnd = -Infinity
+    for (const other of this.#neighbourSpansOf(test)) {
+      if (other.end <= start + 1) previousEnd = Math.max(previousEnd, other.end)
+    }
+    return { from: Math.min(start, previousEnd + 1), to: end + 1 }
   }
 
   /** If the test has a cluster of its own, this omits those of other test files and workers. */
   #clustersOf(test: TestResult | undefined): readonly ClusterTrace[] {
-    if (!this.#clusters.some((one) => owns(test, one))) return this.#clusters
-    return this.#clusters.filter(
-      (one) => owns(test, one) || !this.#tests.some((other) => owns(other, one)),
-    )
+    if (test === undefined) return this.#clusters
+    if (!this.#clusters.some((cluster) => owns(test, cluster))) return this.#clusters
+    const hasOwner = (cluster: ClusterTrace) => this.#tests.some((other) => owns(other, cluster))
+    return this.#clusters.filter((cluster) => owns(test, cluster) || !hasOwner(cluster))
   }
 
-  /** Returns the other tests that may have used the test's clusters. */
-  #neighboursOf(test: TestResult | undefined): TestResult[] {
-    const own = this.#clusters.filter((one) => owns(test, one))
-    return this.#tests.filter(
-      (other) => other !== test && (own.length === 0 || own.some((one) => owns(other, one))),
-    )
-  }
-
-  /** A test's timeline starts when the previous test ends, so that it includes the suite's setup. */
-  #windowOf(test: TestResult | undefined): { from: number; to: number } {
-    if (test?.span === undefined) return { from: -Infinity, to: Infinity }
+  #ranInParallel(test: TestResult | undefined): boolean {
+    if (test?.span === undefined) return false
     const { start, end } = test.span
-    const previousEnd = this.#neighboursOf(test).reduce(
-      (latest, other) =>
-        other.span && other.span.end <= start + 1 ? Math.max(latest, other.span.end) : latest,
-      -Infinity,
-    )
-    return { from: Math.min(start, previousEnd + 1), to: end + 1 }
-  }
-
-  #overlaps(test: TestResult | undefined): boolean {
-    const { start, end } = test?.span ?? { start: Infinity, end: -Infinity }
-    return this.#neighboursOf(test).some(
-      (other) => other.span && other.span.start < end - 1 && other.span.end > start + 1,
+    return this.#neighbourSpansOf(test).some(
+      (other) => other.start < end - 1 && other.end > start + 1,
     )
   }
-}
 
-interface ClusterTrace {
-  readonly owner: string | number
-  readonly events: readonly TraceEvent[]
-  readonly losses: readonly { readonly time: number; readonly count: number }[]
-  /** The time at which the file reached its limit, or NaN. */
-  readonly fullAt: number
+  /** Returns the times of the other tests that may have used the test's clusters. */
+  #neighbourSpansOf(test: TestResult): NonNullable<TestResult['span']>[] {
+    const own = this.#clusters.filter((cluster) => owns(test, cluster))
+    const mayShareCluster = (other: TestResult): boolean =>
+      own.length === 0 || own.some((cluster) => owns(other, cluster))
+    return this.#tests
+      .filter((other) => other !== test && mayShareCluster(other))
+      .flatMap(({ span }) => span ?? [])
+  }
+
+  #countLostEvents({ from, to }: TimeWindow): number {
+    return this.#clusters
+      .flatMap(({ losses }) => losses)
+      .filter(({ time }) => from <= time && time <= to)
+      .reduce((sum, { count }) => sum + count, 0)
+  }
 }
 
 /** Ignores an incomplete last line, which a killed process can leave. */
 function parseSpool(bytes: Buffer): ClusterTrace {
   const lines: SpoolLine[] = []
-  for (let at = 0, end; (end = bytes.indexOf('\n', at)) !== -1; at = end + 1) {
-    lines.push(JSON.parse(bytes.toString('utf8', at, end)) as SpoolLine)
+  let start = 0
+  for (let end = bytes.indexOf('\n'); end !== -1; end = bytes.indexOf('\n', start)) {
+    lines.push(JSON.parse(bytes.toString('utf8', start, end)) as SpoolLine)
+    start = end + 1
   }
   const last = lines.at(-1)
   return {
     owner: last?.owner ?? '',
     events: [...lines.flatMap(({ events }) => events), ...(last?.pending ?? [])].sort(byTime),
     losses: lines.map(({ events, omitted }) => ({ time: events[0]?.time ?? 0, count: omitted })),
-    fullAt: last?.isFull ? (last.events.at(-1)?.time ?? 0) : Number.NaN,
+    fullAt: last?.isFull ? (last.events.at(-1)?.time ?? 0) : undefined,
   }
 }
 
 /** Repetitions that started earlier and reach into the window are moved to its start. */
-function within(events: readonly TraceEvent[], from: number, to: number): TraceEvent[] {
+function within(events: readonly TraceEvent[], { from, to }: TimeWindow): TraceEvent[] {
   return events.flatMap((event) => {
     const { time, count, durationMs = 0 } = event
     if (time >= from) return time < to ? [event] : []
@@ -136,27 +163,45 @@ function within(events: readonly TraceEvent[], from: number, to: number): TraceE
   })
 }
 
-/** The name of a JavaScript test starts with its file. */
-function owns(test: TestResult | undefined, { owner }: ClusterTrace): boolean {
-  if (test === undefined) return false
-  return typeof owner === 'number'
-    ? owner === test.pid
-    : isTestFile(owner, test.name.split(' > ', 1)[0]!)
+function owns(test: TestResult, { owner }: ClusterTrace): boolean {
+  if (typeof owner === 'number') return owner === test.pid
+  // The name of a JavaScript test starts with its file.
+  return isTestFile(owner, test.name.split(' > ', 1)[0]!)
 }
 
 /** A process may have several clusters. A timeout's message tells which one a test has used. */
-function ownClusters(parts: readonly TraceEvent[][], test: TestResult | undefined): TraceEvent[][] {
+function quotedByFailure(
+  clusters: readonly TraceEvent[][],
+  test: TestResult | undefined,
+): TraceEvent[] | undefined {
   const message = test?.failure?.message ?? ''
-  const quoted = parts.filter((events) =>
-    events.some(({ detail }) => detail && message.includes(detail.split('\n', 1)[0]!)),
-  )
-  return quoted.length === 1 ? quoted : parts.filter(isActive)
+  const isQuoted = ({ detail }: TraceEvent) => detail && message.includes(detail.split('\n', 1)[0]!)
+  const quoted = clusters.filter((events) => events.some(isQuoted))
+  return quoted.length === 1 ? quoted[0] : undefined
 }
 
 function isActive(events: readonly TraceEvent[]): boolean {
   return events.some(({ kind }) => kind !== 'reset')
 }
 
+/**
+ * Applies the limits of a trace to all clusters together. The markers join the first cluster, which
+ * is added if there is none.
+ */
+function applyLimits(
+  clusters: readonly TraceEvent[][],
+  markers: readonly TraceEvent[],
+): { clusters: TraceEvent[][]; omitted: number } {
+  const buffer = new EventBuffer()
+  for (const event of [...markers, ...clusters.flat()].sort(byTime)) buffer.add(event)
+
+  const clusterOf = new Map(clusters.flatMap((events, i) => events.map((event) => [event, i])))
+  const kept = Array.from({ length: Math.max(1, clusters.length) }, (): TraceEvent[] => [])
+  for (const event of buffer.all()) kept[clusterOf.get(event) ?? 0]!.push(event)
+  return { clusters: kept, omitted: buffer.omitted }
+}
+
+/** Returns the notes that show where a test starts and ends. */
 function markersOf({ name, span, status }: TestResult): TraceEvent[] {
   if (span === undefined) return []
   return [
