@@ -10,6 +10,7 @@ import {
 import type { ProbedResult } from '../with-probes.ts'
 import type { AcceptedFile } from './accepted-file.ts'
 import type { PlannedRound } from './chaos-options.ts'
+import { countMissingTests, isSubtest, withoutRetried } from './missing-tests.ts'
 
 /** A test that 'broke' has crashed or thrown. In one that 'changed', an assertion has failed. */
 export type Verdict = 'broke' | 'changed'
@@ -61,37 +62,23 @@ export const EXIT_SIGNAL = 128
 /** Runners and build tools exit with 1 after a failed test, and make exits with 2. */
 const MAX_EXIT_OF_FAILED_TESTS = 2
 
+const CONTINUE_AFTER_FAILURES =
+  'Failures can be accepted only if the command continues after them. Remove options such as ' +
+  "-x, --bail and -failfast, or add Gradle's --continue or Maven's -Dmaven.test.failure.ignore."
+
 export function judge(execution: Execution, baseline: Baseline): Judgement {
-  const { round, accepted } = baseline
   const passed: Judgement = { execution, tests: [], problems: [], outcome: 'passed' }
-  // A command that handles SIGTERM may exit with 0 when Samsa stops it.
-  const hasSucceeded = execution.exitCode === 0 && !execution.stalled
-  if (hasSucceeded && !baseline.countsIgnoredFailures) return passed
-  const hazards = [round.hazard, ...round.rules.map(({ kind }) => kind)]
-  const hasFired = firedIn(execution) > 0
-  const tests = new Map<string, JudgedTest>()
-  for (const test of failedTests(execution, baseline.calm)) {
-    const failure = test.failure!
-    const verdict = verdictOf(failure.kind, round)
-    const isAccepted =
-      hasFired &&
-      failure.kind !== 'crash' &&
-      !test.isSuite &&
-      accepted.accepts(test.name, hazards, verdict)
-    const isNew = !baseline.calm.tests.tests.some(
-      ({ name }) => name === test.name || isSubtest(name, test.name),
-    )
-    const judged = { test, failure, verdict, isAccepted, isNew }
-    tests.set(test.name, worseFailure(tests.get(test.name) ?? judged, judged))
-  }
-  const failed = [...tests.values()]
-  if (hasSucceeded && failed.length === 0 && !hasIgnoredSetupFailure(execution, baseline.calm)) {
-    return passed
-  }
-  const problems = problemsOf(execution, failed, baseline)
+  if (hasSucceeded(execution) && !baseline.countsIgnoredFailures) return passed
+
+  const tests = judgeFailedTests(execution, baseline)
+  const hasFailed =
+    !hasSucceeded(execution) || tests.length > 0 || hasIgnoredSetupFailure(execution, baseline.calm)
+  if (!hasFailed) return passed
+
+  const problems = problemsOf(execution, tests, baseline)
   const isAccepted =
-    failed.length > 0 && problems.length === 0 && failed.every((one) => one.isAccepted)
-  return { execution, tests: failed, problems, outcome: isAccepted ? 'accepted' : 'failed' }
+    tests.length > 0 && problems.length === 0 && tests.every((one) => one.isAccepted)
+  return { execution, tests, problems, outcome: isAccepted ? 'accepted' : 'failed' }
 }
 
 /**
@@ -100,26 +87,57 @@ export function judge(execution: Execution, baseline: Baseline): Judgement {
  */
 export function hasFailedTwice(first: Judgement, last: Judgement): boolean {
   if (last.outcome !== 'accepted') return last.outcome === 'failed'
-  const hasRecurred = ({ name }: TestResult): boolean =>
-    last.tests.some(({ test }) => test.name === name)
-  return (
-    first.problems.length > 0 ||
-    first.tests.some(
-      ({ test, failure, verdict, isAccepted }) =>
-        failure.kind === 'crash' || (verdict === 'broke' && !isAccepted && hasRecurred(test)),
-    )
+  if (first.problems.length > 0) return true
+  if (first.tests.some(({ failure }) => failure.kind === 'crash')) return true
+  const failedAgain = new Set(last.tests.map(({ test }) => test.name))
+  return first.tests.some(
+    ({ test, verdict, isAccepted }) =>
+      verdict === 'broke' && !isAccepted && failedAgain.has(test.name),
   )
 }
 
 /** Returns the second of two failures of a test, unless the first is more serious. */
 export function worseFailure(first: JudgedTest, second: JudgedTest): JudgedTest {
-  const rank = ({ verdict, failure }: JudgedTest): number =>
-    failure.kind === 'crash' ? 2 : verdict === 'broke' ? 1 : 0
-  return rank(first) > rank(second) ? first : second
+  return seriousnessOf(first) > seriousnessOf(second) ? first : second
+}
+
+function seriousnessOf({ verdict, failure }: JudgedTest): number {
+  if (failure.kind === 'crash') return 2
+  return verdict === 'broke' ? 1 : 0
 }
 
 export function firedIn({ hazards }: ProbedResult): number {
   return hazards.reduce((sum, { fired }) => sum + fired, 0)
+}
+
+/** A command that handles SIGTERM may exit with 0 when Samsa stops it. */
+function hasSucceeded({ exitCode, stalled }: Execution): boolean {
+  return exitCode === 0 && !stalled
+}
+
+/** Returns the most serious failure of each failed test. */
+function judgeFailedTests(execution: Execution, baseline: Baseline): JudgedTest[] {
+  const byName = new Map<string, JudgedTest>()
+  for (const test of failedTests(execution, baseline.calm)) {
+    const judged = judgeTest(test, execution, baseline)
+    const earlier = byName.get(test.name)
+    byName.set(test.name, earlier === undefined ? judged : worseFailure(earlier, judged))
+  }
+  return [...byName.values()]
+}
+
+function judgeTest(test: TestResult, execution: Execution, baseline: Baseline): JudgedTest {
+  const { round, calm, accepted } = baseline
+  const failure = test.failure!
+  const verdict = verdictOf(failure.kind, round)
+  // An entry covers one test under its hazard: no crash, no whole suite, and no other cause.
+  const canBeAccepted = !isCrash(test) && !test.isSuite && firedIn(execution) > 0
+  const hazards = [round.hazard, ...round.rules.map(({ kind }) => kind)]
+  const isAccepted = canBeAccepted && accepted.accepts(test.name, hazards, verdict)
+  const isNew = !calm.tests.tests.some(
+    ({ name }) => name === test.name || isSubtest(name, test.name),
+  )
+  return { test, failure, verdict, isAccepted, isNew }
 }
 
 /**
@@ -127,109 +145,103 @@ export function firedIn({ hazards }: ProbedResult): number {
  * so a timeout there means that the application is waiting for something that never comes.
  */
 function verdictOf(kind: FailureKind, { hazard }: PlannedRound): Verdict {
-  return kind === 'assertion' || (kind === 'timeout' && hazard !== 'gaps') ? 'changed' : 'broke'
+  if (kind === 'assertion') return 'changed'
+  if (kind === 'timeout' && hazard !== 'gaps') return 'changed'
+  return 'broke'
 }
 
-function failedTests({ tests, exitCode, stalled }: Execution, calm: ProbedResult): TestResult[] {
-  // The calm round has exited with 0, so the command tolerates these failures.
-  const tolerated = withoutRetried(calm.tests.tests).filter(({ status }) => status === 'failed')
-  const isTolerated = (test: TestResult): boolean =>
-    tolerated.some((one) => one.name === test.name && (isCrash(one) || !isCrash(test)))
-  const failuresIn = (list: readonly TestResult[]): TestResult[] =>
-    list.filter((test) => test.status === 'failed' && !isTolerated(test))
-  if (exitCode !== 0 || stalled) return failuresIn(tests.tests)
+/** Returns the failures that count against the round. */
+function failedTests(execution: Execution, calm: ProbedResult): TestResult[] {
+  const { tests } = execution.tests
+  if (!hasSucceeded(execution)) return newFailures(tests, calm)
   // The command may ignore failures, as Maven can. It may also end a test's process on purpose.
-  const failed = failuresIn(withoutRetried(tests.tests))
+  const failed = newFailures(withoutRetried(tests), calm)
   return failed.every(isCrash) ? [] : failed
+}
+
+/**
+ * Leaves out the tests that also failed in the calm round. That round has exited with 0, so the
+ * command tolerates these failures. A crash is tolerated only if the test crashed there too.
+ */
+function newFailures(tests: readonly TestResult[], calm: ProbedResult): TestResult[] {
+  const tolerated = withoutRetried(calm.tests.tests).filter(({ status }) => status === 'failed')
+  return tests.filter((test) => {
+    if (test.status !== 'failed') return false
+    const inCalm = tolerated.filter(({ name }) => name === test.name)
+    return isCrash(test) ? !inCalm.some(isCrash) : inCalm.length === 0
+  })
 }
 
 function isCrash({ failure }: TestResult): boolean {
   return failure?.kind === 'crash'
 }
 
-/** Leaves out the failed tries of the tests that the runner has retried with success. */
-function withoutRetried(tests: readonly TestResult[]): TestResult[] {
-  const passed = namesWith('passed', tests)
-  return tests.filter(({ name, status }) => status !== 'failed' || !passed.has(name))
+/** Returns whether an error has kept tests from running, which the exit code may not show. */
+function hasIgnoredSetupFailure(execution: Execution, calm: ProbedResult): boolean {
+  const hasNewErrors = execution.tests.errors.length > calm.tests.errors.length
+  return hasNewErrors && countTestsNotRun(execution, calm) > 0
 }
 
-/** Returns whether an error has kept tests from running, which the exit code may not show. */
-function hasIgnoredSetupFailure({ tests, only }: Execution, calm: ProbedResult): boolean {
-  const hasNewErrors = tests.errors.length > calm.tests.errors.length
-  return hasNewErrors && only === undefined && missingTests(tests.tests, calm.tests.tests) > 0
+function countTestsNotRun({ tests, only }: Execution, calm: ProbedResult): number {
+  // A repetition of single tests leaves the others out on purpose.
+  return only === undefined ? countMissingTests(tests.tests, calm.tests.tests) : 0
 }
 
 function problemsOf(
   execution: Execution,
   failed: readonly JudgedTest[],
-  { round, calm }: Baseline,
+  baseline: Baseline,
 ): Problem[] {
-  const { tests, exitCode, stalled, only } = execution
-  if (calm.tests.tests.length + failed.length === 0) return []
-  const problems = tests.errors
-    .filter((one) => !calm.tests.errors.some((it) => it.name === one.name && it.kind === one.kind))
-    .map(({ name, kind, message }): Problem => ({ verdict: verdictOf(kind, round), name, message }))
-  const add = (verdict: Verdict | null, message: string): void =>
-    void problems.push({ verdict, name: '', message })
+  const { calm } = baseline
+  // Without results from a test runner, the command is judged as a whole.
+  if (calm.tests.tests.length === 0 && failed.length === 0) return []
+
+  const problems = newSuiteErrors(execution, baseline)
   const hasCrashed = failed.some(({ failure }) => failure.kind === 'crash')
   if (!hasCrashed && problems.length === 0) {
-    const isExplained = exitCode <= MAX_EXIT_OF_FAILED_TESTS || isFailureCode(tests, exitCode)
-    if (stalled) add(null, 'The command did not exit after its tests.')
-    else if (!isExplained && exitCode > EXIT_SIGNAL) {
-      add('broke', `The command crashed with exit code ${exitCode}.`)
-    } else if (failed.length === 0) {
-      add(null, `The command exited with code ${exitCode}, but its runner reported no failed test.`)
-    } else if (!isExplained && failed.every(({ isAccepted }) => isAccepted)) {
-      add(
-        null,
-        `The command exited with code ${exitCode}, which the accepted tests do not explain. ` +
-          "If a script starts the test runner, let it exit with the runner's code.",
-      )
-    }
+    const exit = unexplainedExit(execution, failed)
+    if (exit !== undefined) problems.push(exit)
   }
-  const missing = only === undefined ? missingTests(tests.tests, calm.tests.tests) : 0
-  if (missing > 0) {
-    const hint =
-      hasCrashed || problems.length > 0
-        ? ''
-        : ' Failures can be accepted only if the command continues after them. Remove options ' +
-          "such as -x, --bail and -failfast, or add Gradle's --continue or Maven's " +
-          '-Dmaven.test.failure.ignore.'
-    add(null, `${plural(missing, 'test')} of the calm round did not run.${hint}`)
+
+  const notRun = countTestsNotRun(execution, calm)
+  if (notRun > 0) {
+    const hasKnownCause = hasCrashed || problems.length > 0
+    const fact = `${plural(notRun, 'test')} of the calm round did not run.`
+    problems.push(commandProblem(hasKnownCause ? fact : `${fact} ${CONTINUE_AFTER_FAILURES}`))
   }
   return problems
 }
 
-/** Counts the tests of the calm round that did not run, apart from subtests of a failed test. */
-function missingTests(tests: readonly TestResult[], calm: readonly TestResult[]): number {
-  const failed = [...namesWith('failed', tests)]
-  const balance = new Map<string, number>()
-  for (const [list, step] of [
-    [withoutRetried(calm), 1],
-    [tests, -1],
-  ] as const) {
-    for (const { name, status } of list) {
-      if (status !== 'skipped') balance.set(name, (balance.get(name) ?? 0) + step)
-    }
+/** Returns the failures outside any test that the calm round did not have. */
+function newSuiteErrors({ tests }: Execution, { round, calm }: Baseline): Problem[] {
+  return tests.errors
+    .filter(
+      ({ name, kind }) => !calm.tests.errors.some((old) => old.name === name && old.kind === kind),
+    )
+    .map(({ name, kind, message }) => ({ verdict: verdictOf(kind, round), name, message }))
+}
+
+/** Returns a problem if the failed tests do not explain how the command has ended. */
+function unexplainedExit(execution: Execution, failed: readonly JudgedTest[]): Problem | undefined {
+  const { tests, exitCode, stalled } = execution
+  if (stalled) return commandProblem('The command did not exit after its tests.')
+  const isRunnersCode = exitCode <= MAX_EXIT_OF_FAILED_TESTS || isFailureCode(tests, exitCode)
+  if (!isRunnersCode && exitCode > EXIT_SIGNAL)
+    return commandProblem(`The command crashed with exit code ${exitCode}.`, 'broke')
+  if (failed.length === 0) {
+    return commandProblem(
+      `The command exited with code ${exitCode}, but its runner reported no failed test.`,
+    )
   }
-  const calmNames = [...namesWith('passed', calm)]
-  const known = new Set(calm.map(({ name }) => name))
-  // A name with a random part is missing here and new there, so the two cancel out. The retries of
-  // a known test do not make up for a missing test.
-  const missing = [...balance]
-    .filter(([name, count]) => {
-      if (count > 0) return !failed.some((parent) => isSubtest(name, parent))
-      if (known.has(name)) return false
-      return !failed.includes(name) || !calmNames.some((other) => isSubtest(other, name))
-    })
-    .reduce((sum, [, count]) => sum + count, 0)
-  return Math.max(0, missing)
+  if (!isRunnersCode && failed.every(({ isAccepted }) => isAccepted)) {
+    return commandProblem(
+      `The command exited with code ${exitCode}, which the accepted tests do not explain. ` +
+        "If a script starts the test runner, let it exit with the runner's code.",
+    )
+  }
+  return undefined
 }
 
-function isSubtest(name: string, parent: string): boolean {
-  return name.startsWith(`${parent}/`) || name.startsWith(`${parent} > `)
-}
-
-function namesWith(status: TestResult['status'], tests: readonly TestResult[]): Set<string> {
-  return new Set(tests.filter((test) => test.status === status).map(({ name }) => name))
+function commandProblem(message: string, verdict: Verdict | null = null): Problem {
+  return { verdict, name: '', message }
 }
