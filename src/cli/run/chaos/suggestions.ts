@@ -6,17 +6,25 @@ import { maskedTopic } from '../../../testing/records/masking.ts'
 import { compareOutput } from '../../../testing/hazards/output/output-comparison.ts'
 import type { OutputFilter } from '../../../testing/hazards/output/output-log.ts'
 import type { ProbedResult } from '../with-probes.ts'
+import {
+  flagFor,
+  type GroupKind,
+  isOnlyReader,
+  kindOf,
+  RANDOM_NAME,
+  readersOf,
+  type SpareFlag,
+  type Subscription,
+  topicsOf,
+} from './spare-options.ts'
 import { eventsIn } from './test-events.ts'
 
-export interface HitGroup {
-  /** Names have * in place of IDs. */
-  readonly group: string
-  readonly topics: readonly string[]
+export interface HitGroup extends GroupKind {
   /**
    * The option and value that spare the group. It is null if the group belongs to the application,
    * or if its names differ between runs.
    */
-  readonly flag: readonly [option: string, value: string] | null
+  readonly flag: SpareFlag | null
   /** Present if the option would also have spared another kind of group in the calm round. */
   readonly sparesOthers?: true
   /** The group's only topic, if other kinds of groups read it too. One option spares them all. */
@@ -35,6 +43,14 @@ export interface Suggestions {
   readonly repeatedTopics: readonly string[]
 }
 
+/** The subscriptions from which the suggestions are derived. */
+interface Readers {
+  readonly failed: readonly Subscription[]
+  readonly calm: readonly Subscription[]
+  /** The subscriptions of the calm round that are known to belong to the application. */
+  readonly application: readonly Subscription[]
+}
+
 /** The hazards whose copies --may-repeat hides. */
 const REPEATING_HAZARDS: readonly string[] = ['redeliver', 'lost-ack', 'duplicates']
 
@@ -43,156 +59,122 @@ export function suggestionsFor(
   calm: ProbedResult,
   filter: Partial<OutputFilter> = {},
 ): Suggestions {
+  const readers: Readers = {
+    failed: subscriptionsIn(failed),
+    calm: subscriptionsIn(calm),
+    application: applicationReaders(calm),
+  }
   const events = eventsIn(failed)
-  const now = subscriptionsIn(failed)
-  const before = subscriptionsIn(calm)
-  const application = applicationGroups(calm)
-  const isApplication = (name: string): boolean =>
-    application.some((one) => now.some((it) => it.name === name && isSameReader(it, one, before)))
   // A marker shifts the offsets for every reader, so sparing a group would not help.
-  const hit = events.flatMap(({ kind, group }) => (kind === 'gaps' ? [] : (group ?? [])))
-  const groups = [...new Set(hit)].map((name): HitGroup => {
-    const own = now.filter((one) => one.name === name)
-    const topics = [...new Set(own.map(({ topic }) => patternFor(topic, 'topic', before)))].sort()
-    const group = patternFor(name, 'name', before)
-    const flag = isApplication(name) ? null : flagFor(group, topics, before)
-    const sparesOthers =
-      flag?.[0] === '--spare-readers' && !isExclusive(flag[1], { group, topics }, before)
-    const [topic = '*', ...more] = topics
-    const isShared =
-      flag?.[0] === '--spare-group' &&
-      topic !== '*' &&
-      more.length === 0 &&
-      !application.some((one) => matcher([topic])(one.topic)) &&
-      !isExclusive(topic, { group, topics }, before)
-    return {
-      group,
-      topics,
-      flag,
-      ...(sparesOthers && { sparesOthers }),
-      ...(isShared && { sharedTopic: topic }),
-      ...(isApplication(name) && { isApplication: true }),
-    }
-  })
-  const repeatedTopics = compareOutput(calm.output ?? [], failed.output ?? [])
-    .filter(
-      ({ hasCopies, topic }) =>
-        hasCopies && mayHaveRepeated(failed, topic) && !matcher(filter.mayRepeat)(topic),
-    )
-    .map(({ topic }) => topic)
-  const hitOthers = events.some(({ group }) => group === undefined || !isApplication(group))
+  const hitNames = events.filter(({ kind }) => kind !== 'gaps').flatMap(({ group }) => group ?? [])
+  const groups = [...new Set(hitNames)].map((name) => describeGroup(name, readers))
+  const isOnlyGroup = countUnsparedKinds(readers.failed, new SparedReaders(filter)) === 1
+  const hitOnlyApplication =
+    events.length > 0 &&
+    events.every(({ group }) => group !== undefined && isApplication(group, readers))
   return {
-    groups: [...new Map(groups.map((it) => [JSON.stringify(it), it])).values()],
-    ...(unsparedKinds(now, new SparedReaders(filter)) === 1 && { isOnlyGroup: true }),
-    ...(events.length > 0 && !hitOthers && { hitOnlyApplication: true }),
-    repeatedTopics,
+    // Groups of one kind have equal descriptions.
+    groups: [...new Map(groups.map((group) => [JSON.stringify(group), group])).values()],
+    ...(isOnlyGroup && { isOnlyGroup }),
+    ...(hitOnlyApplication && { hitOnlyApplication }),
+    repeatedTopics: repeatedTopics(failed, calm).filter(
+      (topic) => !matcher(filter.mayRepeat)(topic),
+    ),
   }
 }
 
-/**
- * Returns the groups that alone can have written an output, and that committed its input. A reader
- * of another output may still be a test, which then sends its next input.
- */
-function applicationGroups({ sends = [] }: ProbedResult): Subscriptions {
+function subscriptionsIn({ topicUses = [] }: ProbedResult): Subscription[] {
+  return topicUses.filter(({ use }) => use === 'subscribes')
+}
+
+function describeGroup(name: string, readers: Readers): HitGroup {
+  const kind = kindOf(name, topicsOf(name, readers.failed), readers.calm)
+  if (isApplication(name, readers)) return { ...kind, flag: null, isApplication: true }
+
+  const flag = flagFor(kind, readers.calm)
+  if (flag === null) return { ...kind, flag }
+  const [option, value] = flag
+  if (option === '--spare-readers') {
+    const sparesOthers = !isOnlyReader(kind, value, readers.calm)
+    return { ...kind, flag, ...(sparesOthers && { sparesOthers }) }
+  }
+  const sharedTopic = sharedTopicOf(kind, readers)
+  return { ...kind, flag, ...(sharedTopic !== undefined && { sharedTopic }) }
+}
+
+function sharedTopicOf(kind: GroupKind, { calm, application }: Readers): string | undefined {
+  if (kind.topics.length !== 1) return undefined
+  const topic = kind.topics[0]!
+  if (topic === RANDOM_NAME) return undefined
+  // Sparing all readers of this topic would spare the application too.
+  if (readersOf(topic, application).length > 0) return undefined
+  return isOnlyReader(kind, topic, calm) ? undefined : topic
+}
+
+/** Returns the groups that alone can have written an output, and that committed its input. */
+function applicationReaders({ sends = [] }: ProbedResult): Subscription[] {
   // A fixture from an older installation of Samsa records no writers.
-  const outputs = sends.filter((one) => 'writers' in one && one.doubt === undefined)
+  const outputs = sends.filter((send) => 'writers' in send && send.doubt === undefined)
   return outputs.flatMap(({ writers }) => {
-    const [writer, ...others] = writers.filter((one) => !isObserver(one))
-    if (writer === undefined || others.length > 0 || !writer.history.hasCommitted) return []
-    const { group: name, topic } = writer
-    return outputs.some(({ output }) => output === maskedTopic(topic)) ? [] : [{ name, topic }]
+    const candidates = writers.filter((writer) => !isObserver(writer))
+    if (candidates.length !== 1) return []
+    const { group, topic, history } = candidates[0]!
+    if (!history.hasCommitted) return []
+    // A reader of another output may still be a test, which then sends its next input.
+    if (outputs.some(({ output }) => output === maskedTopic(topic))) return []
+    return [{ name: group, topic }]
   })
+}
+
+/** Whether a group of the failed round is one of the application's groups in the calm round. */
+function isApplication(group: string, { failed, calm, application }: Readers): boolean {
+  const own = failed.filter(({ name }) => name === group)
+  return application.some(({ name }) => own.some((reader) => isSameGroup(reader, name, calm)))
 }
 
 /** A random name identifies a group only if all such readers of the topic are the same group. */
-function isSameReader(
-  reader: Subscriptions[number],
-  ofCalm: Subscriptions[number],
-  calm: Subscriptions,
+function isSameGroup(
+  reader: Subscription,
+  calmName: string,
+  calm: readonly Subscription[],
 ): boolean {
-  const kindOf = ({ name, topic }: Subscriptions[number]): string =>
-    [name, topic].map(maskedTopic).join()
-  if (reader.name === ofCalm.name) return true
-  const alike = calm.filter((one) => kindOf(one) === kindOf(reader))
-  return alike.length > 0 && alike.every(({ name }) => name === ofCalm.name)
-}
-
-/**
- * Returns whether a hazard can have caused copies in a topic, whose name is masked. A repeated
- * input explains them only in topics that were first written after the input's topic.
- */
-export function mayHaveRepeated(execution: ProbedResult, topic: string): boolean {
-  const written = (execution.topicUses ?? [])
-    .filter(({ use }) => use.startsWith('writes'))
-    .map((one) => maskedTopic(one.topic))
-  const position = written.indexOf(topic)
-  return eventsIn(execution).some((event) => {
-    const source = maskedTopic(event.topic)
-    if (!REPEATING_HAZARDS.includes(event.kind)) return false
-    if (source === topic) return event.kind === 'lost-ack'
-    return position < 0 || written.indexOf(source) < position
-  })
+  if (reader.name === calmName) return true
+  const masked = ({ name, topic }: Subscription): string => [name, topic].map(maskedTopic).join()
+  const alike = calm.filter((other) => masked(other) === masked(reader))
+  return alike.length > 0 && alike.every(({ name }) => name === calmName)
 }
 
 /** Groups are of one kind if their names and topics differ only in IDs. */
-function unsparedKinds(subscriptions: Subscriptions, spared: SparedReaders): number {
-  const topicsOf = new Map<string, string[]>()
+function countUnsparedKinds(subscriptions: readonly Subscription[], spared: SparedReaders): number {
+  const topicsByGroup = new Map<string, string[]>()
   for (const { name, topic } of subscriptions)
-    topicsOf.set(name, [...(topicsOf.get(name) ?? []), topic])
-  const kinds = [...topicsOf]
+    topicsByGroup.set(name, [...(topicsByGroup.get(name) ?? []), topic])
+  const kinds = [...topicsByGroup]
     .filter(([name, topics]) => !spared.hasGroup(name, topics))
     .map(([name, topics]) => [name, ...topics.sort()].map(maskedTopic).join())
   return new Set(kinds).size
 }
 
-type Subscriptions = readonly { readonly name: string; readonly topic: string }[]
-
-function subscriptionsIn({ topicUses = [] }: ProbedResult): Subscriptions {
-  return topicUses.filter(({ use }) => use === 'subscribes')
+/** Returns the topics with copies that the calm round did not have, and that a hazard explains. */
+function repeatedTopics(failed: ProbedResult, calm: ProbedResult): string[] {
+  return compareOutput(calm.output ?? [], failed.output ?? [])
+    .filter(({ hasCopies, topic }) => hasCopies && mayHaveRepeated(failed, topic))
+    .map(({ topic }) => topic)
 }
 
-/** Masks a name only if the calm round did not have it. */
-function patternFor(text: string, field: 'name' | 'topic', calm: Subscriptions): string {
-  return calm.some((one) => one[field] === text) ? text : maskedTopic(text)
-}
-
-/** Returns whether only such groups read a topic. Random names go by their subscriptions. */
-function isExclusive(
-  pattern: string,
-  { group, topics }: Pick<HitGroup, 'group' | 'topics'>,
-  calm: Subscriptions,
-): boolean {
-  const isRead = matcher([pattern])
-  const isGroup = matcher([group])
-  const isTopic = matcher(topics)
-  return calm
-    .filter(({ topic }) => isRead(topic))
-    .every(({ name }) => {
-      if (group !== '*') return isGroup(name)
-      const own = calm.filter((one) => one.name === name).map(({ topic }) => topic)
-      return (
-        maskedTopic(name) === '*' &&
-        own.every(isTopic) &&
-        topics.every((topic) => own.some(matcher([topic])))
-      )
-    })
-}
-
-/** Prefers an option that would have spared only this kind of group in the calm round. */
-function flagFor(group: string, topics: readonly string[], calm: Subscriptions): HitGroup['flag'] {
-  if (topics.length === 0) return ['--spare-group', group]
-  const isGroup = matcher([group])
-  const isTopic = matcher(topics)
-  const readersOf = (pattern: string): Subscriptions => {
-    const matches = matcher([pattern])
-    return calm.filter(({ topic }) => matches(topic))
-  }
-  const stable = topics.filter((topic) => topic !== '*' && readersOf(topic).length > 0)
-  const exclusive = stable.find((topic) => isExclusive(topic, { group, topics }, calm))
-  if (exclusive !== undefined) return ['--spare-readers', exclusive]
-  const named = group === '*' ? [] : calm.filter(({ name }) => isGroup(name))
-  if (named.length > 0 && (stable.length === 0 || named.some(({ topic }) => isTopic(topic)))) {
-    return ['--spare-group', group]
-  }
-  return stable.length > 0 ? ['--spare-readers', stable[0]!] : null
+/** Returns whether a hazard can have caused copies in a topic, whose name is masked. */
+export function mayHaveRepeated(execution: ProbedResult, topic: string): boolean {
+  const writeOrder = (execution.topicUses ?? [])
+    .filter(({ use }) => use.startsWith('writes'))
+    .map((write) => maskedTopic(write.topic))
+  const position = writeOrder.indexOf(topic)
+  return eventsIn(execution).some((event) => {
+    if (!REPEATING_HAZARDS.includes(event.kind)) return false
+    const hitTopic = maskedTopic(event.topic)
+    // Only a lost acknowledgement makes a producer write to the hit topic itself again.
+    if (hitTopic === topic) return event.kind === 'lost-ack'
+    if (position === -1) return true
+    // A repeated input explains copies only in topics that were first written after its own.
+    return writeOrder.indexOf(hitTopic) < position
+  })
 }
