@@ -32,44 +32,66 @@ const BITNAMI_CONFIG = '/bitnami/kafka/config'
 /** Adds the names of the new volumes to `names`. Throws StartFailure. */
 export function separateData(fs: FileSystem, node: Replacement, names: Set<string>): void {
   const { volumes = [], tmpfs = [] } = node.service
-  const directories = oldDirectories(node)
-  warnOfLostData(node, directories)
-  const old = volumes.filter(
-    ({ target }) =>
-      DATA_MOUNTS.some((pattern) => pattern.test(target)) ||
-      directories.some(
-        (one) => contains(one, target) && (contains(target, one) || DATA_FOLDER.test(target)),
-      ),
-  )
-  const others = volumes.filter((mount) => !old.includes(mount)).map(({ target }) => target)
-  const taken = [...others, ...tmpfs.map((entry) => entry.split(':')[0]!)]
-  const usual = NEW_DIRECTORIES.find((one) => !taken.some((other) => contains(one, other)))
-  const directory = usual === undefined || isHandedOver(node, usual) ? PRIVATE_DIRECTORY : usual
+  const oldPaths = oldDirectories(node)
+  warnOfLostData(node, oldPaths)
+  const dataMounts = volumes.filter((mount) => holdsData(mount, oldPaths))
+  const userMounts = volumes.filter((mount) => !dataMounts.includes(mount))
+  const userPaths = [
+    ...userMounts.map(({ target }) => target),
+    ...tmpfs.map((entry) => entry.split(':')[0]!),
+  ]
+
+  const directory = addDataVolume(node, userPaths, names)
   // Compose merges mounts by their target, so a new volume displaces the old one. Then neither a
   // script in the container nor `down --volumes` can reach the old data.
-  for (const target of new Set([directory, ...old.map((mount) => mount.target)])) {
-    // The name does not follow a move to the private path, so an existing volume stays in use.
-    const label = target === directory ? (usual ?? target) : target
-    const name = `samsa-${node.name}${label.replaceAll(/\W+/g, '-')}`
-    // Replicas cannot share a data directory.
-    const isAnonymous = replicasOf(node.service) > 1 && target === directory
-    if (isAnonymous) node.mounts.push({ type: 'volume', target })
-    else node.mounts.push({ type: 'volume', source: reserveName(names, name), target })
+  for (const target of new Set(dataMounts.map((mount) => mount.target))) {
+    if (target === directory) continue
+    node.mounts.push({ type: 'volume', source: reserveName(node, target, names), target })
   }
-  node.dataVolume = node.mounts[0]!.source
-  if (!taken.includes(BITNAMI_CONFIG)) keepBitnamiConfig(fs, node, old)
-  warnOfHiddenFiles(node, old)
+  if (!userPaths.includes(BITNAMI_CONFIG)) keepBitnamiConfig(fs, node, dataMounts)
+  warnOfHiddenFiles(node, dataMounts)
+
   node.set('log.dirs', directory)
   const forced = forcedDirectories(node)
   for (const one of forced) checkForcedDirectory(node, one)
   // A mounted server.properties may name the old metadata directory.
-  if (node.get('metadata.log.dir') || (others.length > 0 && forced.length === 0)) {
-    node.set('metadata.log.dir', directory)
-  }
+  const mayBeSetInFile = userMounts.length > 0 && forced.length === 0
+  if (node.get('metadata.log.dir') || mayBeSetInFile) node.set('metadata.log.dir', directory)
 }
 
-function reserveName(names: Set<string>, wanted: string): string {
-  let name = wanted
+/** Whether the mount is a usual place for data, an old directory, or a data folder inside one. */
+function holdsData({ target }: Mount, oldPaths: readonly string[]): boolean {
+  if (DATA_MOUNTS.some((pattern) => pattern.test(target))) return true
+  return oldPaths.some((directory) => {
+    if (!contains(directory, target)) return false
+    const isDirectoryItself = contains(target, directory)
+    return isDirectoryItself || DATA_FOLDER.test(target)
+  })
+}
+
+/** Mounts a volume for Samsa's data where the user has mounted nothing, and returns its path. */
+function addDataVolume(
+  node: Replacement,
+  userPaths: readonly string[],
+  names: Set<string>,
+): string {
+  const isFree = (directory: string) => !userPaths.some((taken) => contains(directory, taken))
+  const preferred = NEW_DIRECTORIES.find(isFree) ?? PRIVATE_DIRECTORY
+  const target = isHandedOver(node, preferred) ? PRIVATE_DIRECTORY : preferred
+  if (replicasOf(node.service) > 1) {
+    // Replicas cannot share a data directory, so each gets an anonymous volume.
+    node.mounts.push({ type: 'volume', target })
+  } else {
+    // The name does not follow a move to the private path, so an existing volume stays in use.
+    node.dataVolume = reserveName(node, preferred, names)
+    node.mounts.push({ type: 'volume', source: node.dataVolume, target })
+  }
+  return target
+}
+
+/** Returns an unused name for the node's volume at a path, and adds it to `names`. */
+function reserveName(node: Replacement, target: string, names: Set<string>): string {
+  let name = `samsa-${node.name}${target.replaceAll(/\W+/g, '-')}`
   while (names.has(name)) name += '-new'
   names.add(name)
   return name
@@ -80,12 +102,17 @@ function reserveName(names: Set<string>, wanted: string): string {
  * an anonymous volume, Compose gives it the volume that the previous container had at that path.
  */
 function isHandedOver({ service, family }: Replacement, directory: string): boolean {
-  const declared = service.build ? undefined : family.declaredVolumes
-  if (declared === undefined || declared.includes(directory)) return true
-  const old = service.volumes?.find(({ target }) => target === directory)
-  return old !== undefined && (old.source === undefined || replicasOf(service) > 1)
+  // An unknown image may declare an anonymous volume at any path.
+  if (service.build || family.declaredVolumes === undefined) return true
+  if (family.declaredVolumes.includes(directory)) return true
+  const oldMount = service.volumes?.find(({ target }) => target === directory)
+  if (oldMount === undefined) return false
+  const isOldAnonymous = oldMount.source === undefined
+  const isNewAnonymous = replicasOf(service) > 1
+  return isOldAnonymous || isNewAnonymous
 }
 
+/** Returns the directories that the user's own command passes to the broker. */
 function forcedDirectories({ keepsCommand, service, variables }: Replacement): string[] {
   if (!keepsCommand) return []
   const line = expandVariables(commandLineOf(service), variables)
@@ -101,24 +128,27 @@ function checkForcedDirectory(node: Replacement, directory: string): void {
   throw new StartFailure(wrapText(message).join('\n'), EXIT_FAILURE)
 }
 
-function problemWith(
-  { service, mounts, keptMounts }: Replacement,
-  directory: string,
-): string | undefined {
+/** Returns the clause that says why Samsa must not use a directory, or undefined if it may. */
+function problemWith(node: Replacement, directory: string): string | undefined {
+  const { service, mounts, keptMounts } = node
   const mount = mountOf([...mounts, ...keptMounts], directory)
   if (mount === undefined) {
-    const isUnknown = service.volumes_from || (directory.startsWith('$') && keptMounts.length > 0)
-    return isUnknown ? "which may hold the old broker's data" : undefined
+    // A variable that only the container expands, or another service's mount, can lead anywhere.
+    const mayExpandToMount = directory.startsWith('$') && keptMounts.length > 0
+    return mayExpandToMount || service.volumes_from
+      ? "which may hold the old broker's data"
+      : undefined
   }
-  if (keptMounts.includes(mount))
-    return mount.source && "so Samsa would write to the old broker's data"
-  return isRoot(service.user) || WRITABLE_FOLDERS.includes(mount.target)
-    ? undefined
-    : 'to which Samsa cannot write'
+  if (keptMounts.includes(mount)) {
+    const isAnonymous = mount.source === undefined
+    return isAnonymous ? undefined : "so Samsa would write to the old broker's data"
+  }
+  const isWritable = isRoot(service.user) || WRITABLE_FOLDERS.includes(mount.target)
+  return isWritable ? undefined : 'to which Samsa cannot write'
 }
 
 /** Call this when the node's mounts are complete. */
-function warnOfHiddenFiles(node: Replacement, old: readonly Mount[]): void {
+function warnOfHiddenFiles(node: Replacement, dataMounts: readonly Mount[]): void {
   const { service, keepsCommand, mounts, keptMounts } = node
   const text = [
     keepsCommand ? commandLineOf(service) : '',
@@ -126,7 +156,7 @@ function warnOfHiddenFiles(node: Replacement, old: readonly Mount[]): void {
   ].join(' ')
   const hidden = [...new Set(text.match(USER_FILES))].filter((file) => {
     const target = mountOf([...mounts, ...keptMounts], file)?.target
-    return old.some((mount) => mount.target === target)
+    return dataMounts.some((mount) => mount.target === target)
   })
   if (hidden.length === 0) return
   node.warnings.push(
@@ -135,14 +165,17 @@ function warnOfHiddenFiles(node: Replacement, old: readonly Mount[]): void {
 }
 
 /** Bitnami's data folder can also hold server.properties and certificates. */
-function keepBitnamiConfig(fs: FileSystem, node: Replacement, old: readonly Mount[]): void {
-  const folder = old.find(({ type, target }) => type === 'bind' && contains(target, BITNAMI_CONFIG))
+function keepBitnamiConfig(fs: FileSystem, node: Replacement, dataMounts: readonly Mount[]): void {
+  const folder = dataMounts.find(
+    ({ type, target }) => type === 'bind' && contains(target, BITNAMI_CONFIG),
+  )
   if (folder?.source === undefined) return
   const source = path.join(folder.source, path.posix.relative(folder.target, BITNAMI_CONFIG))
   try {
     if (fs.stat(source) === undefined) return
   } catch {
-    return void node.warnings.push(`Cannot read ${source}, so Samsa does not use the files in it.`)
+    node.warnings.push(`Cannot read ${source}, so Samsa does not use the files in it.`)
+    return
   }
   node.mounts.push({ type: 'bind', source, target: BITNAMI_CONFIG, read_only: true })
 }

@@ -1,5 +1,6 @@
 // Handles the services that find Kafka through ZooKeeper, where Samsa's brokers do not register.
-import { DEFAULT_LISTENERS, hostOf, zooKeeperKeys } from './clusters.ts'
+import { hostOf, zooKeeperKeys } from './cluster-members.ts'
+import { DEFAULT_LISTENERS } from './clusters.ts'
 import { listOf, type Project, type Service, serviceNameOf } from './project.ts'
 import type { Replacement } from './replacement.ts'
 
