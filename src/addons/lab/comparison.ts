@@ -1,5 +1,5 @@
 // Describes the differences between two runs that branched from the same history.
-import { controllerOf, countInLogs, hasLostResponse } from './conditions.ts'
+import { controllerOf, countInLogs, hasLostResponse } from './cluster-facts.ts'
 import { t, translated } from './language.ts'
 import { hasCopy, isLost } from './loss.ts'
 import {

@@ -1,6 +1,7 @@
 // Parses the `do:` lines of lessons into actions. docs/reference/lesson-files.md lists them.
 import { type Action, type NodeAction, DEFAULT_POLL_SETTINGS } from './acts.ts'
-import { controllerOf, copiesOf, holds, isProduceResponse } from './conditions.ts'
+import { controllerOf, copiesOf, isProduceResponse } from './cluster-facts.ts'
+import { holds } from './conditions.ts'
 import { consumersOf, groupsIn, offsetsPartitionOf, isAlive } from './group-facts.ts'
 import { standardAction } from './old-spellings.ts'
 import { SEEK_TARGET, timeOfDay } from './seek.ts'

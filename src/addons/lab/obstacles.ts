@@ -1,6 +1,7 @@
 // Explains why a step's check is still false although the learner has acted.
 import { checkText } from './check-text.ts'
-import { countInLogs, holds } from './conditions.ts'
+import { countInLogs } from './cluster-facts.ts'
+import { holds } from './conditions.ts'
 import { consumersOf, leadersLog } from './group-facts.ts'
 import { t } from './language.ts'
 import { valuesIn } from './near-miss.ts'

@@ -3,7 +3,7 @@
 import { isAborted } from './aborted.ts'
 import { type Action, describeAction } from './acts.ts'
 import { type Concepts, EVERYTHING, showsLog } from './concepts.ts'
-import { controllerOf } from './conditions.ts'
+import { controllerOf } from './cluster-facts.ts'
 import type { LabEvent } from './events.ts'
 import {
   processingStatusOf,

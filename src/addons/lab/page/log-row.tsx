@@ -10,7 +10,7 @@ import {
   segmentFileName,
   topicSetting,
 } from '../cleanup.ts'
-import { hasLostResponse } from '../conditions.ts'
+import { hasLostResponse } from '../cluster-facts.ts'
 import { isSuperseded } from '../divergence.ts'
 import { groupsIn } from '../group-facts.ts'
 import { t } from '../language.ts'

@@ -1,7 +1,7 @@
 // Renders a lane for each node, with its state and its logs.
 import type { Action } from '../acts.ts'
 import { showsLog, showsNode } from '../concepts.ts'
-import { controllerOf } from '../conditions.ts'
+import { controllerOf } from '../cluster-facts.ts'
 import { groupsIn, offsetsPartitionOf } from '../group-facts.ts'
 import { t } from '../language.ts'
 import { type Focus, type Room, rowOf } from '../partition-rows.ts'

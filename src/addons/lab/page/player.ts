@@ -2,7 +2,7 @@
 // a run continues that run. An action at an earlier time branches a new run, and both are shown
 // side by side.
 import type { Action, RecordedAction } from '../acts.ts'
-import { isProduceResponse } from '../conditions.ts'
+import { isProduceResponse } from '../cluster-facts.ts'
 import type { LabEvent, Setup } from '../events.ts'
 import { actOf } from '../instructions.ts'
 import type { Step } from '../lesson.ts'

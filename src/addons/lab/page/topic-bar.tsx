@@ -1,7 +1,7 @@
 // Admin controls for creating topics and changing topic and broker configuration at runtime.
 import { useRef, useState } from 'preact/hooks'
 import { type Action, MAX_PARTITIONS } from '../acts.ts'
-import { partitionsOf } from '../conditions.ts'
+import { partitionsOf } from '../cluster-facts.ts'
 import { t } from '../language.ts'
 import type { View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
