@@ -88,7 +88,9 @@ export async function discoverClusterId(deps: ClusterIdDeps): Promise<Uuid | und
   }
   if (isDenied) {
     // With the stand-in for ZooKeeper, every start asks for the ID.
-    const formatting = isStandIn ? '' : " Or set samsa.cluster.id here to the cluster's ID."
+    const formatting = isStandIn
+      ? ''
+      : " If it has a CLUSTER_ACTION ACL, you can instead set samsa.cluster.id to the cluster's ID."
     throw new StartFailure(
       `Cannot format the new metadata directory ${config.metadataDirectory}, because a ` +
         'controller denied the request for the cluster ID (CLUSTER_AUTHORIZATION_FAILED), which ' +
