@@ -29,6 +29,15 @@ interface LastInput {
   readonly received: readonly Receipt[]
 }
 
+/** The topics that a consumer may have written to since its last input was written. */
+interface Outputs {
+  readonly topics: readonly string[]
+  /** Those of the topics that neither the test nor a consumer reads. */
+  readonly unread: readonly string[]
+  /** Whether any of the topics has a reader. */
+  readonly isPassedOn: boolean
+}
+
 /** Returns the consumers that may not have passed on the last record that they received. */
 export function quietStops(survey: Survey, readings: readonly Reading[], goal: string): Stop[] {
   const quiet = lastInputsOf(readings).filter((input) => !hasCertainOutput(survey, input))
@@ -62,33 +71,38 @@ function hasCertainOutput(survey: Survey, { consumer, record }: LastInput): bool
  * that of any consumer that had a record by then.
  */
 function stopsOfTopic(survey: Survey, inputs: readonly LastInput[], goal: string): Stop[] {
-  const { consumer, record } = inputs[0]!
-  const outputTopics = survey
+  const outputs = outputsAfter(survey, inputs[0]!, goal)
+  if (outputs.isPassedOn) {
+    // Only more consumers than outputs show that one of them was quiet.
+    return inputs.length > outputs.topics.length ? [quietStop(survey, inputs, outputs)] : []
+  }
+  const givenUp = inputs.flatMap((input) => givenUpStop(survey, input) ?? [])
+  return givenUp.length > 0 ? givenUp : [quietStop(survey, inputs, outputs)]
+}
+
+function outputsAfter(survey: Survey, { consumer, record }: LastInput, goal: string): Outputs {
+  const topics = survey
     .outputsOf(consumer, record.write.at)
     .map(({ topic }) => topic)
     .filter((topic) => topic !== record.topic)
-  const unread = outputTopics.filter((topic) => topic !== goal && !isRead(survey, topic))
+  const unread = topics.filter((topic) => topic !== goal && !isRead(survey, topic))
+  return { topics, unread, isPassedOn: unread.length < topics.length }
+}
 
-  const isPassedOn = unread.length < outputTopics.length
-  if (isPassedOn) {
-    // Only more consumers than outputs show that one of them was quiet.
-    if (outputTopics.length >= inputs.length) return []
-  } else {
-    const givenUp = inputs.flatMap((input) => givenUpStop(survey, input) ?? [])
-    if (givenUp.length > 0) return givenUp
-  }
-
+function quietStop(survey: Survey, inputs: readonly LastInput[], outputs: Outputs): Stop {
+  const { record } = inputs[0]!
+  const { topics, unread, isPassedOn } = outputs
   const sentences = receivedSentences(survey, inputs)
-  if (outputTopics.length > 0) {
+  if (topics.length > 0) {
     const ending = isPassedOn ? '' : ', which no consumer reads'
-    sentences.push(`Since then, clients wrote to ${names(outputTopics)}${ending}.`)
+    sentences.push(`Since then, clients wrote to ${names(topics)}${ending}.`)
   } else if (hasNobodyWrittenSince(survey, record)) {
     const age = durationText(survey.now - record.last!.at)
     sentences.push(`In the ${age} since, no client has written.`)
   }
-  const mayBeHeld = inputs.some((input) => isKafkaStreams(input.consumer))
+  const mayBeHeld = inputs.some(({ consumer }) => isKafkaStreams(consumer))
   const guess = whyQuiet(mayBeHeld, unread)
-  return [{ fact: sentences.join(' '), guess, mayBeHeld, record, rank: 'usual', unread }]
+  return { fact: sentences.join(' '), guess, mayBeHeld, record, rank: 'usual', unread }
 }
 
 function isRead(survey: Survey, topic: string): boolean {

@@ -72,22 +72,30 @@ function placesIn(
 ): Stop[] {
   const troubles = allTroubles.flatMap((one) => troubleIn(survey, readings, goal, one) ?? [])
   const untroubled = untroubledOnRoute(survey, readings, goal, troubles)
-  let places = [...troubles, ...otherPlaces(survey, untroubled, goal)]
-
-  // If records get through, a usual stop matters only if it concerns a later record.
+  const found = [...troubles, ...otherPlaces(survey, untroubled, goal)]
   const mismatch = mismatchOf(survey, goal)
-  if (mismatch !== undefined)
-    places = places.filter((place) => isUnusual(place) || isAfterLastArrival(survey, goal, place))
+  const places =
+    mismatch === undefined ? found : found.filter((one) => mattersAfterArrival(survey, goal, one))
 
   // Something unusual explains the usual stops, unless it may concern another record.
   const isExplained = (followsOneRecord(survey) ? places : troubles).some(isUnusual)
-  if (isExplained) places = places.filter(isUnusual)
+  const shown = isExplained ? places.filter(isUnusual) : places
+  if (mismatch === undefined) return shown
 
-  if (mismatch === undefined) return places
-  if (goal.nearMiss === undefined) return isExplained ? places : [...places, mismatch]
-  // Beside a consumer that keeps failing, a near miss is probably an earlier state of the record.
-  const keepsFailing = troubles.some(({ rank }) => rank === 'broken')
-  return keepsFailing ? places : [...places, mismatch]
+  const isMismatchExplained = goal.nearMiss === undefined ? isExplained : explainsNearMiss(troubles)
+  return isMismatchExplained ? shown : [...shown, mismatch]
+}
+
+/** If records get through, a usual stop matters only if it concerns a later record. */
+function mattersAfterArrival({ writes }: Survey, goal: TopicGoal, place: Stop): boolean {
+  if (isUnusual(place)) return true
+  const lastWriteAt = (topic = ''): number => writes.get(topic)?.at(-1)?.at ?? -Infinity
+  return lastWriteAt(place.record?.topic) > lastWriteAt(goal.topic)
+}
+
+/** If a consumer keeps failing, a near miss is probably an earlier state of the record. */
+function explainsNearMiss(troubles: readonly Stop[]): boolean {
+  return troubles.some(({ rank }) => rank === 'broken')
 }
 
 /** Returns the trouble if it affects the records of this survey, which may be that of a trail. */
@@ -141,11 +149,6 @@ function otherPlaces(survey: Survey, readings: readonly Reading[], goal: TopicGo
 /** Includes the rank 'broken'. */
 function isUnusual({ rank }: Stop): boolean {
   return rank !== 'usual'
-}
-
-function isAfterLastArrival({ writes }: Survey, goal: TopicGoal, { record }: Stop): boolean {
-  const lastWriteAt = (topic = ''): number => writes.get(topic)?.at(-1)?.at ?? -Infinity
-  return lastWriteAt(record?.topic) > lastWriteAt(goal.topic)
 }
 
 /** Whether the survey is that of a trail, or the first topic has had only one record. */
