@@ -7,7 +7,7 @@ import { matcher } from '../../../testing/hazards/spared-readers.ts'
 import { notice } from '../../shared/notice.ts'
 import type { ChaosPlan } from './chaos-options.ts'
 import type { ChaosSummary } from './chaos-rounds.ts'
-import { hasTried, type RoundResult } from './round-result.ts'
+import { type FailedTest, hasTried, type RoundResult } from './round-result.ts'
 import { OUTCOME_WORDS } from './round-text.ts'
 import type { Detail } from './screen.ts'
 import { flagText } from './suggestions-text.ts'
@@ -16,32 +16,36 @@ export interface SummaryOptions extends ChaosSummary {
   readonly plan?: ChaosPlan | undefined
 }
 
-/** Omits the options that the lines `above` have suggested. */
+/** `above` has the lines of the rounds. */
 export function outputText(
-  { outputWarnings, plan }: SummaryOptions,
+  options: SummaryOptions,
   detail: Detail,
   above: readonly string[],
 ): string {
-  if (outputWarnings.length === 0) return ''
   const textColumns = TERMINAL_COLUMNS - row('', '').length
-  const items = outputWarnings.map(({ round, message }) =>
+  const items = options.outputWarnings.map(({ round, message }) =>
     wrapText(printable(message), textColumns)
       .map((line, i) => row(i === 0 ? round : '', line))
       .join('\n'),
   )
+  const flags = mayRepeatFlags(options, above)
+  return (
+    section('Warning: hazards changed what the application wrote', items, detail) +
+    section("If these are copies that the topic's consumers tolerate, add:", flags, detail)
+  )
+}
+
+/** Omits the options that the user has passed, or that the lines `above` have suggested. */
+function mayRepeatFlags(
+  { outputWarnings, plan }: SummaryOptions,
+  above: readonly string[],
+): string[] {
   const isDeclared = matcher(plan?.output.mayRepeat)
   const flags = outputWarnings
     .filter(({ mayBeCopies, topic }) => mayBeCopies && !isDeclared(topic))
     .map(({ topic }) => `  ${flagText('--may-repeat', topic)}`)
     .filter((flag) => !above.some((line) => line.endsWith(flag)))
-  return (
-    section('Warning: hazards changed what the application wrote', items, detail) +
-    section(
-      "If these are copies that the topic's consumers tolerate, add:",
-      [...new Set(flags)],
-      detail,
-    )
-  )
+  return [...new Set(flags)]
 }
 
 export function acceptanceText({ accepted }: ChaosSummary, detail: Detail): string {
@@ -63,11 +67,7 @@ export function acceptanceText({ accepted }: ChaosSummary, detail: Detail): stri
 
 /** `results` has only the hazard rounds. */
 export function totalsText(results: readonly RoundResult[], { accepted }: ChaosSummary): string {
-  const counts = Object.entries(OUTCOME_WORDS).flatMap(([outcome, word]) => {
-    const count = results.filter((result) => result.outcome === outcome).length
-    return count === 0 ? [] : [`${count} ${word.toLowerCase()}`]
-  })
-  const total = `${plural(results.length, 'hazard round')}: ${counts.join(', ')}.`
+  const total = roundCountsText(results)
   if (!hasTried(results)) {
     const hasFired = results.some(({ attempts }) => attempts.some(({ fired }) => fired > 0))
     return notice(
@@ -75,26 +75,44 @@ export function totalsText(results: readonly RoundResult[], { accepted }: ChaosS
     )
   }
 
-  const failed = results
-    .filter(({ outcome }) => outcome === 'failed')
-    .flatMap(({ failedTests = [] }) => failedTests)
-    .filter((test) => !test.accepted)
-  if (failed.length === 0) return notice(total)
+  const { broken, changed } = unacceptedTests(results)
+  if (broken.length === 0 && changed.length === 0) return notice(total)
 
-  // A test that broke in any round counts only as broken.
-  const broken = new Set(
-    failed.filter(({ verdict }) => verdict === 'broke').map(({ name }) => name),
-  )
-  const changed = failed.filter(({ name }) => !broken.has(name))
-  const changedCount = new Set(changed.map(({ name }) => name)).size
-  const verdicts: string[] = []
-  if (broken.size > 0) verdicts.push(`${plural(broken.size, 'test')} broke`)
-  if (changedCount > 0) verdicts.push(`${plural(changedCount, 'test')} changed`)
   const canAccept = changed.some(({ cannotAccept }) => !cannotAccept)
   const hint =
     'Review each CHANGED test: it has found a bug, or is stricter than Kafka allows. ' +
     `If it is too strict, --accept adds it to ${accepted.file}.`
-  return (canAccept ? notice(hint) : '') + notice(`${total} ${verdicts.join(', ')}.`)
+  return (canAccept ? notice(hint) : '') + notice(`${total} ${testCountsText(broken, changed)}`)
+}
+
+/** A test that broke in any round counts only as broken. A name can occur once for each round. */
+function unacceptedTests(
+  results: readonly RoundResult[],
+): Record<'broken' | 'changed', FailedTest[]> {
+  const failed = results
+    .filter(({ outcome }) => outcome === 'failed')
+    .flatMap(({ failedTests = [] }) => failedTests)
+    .filter((test) => !test.accepted)
+  const broken = failed.filter(({ verdict }) => verdict === 'broke')
+  const brokenNames = new Set(broken.map(({ name }) => name))
+  return { broken, changed: failed.filter(({ name }) => !brokenNames.has(name)) }
+}
+
+function roundCountsText(results: readonly RoundResult[]): string {
+  const counts = Object.entries(OUTCOME_WORDS).flatMap(([outcome, word]) => {
+    const count = results.filter((result) => result.outcome === outcome).length
+    return count === 0 ? [] : [`${count} ${word.toLowerCase()}`]
+  })
+  return `${plural(results.length, 'hazard round')}: ${counts.join(', ')}.`
+}
+
+function testCountsText(broken: readonly FailedTest[], changed: readonly FailedTest[]): string {
+  const countText = (tests: readonly FailedTest[]): string =>
+    plural(new Set(tests.map(({ name }) => name)).size, 'test')
+  const counts: string[] = []
+  if (broken.length > 0) counts.push(`${countText(broken)} broke`)
+  if (changed.length > 0) counts.push(`${countText(changed)} changed`)
+  return `${counts.join(', ')}.`
 }
 
 /** Returns a heading with its list, or '' if there are no items. */
