@@ -33,80 +33,83 @@ const CONSUMER_STATES: Readonly<Record<string, string>> = {
 }
 
 const GROUP_CONDITIONS: readonly Condition[] = [
-  group('has (\\d+) members?( or more)?', (view, name, count, more) =>
-    matchesCount(Object.keys(view.groups.get(name)?.members ?? {}).length, count, more),
+  groupCondition('has (\\d+) members?( or more)?', (view, group, count, more) =>
+    matchesCount(Object.keys(view.groups.get(group)?.members ?? {}).length, count, more),
   ),
-  group('has (\\d+) running consumers?( or more)?', (view, name, count, more) =>
-    matchesCount(consumersOf(view, name).filter(isAlive).length, count, more),
+  groupCondition('has (\\d+) running consumers?( or more)?', (view, group, count, more) =>
+    matchesCount(consumersOf(view, group).filter(isAlive).length, count, more),
   ),
-  group('has only live members', (view, name) => {
-    const living = new Set(consumersOf(view, name).flatMap((one) => (isAlive(one) ? one.name : [])))
-    const members = Object.keys(view.groups.get(name)?.members ?? {})
-    return members.length > 0 && members.every((member) => living.has(member))
-  }),
-  group('has finished rebalancing', hasRebalanced),
-  group('has a new coordinator', (view, name) => {
-    const { epoch = 0, leader = -1 } = offsetsPartitionOf(view, name) ?? {}
+  groupCondition('has only live members', hasOnlyLiveMembers),
+  groupCondition('has finished rebalancing', hasRebalanced),
+  groupCondition('has a new coordinator', (view, group) => {
+    const { epoch = 0, leader = -1 } = offsetsPartitionOf(view, group) ?? {}
     return epoch > 0 && view.nodes.get(String(leader))?.state === 'running'
   }),
   defineCondition(
     `(?:group|application) ${NAME} has read "(.+?)"( twice)?`,
-    (view, name, value, twice) => {
-      const seen = consumersOf(view, name).flatMap((one) => one.seen)
+    (view, group, value, twice) => {
+      const seen = consumersOf(view, group).flatMap((one) => one.seen)
       return seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2)
     },
   ),
-  group('has not read "(.+?)"', (view, name, value) =>
-    consumersOf(view, name).every(({ seen }) => !seen.includes(value)),
+  groupCondition('has not read "(.+?)"', (view, group, value) =>
+    consumersOf(view, group).every(({ seen }) => !seen.includes(value)),
   ),
-  group('has a lag of (\\d+) or more', (view, name, count) => lagOf(view, name) >= Number(count)),
-  group(
+  groupCondition(
+    'has a lag of (\\d+) or more',
+    (view, group, count) => lagOf(view, group) >= Number(count),
+  ),
+  groupCondition(
     'has a lag of (\\d+) or less',
-    (view, name, count) => lagsOf(view, name).size > 0 && lagOf(view, name) <= Number(count),
+    (view, group, count) => lagsOf(view, group).size > 0 && lagOf(view, group) <= Number(count),
   ),
-  group('has a lag of (\\d+) or more in one partition', (view, name, count) =>
-    [...lagsOf(view, name).values()].some((lag) => lag >= Number(count)),
+  groupCondition('has a lag of (\\d+) or more in one partition', (view, group, count) =>
+    [...lagsOf(view, group).values()].some((lag) => lag >= Number(count)),
   ),
-  group(
+  groupCondition(
     'has processed (\\d+) records? or more',
-    (view, name, count) => outcomeOf(view, name).done >= Number(count),
+    (view, group, count) => outcomeOf(view, group).done >= Number(count),
   ),
-  group('has processed a duplicate', (view, name) => outcomeOf(view, name).twice > 0),
-  group('has skipped a record', (view, name) => outcomeOf(view, name).missed > 0),
-  group('has processed a key out of order', (view, name) => outcomeOf(view, name).overtaken > 0),
-  group(
+  groupCondition('has processed a duplicate', (view, group) => outcomeOf(view, group).twice > 0),
+  groupCondition('has skipped a record', (view, group) => outcomeOf(view, group).missed > 0),
+  groupCondition(
+    'has processed a key out of order',
+    (view, group) => outcomeOf(view, group).overtaken > 0,
+  ),
+  groupCondition(
     'has processed (\\d+) records? (?:beyond its committed offset|without a commit)',
-    (view, name, count) => outcomeOf(view, name).ahead >= Number(count),
+    (view, group, count) => outcomeOf(view, group).ahead >= Number(count),
   ),
-  group(
+  groupCondition(
     'has committed (\\d+) unprocessed records?',
-    (view, name, count) => outcomeOf(view, name).owed >= Number(count),
+    (view, group, count) => outcomeOf(view, group).owed >= Number(count),
   ),
-  group('has committed all processed records', (view, name) => {
-    const { done, ahead } = outcomeOf(view, name)
+  groupCondition('has committed all processed records', (view, group) => {
+    const { done, ahead } = outcomeOf(view, group)
     return done > 0 && ahead === 0
   }),
-  group('had a commit rejected', (view, name) =>
-    consumersOf(view, name).some(({ refusedCommits = 0 }) => refusedCommits > 0),
+  groupCondition('had a commit rejected', (view, group) =>
+    consumersOf(view, group).some(({ refusedCommits = 0 }) => refusedCommits > 0),
   ),
-  group('had its offsets reset', (view, name) =>
-    [...view.requests.values()].some((one) => one.group === name && one.state === 'done'),
+  groupCondition('had its offsets reset', (view, group) =>
+    [...view.requests.values()].some((one) => one.group === group && one.state === 'done'),
   ),
-  group(
+  groupCondition(
     `has committed offset (\\d+) in ${PARTITION}`,
-    (view, name, offset, partition) => view.offsets.get(`${name}/${partition}`) === Number(offset),
+    (view, group, offset, partition) =>
+      view.offsets.get(`${group}/${partition}`) === Number(offset),
   ),
-  group(
+  groupCondition(
     `has committed offset (\\d+) or later in ${PARTITION}`,
-    (view, name, offset, partition) =>
-      (view.offsets.get(`${name}/${partition}`) ?? 0) >= Number(offset),
+    (view, group, offset, partition) =>
+      (view.offsets.get(`${group}/${partition}`) ?? 0) >= Number(offset),
   ),
-  group(`${EXCEEDED_POLL_INTERVAL} (\\d+) times?`, (view, name, count) => {
-    const times = consumersOf(view, name).reduce((sum, { overruns = 0 }) => sum + overruns, 0)
+  groupCondition(`${EXCEEDED_POLL_INTERVAL} (\\d+) times?`, (view, group, count) => {
+    const times = consumersOf(view, group).reduce((sum, { overruns = 0 }) => sum + overruns, 0)
     return times >= Number(count)
   }),
-  group(`has (\\d+) consumers that ${EXCEEDED_POLL_INTERVAL}`, (view, name, count) => {
-    const slow = consumersOf(view, name).filter(({ overruns = 0 }) => overruns > 0)
+  groupCondition(`has (\\d+) consumers that ${EXCEEDED_POLL_INTERVAL}`, (view, group, count) => {
+    const slow = consumersOf(view, group).filter(({ overruns = 0 }) => overruns > 0)
     return slow.length >= Number(count)
   }),
 ]
@@ -149,21 +152,8 @@ const CONSUMER_CONDITIONS: readonly Condition[] = [
   anyConsumer('has done a seek out of range', ({ seeks = {} }) =>
     Object.values(seeks).some(({ resetTo }) => resetTo !== undefined),
   ),
-  liveConsumer('is at the log end', ({ reads }, view) => {
-    const places = Object.entries(reads)
-    const isAtEnd = ([name, next]: [string, number]): boolean => {
-      const log = leadersLog(view, name)
-      return log !== undefined && next >= log.highWatermark
-    }
-    return places.length > 0 && places.every(isAtEnd)
-  }),
-  liveConsumer('waits for a transaction', ({ reads, settings, state }, view) => {
-    const waits = Object.keys(reads).some((name) => {
-      const log = leadersLog(view, name)
-      return log !== undefined && log.lastStable < log.highWatermark
-    })
-    return waits && state === 'reading' && settings?.onlyCommitted === true
-  }),
+  liveConsumer('is at the log end', isAtLogEnd),
+  liveConsumer('waits for a transaction', waitsForTransaction),
   defineCondition(`${NAME} has read "(.+?)"( twice)?`, (view, consumer, value, twice) => {
     const client = [...view.clients.values()].find(({ name }) => name === consumer)
     const times = client?.seen.filter((seen) => seen === value).length ?? 0
@@ -203,7 +193,7 @@ export const CLIENT_CONDITIONS: readonly Condition[] = [
   ...APPLICATION_CONDITIONS,
 ]
 
-function group(text: string, test: Test): Condition {
+function groupCondition(text: string, test: Test): Condition {
   return defineCondition(`group ${NAME} ${text}`, test)
 }
 
@@ -226,18 +216,46 @@ function everyLiveConsumer(text: string, test: ConsumerTest): Condition {
   })
 }
 
+function hasOnlyLiveMembers(view: View, group: string): boolean {
+  const living = consumersOf(view, group).filter(isAlive)
+  const members = Object.keys(view.groups.get(group)?.members ?? {})
+  return members.length > 0 && members.every((member) => living.some(({ name }) => name === member))
+}
+
 /** Returns whether all running consumers have joined, and read even shares of all partitions. */
 function hasRebalanced(view: View, group: string): boolean {
   const living = consumersOf(view, group).filter(isAlive)
-  const members = view.groups.get(group)?.members ?? {}
-  const read = living.flatMap(({ reads }) => Object.keys(reads))
-  const topics = new Set(read.flatMap((name) => view.partitions.get(name)?.topic ?? []))
-  const count = [...topics].flatMap((topic) => partitionsOf(view, topic)).length
-  const readsItsShare = ({ name, reads }: ClientRow): boolean => {
-    const { length } = Object.keys(reads)
-    return members[name]?.length === length && Math.abs(length - count / living.length) < 1
-  }
-  return count > 0 && new Set(read).size === count && living.every(readsItsShare)
+  const readPartitions = new Set(living.flatMap(({ reads }) => Object.keys(reads)))
+  const topics = new Set(
+    [...readPartitions].flatMap((partition) => view.partitions.get(partition)?.topic ?? []),
+  )
+  const partitionCount = [...topics].flatMap((topic) => partitionsOf(view, topic)).length
+  if (partitionCount === 0 || readPartitions.size !== partitionCount) return false
+
+  const assignments = view.groups.get(group)?.members ?? {}
+  const evenShare = partitionCount / living.length
+  return living.every(({ name, reads }) => {
+    const share = Object.keys(reads).length
+    const readsItsAssignment = assignments[name]?.length === share
+    return readsItsAssignment && Math.abs(share - evenShare) < 1
+  })
+}
+
+function isAtLogEnd({ reads }: ClientRow, view: View): boolean {
+  const positions = Object.entries(reads)
+  if (positions.length === 0) return false
+  return positions.every(([partition, position]) => {
+    const log = leadersLog(view, partition)
+    return log !== undefined && position >= log.highWatermark
+  })
+}
+
+function waitsForTransaction({ reads, settings, state }: ClientRow, view: View): boolean {
+  if (state !== 'reading' || settings?.onlyCommitted !== true) return false
+  return Object.keys(reads).some((partition) => {
+    const log = leadersLog(view, partition)
+    return log !== undefined && log.lastStable < log.highWatermark
+  })
 }
 
 /** Compares timestamps, because a seek finds only the first of the records that share one. */
