@@ -170,9 +170,10 @@ const NOTICES: Partial<Record<FileFinding['code'], (partition: string) => string
 function gapNotice(partition: string, { first, last }: { first: number; last: number }): string {
   return (
     `${partition} has no records at offsets ${first} to ${last}, and no compaction there is\n` +
-    'recorded (--notes lists all gaps). That is normal if a follower or a mirror has\n' +
-    'copied a compacted log, or if the broker was compacting it just now or when it\n' +
-    'crashed. Otherwise a segment is lost: restore it from a replica or a backup.'
+    'recorded (--notes lists all gaps). That is normal if the topic is no longer\n' +
+    'compacted, if a compaction is running or was interrupted, or if the log was\n' +
+    'copied by a follower, a mirror or a move between log directories. Otherwise a\n' +
+    'segment is probably lost: restore it from a replica or a backup.'
   )
 }
 

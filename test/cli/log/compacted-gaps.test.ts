@@ -53,6 +53,11 @@ test('names a gap after the last one that compaction has left inside a segment',
   expect(out).toContain('t-0 has no records at offsets 4 to 5,')
 })
 
+test('does not claim a loss, because the checkpoint omits a topic that is no longer compacted', async () => {
+  const out = await verify(logOf([0, 2], [3], [6]), { partition: 1, offset: 9 })
+  expect(out.replaceAll('\n', ' ')).toMatch(/normal if .*no longer compacted.*probably lost/)
+})
+
 test('finds no problem in a gap that the checkpoint covers', async () => {
   const out = await verify(logOf([0], [1], [3]), { partition: 0, offset: 3 })
   expect(out).toMatch(/: no problems found .*\n$/)
