@@ -83,12 +83,16 @@ export async function startBrokerOn(
 ): Promise<RunningBroker> {
   const startedAt = host.clock.monotonic()
   const clock = stoppableClock(host.clock)
-  const env = createEnvironment({ ...host, clock }, options)
+  const life = new AbortController()
+  const env = createEnvironment({ ...host, clock, stopped: life.signal }, options)
   const components = new Components(({ name }, error) => {
     env.log.error(`failed to close ${name} cleanly: ${String(error)}`)
   })
   try {
-    await components.start([{ name: 'the clock', stop: clock.stop }])
+    await components.start([
+      { name: 'the clock', stop: clock.stop },
+      { name: 'the HTTP requests', stop: () => life.abort() },
+    ])
     const claimed = await claimNode(env, components)
     const broker = createBroker(env, claimed, components, options)
     addEndOfTickSteps(broker)

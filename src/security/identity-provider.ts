@@ -5,7 +5,16 @@ import { type CallResponse, callRest, type RestCall } from '../net/rest/call.ts'
 import type { ClientTls } from '../net/tls-network.ts'
 import { clientTls, type ReadFile } from './configured-stores.ts'
 
-export type Transport = Pick<WebAccess, 'network' | 'clock'>
+export interface Transport extends Pick<WebAccess, 'network' | 'clock'> {
+  /** Ends the open requests when their node has stopped. Their promises then never settle. */
+  readonly stopped?: AbortSignal | undefined
+}
+
+interface KeyLoader extends Pick<Transport, 'stopped'> {
+  readonly webAccess?: () => WebAccess
+  readonly log: Logger
+}
+
 export type Settings = ReadonlyMap<string, string>
 
 const REQUEST_TIMEOUT_MS = 10_000
@@ -17,7 +26,7 @@ const MAX_REDIRECTS = 20
  * it is tried last if there are any, and first otherwise.
  */
 export async function loadKeys(
-  { webAccess, log }: { readonly webAccess?: () => WebAccess; readonly log: Logger },
+  { webAccess, log, stopped }: KeyLoader,
   address: string,
   options: Settings,
   read: ReadFile,
@@ -29,12 +38,15 @@ export async function loadKeys(
   if (url.protocol === 'data:') return (await web.fetchText(address, REQUEST_TIMEOUT_MS)) ?? ''
   const settings = withJvmTruststore(options, web)
   const hasTlsSettings = [...settings.keys()].some((name) => name.startsWith('ssl.'))
-  const tryFetch = () => web.fetchText(address, REQUEST_TIMEOUT_MS).catch(() => undefined)
+  const tryFetch = () =>
+    unlessStopped(web.fetchText(address, REQUEST_TIMEOUT_MS, stopped), stopped).catch(
+      () => undefined,
+    )
   const fetched = hasTlsSettings ? undefined : await tryFetch()
   if (fetched !== undefined) return fetched
   try {
     const tls = { ...providerTls(settings, read), checksHost: true }
-    const { status, body } = await callProvider(web, url, { method: 'GET', tls })
+    const { status, body } = await callProvider({ ...web, stopped }, url, { method: 'GET', tls })
     if (status >= 300) throw new Error(`the server responded with HTTP status ${status}`)
     if (!body.trim().startsWith('{')) throw new Error('the response is not a JSON object')
     return body.trim()
@@ -59,14 +71,17 @@ export async function callProvider(
   const isSecure = url.protocol === 'https:'
   if (!isSecure && url.protocol !== 'http:') throw new Error(`unsupported scheme ${url.protocol}`)
   const host = url.hostname.replace(/^\[(.*)\]$/, '$1')
-  const response = await callRest(transport, {
+  const { stopped } = transport
+  const request = callRest(transport, {
     ...call,
     to: { host, port: Number(url.port || (isSecure ? 443 : 80)) },
     tls: isSecure ? call.tls : undefined,
     target: url.pathname + url.search,
     headers: { host: url.host, accept: '*/*', 'user-agent': 'samsa', ...call.headers },
     timeoutMs: REQUEST_TIMEOUT_MS,
-  }).catch((error: NodeJS.ErrnoException) => {
+    signal: stopped,
+  })
+  const response = await unlessStopped(request, stopped).catch((error: NodeJS.ErrnoException) => {
     const isUntrusted = /SELF_SIGNED|^UNABLE_TO_/.test(error.code ?? '')
     const hint = isUntrusted ? '. Check ssl.truststore.location in the login module' : ''
     // The message is empty if several addresses of the host have failed.
@@ -76,6 +91,16 @@ export async function callProvider(
   if (call.method !== 'GET' || status < 300 || status >= 400 || !location) return response
   if (redirects === MAX_REDIRECTS) throw new Error(`more than ${MAX_REDIRECTS} redirects`)
   return callProvider(transport, new URL(location, url), call, redirects + 1)
+}
+
+/** Drops the outcome of a request whose node has stopped, so that nothing is logged or retried. */
+function unlessStopped<Result>(request: Promise<Result>, stopped?: AbortSignal): Promise<Result> {
+  return new Promise((resolve) => {
+    const settle = (): void => {
+      if (stopped?.aborted !== true) resolve(request)
+    }
+    request.then(settle, settle)
+  })
 }
 
 /** Returns the TLS settings in a login module's options. Throws StoreError. */

@@ -26,6 +26,8 @@ import { scramClient, type ScramMechanism } from './scram.ts'
 export interface SaslClientContext {
   readonly clock: Clock
   readonly random: Random
+  /** Aborted when the node that owns the connections has stopped. */
+  readonly stopped?: AbortSignal
 }
 
 /** The correlation ID of all SASL requests. Java's clients reserve it for that purpose too. */

@@ -38,7 +38,8 @@ export function securedNetwork(
 ): Network {
   if (tls === undefined && login === undefined) return inner
   const source = login?.tokenSource
-  const nextToken = source && (() => source({ network: inner, clock: context.clock }))
+  const { clock, stopped } = context
+  const nextToken = source && (() => source({ network: inner, clock, stopped }))
   const open = (
     address: Address,
     events: SocketEvents,

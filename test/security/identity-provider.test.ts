@@ -3,10 +3,10 @@ import { generateKeyPairSync, sign } from 'node:crypto'
 import { once } from 'node:events'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import path from 'node:path'
 import { gzipSync } from 'node:zlib'
-import { beforeEach, expect, test } from 'vitest'
+import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
 import { connectClient } from '../../src/client/index.ts'
@@ -150,14 +150,12 @@ fullTest.each(['signed', 'unsigned'])('two nodes form a quorum with %s tokens', 
   expect(out).toContain('2 nodes are ready')
 })
 
-fullTest.each([
-  [NODE_OPTIONS, /token endpoint at http:..127.0.0.1:\d+.token failed.*ECONNREFUSED/],
-  ['clientId="a"', /cannot authenticate to other nodes.*client.secret is not set/],
-])('a node with the options %s reports why it has no token', async (options, message) => {
-  const settings = {
+/** Returns the settings of a broker that needs a token for its controller, which is not running. */
+async function loneBroker(tokenUrl: string): Promise<Record<string, string>> {
+  return {
     ...BETWEEN_NODES,
     ...keysAt('/keys'),
-    'sasl.oauthbearer.token.endpoint.url': `http://127.0.0.1:${await stablePort()}/token`,
+    'sasl.oauthbearer.token.endpoint.url': tokenUrl,
     'process.roles': 'broker',
     'node.id': '2',
     'samsa.cluster.id': 'AAAAAAAAQACAAAAAAAABAA',
@@ -165,7 +163,43 @@ fullTest.each([
     'controller.listener.names': 'CONTROLLER',
     'controller.quorum.voters': `1@127.0.0.1:${await stablePort()}`,
   }
+}
+
+fullTest.each([
+  [NODE_OPTIONS, /token endpoint at http:..127.0.0.1:\d+.token failed.*ECONNREFUSED/],
+  ['clientId="a"', /cannot authenticate to other nodes.*client.secret is not set/],
+])('a node with the options %s reports why it has no token', async (options, message) => {
+  const settings = await loneBroker(`http://127.0.0.1:${await stablePort()}/token`)
   expect((await start(['start'], options, settings, {}, message)).out).toMatch(message)
+})
+
+/** Starts a provider that accepts requests and never responds. */
+async function silentProvider() {
+  const server = createTcpServer((socket) => socket.on('error', () => undefined).resume())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => void server.close())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`
+  return { url, called: once(server, 'connection') }
+}
+
+const stopTest = test.skipIf(process.platform === 'win32')
+
+stopTest.each(['', TRUST])('a stop ends a JWKS download with the options %j', async (options) => {
+  const { url, called } = await silentProvider()
+  const broker = await start(BROKER, options, keysAt(url))
+  const login = logIn(broker).catch(() => 'disconnected')
+  await called
+  await broker.stop()
+  expect(broker.printed()).toMatch(/shut down completed\n$/)
+  expect(await login).toBe('disconnected')
+})
+
+stopTest("a stop ends the request for a node's own token", async () => {
+  const { url, called } = await silentProvider()
+  const node = await start(['start'], NODE_OPTIONS, await loneBroker(url), {}, /Waiting for/)
+  await called
+  await node.stop()
+  expect(node.printed()).toMatch(/Startup was interrupted .*\n$/)
 })
 
 fullTest('an unsigned token has the claims and the lifetime of the login module', async () => {

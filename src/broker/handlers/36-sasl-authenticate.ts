@@ -2,13 +2,13 @@
 import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
 import { handle } from './dispatch/handler.ts'
-import { failAuthentication } from './security/login.ts'
+import { authenticate, failAuthentication } from './security/login.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
 export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { authBytes }) => {
-  const { session } = context.connection
-  if (session?.isOpen !== false) {
+  const { node, connection } = context
+  if (connection.session?.isOpen !== false) {
     return {
       errorCode: errors.ILLEGAL_SASL_STATE,
       errorMessage: 'SaslAuthenticate request received after successful authentication',
@@ -16,7 +16,7 @@ export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { auth
     }
   }
   const later = context.defer()
-  session.authenticate(authBytes, (outcome) => {
+  authenticate(node, connection, authBytes, (outcome) => {
     if (outcome.kind === 'token') {
       const { token, sessionLifetimeMs } = outcome
       later.respond({

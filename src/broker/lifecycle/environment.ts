@@ -52,11 +52,16 @@ export interface BrokerEnvironment extends HostInterfaces {
    * components keep running.
    */
   readonly unexpected: (error: unknown) => void
+  /** Aborted when the node has stopped. It ends the requests to an OAuth identity provider. */
+  readonly stopped: AbortSignal
   /** Wraps a promise that depends on other nodes, so that it rejects if startup is aborted. */
   readonly abortable: <Result>(waited: Promise<Result>) => Promise<Result>
 }
 
-export function createEnvironment(host: HostInterfaces, options: BrokerOptions): BrokerEnvironment {
+export function createEnvironment(
+  host: HostInterfaces & Pick<BrokerEnvironment, 'stopped'>,
+  options: BrokerOptions,
+): BrokerEnvironment {
   const { clock } = host
   const { config, givenUp, telemetry } = options
   const log = new RootLogger(options.log)

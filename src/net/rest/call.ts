@@ -16,6 +16,8 @@ export interface RestCall {
   readonly headers?: OutgoingHttpHeaders
   readonly body?: Uint8Array | string | undefined
   readonly timeoutMs: number
+  /** Closes the connection and rejects the call. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export type CallResponse = Required<RestResponse> & { readonly location?: string | undefined }
@@ -33,9 +35,12 @@ export function callRest(
   const alarm = clock.at(clock.monotonic() + call.timeoutMs, () => {
     stream.destroy(new Error(`no response within ${call.timeoutMs} ms`))
   })
+  const abort = (): void => void stream.destroy(new Error('the request was aborted'))
   let cancelConnect: CancelConnect | void
   return new Promise<CallResponse>((resolve, reject) => {
     stream.on('error', reject)
+    if (call.signal?.aborted) return abort()
+    call.signal?.addEventListener('abort', abort)
     const connected: Parameters<Network['connect']>[2] = (result) => {
       if (isError(result)) return reject(result)
       stream.connected(result)
@@ -44,6 +49,7 @@ export function callRest(
     cancelConnect = network.connect(call.to, stream.events, connected, call.tls)
   }).finally(() => {
     alarm.cancel()
+    call.signal?.removeEventListener('abort', abort)
     if (cancelConnect) cancelConnect()
     stream.destroy()
   })

@@ -41,16 +41,20 @@ const connect = () => new RawLink(bench.clock, bench.network, { port: 9094 })
 
 /** Sends a token for `sub`, and returns while the broker is validating it. */
 function beginLogin(link, sub) {
+  link.sendRequest(SaslHandshake, 1, { mechanism: 'OAUTHBEARER' })
+  const sent = link.send(SaslAuthenticate, 2, { authBytes: tokenOf(sub) })
+  bench.settle()
+  expect(sent.response).toBeUndefined()
+  return sent
+}
+
+function tokenOf(sub) {
   const iat = Math.floor(bench.clock.now() / 1000)
   const text = [{ alg: 'EdDSA' }, { sub, iat, exp: iat + 100 }]
     .map((part) => Buffer.from(JSON.stringify(part)).toString('base64url'))
     .join('.')
   const token = `${text}.${sign(null, Buffer.from(text), privateKey).toString('base64url')}`
-  link.sendRequest(SaslHandshake, 1, { mechanism: 'OAUTHBEARER' })
-  const sent = link.send(SaslAuthenticate, 2, { authBytes: oauthBearerToken(token) })
-  bench.settle()
-  expect(sent.response).toBeUndefined()
-  return sent
+  return oauthBearerToken(token)
 }
 
 /** The signature is verified in Node's thread pool, so this waits without advancing the clock. */
@@ -89,4 +93,23 @@ test('a connection may close or time out while its token is validated', async ()
   await until(() => login.response !== undefined)
   expect(login.response.errorCode).toBe(errors.NONE)
   expect(abandoned.map(({ response }) => response)).toEqual([undefined, undefined])
+})
+
+test('a stopping broker disconnects a client whose token is being validated', () => {
+  const [framed, raw] = [connect(), connect()]
+  const login = beginLogin(framed, 'ann')
+  raw.sendRequest(SaslHandshake, 0, { mechanism: 'OAUTHBEARER' })
+  const token = tokenOf('bob')
+  const frame = Buffer.concat([Buffer.alloc(4), token])
+  frame.writeInt32BE(token.length)
+  raw.bytes(frame)
+  bench.settle()
+  expect(raw.state()).toBe('open')
+  const logged = bench.lines.length
+  void bench.broker().stop()
+  bench.settle()
+  expect([framed.state(), raw.state()]).toEqual(['closed', 'closed'])
+  // Clients do not retry after any error in this response.
+  expect(login.response).toBeUndefined()
+  expect(bench.lines.slice(logged).join('\n')).not.toContain('WARN')
 })

@@ -3,6 +3,7 @@
 import { errors } from '../../../../protocol/errors.ts'
 import type { Connection, StartResult } from '../../../net/connection.ts'
 import type { ResponseSlot } from '../../../net/response-slot.ts'
+import type { LoginOutcome } from '../../../net/session.ts'
 import type { Handler, DeferredResponse, RequestContext } from '../dispatch/handler.ts'
 import type { Node } from '../dispatch/node.ts'
 import { errorResponseFor } from '../dispatch/error-response.ts'
@@ -13,6 +14,32 @@ import { errorResponseFor } from '../dispatch/error-response.ts'
  * otherwise block the node for seconds.
  */
 export const MAX_REJECTED_REQUEST_BYTES = 8 * 1024
+
+/**
+ * Passes a SASL token to the connection's session, which may have to download keys first. A
+ * stopping broker closes the connection instead of waiting, because clients treat every error in
+ * the response as final.
+ */
+export function authenticate(
+  { parked }: Node,
+  connection: Connection,
+  token: Uint8Array,
+  onOutcome: (outcome: LoginOutcome) => void,
+): void {
+  const waiting = {
+    stop(): void {
+      parked.delete(waiting)
+      connection.socket.destroy()
+    },
+  }
+  let hasOutcome = false
+  connection.session!.authenticate(token, (outcome) => {
+    hasOutcome = true
+    parked.delete(waiting)
+    onOutcome(outcome)
+  })
+  if (!hasOutcome) parked.add(waiting)
+}
 
 /**
  * Sends an authentication error and then closes the connection. The response is delayed by
@@ -63,7 +90,7 @@ export function handleRawSaslToken(
 ): StartResult {
   const { connection } = slot
   let hasResponse = false
-  connection.session!.authenticate(Uint8Array.from(token), (outcome) => {
+  authenticate(node, connection, Uint8Array.from(token), (outcome) => {
     hasResponse = true
     if (outcome.kind === 'rejected') {
       hasResponse = false
