@@ -25,6 +25,7 @@ const INSTALL = [
   '--no-fund',
 ]
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP']
+const REPEAT_SIGNAL_MS = 500
 
 exitOnHelp(import.meta.url)
 
@@ -77,14 +78,15 @@ function spawnInClone(program, words, shell = false) {
 
 /**
  * Waits for a step, and throws if it fails. After a signal, this process keeps the lock until the
- * child has exited, because npm first rolls back its changes.
+ * child has exited, because npm may still change node_modules.
  */
 async function run(step, child) {
   let received
   const stop = (signal) => {
     received = signal
-    // The terminal sends the other signals to the child too, and a second one ends npm's rollback.
-    if (signal === 'SIGTERM') child.kill(signal)
+    // After one signal, npm waits for its downloads, which takes over a minute without a network.
+    // A second signal ends it, and the next command detects the unfinished installation.
+    setInterval(() => child.kill(signal), REPEAT_SIGNAL_MS)
   }
   for (const signal of STOP_SIGNALS) process.on(signal, stop)
   const [code, signal] = await once(child, 'exit').catch((cause) => {

@@ -50,6 +50,8 @@ const STEP = `import fs from 'node:fs'
   }`
 const NPM = `${STEP}
   write('npm-arguments', process.argv.slice(2).join(' '))
+  // Like npm, which waits for its downloads after the first signal and exits at the second.
+  for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => {})
   fs.rmSync('node_modules', { recursive: true, force: true })
   const files = Object.entries(${JSON.stringify(INSTALLED)})
   for (const [file, text] of files.slice(0, -2)) write(file, text)
@@ -282,18 +284,24 @@ describe('two commands', () => {
   })
 })
 
-test('a signal stops the installation, and the next command repeats it', async (context) => {
-  skipWithout(context, 'signals')
-  write('install.pauses', '')
-  const stopped = npm('test')
-  await stopped.printed('in install')
-  stopped.child.kill('SIGTERM')
-  expect((await stopped.result).exitCode).toBe(143)
-  expect(fs.readdirSync(path.join(root, '.cache/set-up'))).toEqual([])
-  remove('install.pauses')
-  expect((await npm('test').result).error).toContain('the last installation did not finish')
-  expect(steps()).toEqual(['install', 'install', 'build'])
-})
+test.for([
+  ['SIGINT', 130],
+  ['SIGTERM', 143],
+] as const)(
+  'one %s stops an installation that hangs, and the next command repeats it',
+  async ([signal, exitCode], context) => {
+    skipWithout(context, 'signals')
+    write('install.pauses', '')
+    const stopped = npm('test')
+    await stopped.printed('in install')
+    stopped.child.kill(signal)
+    expect((await stopped.result).exitCode).toBe(exitCode)
+    expect(fs.readdirSync(path.join(root, '.cache/set-up'))).toEqual([])
+    remove('install.pauses')
+    expect((await npm('test').result).error).toContain('the last installation did not finish')
+    expect(steps()).toEqual(['install', 'install', 'build'])
+  },
+)
 
 test('Maven bundles the current source, unless it is given a staged runtime', async () => {
   const maven = ['sdks/java/bundle-runtime.mjs', 'target', 'classes']
