@@ -94,6 +94,21 @@ test('marks unread, unwritten and missing topics, and names a similar one', asyn
   expect((await broker.flow()).topics[0].problems.at(-1).message).toContain('Did you mean orders?')
 })
 
+test('does not deny the reads of a client without a group that has gone', async () => {
+  append(broker.link('shop'), 'orders', ['a'])
+  const tool = broker.link('viewer')
+  read(tool, 'orders', { offset: 0 })
+  broker.close(tool)
+  expect(await broker.edges()).toContain('orders > viewer: 1')
+  expect((await broker.flow()).topics[0].problems).toMatchObject([
+    {
+      kind: 'no-reader',
+      title: 'No group',
+      message: 'No consumer group reads orders. It was read only by viewer, without a group.',
+    },
+  ])
+})
+
 test('marks a member without partitions only when the group is stable', async () => {
   append(broker.link('shop'), 'orders', ['a'])
   const first = broker.consumer('app', { clientId: 'billing' })

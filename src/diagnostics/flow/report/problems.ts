@@ -35,7 +35,7 @@ const TITLES: Readonly<Record<Problem['kind'], string>> = {
 
 /** Returns the problem of a topic that lacks readers or writers, or does not exist. */
 export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem | undefined {
-  const { name: topic, readers, writers } = use
+  const { name: topic, readers } = use
   if (use.partitions === 0) {
     return {
       kind: 'missing-topic',
@@ -50,8 +50,7 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
     return {
       kind: 'no-reader',
       severity: 'notice',
-      title: 'No reader',
-      message: `No client reads ${topic}, which is written by ${namesOf(writers)}.`,
+      ...unreadText(use),
       fix: `If it should have a consumer, check its topic name.${similarTopicsHint(topic, all, 'unwritten')}`,
       topic,
     }
@@ -70,6 +69,17 @@ export function useProblem(use: TopicUse, all: readonly TopicUse[]): FlowProblem
       `flushes before it exits.${similarTopicsHint(topic, all, 'unread')}`,
     topic,
   }
+}
+
+function unreadText(use: TopicUse): Pick<FlowProblem, 'title' | 'message'> {
+  const { name, writers, formerReaders } = use
+  if (formerReaders.length === 0) {
+    const message = `No client reads ${name}, which is written by ${namesOf(writers)}.`
+    return { title: 'No reader', message }
+  }
+  const readers = namesOf(formerReaders)
+  const message = `No consumer group reads ${name}. It was read only by ${readers}, without a group.`
+  return { title: 'No group', message }
 }
 
 const COUNTERPARTS = {

@@ -12,6 +12,8 @@ export interface TopicUse extends Omit<FlowTopic, 'problems'> {
   readonly writers: readonly Client[]
   /** Only those that are connected. */
   readonly readers: readonly Client[]
+  /** The disconnected clients without a group that have read it. */
+  readonly formerReaders: readonly Client[]
   /** Whether it was written by anyone, including hidden and forgotten clients. */
   readonly wasWritten: boolean
   /** Whether it was read by a group, or has a connected reader. */
@@ -25,6 +27,8 @@ export function topicUses(survey: Survey): TopicUse[] {
   const connected = clients.all.filter(({ isConnected }) => isConnected)
   const readers = clientsByTopic(connected, ({ reads }) => reads.keys())
   // A past look at the topic with a command does not make up for a missing consumer.
+  const gone = clients.all.filter(({ isConnected, groupId }) => !isConnected && groupId === null)
+  const formerReaders = clientsByTopic(gone, ({ reads }) => reads.keys())
   const groups = clients.all.filter(({ groupId }) => groupId !== null)
   const readByGroups = new Set(groups.flatMap(({ reads }) => [...reads.keys()]))
 
@@ -38,6 +42,7 @@ export function topicUses(survey: Survey): TopicUse[] {
       offsets: countOffsets(survey, name),
       writers: writers.get(name) ?? [],
       readers: readers.get(name) ?? [],
+      formerReaders: formerReaders.get(name) ?? [],
       wasWritten: topic !== undefined && traffic.runs.has(topic.id),
       wasRead: readers.has(name) || readByGroups.has(name),
     }
