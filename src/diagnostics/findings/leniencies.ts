@@ -103,14 +103,14 @@ class Leniencies implements LeniencyObserver {
   }
 
   appended(exchange: Exchange, appended: AppendedBatch): void {
-    const { topic, bytes: batch, baseOffset, hasLinkedBlocks } = appended
+    const { topic, bytes: batch, isFirst, hasLinkedBlocks } = appended
     if (hasLinkedBlocks === true) this.#warnOfLinkedBlocks(exchange, topic)
     this.#topics.appended(exchange, topic)
     // A later batch may share its segment with newer records, which would keep it.
     // After a warning, each batch is checked, so that the first correct one ends the warning.
     const expired = exchange.node.telemetry?.expiredWrites
     const wasExpired = expired?.get(topic)?.severity === 'warning' && expired.delete(topic)
-    if (baseOffset === 0 || wasExpired) this.#warnIfExpired(exchange, topic, batch)
+    if (isFirst === true || wasExpired) this.#warnIfExpired(exchange, topic, batch)
     const kind = 'future-timestamp'
     if (!this.#unreportedKinds.has(kind)) return
     const aheadMs = new BatchView(batch).maxTimestamp - this.#env.clock.now()

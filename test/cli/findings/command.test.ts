@@ -2,6 +2,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { ConsumerGroupHeartbeat } from '../../../protocol/api/68-consumer-group-heartbeat.ts'
 import { IncrementalAlterConfigs } from '../../../protocol/api/44-incremental-alter-configs.ts'
 import { JoinGroup } from '../../../protocol/api/11-join-group.ts'
@@ -179,6 +180,21 @@ test('warns of timestamps in seconds until the producer sends milliseconds', asy
       { kind: 'old-timestamp', topic: 'readings' },
     ])
   expect(await warningsAfter(1_700_000_002_000)).toEqual([])
+})
+
+test.each([
+  ['have all been deleted', 2, [{ kind: 'old-timestamp' }]],
+  ['would keep its segment', 1, []],
+])('judges a timestamp in seconds after records that %s', async (_, offset, warnings) => {
+  const { client, run } = await started()
+  await client.send(CreateTopics, { topics: [newTopic('readings', 1)], timeoutMs: 30_000 })
+  const write = (timestamp: number) =>
+    produce(client, 'readings', [{ ...RECORD, partition: 0, timestamp }])
+  for (let i = 0; i < 2; i++) await write(clock.now())
+  const topics = [{ name: 'readings', partitions: [{ partitionIndex: 0, offset }] }]
+  await client.send(DeleteRecords, { topics, timeoutMs: 30_000 })
+  await write(1_700_000_000)
+  expect(JSON.parse((await run('findings --json')).out).warnings).toMatchObject(warnings)
 })
 
 test.each([

@@ -41,6 +41,8 @@ export interface AppendedBatch {
   readonly bytes: Uint8Array
   /** True for an lz4 frame with linked blocks, which Apache Kafka rejects. */
   readonly hasLinkedBlocks?: boolean | undefined
+  /** True if the log was empty before this batch. */
+  readonly isFirst?: boolean
 }
 
 /** The `records` of a partition in a Fetch response, unless an interceptor has replaced them. */

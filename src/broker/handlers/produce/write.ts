@@ -83,7 +83,7 @@ export function findPartition(context: Context, write: Write, acks: number): Par
 /** Reports the outcome of an append to the metrics, the findings and the leniency warnings. */
 export function notifyAppend(
   context: Context,
-  { topic }: Partition,
+  { topic, log }: Partition,
   write: Write,
   acks: number,
 ): void {
@@ -103,7 +103,8 @@ export function notifyAppend(
   }
   if (observer === undefined && leniencies === undefined) return
   const hasLinkedBlocks = (write.validation as ValidBatch | undefined)?.hasLinkedBlocks
-  const batch = { topic, partition, baseOffset, bytes, hasLinkedBlocks }
+  const isFirst = baseOffset === log.logStartOffset
+  const batch = { topic, partition, baseOffset, bytes, hasLinkedBlocks, isFirst }
   observer?.appended(context, batch)
   leniencies?.appended(context, batch)
 }
