@@ -56,8 +56,8 @@ interface Task {
   readonly ended: EndedTransaction
   readonly coordinator: Coordinator
   readonly onWritten: () => void
-  /** The monotonic time of the first attempt. */
-  readonly startedAt: number
+  /** The monotonic time of the first failure. An attempt may include a pause of the process. */
+  failingSince?: number
   /** The brokers that have not responded yet. Each gets one marker of a producer at a time. */
   readonly inFlight: Set<number>
   /** The partitions for the next retry, which is scheduled whenever this list is not empty. */
@@ -84,7 +84,6 @@ export class TransactionMarkerChannelManager {
       ended,
       coordinator,
       onWritten,
-      startedAt: this.#options.clock.monotonic(),
       inFlight: new Set(),
       toRetry: [],
       isStallLogged: false,
@@ -133,7 +132,9 @@ export class TransactionMarkerChannelManager {
 
   #logIfStalled(task: Task, topic: string, index: number, errorCode: number): void {
     if (task.isCancelled || task.isStallLogged) return
-    if (this.#options.clock.monotonic() - task.startedAt < GRACE_MS) return
+    const now = this.#options.clock.monotonic()
+    task.failingSince ??= now
+    if (now - task.failingSince < GRACE_MS) return
     task.isStallLogged = true
     this.#options.note(
       `cannot write transaction markers to ${topic}-${index}, and will keep trying: ` +

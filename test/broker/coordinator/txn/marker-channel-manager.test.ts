@@ -83,10 +83,20 @@ test.each([
   [0, 'NOT_ENOUGH_REPLICAS'],
 ] as const)('with leader %i, warns once after 15 seconds of %s', (leader, error) => {
   const { clock, writes, events, respond } = committing([leader])
+  if (writes.length > 0) respond(errors[error])
   const counts = [14_900, 100, 100].map((ms) => {
     clock.advance(ms)
     if (writes.length > 0) respond(errors[error])
     return events.length
   })
   expect([counts, events]).toEqual([[0, 1, 1], [expect.stringContaining(error)]])
+})
+
+test('does not warn of a first failure after the process was suspended', () => {
+  const { clock, events, respond } = committing([0])
+  clock.advance(25_000)
+  respond(errors.NOT_LEADER_OR_FOLLOWER)
+  clock.advance(100)
+  respond()
+  expect(events).toEqual(['written'])
 })
