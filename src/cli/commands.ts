@@ -2,10 +2,10 @@
 // `start` does not pay for loading the others.
 import { splitCommand } from './shared/child-command.ts'
 import { withEscapedOutput } from './shared/untrusted-output.ts'
-import { printableLines } from '../../base/printable.ts'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import { columns, type CommandDeclaration, helpOf, repeatedOptions } from './shared/arguments.ts'
 import type { CommandContext } from './shared/context.ts'
+import { errorText } from './shared/error-text.ts'
 import { copiedConfigHint, withProgramName } from './shared/hints.ts'
 import { withServerLog } from './start/server-log.ts'
 import { LAYOUT_VARIABLE } from '../config/kafka-layout.ts'
@@ -293,7 +293,7 @@ export async function runCommand(
     const { log } = withServerLog({ ...context, log: context.error })
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]
     const hint = isTutorial ? copiedConfigHint(error.message) : ''
-    log(`samsa: ${withProgramName(printableLines(error.message), context.program)}\n${hint}`)
+    log(errorText(context, error.message) + hint)
     if (codeOf(error.cause) === 'EADDRINUSE') {
       log(await (await import('./shared/port-holder.ts')).portHolderLine(context, error))
     }
