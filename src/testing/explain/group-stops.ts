@@ -45,7 +45,7 @@ function stopsOfGroup(survey: Survey, consumer: Consumer, readings: readonly Rea
   const reason = whyIdle(survey, consumer)
   if (reason !== undefined) {
     const fact = `${consumer.name} is not reading: ${reason.text}.`
-    return [{ fact, guess: reason.guess, rank: 'unusual' }]
+    return [{ fact, guess: reason.guess, failure: reason.failure, rank: 'unusual' }]
   }
 
   const hidden = [...consumer.topics].flatMap((topic) => hiddenWrite(survey, topic) ?? [])

@@ -35,10 +35,17 @@ export function stopsOf(survey: Survey, readings: readonly Reading[], goal: Goal
 }
 
 function isWorthAdding(failure: Failure, found: readonly Stop[], goal: Goal): boolean {
-  const isMentioned = found.some(({ fact }) => fact.includes(failure.error))
+  const isMentioned = found.some((stop) => mentions(stop, failure))
   if (isMentioned || isOfOtherGroup(failure, goal)) return false
   if (isMissingTopic(failure)) return !found.some(({ rank }) => rank === 'broken')
   return true
+}
+
+/** The stop of a group also speaks for its other members that get the same error. */
+function mentions({ failure: named }: Stop, { error, clientId, group }: Failure): boolean {
+  if (named?.error !== error) return false
+  const haveGroups = group !== undefined && named.group !== undefined
+  return haveGroups ? named.group === group : named.clientId === clientId
 }
 
 function isOfOtherGroup(failure: Failure, goal: Goal): boolean {

@@ -2,6 +2,7 @@
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import { durationText, positionText } from '../../addons/trace/events.ts'
 import type { Reader } from '../../diagnostics/consumers/reader.ts'
+import type { Failure } from '../clients/journal.ts'
 import { type Consumer, hasPartition, isShareGroup, usesLibrary } from './consumers.ts'
 import { failuresOf } from './failures.ts'
 import type { Reading } from './reading.ts'
@@ -19,6 +20,7 @@ export interface Reason {
   /** A clause such as 'it has been rebalancing for 2 s'. */
   readonly text: string
   readonly guess?: string
+  readonly failure?: Failure
 }
 
 /** Returns the first reason that applies. */
@@ -44,7 +46,7 @@ export function whyMissed(survey: Survey, reading: Reading, record: Receipt): Re
 /** Returns what keeps a whole group from reading. */
 export function whyNotReading(survey: Survey, consumer: Consumer): Reason | undefined {
   const [failure] = failuresOf(survey, consumer)
-  if (failure !== undefined) return { text: `its ${failureText(failure)}` }
+  if (failure !== undefined) return { text: `its ${failureText(failure)}`, failure }
   return pendingRebalance(survey, consumer)
 }
 

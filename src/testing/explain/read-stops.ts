@@ -38,10 +38,11 @@ export function consumerStop(survey: Survey, reading: Reading): Stop | undefined
 function missedRecord(survey: Survey, reading: Reading): Stop | undefined {
   const [record] = reading.missed
   if (record === undefined) return undefined
-  const { text, guess } = whyMissed(survey, reading, record)
+  const { text, guess, failure } = whyMissed(survey, reading, record)
   const subject = subjectOf(survey, reading, record)
   const fact = `${subject} has not received ${positionText(record)}: ${text}.`
-  return { fact, guess, record, rank: survey.isFormer(reading.consumer) ? 'usual' : 'unusual' }
+  const rank = survey.isFormer(reading.consumer) ? 'usual' : 'unusual'
+  return { fact, guess, failure, record, rank }
 }
 
 function unfinishedRecord(survey: Survey, reading: Reading): Stop | undefined {
@@ -135,7 +136,7 @@ function failedCommitStop({ record, receivedText }: Suspects, failure: Failure):
     ? 'Its handler may have outlasted the session timeout or max.poll.interval.ms.'
     : undefined
   const fact = `${receivedText}, but its ${failureText(failure)}.`
-  return { fact, guess, record, rank: 'unusual' }
+  return { fact, guess, failure, record, rank: 'unusual' }
 }
 
 function progressStop({ record, receivedText }: Suspects): Stop {
@@ -176,7 +177,7 @@ function silenceStop(survey: Survey, reading: Reading, suspects: Suspects): Stop
   const cause = reason === undefined ? '' : ` ${capitalized(reason.text)}.`
   const fact = `${receivedText}, but ${uncommitted}${silence}.${cause}`
   const guess = 'Its handler may still be running, or may have failed.'
-  return { fact, guess, record, rank: 'unusual' }
+  return { fact, guess, failure: reason?.failure, record, rank: 'unusual' }
 }
 
 /** The members of a share group acknowledge records, and the broker archives those that fail. */

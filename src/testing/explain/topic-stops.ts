@@ -110,7 +110,8 @@ function troubleIn(
   // The key that a wait names can be blocked by another key's record, which stays the suspect.
   if (!survey.isPartial || goal.key !== undefined) return trouble
   // A trail lacks the keys that have arrived, so its first suspect is a record of a missing key.
-  return { ...trouble, ...consumerStop(survey, reading) }
+  const own = consumerStop(survey, reading)
+  return own === undefined ? trouble : { ...own, id: idOf(reading) }
 }
 
 function hasUnfinishedRecord({ received, missed }: Reading): boolean {

@@ -15,6 +15,8 @@ export interface Stop {
   readonly fact: string
   /** Identifies a consumer in trouble or a rejected write, which other stops never displace. */
   readonly id?: string
+  /** The failed request whose error the fact names. */
+  readonly failure?: NamedFailure | undefined
   /** A sentence about the keys that are missing, which comes first. */
   readonly lost?: string | undefined
   /** A sentence that is marked as an inference. */
@@ -29,6 +31,12 @@ export interface Stop {
   readonly record?: Position | undefined
   /** The topics without a consumer that the fact is about. */
   readonly unread?: readonly string[]
+}
+
+interface NamedFailure {
+  readonly clientId: string
+  readonly group?: string | undefined
+  readonly error?: string | undefined
 }
 
 export function writerName({ clientId }: { readonly clientId: string }): string {

@@ -104,7 +104,7 @@ export function rejectedWrite(survey: Survey, topic: string): Stop | undefined {
   const outcome = outcomeText(survey, write, failed) + causeText(write)
   const fact = `${writerName(write)} sent a record to ${topic}, but the broker ${outcome}.`
   const rank = isLast(write) && topic === survey.awaitedTopic ? 'broken' : 'unusual'
-  return { fact, rank, record: { topic }, id: topic }
+  return { fact, rank, failure: write, record: { topic }, id: topic }
 }
 
 function outcomeText({ now }: Survey, write: Write, failed: readonly Write[]): string {

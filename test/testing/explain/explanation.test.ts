@@ -70,6 +70,19 @@ test('mentions auto commit only for a consumer that has moved on without a commi
   expect(await headlineOf(stuck, { group: 'billing' })).toMatch(/has not fetched for .* running/)
 })
 
+test('lists the failure of a second client that has the same error', async () => {
+  const chain = await start()
+  await abandoned(chain)
+  await chain.write('orders', '7')
+  const failure = { api: 'JoinGroup', topics: [], error: 'GROUP_AUTHORIZATION_FAILED', times: 1 }
+  const clients = { old: 'billing', sibling: 'billing', mailer: 'mail' }
+  for (const [clientId, group] of Object.entries(clients))
+    chain.journal.failures.set(clientId, { ...failure, clientId, group, isInjected: false })
+  const message = await chain.failedWait()
+  expect(message).toContain('Its JoinGroup request failed with GROUP_AUTHORIZATION_FAILED.')
+  expect(message.match(/\w+(?= has a problem)/g)).toEqual(['mailer'])
+})
+
 test('gives up instead of guessing once the journal is full, until the next reset', async () => {
   const chain = await start()
   await chain.write('orders', '7')
