@@ -4,7 +4,9 @@ import type { ErrorName } from '../../protocol/errors.ts'
 import { isOtherGroupType } from './permanent-errors.ts'
 import type { RejectedRequest } from './report.ts'
 
-export function adviceFor({ error, message, api, isUsual }: RejectedRequest): string {
+export function adviceFor(rejected: RejectedRequest): string {
+  const { error, message, api, isUsual } = rejected
+  if (rejected.isRepeatedCommit === true) return REPEATED_COMMIT
   if (error === null) return adviceForClosedConnection(message ?? '')
   if (isOtherGroupType({ error, api, message })) return OTHER_GROUP_TYPE
   const known =
@@ -26,6 +28,9 @@ type AdviceByPattern = readonly (readonly [pattern: RegExp, advice: string])[]
 const OTHER_GROUP_TYPE =
   'A group of another type has this ID. Choose another group.id, or stop the members of that ' +
   'group and delete it.'
+const REPEATED_COMMIT =
+  'No action is needed if the client has restored a checkpoint, as Flink does. Apache Kafka ' +
+  'returns the same error.'
 const NO_ACTION_NEEDED = 'No action is needed. Clients expect this error and recover automatically.'
 
 function adviceForClosedConnection(reason: string): string {

@@ -11,7 +11,13 @@ import {
   problemKey,
   RECENT_PROBLEM_MS,
 } from './problem.ts'
-import { autoCreated, clientError, memberLost, transactionTimeout } from './problem-wording.ts'
+import {
+  autoCreated,
+  clientError,
+  memberLost,
+  repeatedCommit,
+  transactionTimeout,
+} from './problem-wording.ts'
 import type { Rejection } from './report.ts'
 import type { Telemetry } from './telemetry.ts'
 
@@ -113,6 +119,7 @@ function withResolved(problem: Problem, isResolved = false): Problem {
 /** Returns the problem that an error shows, however long it has lasted. */
 function problemOfError(rejection: Rejection, sources: ProblemSources): Problem | undefined {
   const { error, api, subject } = rejection
+  if (rejection.isRepeatedCommit === true) return repeatedCommit(rejection)
   if (isPermanent(rejection)) return clientError(rejection)
   if (!sources.isCluster && isFinalOnSingleBroker(rejection, sources.telemetry))
     return clientError(rejection)

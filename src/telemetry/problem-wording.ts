@@ -21,6 +21,12 @@ export function clientError(rejection: Rejection): Problem {
   }
 }
 
+export function repeatedCommit(rejection: Rejection): Problem {
+  const problem = clientError(rejection)
+  const message = `${problem.message} The client had already committed this transaction.`
+  return { ...problem, severity: 'notice', message }
+}
+
 function rejectionText({ error, api, message, client, subject }: Rejection): string {
   const name = clientName(client.id ?? '')
   if (error === null)

@@ -35,6 +35,7 @@ export class RejectionHistory {
       client.host,
       rejected.isIntended,
       rejected.isUsual,
+      rejected.isRepeatedCommit,
     ])
     const before = this.#entries.get(key)
     this.#entries.delete(key)

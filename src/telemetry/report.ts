@@ -82,6 +82,8 @@ export interface RejectedRequest {
   readonly isUsual: boolean
   /** True if a test injected the error, or if the request only asked for validation. */
   readonly isIntended?: boolean
+  /** True for the commit of a transaction that had already been committed. */
+  readonly isRepeatedCommit?: boolean
 }
 
 interface RejectedClient {

@@ -136,6 +136,11 @@ export class Telemetry {
     const client = { id: clientId, host: connection.socket.remote.host, ...softwareOf(connection) }
     const { validateOnly } = (rest.request ?? {}) as { readonly validateOnly?: boolean }
     const isIntended = rest.isInjected === true || validateOnly === true
+    const { isRepeatedCommit } = rest.response as { readonly isRepeatedCommit?: true }
+    const marks = {
+      ...(isIntended && { isIntended }),
+      ...(isRepeatedCommit && { isRepeatedCommit }),
+    }
     const hasRecovered = connection.requestStats.find((one) => one.api === api)?.watchSuccess()
     for (const { errorCode, subject, message, oversizedRecords = 0 } of parts) {
       const error = errorName(errorCode)
@@ -146,8 +151,7 @@ export class Telemetry {
         isSplitAndRetried(client.software, oversizedRecords)
       if (isInternalClient(clientId)) continue
       const rejected = { error, message, api: api.name, version, subject, client, isUsual }
-      const entry = isIntended ? { ...rejected, isIntended } : rejected
-      this.rejections.add(entry, this.now(), hasRecovered)
+      this.rejections.add({ ...rejected, ...marks }, this.now(), hasRecovered)
     }
     this.onActivity?.()
   }

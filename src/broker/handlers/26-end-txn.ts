@@ -24,8 +24,8 @@ export const endTxn = handle(EndTxn, '0-5', (context, request) => {
   node.transactions.end(requested, (response) => {
     const isUnknown =
       response.errorCode === errors.PRODUCER_FENCED && version < PRODUCER_FENCED_VERSION
-    const known = isUnknown ? errorResponse(errors.INVALID_PRODUCER_EPOCH) : response
-    later.respond({ throttleTimeMs: 0, ...known })
+    const errorCode = isUnknown ? errors.INVALID_PRODUCER_EPOCH : response.errorCode
+    later.respond({ throttleTimeMs: 0, ...response, errorCode })
   })
   return later
 })

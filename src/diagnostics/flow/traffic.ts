@@ -18,6 +18,8 @@ export class Traffic implements ConsumerListener {
   readonly history = new WriteHistory()
   /** The group whose offsets a producer commits, by its client ID. */
   readonly transactionalGroups = new Map<string, Pick<Commit, 'group' | 'peer'>>()
+  /** The time of each producer's last write in a transaction, by producer ID. */
+  readonly transactionalWrites = new Map<number, number>()
   /** By topic ID and partition. */
   readonly runs = new Map<string, Map<number, WriteRun>>()
   readonly #sourceByPeer = new Map<Peer, Source>()
@@ -32,7 +34,10 @@ export class Traffic implements ConsumerListener {
     // The retry of an idempotent producer gets the offset of the original, and writes nothing.
     if (baseOffset < run.to) return
     const source = this.#sourceOf(peer, id, true)
-    const records = new BatchView(bytes).lastOffsetDelta + 1
+    const view = new BatchView(bytes)
+    const records = view.lastOffsetDelta + 1
+    if (view.isTransactional)
+      setRecent(this.transactionalWrites, view.producerId, now, MAX_TRANSACTIONAL_CLIENTS)
     this.history.add(run, source.id, baseOffset, baseOffset + records)
     this.sources.meterOf(source, id)?.add(records, now)
     // A delayed write may be appended after its connection has closed.

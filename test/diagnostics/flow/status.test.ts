@@ -4,13 +4,15 @@ import { Produce } from '../../../protocol/api/00-produce.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OffsetCommit } from '../../../protocol/api/08-offset-commit.ts'
+import { CreateTopics } from '../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../protocol/api/20-delete-topics.ts'
+import { EndTxn } from '../../../protocol/api/26-end-txn.ts'
 import { DescribeTopicPartitions } from '../../../protocol/api/75-describe-topic-partitions.ts'
 import { graphOf, warningCount } from '../../../src/addons/console/page/flow/graph.ts'
 import { brokerWarnings } from '../../../src/addons/console/problems.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import { batchOf } from '../../support/batches.ts'
-import { append, createTopic, fetchDraft, produceDraft } from '../../support/requests.ts'
+import { append, createTopic, fetchDraft, newTopic, produceDraft } from '../../support/requests.ts'
 import { TxnProducer } from '../../support/txn-producer.ts'
 import { Consumer, Watched } from './watched.ts'
 
@@ -146,6 +148,79 @@ test('names the transaction that blocks a read_committed group, until it ends', 
   producer.end(true)
   expect((await current()).warnings).toEqual([])
 })
+
+test.each(['orders', 'payments'])(
+  'an old transaction is only a notice while its producer keeps writing to %s',
+  async (topic) => {
+    const producer = startProducer()
+    producer.init(600_000)
+    for (const name of ['orders', 'payments']) producer.add(name)
+    producer.produce('orders', ['d'])
+    const app = broker.consumer('app').fetch(0).commit(3)
+    const draft = { ...fetchDraft('orders', { offset: 3 }), isolationLevel: 1 }
+    for (let round = 0; round < 15; round++) {
+      app.fetcher.sendRequest(Fetch, 12, draft)
+      pass(10, app)
+      producer.produce(topic, ['e'])
+      expect((await current()).warnings).toEqual([])
+    }
+    expect((await current()).problems).toMatchObject([
+      { kind: 'open-transaction', severity: 'notice', fix: expect.stringContaining('checkpoint') },
+    ])
+    pass(31, app)
+    write('from another connection of the same client')
+    expect((await current()).warnings).toEqual(['open-transaction'])
+  },
+)
+
+function commitWithEpochBump({ id: transactionalId, producerId, epoch: producerEpoch }) {
+  const draft = { transactionalId, producerId, producerEpoch, committed: true }
+  expect(broker.link('shop').sendRequest(EndTxn, 5, draft).errorCode).toBe(0)
+}
+
+test('a repeated commit with the epoch from before that commit is only a notice', async () => {
+  const producer = startProducer()
+  producer.add('orders')
+  commitWithEpochBump(producer)
+  for (let i = 0; i < 3; i++) {
+    expect(producer.end(true)).toBe('PRODUCER_FENCED')
+    pass(12)
+    expect((await current()).problems).toMatchObject([
+      { severity: 'notice', message: expect.stringContaining('had already committed') },
+    ])
+  }
+  expect(producer.end(false)).toBe('PRODUCER_FENCED')
+  expect((await current()).warnings).toEqual(['client-error'])
+})
+
+test.each([
+  ['without', (next: TxnProducer) => next.end(true)],
+  ['with', commitWithEpochBump],
+])('a fenced commit warns after a successor has committed %s an epoch bump', async (_, commit) => {
+  const [old, next] = [startProducer(), startProducer()]
+  next.add('orders')
+  commit(next)
+  pass(1)
+  expect(old.end(true)).toBe('PRODUCER_FENCED')
+  expect((await current()).warnings).toEqual(['client-error'])
+})
+
+test.each([
+  ['wide', 3, 'other', ['client-error']],
+  ['wide', 3, 'wide', []],
+  ['no spaces', 1, 'no-spaces', []],
+])(
+  'a failed creation of %s with %i replicas, and then one of %s, leave %j',
+  async (name, replicationFactor, created, warnings) => {
+    const topics = [{ ...newTopic(name, 1), replicationFactor }]
+    broker.link('tool').sendRequest(CreateTopics, 7, { topics, timeoutMs: 1000 })
+    pass(1)
+    expect((await current()).warnings).toEqual(['client-error'])
+    createTopic(broker.link('tool'), created)
+    pass(40)
+    expect((await current()).warnings).toEqual(warnings)
+  },
+)
 
 test.each([{}, { memberId: 'new' }])(
   'a lost member that rejoins with %o stays resolved',

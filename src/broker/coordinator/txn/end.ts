@@ -37,10 +37,22 @@ export function endTransaction(
     request.clientVersion >= 2
       ? validateEndV2(context, known, request)
       : validateEndV1(known, request)
+  if (verdict === errors.PRODUCER_FENCED && hasCommitted(known, request))
+    return { ...errorResponse(verdict), isRepeatedCommit: true }
   if (typeof verdict === 'number') return errorResponse(verdict)
   if (verdict === 'is repeated') return currentProducer(context, known, request)
   const end = request.clientVersion >= 2 ? prepareEndV2 : prepareEndV1
   return end(context, known, request)
+}
+
+/**
+ * Whether the request repeats the last commit, which has bumped the epoch. Only a request of
+ * transaction version 2 may do that. Flink sends an older one after it has restored a checkpoint.
+ */
+function hasCommitted(known: Transaction, { producerEpoch, isCommit }: Request): boolean {
+  const isCommitted = known.state === 'PrepareCommit' || known.state === 'CompleteCommit'
+  const hasBumpedEpoch = known.clientVersion >= 2 && known.producerEpoch === producerEpoch + 1
+  return isCommit && isCommitted && hasBumpedEpoch
 }
 
 /**

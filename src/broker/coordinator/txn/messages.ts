@@ -35,6 +35,8 @@ export interface EndRequest extends ProducerIdAndEpoch {
 /** An error code, or the producer id and epoch that the producer must use next. */
 export interface ProducerResponse extends ProducerIdAndEpoch {
   readonly errorCode: number
+  /** Set if a rejected commit had succeeded earlier. It is for diagnostics, and is never sent. */
+  readonly isRepeatedCommit?: true
 }
 
 export function errorResponse(errorCode: number): ProducerResponse {

@@ -77,6 +77,9 @@ export class Recovery {
     const { api, client, subject, lastAt, failingSince = lastAt } = rejection
     const { node, traffic } = this.#survey
     const topic = node.metadata.image().topicsByName.get(subject.topic ?? '')
+    // Creating another topic is a remedy only if the name was the error.
+    const needsTopic = api === 'CreateTopics' && rejection.error !== 'INVALID_TOPIC_EXCEPTION'
+    if (needsTopic && topic === undefined) return false
     // The traffic shows more exactly whether a producer writes to this topic again.
     const isWrite = api === 'Produce' && topic !== undefined && !isFenced(rejection)
     const isResolved = node.telemetry?.isResolved(rejection) === true

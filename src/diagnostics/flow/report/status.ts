@@ -6,10 +6,17 @@ import type { Group } from './groups.ts'
 import { stallOf } from './stalls.ts'
 import { positionText, type PartitionPosition, positionsOf } from './group-positions.ts'
 import type { Survey } from './survey.ts'
-import { blockingTransaction, OLD_TRANSACTION_MS } from './transactions.ts'
+import { blockingTransaction, OLD_TRANSACTION_MS, type OpenTransaction } from './transactions.ts'
 
 const RESUMED_HINT =
   ' Committed offsets override auto.offset.reset. To read earlier records, reset the offsets.'
+const LONG_TRANSACTION_FIX =
+  'Its producer is still writing. Consumers with read_committed resume when the transaction ends. ' +
+  'If they need the records sooner, shorten the commit or checkpoint interval of that producer.'
+const IDLE_TRANSACTION_FIX =
+  'Consumers with read_committed resume when the transaction ends. Check whether its producer is ' +
+  'still running, and whether it commits or aborts each transaction. It may also have a long ' +
+  'commit or checkpoint interval.'
 
 interface Verdict extends Pick<GroupStatus, 'kind' | 'message'> {
   readonly problem?: Problem
@@ -87,12 +94,23 @@ function obstacleOf(
   if (!standings.some(({ hasLag }) => hasLag)) return undefined
   const stall = stallOf(survey, group, standings)
   if (stall !== undefined) return { kind: 'stalled', message: stall.message, problem: stall }
+  return transactionWait(survey, group, standings)
+}
+
+function transactionWait(
+  survey: Survey,
+  group: string,
+  standings: readonly PartitionPosition[],
+): Verdict | undefined {
   const blocked = standings.flatMap((standing) => {
     const transaction = blockingTransaction(standing, survey.transactions)
     return transaction === undefined ? [] : { ...standing, ...transaction }
   })
-  const first = blocked.find(({ isOld }) => isOld) ?? blocked[0]
+  const old = blocked.filter(({ isOld }) => isOld)
+  const idle = old.find((transaction) => !isStillWritten(survey, transaction))
+  const first = idle ?? old[0] ?? blocked[0]
   if (first === undefined) return undefined
+
   const { topic, partition, transactionalId, isOld, readers } = first
   const offset = partition.lastStableOffset
   const age = isOld ? `, which has been open for over ${OLD_TRANSACTION_MS / 1000} seconds` : ''
@@ -101,11 +119,9 @@ function obstacleOf(
     `${transactionalId}${age}.`
   const problem: Problem = {
     kind: 'open-transaction',
-    severity: 'warning',
+    severity: idle === undefined ? 'notice' : 'warning',
     message,
-    fix:
-      'Consumers with read_committed resume when the transaction ends. Check whether its ' +
-      'producer is still running, and whether it commits or aborts each transaction.',
+    fix: idle === undefined ? LONG_TRANSACTION_FIX : IDLE_TRANSACTION_FIX,
     clientId: readers[0]!.peer.clientId,
     group,
     topic,
@@ -114,6 +130,11 @@ function obstacleOf(
     timestamp: survey.now,
   }
   return { kind: 'waiting-for-transaction', message, ...(isOld && { problem }) }
+}
+
+/** A healthy job, such as Flink's, can commit only once a minute and keep writing in between. */
+function isStillWritten({ traffic, now }: Survey, { producerId }: OpenTransaction): boolean {
+  return now - (traffic.transactionalWrites.get(producerId) ?? -Infinity) < OLD_TRANSACTION_MS
 }
 
 function progressOf(group: string, standings: readonly PartitionPosition[]): Verdict {

@@ -9,6 +9,7 @@ export const OLD_TRANSACTION_MS = 30_000
 
 export interface OpenTransaction {
   readonly transactionalId: string
+  readonly producerId: number
   readonly isOld: boolean
 }
 
@@ -20,7 +21,8 @@ export async function openTransactions(node: Node): Promise<Map<number, OpenTran
     await new Promise<void>((resolve) => {
       node.transactions.list({ ...filters, durationFilter }, ({ response }) => {
         for (const { producerId, transactionalId } of response ?? []) {
-          open.set(producerId, { transactionalId, isOld: durationFilter === OLD_TRANSACTION_MS })
+          const isOld = durationFilter === OLD_TRANSACTION_MS
+          open.set(producerId, { transactionalId, producerId, isOld })
         }
         resolve()
       })
