@@ -365,3 +365,27 @@ test('a session keeps its queued messages if a new route takes over their topic'
   await on.pass(2000)
   expect(resumed.messages).toEqual(['v/a/obd queued'])
 })
+
+test.each([
+  ['edited', ['cfg/{key} <= configs retain']],
+  ['added', []],
+])('an %s route retains the newest record of a key that has changed partition', async (_, old) => {
+  const { bench, client, device, pass, port, restart } = await start(old, (own, admin) =>
+    passing(own, createTopics(admin, [{ name: 'configs', numPartitions: 2 }])),
+  )
+  const writeTo = async (partition: number, lines: string[]) => {
+    const records = recordsFrom(lines).map((record) => ({ ...record, partition }))
+    await passing(bench, produce(client, 'configs', records))
+    await pass(300)
+  }
+  await writeTo(0, ['a old', 'gone-a old'])
+  await writeTo(1, ['b old', 'gone-b old'])
+  await writeTo(1, ['a new', 'gone-a'])
+  await writeTo(0, ['b new', 'gone-b'])
+  await restart(port, 'stop', undefined, ['config/{key} <= configs retain'])
+  await pass(500)
+  const reader = await device().connect('reader')
+  await reader.subscribe('config/#')
+  await pass(100)
+  expect(reader.messages.toSorted()).toEqual(['config/a new', 'config/b new'])
+})

@@ -9,6 +9,7 @@ import { passing, recordsOf } from '../../support/broker-client.ts'
 import { seedsOf } from '../../support/seeds.ts'
 import { prepareBridge } from './faulty-bridge.ts'
 import { recordsFrom, start } from './own-port.ts'
+import type { TestDevice } from './test-device.ts'
 
 const CHANGES = ['none', 'toggle', 'toggle', 'rename', 'move', 'undo', 'partitions', 'loss']
 const specsOf = (names) => names.map((name) => ({ name, numPartitions: 1 }))
@@ -118,6 +119,102 @@ test.each(seedsOf(1, 32, 8))('the port delivers once or warns, with seed %i', as
   }
   await passing(bench, port.stop())
 })
+
+const FILTERS = { 'door/+': ['doors'], 'cmd/+': ['commands'], '#': ['doors', 'commands'] }
+
+test.each(seedsOf(1, 64, 8))('visitors of the port cause no warning, with seed %i', (seed) =>
+  playVisitors(seed, { removesRoute: false }),
+)
+
+test.each(seedsOf(1, 64, 8))('visitors hide no removed route, with seed %i', (seed) =>
+  playVisitors(seed, { removesRoute: true }),
+)
+
+/**
+ * Runs the port four times. A persistent device keeps its subscription to commands, whose route the
+ * two middle runs may lack. Temporary viewers come and go, and a persistent guest subscribes and
+ * unsubscribes.
+ */
+async function playVisitors(seed: number, { removesRoute }) {
+  const { pick, check, steps } = historyOf(seed, [])
+  const routes = [inbound('door', 'doors'), outbound('cmd', 'commands')]
+  const world = await start(routes, (bench, client) =>
+    passing(bench, createTopics(client, specsOf(['doors', 'commands']))),
+  )
+  const { bench, device, said, pass } = world
+  let { port } = world
+  const received: string[] = []
+  async function visit(id: string, use: (one: TestDevice) => Promise<unknown>) {
+    const one = device()
+    one.acknowledges = id === 'device'
+    await use(await one.connect(id, { clean: id === 'viewer' }))
+    one.link.destroy(null)
+    if (id === 'device') received.push(...one.messages)
+  }
+  const commands: string[] = []
+  let lacksRoute = false
+  /** Sessions share the position in a topic, which the guest then moves for the rest of the run. */
+  let isReadByGuest = false
+  async function write() {
+    const value = `v${steps.length}`
+    if (!lacksRoute || !isReadByGuest) commands.push(`cmd/d ${value}`)
+    await world.write('commands', [`d ${value}`])
+    await visit('viewer', async (one) => {
+      one.publish('door/d', value)
+      await one.packet('puback')
+    })
+    await pass(20)
+  }
+  let guestFilter: string | undefined
+  const guestTopics = (): string[] => FILTERS[guestFilter!] ?? []
+  const actions = {
+    write,
+    view: () => visit('viewer', (one) => one.subscribe(pick(Object.keys(FILTERS))).then(write)),
+    drain: () => visit('device', () => pass(50)),
+    // The guest acknowledges nothing, so it often unsubscribes with messages in flight.
+    toggle: () =>
+      visit('guest', async (one) => {
+        if (guestFilter === undefined)
+          return one.subscribe((guestFilter = pick(Object.keys(FILTERS))))
+        one.link.send({ cmd: 'unsubscribe', messageId: 1, unsubscriptions: [guestFilter] })
+        guestFilter = undefined
+        return one.packet('unsuback')
+      }),
+  }
+
+  await visit('device', (one) => one.subscribe('cmd/+'))
+  /** The topics whose positions an earlier run has saved for the guest. */
+  const savedForGuest = new Set<string>()
+  for (let run = 1; run <= 3; run++) {
+    for (let i = 0; i < 4; i++) {
+      const action = pick(['write', 'view', 'drain', 'toggle', 'toggle'])
+      await actions[action]()
+      isReadByGuest ||= guestFilter === '#'
+      steps.push(`${action} (guest: ${guestFilter})`)
+    }
+    for (const topic of guestTopics()) savedForGuest.add(topic)
+    lacksRoute = removesRoute && run < 3
+    isReadByGuest = guestFilter === '#'
+    steps.push('restart')
+    port = await world.restart(port, 'stop', undefined, lacksRoute ? routes.slice(0, 1) : routes)
+  }
+  await visit('device', () => pass(450))
+  await passing(bench, port.stop())
+
+  const warnings = said.filter((line) => !/^MQTT messages$|was disconnected/.test(line))
+  const missing = commands.filter((command) => !received.includes(command))
+  check(new Set(received).size === received.length, `A command is repeated: ${received}`)
+  const isExplained = removesRoute && names(warnings, 'commands')
+  check(missing.length === 0 || isExplained, `The device misses ${missing}`)
+  // The stored state cannot tell a position that has outlived its subscription from one that has
+  // lost its route.
+  const isAmbiguous = (line: string) =>
+    line.includes('saved position') && savedForGuest.has('doors') && names([line], 'doors')
+  const needless = warnings.filter(
+    (line) => !isAmbiguous(line) && !(removesRoute && names([line], 'commands')),
+  )
+  check(needless.length === 0, `Needless warning: ${needless}`)
+}
 
 test.each(seedsOf(1, 32, 8))('the bridge delivers once or warns, with seed %i', async (seed) => {
   const wide = { topic: 'lamps', otherTopic: 'doors', form: (_, topic) => `# => ${topic}` }

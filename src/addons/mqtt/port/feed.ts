@@ -9,9 +9,11 @@ import { Codecs, type DecodedRecord } from '../../../../protocol/records/index.t
 import { type Client, TopicFollower, LAST_STABLE, listOffsets } from '../../../client/index.ts'
 import type { TopicMetadata, TopicPartition } from '../../../client/index.ts'
 import { headersOf, propertiesOf } from '../headers.ts'
+import { BacklogOrder } from './backlog-order.ts'
 import type { FeedPartition, Subscriber } from './inbox.ts'
 import { type FanoutContext, createRecordFanout } from './offers.ts'
 import type { RetainedMessages } from './retained.ts'
+import { SubscribedTopics } from './subscribed-topics.ts'
 import type { MappedTopic } from './topic-mapper.ts'
 
 export interface FeedOptions extends FanoutContext {
@@ -69,6 +71,9 @@ export class Feed {
    * unchanged for a run with other routes, even if a temporary subscriber reads the topic.
    */
   readonly #parked = new Map<string, TopicState>()
+  /** The topics that had a saved position at startup. */
+  readonly #restoredTopics = new Set<string>()
+  readonly #subscribedTopics: SubscribedTopics
   /**
    * The topics that existed at the last refresh. Any other topic is new and is read from its
    * beginning.
@@ -84,6 +89,8 @@ export class Feed {
   readonly #fullSubscribers = new Set<Subscriber>()
   /** The partitions that are read again from the beginning, with the new routes that need it. */
   readonly #rereads = new Map<FeedPartition, readonly string[]>()
+  /** The retained topics whose records from before the start are still being read. */
+  readonly #backlogs = new Map<TopicState, BacklogOrder>()
   #roomWaiters: (() => void)[] = []
   #isClosed = false
   #isSuspended = false
@@ -91,6 +98,7 @@ export class Feed {
   constructor(options: FeedOptions) {
     this.#options = options
     this.#retainedTopics = options.topicMapper.retainedTopics()
+    this.#subscribedTopics = new SubscribedTopics(options.topicMapper)
     this.#backoff = options.metadataClient.backoff(options.onRetriableError)
     this.#follower = new TopicFollower({
       client: options.reading,
@@ -100,6 +108,10 @@ export class Feed {
       reached: (positionOf) => {
         for (const [one] of this.#rereads)
           if (positionOf(one) >= one.next) this.#rereads.delete(one)
+        for (const [state] of this.#backlogs) {
+          const sources = [...state.sources.values()]
+          if (sources.every((one) => positionOf(one) >= one.liveFrom)) this.#backlogs.delete(state)
+        }
       },
       gone: (topic) => {
         options.metadataClient.invalidateTopic(topic)
@@ -119,6 +131,7 @@ export class Feed {
     }
     const added = current.filter((route) => routes?.includes(route) === false)
     this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
+    this.#restoredTopics.add(topic)
     for (const [partition, next] of Object.entries(offsets)) {
       const source = this.source({ topic, partition: Number(partition) })!
       source.next = next
@@ -171,12 +184,18 @@ export class Feed {
   }
 
   /**
-   * Returns the position in each topic that has a retaining route. If `isForSessions` is true,
-   * includes all other topics that are being read or are parked.
+   * Returns the positions to save: those of the retaining routes and of the persistent `filters`.
+   * A restored position stays while there is any such filter, because that filter may have read the
+   * topic through an earlier route.
    */
-  progress(isForSessions: boolean): [string, Progress][] {
-    return [...new Map([...this.#topics, ...this.#parked])]
-      .filter(([topic]) => isForSessions || this.#retainedTopics.has(topic))
+  progress(filters: ReadonlySet<string>): [string, Progress][] {
+    const all = new Map([...this.#topics, ...this.#parked])
+    const isKept = (topic: string): boolean =>
+      this.#retainedTopics.has(topic) || (filters.size > 0 && this.#restoredTopics.has(topic))
+    const others = [...all.keys()].filter((topic) => !isKept(topic))
+    const subscribed = this.#subscribedTopics.among(others, filters)
+    return [...all]
+      .filter(([topic]) => isKept(topic) || subscribed.has(topic))
       .map(([topic, { topicId, sources }]) => {
         const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
         const unread = [...sources.values()].flatMap((one) => this.#rereads.get(one) ?? [])
@@ -354,6 +373,7 @@ export class Feed {
       source.liveFrom = Math.min(source.liveFrom, end)
       positions.set(partition, this.#rereads.has(source) ? 0 : source.next)
     }
+    if (this.#retainedTopics.has(topic)) this.#backlogs.set(reading, new BacklogOrder())
     reading.state = 'followed'
     this.#follower.add(topic, positions)
   }
@@ -363,6 +383,7 @@ export class Feed {
       source.isGone = true
       this.#rereads.delete(source)
     }
+    this.#backlogs.delete(this.#topics.get(topic)!)
     this.#topics.delete(topic)
     this.#follower.remove(topic)
     this.#options.reading.invalidateTopic(topic)
@@ -400,7 +421,11 @@ export class Feed {
           last.set(topic, { ...mapped, record })
       }
     }
-    const kept = Array.from(last, ([topic, { record, qos, ...mapped }]) => {
+    const backlog = this.#backlogs.get(this.#topics.get(kafkaTopic)!)
+    const newest = [...last].filter(
+      ([topic, { record }]) => backlog?.admit(topic, source, record) ?? true,
+    )
+    const kept = newest.map(([topic, { record, qos, ...mapped }]) => {
       const payload = Buffer.from(record.value ?? [])
       const headers = headersOf(propertiesOf(mapped.headers))
       const { timestamp, offset } = record

@@ -435,7 +435,9 @@ export class Sessions {
 
   #snapshot(): Map<string, string> {
     const texts = new Map<string, string>()
+    const filters = new Set<string>()
     for (const [clientId, session] of this.#persistent) {
+      for (const filter of session.subscriptions.keys()) filters.add(withoutShare(filter))
       texts.set(
         SESSION_KEY + clientId,
         (session.stored ??= JSON.stringify(this.#toStoredSession(session))),
@@ -448,7 +450,7 @@ export class Sessions {
         JSON.stringify({ owed: toStoredOffsets(share.undeliveredOffsets()) }),
       )
     }
-    for (const [topic, progress] of this.#options.feed.progress(texts.size > 0)) {
+    for (const [topic, progress] of this.#options.feed.progress(filters)) {
       texts.set(TOPIC_KEY + topic, JSON.stringify(progress))
     }
     return texts
@@ -466,11 +468,18 @@ export class Sessions {
         ...(retainAsPublished && { retainAsPublished }),
         ...(id !== 0 && { id }),
       }))
+    // A restart cannot deliver the messages of an ended subscription, and would blame the routes.
+    const filters = subscriptions.map(({ filter }) => filter)
+    const owed = [...session.undeliveredOffsets()].filter(
+      ([source]) =>
+        session.inbox.parked.has(source) ||
+        this.#options.topicMapper.isWanted(source.topic, filters),
+    )
     return {
       user,
       host,
       subscriptions,
-      owed: toStoredOffsets(session.undeliveredOffsets()),
+      owed: toStoredOffsets(new Map(owed)),
       ...(expirySeconds !== NEVER_EXPIRES && { expirySeconds }),
       ...(leftAt !== null && { leftAt }),
     }
