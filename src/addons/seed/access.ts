@@ -1,5 +1,6 @@
 // Creates the users and ACLs of a seed.
 import type { Logger } from '../../../base/logger.ts'
+import { printable } from '../../../base/printable.ts'
 import type { Random } from '../../../base/random.ts'
 import {
   ANY_ACL_FILTER,
@@ -56,10 +57,10 @@ export async function createMissingUsers(
     if (failed !== undefined) throw new KafkaError(failed.errorCode, `add the user ${failed.user}`)
     for (const { name } of upsertions.filter((each) => existing.has(each.name)))
       log.warn(
-        `User ${name} had no ${algorithm} credential, and now has the seed's password for it`,
+        `User ${printable(name)} had no ${algorithm} credential, and now has the seed's password for it`,
       )
   }
-  const created = [...users.keys()].filter((name) => !existing.has(name))
+  const created = [...users.keys()].filter((name) => !existing.has(name)).map(printable)
   if (isDurable && created.length > 0) log.info(`Created the seed's users: ${created.join(', ')}`)
 }
 
@@ -88,7 +89,7 @@ async function missingAcls(client: Client, wanted: readonly SeedAcl[]): Promise<
   const missing = new Set(errorCode === errors.NONE ? wanted.map(aclText) : [])
   for (const { acls, patternType: resourcePatternType, ...resource } of resources)
     for (const acl of acls) missing.delete(aclText({ ...resource, ...acl, resourcePatternType }))
-  return [...missing]
+  return [...missing].map(printable)
 }
 
 function aclText(acl: SeedAcl): string {

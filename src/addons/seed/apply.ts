@@ -1,9 +1,11 @@
 // Writes a seed to a cluster. Every step adds only what is missing, so it is safe to repeat.
 import type { Random } from '../../../base/random.ts'
 import { errors } from '../../../protocol/errors.ts'
+import { Coordinator } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { hasCode } from '../../client/errors.ts'
-import { commitOffsets, committedOffsets } from '../../client/group-offsets.ts'
+import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
+import type { OffsetAndMetadata } from '../../client/group-offsets.ts'
 import type { RestHandler } from '../../net/rest/exchange.ts'
 import { idPrefix } from '../registry/serde/wire.ts'
 import { createAcls, createMissingUsers } from './access.ts'
@@ -12,7 +14,7 @@ import { Markers } from './markers.ts'
 import { fitsPartitions, splitByPartition } from './partitioning.ts'
 import { registerSchemas } from './registration.ts'
 import { withRetries } from './retry.ts'
-import type { Seed, SeedOffsets, SeedSchema } from './seed.ts'
+import type { Seed, SeedOffsets, SeedSchema, SeedTopic } from './seed.ts'
 import { endOffsetsOf, writeTopic } from './topic-writer.ts'
 import { type CreateOptions, createMissingTopics } from './topics.ts'
 
@@ -43,6 +45,9 @@ export interface SeedResult {
 }
 
 const PROGRESS_INTERVAL_MS = 2000
+/** Marks offsets that match a seeded state. A streams job takes empty metadata for a reset. */
+const SEEDED_METADATA = 'samsa-seed'
+const NO_MEMBER = { memberId: '', generationId: -1 }
 
 /** Rejects with StartFailure or a Kafka client error. */
 export async function applySeed(
@@ -76,7 +81,14 @@ export async function applySeed(
     if (!created.has(name)) await warnOfDifferences(client, topic, { isKept, log })
   }
   await markers?.removeGroup()
-  for (const offsets of seed.offsets) await commitMissing(client, offsets, options)
+  const isSeeded = ({ name, data }: SeedTopic): boolean =>
+    data === undefined ? created.has(name) : !keptTopics.includes(name)
+  for (const offsets of seed.offsets) {
+    const changelogs = changelogsOf(seed, offsets)
+    // A changelog that was already there may be ahead of the seed's offsets.
+    const hasSeededState = changelogs.length > 0 && changelogs.every(isSeeded)
+    await commitMissing(client, offsets, hasSeededState ? SEEDED_METADATA : '', options)
+  }
   await createMissingUsers(client, seed.users, options)
   // ACLs come last, because they may deny the steps above to this client.
   await createAcls(client, seed.acls, options)
@@ -94,10 +106,17 @@ function setSchemaIds({ topics }: Seed, ids: ReadonlyMap<SeedSchema, number>): v
   }
 }
 
+/** Returns the seed's changelog topics of a streams job whose offsets are given as numbers. */
+function changelogsOf({ topics }: Seed, { group, position }: SeedOffsets): SeedTopic[] {
+  if (typeof position === 'string') return []
+  return topics.filter(({ name }) => name.startsWith(`${group}-`) && name.endsWith('-changelog'))
+}
+
 /** Commits the seed's offsets for the partitions in which the group has none. */
 async function commitMissing(
   client: Client,
   { group, topic, position }: SeedOffsets,
+  metadata: string,
   { log }: ApplyOptions,
 ): Promise<void> {
   const { name } = topic
@@ -107,16 +126,19 @@ async function commitMissing(
   // An existing topic can have another partition count than the seed declares.
   const count = fitsPartitions(records, ends.length) ? ends.length : topic.partitions
   const parts = splitByPartition(records, count, topic.partitioner)
-  const missing = new Map<number, number>()
+  const missing = new Map<number, OffsetAndMetadata>()
   for (const [partition, end] of ends.entries()) {
     const offset =
       typeof position === 'string' ? (parts[partition]?.length ?? 0) : position.get(partition)
     if (offset === undefined || committed?.has(partition)) continue
-    missing.set(partition, Math.min(offset, end))
+    missing.set(partition, { offset: Math.min(offset, end), leaderEpoch: NO_EPOCH, metadata })
   }
   if (missing.size === 0) return
+  const target = { groupId: group, coordinator: new Coordinator(client, 'group', group) }
   try {
-    await withRetries(client, name, () => commitOffsets(client, group, new Map([[name, missing]])))
+    await withRetries(client, name, () =>
+      commitOffsetsAndMetadata(client, target, new Map([[name, missing]]), NO_MEMBER),
+    )
   } catch (error) {
     // The coordinator accepts a commit from a non-member only for a consumer group that is empty.
     if (!hasCode(error, errors.UNKNOWN_MEMBER_ID, errors.GROUP_ID_NOT_FOUND)) throw error

@@ -1,8 +1,10 @@
 // Seeding is interrupted at every request, and then repeated as after a restart.
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
-import { createTopics, deleteTopics, listGroups } from '../../../src/client/admin.ts'
+import { silentLogger } from '../../../base/logger.ts'
+import { createTopics, deleteGroup, deleteTopics, listGroups } from '../../../src/client/admin.ts'
 import { commitOffsets, committedOffsets, Link, produce } from '../../../src/client/index.ts'
+import { committedOffsetsAndMetadata } from '../../../src/client/group-offsets.ts'
 import { describeTopicConfigs } from '../../../src/client/configs.ts'
 import { lines, load, NOW, startTarget, text } from './harness.ts'
 import { SHORT_STRIDE } from '../../support/sample.ts'
@@ -203,4 +205,43 @@ test.each([
   }
   await target.apply(await load(files, config))
   expect((await target.records('t'))[0].timestamp).toBe(5)
+})
+
+test('offsets have metadata only if they are numbers, and their changelog was just seeded', async () => {
+  const { client, apply } = await startTarget()
+  const seed = await load({
+    'seed.yaml': `
+topics:
+  t: { records: [{ value: a }] }
+  job-n-changelog: { records: [{ value: a }] }
+  named-n-changelog: { records: [{ value: a }] }
+groups:
+  job: { offsets: { t: { 0: 1 } } }
+  named: { offsets: { t: latest } }
+  plain: { offsets: { t: { 0: 1 } } }`,
+  })
+  const metadataOf = async (group: string) =>
+    (await committedOffsetsAndMetadata(client, group)).get('t')!.get(0)!.metadata
+  await apply(seed)
+  const found = await Promise.all(['job', 'named', 'plain'].map(metadataOf))
+  expect(found).toEqual(['samsa-seed', '', ''])
+  await deleteGroup(client, 'job')
+  await apply(seed)
+  expect(await metadataOf('job')).toBe('')
+})
+
+test('the log escapes a line break in the name of a created user or ACL', async () => {
+  const authorizer = 'org.apache.kafka.metadata.authorizer.StandardAuthorizer'
+  const { apply } = await startTarget({
+    config: { 'authorizer.class.name': authorizer, 'allow.everyone.if.no.acl.found': 'true' },
+  })
+  const info = vi.fn()
+  const seed = await load({
+    'seed.yaml': String.raw`
+users: { "a\nb": secret }
+acls: [{ principal: "User:a\nb", operations: [read], topic: t }]`,
+  })
+  await apply(seed, { log: { ...silentLogger, info } })
+  const escaped = expect.stringContaining(String.raw`a\u000ab`)
+  expect(info.mock.calls).toEqual([[escaped], [escaped]])
 })

@@ -1,13 +1,15 @@
 // Runs a job, makes one or two random changes, and runs it again. Either the results equal the
 // model, or a warning names a change. Its remedy then gives the right results, without another
-// warning. A harmless edit prints nothing.
+// warning. A harmless edit prints nothing, and neither does an export that is loaded as a seed.
 import assert from 'node:assert/strict'
 import { test } from 'vitest'
-import { randomBelow, seededRandom } from '../../../../base/random.ts'
+import { silentLogger } from '../../../../base/logger.ts'
+import { type Random, randomBelow, seededRandom } from '../../../../base/random.ts'
 import { ZERO_UUID } from '../../../../base/uuid.ts'
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
 import { DeleteTopics } from '../../../../protocol/api/20-delete-topics.ts'
 import { DeleteRecords } from '../../../../protocol/api/21-delete-records.ts'
+import { applySeed } from '../../../../src/addons/seed/apply.ts'
 import { StreamsBuilder } from '../../../../src/addons/streams/index.ts'
 import { deleteGroup, increasePartitions } from '../../../../src/client/admin.ts'
 import {
@@ -20,8 +22,9 @@ import {
 import { partitionOfKey } from '../../../../src/client/partitioner.ts'
 import { newTopic } from '../../../support/requests.ts'
 import { seedsOf } from '../../../support/seeds.ts'
+import { exportFiles, load } from '../../seed/harness.ts'
 import { GUARANTEES } from '../stage.ts'
-import { virtualStage } from '../virtual-stage.ts'
+import { type VirtualStage, virtualStage } from '../virtual-stage.ts'
 import { define, EDITS, type Event, type Job, jobOf, modelOf, newKey, pick } from './changed-job.ts'
 
 const KEYS = Array.from({ length: 8 }, (_, i) => `key-${i}`)
@@ -44,11 +47,44 @@ const CHANGES: Record<string, RegExp> = {
   [SKIP]: /was reset to/,
 }
 
-test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', async (seed) => {
+const RESETS = ['reset the input', 'reset all topics', 'delete the group', SKIP]
+
+test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', (seed) => {
   const random = seededRandom(seed)
   const changes = [Object.keys(CHANGES)[seed % Object.keys(CHANGES).length]!]
   if (!changes[0]!.startsWith('add partitions') && randomBelow(random, 2) === 0)
     changes.push(pick(random, Object.keys(EDITS)))
+  return playHistory(random, changes)
+})
+
+test.each(seedsOf(1, 32, 4))('a job on its exported seed is silent, with seed %i', (seed) =>
+  playHistory(seededRandom(seed), [], { isSeeded: true }),
+)
+
+test.each(seedsOf(1, 32, 4))('a reset after seeding is reported, with seed %i', (seed) =>
+  playHistory(seededRandom(seed), [RESETS[seed % RESETS.length]!], { isSeeded: true }),
+)
+
+/** Exports all topics, deletes them and the group, and loads the export as a seed. */
+async function replaceWithSeed({ admin, pass, remove, now }: VirtualStage) {
+  const all = (await pass(admin.metadata(null))).topics
+  const topics = all.filter(({ isInternal }) => !isInternal).map(({ name }) => name!)
+  const options = { topics, maxRecords: 1000, registry: undefined }
+  const exporting = exportFiles(admin, { ...options, warn() {}, exported() {} })
+  // The export ends by loading a module, which takes real time and would outlast `pass`.
+  await pass(admin.sleep(2000))
+  const files = await exporting
+  await pass(deleteGroup(admin, 'app'))
+  for (const topic of topics) {
+    await remove(topic)
+    admin.invalidateTopic(topic)
+  }
+  const seed = await load(Object.fromEntries(files), {}, [], now())
+  const how = { log: silentLogger, random: seededRandom(1), nowMs: now(), isDurable: false }
+  await pass(applySeed(admin, seed, how))
+}
+
+async function playHistory(random: Random, changes: string[], { isSeeded = false } = {}) {
   const isEdit = changes.every((change) => change in EDITS)
   let job = jobOf(random)
   if (changes.includes(SWAP)) for (const branch of job.branches) branch.side = 'left'
@@ -135,6 +171,7 @@ test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', 
   const isBusy = isEdit && randomBelow(random, 2) === 0
   await run({ isBusy })
   assert.deepEqual(messages, [], 'the first run prints nothing')
+  if (isSeeded) await replaceWithSeed(stage)
 
   const first = job
   for (const change of changes) {
@@ -234,4 +271,4 @@ test.each(seedsOf(1, 128, 16))('a changed job is right or warns, with seed %i', 
       (one) => owns(one) && one.route !== 'direct' && one.repartitionName !== name,
     )
   }
-})
+}
