@@ -6,6 +6,7 @@ import * as streams from 'samsa/streams'
 import { startKafka } from 'samsa/testing'
 import { describe, expect, onTestFinished, test, vi } from 'vitest'
 import { CreateAcls } from '../../../protocol/api/30-create-acls.ts'
+import { errors } from '../../../protocol/errors.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import {
   JoinWindows,
@@ -17,7 +18,7 @@ import {
 import { formatMetadata } from '../../../src/addons/streams/runtime/commit-metadata.ts'
 import { OPERATIONS, RESOURCE_TYPES } from '../../../src/broker/controller/authorizer.ts'
 import { deleteGroup, increasePartitions } from '../../../src/client/admin.ts'
-import { Client, commitOffsets, Consumer } from '../../../src/client/index.ts'
+import { Client, commitOffsets, Consumer, KafkaError } from '../../../src/client/index.ts'
 import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/9f0bcf9e/changelogs-application.ts'
@@ -196,6 +197,42 @@ test('a renamed store is reported without listing the topics', async () => {
   }
   expect(messages).toEqual(matching(/no longer used: KSTREAM-AGGREGATE-STATE-STORE-0+1 /))
   expect(metadata).not.toHaveBeenCalledWith(null)
+})
+
+describe('one unread record in a repartition topic', () => {
+  const routes = (outputs) => (builder) => {
+    const stream = input(builder)
+    for (const to of outputs) stream.repartition().to(to)
+  }
+  async function afterFirstRun() {
+    const stage = await virtualStage({ in: 1, a: 1, b: 1 })
+    await stage.send('in', ['a'])
+    await stage.run(routes(['a', 'b']))
+    await stage.close()
+    const { topics } = await stage.pass(stage.admin.metadata(null))
+    const topic = topics.find(({ name }) => name!.endsWith('-repartition'))!.name!
+    await stage.send(topic, ['b'])
+    return stage
+  }
+
+  test('is reported in the singular if another operator takes the topic', async () => {
+    const { run, messages } = await afterFirstRun()
+    await run(routes(['b', 'a']))
+    expect(messages).toEqual(matching(/The 1 unread record of \S+ seems to reach/))
+  })
+
+  test('is reported although the first attempt to count it fails', async () => {
+    const { run, messages } = await afterFirstRun()
+    const real = Client.prototype.topic
+    let hasFailed = false
+    vi.spyOn(Client.prototype, 'topic').mockImplementation(function (name, ...rest) {
+      if (hasFailed || !name.endsWith('-repartition')) return real.call(this, name, ...rest)
+      hasFailed = true
+      return Promise.reject(new KafkaError(errors.LEADER_NOT_AVAILABLE, name))
+    })
+    await run((builder) => input(builder).to('a'))
+    expect([hasFailed, messages]).toEqual([true, matching(/lack 1 unread record/)])
+  })
 })
 
 describe('a group without offsets', () => {

@@ -1,4 +1,5 @@
 // Warns about records that wait in repartition topics which their operator no longer reads.
+import { isRetriableError } from '../../../../client/errors.ts'
 import { findRecord } from '../evidence.ts'
 import { commitsOf, type Comparison, warn } from './comparison.ts'
 import { previousName } from './layout.ts'
@@ -55,12 +56,15 @@ async function warnOfTakenTopic(comparison: Comparison, topic: string): Promise<
   warn(
     comparison,
     `taken ${topic}`,
-    `The ${unreadText(count, topic)} seem to reach another operator now, which has taken its ` +
-      'generated name',
+    `The ${unreadText(count, topic)} ${count === 1 ? 'seems' : 'seem'} to reach another operator ` +
+      'now, which has taken its generated name',
   )
 }
 
-/** Reads the records, because the lag includes transaction markers. An error ends the count. */
+/**
+ * Reads the records, because the lag includes transaction markers. A permanent error, such as a
+ * missing permission, only ends the count, so that the rest of the comparison still runs.
+ */
 async function countUnread({ client, committed }: Comparison, topic: string): Promise<number> {
   const { partitions } = (await client.metadata([topic])).topics[0]!
   if (partitions.length === 0) return 0
@@ -73,7 +77,9 @@ async function countUnread({ client, committed }: Comparison, topic: string): Pr
     count++
     return false
   }
-  await findRecord(client, topic, countAndContinue, from).catch(() => undefined)
+  await findRecord(client, topic, countAndContinue, from).catch((error: unknown) => {
+    if (isRetriableError(error)) throw error
+  })
   return count
 }
 
