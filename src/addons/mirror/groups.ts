@@ -2,8 +2,9 @@
 // have committed offsets in a group, the mirror no longer changes that group, except in the first
 // round of a run with `overwrites`.
 import { append } from '../../../base/maps.ts'
+import { OffsetDelete } from '../../../protocol/api/47-offset-delete.ts'
 import { errorName, errors } from '../../../protocol/errors.ts'
-import { Coordinator, deleteGroup } from '../../client/admin.ts'
+import { Coordinator, deleteGroup, sendToGroupCoordinator } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
 import { commitOffsetsAndMetadata, committedOffsets, NO_EPOCH } from '../../client/group-offsets.ts'
@@ -112,6 +113,7 @@ export class MirroredGroups {
       return log === undefined ? [] : [{ ...commit, offset: Math.min(commit.offset, log.end) }]
     })
     if (offsets.length === 0) return undefined
+    if (this.#overwrites) await this.#discardOtherOffsets(groupId, offsets)
     const present = await this.#localOffsets(groupId)
     if (!this.#overwrites && !this.#wasWrittenByMirror(groupId, present)) {
       warnOnce(
@@ -130,6 +132,31 @@ export class MirroredGroups {
     }
     memory.groups.set(groupId, remembered)
     return changes
+  }
+
+  /** Deletes the group's local offsets in the mirrored partitions for which the source has none. */
+  async #discardOtherOffsets(groupId: string, kept: readonly CommittedOffset[]): Promise<void> {
+    const { local, topics: mirrored, warnOnce } = this.#options
+    const keptNames = new Set(kept.map(formatTopicPartition))
+    const topics = [...(await committedOffsets(local, groupId))].flatMap(([topic, offsets]) => {
+      const partitions = [...offsets.keys()]
+        .filter((partition) => mirrored.logOf(topic, partition) !== undefined)
+        .filter((partition) => !keptNames.has(formatTopicPartition({ topic, partition })))
+        .map((partitionIndex) => ({ partitionIndex }))
+      return partitions.length === 0 ? [] : { name: topic, partitions }
+    })
+    if (topics.length === 0) return
+    const response = await sendToGroupCoordinator(local, groupId, {
+      send: (to) => local.send(OffsetDelete, { groupId, topics }, { to }),
+      errorOf: ({ errorCode }) => errorCode,
+    })
+    const results = [response, ...response.topics.flatMap(({ partitions }) => partitions)]
+    const failed = results.find(({ errorCode }) => errorCode !== errors.NONE)
+    if (failed === undefined) return
+    warnOnce(
+      `Cannot discard the local offsets of group ${groupId}: ${errorName(failed.errorCode)}. Stop ` +
+        'its consumers, and repeat the command',
+    )
   }
 
   /** Returns the group's local committed offsets, by partition name. */

@@ -93,6 +93,21 @@ test('a group that returns to an offset that was copied earlier counts as local'
   expect((await bench.once()).printed()).toContain('Not copying the offsets of group app')
 })
 
+test('--overwrite discards local offsets in copied topics, also if the source has none', async () => {
+  const { bench, there } = await setUp()
+  createTopic(there, 'unread')
+  commit(there, 'app', 't', 0)
+  await bench.once()
+  await bench.served((here) => {
+    createTopic(here, 'local')
+    for (const topic of ['t', 'unread', 'local']) commit(here, 'app', topic, 1)
+  })
+  expect((await bench.once('--overwrite')).printed()).not.toContain('WARN')
+  expect((await bench.once()).printed()).not.toContain('WARN')
+  const offsets = await bench.served((here) => committed(here, 'app'))
+  expect(offsets.toSorted()).toEqual(['local 1 at local', 't 0 at t'])
+})
+
 test('an emptied copy gets all new records, and --overwrite restores the old ones', async () => {
   const { bench, there } = await setUp()
   await bench.once()
