@@ -158,3 +158,12 @@ test('learn --site keeps a page that has replaced that of an earlier export', as
   await command('learn --site DIR')(`${root}/out`, '')
   expect(filesIn(`${root}/out`).filter((name) => name.endsWith('.bak'))).toEqual(['index.html.bak'])
 })
+
+test('learn --site replaces its own page after the title has been changed', async () => {
+  const root = project()
+  await command('learn --site DIR')(root, 'out')
+  const page = `${root}/out/index.html`
+  writeFileSync(page, readFileSync(page, 'utf8').replace('Samsa lab', 'Kafka course'))
+  await command('learn --site DIR')(`${root}/out`, '')
+  expect(filesIn(`${root}/out`).filter((name) => name.endsWith('.bak'))).toEqual([])
+})

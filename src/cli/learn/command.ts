@@ -2,6 +2,7 @@
 // checks a teacher's lessons. It serves them with the lab's files and stores the learner's progress,
 // or exports the lab for another web server.
 import { ownValue } from '../../../base/own-value.ts'
+import { printable } from '../../../base/printable.ts'
 import { spawn } from 'node:child_process'
 import path from 'node:path'
 import { createDirectory } from '../../../storage/fs/durable-directory.ts'
@@ -106,6 +107,8 @@ function lessonQuery(file: LibraryFile, lesson: string): string {
 }
 
 const EXPORTED_LESSONS = /^\{"version":"[^"]+",.*"files":\[\{"name":/s
+/** A build script may change the page's title, or rewrite its script tag. */
+const EXPORTED_PAGE = /<title>Samsa lab<|<script[^>]* src=["']?(\.\/)?page\.js\b/
 
 function writeSite(context: CommandContext, folder: string, library: LibraryFile): number {
   try {
@@ -114,7 +117,7 @@ function writeSite(context: CommandContext, folder: string, library: LibraryFile
     if (!hasMark(context, at('lessons.json'), EXPORTED_LESSONS))
       keepUserFiles(context, Object.keys(TYPES).map(at))
     // A site generator may have replaced the page of an earlier export.
-    keepUserFiles(context, [at('index.html')], /<title>Samsa lab</)
+    keepUserFiles(context, [at('index.html')], EXPORTED_PAGE)
     for (const file of Object.keys(TYPES)) {
       const content = contentOf(context, file, library)
       if (content === undefined) throw usageFailure(`${builtFile(file)} is missing.`)
@@ -122,12 +125,15 @@ function writeSite(context: CommandContext, folder: string, library: LibraryFile
     }
   } catch (error) {
     if (error instanceof StartFailure || !codeOf(error)) throw error
-    throw new StartFailure(`Cannot write the lab to ${folder}: ${codeOf(error)}.`, EXIT_FAILURE)
+    throw new StartFailure(
+      `Cannot write the lab to ${printable(folder)}: ${codeOf(error)}.`,
+      EXIT_FAILURE,
+    )
   }
   const { lessons } = readLibrary(library)
   const first = encodeURIComponent(lessons[0]?.name ?? '')
   context.out(
-    `Exported the lab with ${lessons.length} lessons to ${folder}\nServe this folder with a ` +
+    `Exported the lab with ${lessons.length} lessons to ${printable(folder)}\nServe this folder with a ` +
       'web server. Browsers cannot run it directly from disk.\n  to open   ' +
       `index.html?lesson=${first}\n  to print  index.html?lesson=${first}&handout\n  to embed ` +
       ` <iframe src="index.html?lesson=${first}&embed"\n              width="100%" ` +

@@ -1,6 +1,7 @@
 // Loads the lessons for `samsa learn`. A teacher's own files are listed before the built-in ones.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { printable } from '../../../base/printable.ts'
 import { EXIT_FAILURE, StartFailure } from '../../../base/start-failure.ts'
 import { readLesson } from '../../addons/lab/lesson.ts'
 import {
@@ -43,10 +44,11 @@ export function withUserFiles(
   for (const file of [...own, ...books]) {
     const why = library.problems.find((problem) => problem.file === file)?.why
     const kind = books.includes(file) ? 'phrase book' : 'lesson'
-    if (why) throw new StartFailure(`${file.path} is not a valid ${kind}. ${why}`, EXIT_FAILURE)
+    if (why)
+      throw new StartFailure(`${printable(file.path)} is not a valid ${kind}. ${why}`, EXIT_FAILURE)
   }
   for (const file of own) {
-    const warn = (warning: string): void => context.error(`${file.path}: ${warning}\n`)
+    const warn = (warning: string): void => context.error(`${printable(file.path)}: ${warning}\n`)
     if (!isTranslation(file, files)) {
       readLesson(file.text, warn)
       continue
@@ -62,10 +64,10 @@ export function withUserFiles(
     // Adding one step or hash to such a file would end the match by order.
     if (isRearranged && missing.length > 0) {
       context.error(
-        `${file.path} has the steps of Samsa 0.4.0, so ${missing.join(' and ')} will be shown in ` +
+        `${printable(file.path)} has the steps of Samsa 0.4.0, so ${missing.join(' and ')} will be shown in ` +
           `English. To avoid that, give the file the ${lesson.steps.length} steps of the current lesson.\n`,
       )
-    } else for (const part of missing) context.error(`${file.path} is missing ${part}\n`)
+    } else for (const part of missing) context.error(`${printable(file.path)} is missing ${part}\n`)
   }
   return {
     library: { ...built, files: files.map(withoutPath), languages: languages.map(withoutPath) },

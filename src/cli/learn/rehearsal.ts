@@ -1,4 +1,5 @@
 // Plays a teacher's lessons as *Show me* would, and warns about mistakes that parsing cannot find.
+import { printable } from '../../../base/printable.ts'
 import { wrapText } from '../../../base/wrap.ts'
 import { holds } from '../../addons/lab/conditions.ts'
 import type { LabEvent } from '../../addons/lab/events.ts'
@@ -23,7 +24,8 @@ export async function rehearse(
   const pause = () => context.pause(0).then(() => signal?.throwIfAborted())
   for (const { path, text } of files) {
     const warn = (warning: string): void => {
-      if (!signal?.aborted) context.error(`${wrapText(`${path}: ${warning}`).join('\n')}\n`)
+      if (!signal?.aborted)
+        context.error(`${wrapText(`${printable(path)}: ${warning}`).join('\n')}\n`)
     }
     await play(readLesson(text), warn, pause).catch((error: unknown) =>
       warn(asError(error).message.replaceAll('--set', 'a “broker:” line')),

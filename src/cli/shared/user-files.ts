@@ -1,4 +1,5 @@
 // Protects a user's files from a command that generates files with the same names.
+import { printable } from '../../../base/printable.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { CommandContext } from './context.ts'
 import { notice } from './notice.ts'
@@ -14,7 +15,8 @@ export function keepUserFiles(context: FileOutput, paths: readonly string[], own
     let backup = `${path}.bak`
     for (let n = 2; fs.stat(backup) !== undefined; n++) backup = `${path}.${n}.bak`
     fs.rename(path, backup)
-    error(notice(`Moved ${path} to ${backup}, because it does not look like Samsa's own file.`))
+    const move = printable(`${path} to ${backup}`)
+    error(notice(`Moved ${move}, because it does not look like Samsa's own file.`))
   }
 }
 

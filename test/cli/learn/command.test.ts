@@ -174,3 +174,16 @@ test('serves the page and stops without waiting for a lesson to be played', asyn
   expect(pause).toHaveBeenCalled()
   expect(context.printed.out).toContain('http://localhost')
 })
+
+test('escapes control characters in the names of lesson files and of the site', async () => {
+  const context = withBuiltLab()
+  const name = '/a\n\u001Bb'
+  context.addFile(`${name}.md`, '# Mine\n## S\n### T\ndo: kill node 0')
+  context.addFile(`${name}/index.html`, 'mine')
+  await learn(context, ['--site', name, `${name}.md`])
+  const { out, error } = context.printed
+  expect(error).toMatch(/shown as text[^]*no node 0[^]*Moved/)
+  expect(out + error).not.toContain('\u001B')
+  context.addFile(`${name}.md`, 'No title')
+  await expect(learn(context, [`${name}.md`])).rejects.toThrow(String.raw`a\u000a\u001bb.md`)
+})
