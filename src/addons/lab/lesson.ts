@@ -94,6 +94,8 @@ class LessonReader {
   readonly #steps: Draft[] = []
   /** Whether the next line starts a new paragraph. */
   #isNew = true
+  /** The number of consecutive list items that have become a part of a paragraph. */
+  #joinedItems = 0
 
   /** Reads a line. Returns advice if the line became text, but was probably not meant as text. */
   read(line: Line): string | undefined {
@@ -107,7 +109,8 @@ class LessonReader {
       this.#isNew = true
     } else if (directive === undefined || !this.#readDirective(directive, line)) {
       this.#readText(line)
-      return adviceFor(line, directive, this.#steps.length > 0)
+      const listAdvice = this.#adviceForList(line)
+      return adviceFor(line, directive, this.#steps.length > 0) ?? listAdvice
     }
     return undefined
   }
@@ -171,6 +174,20 @@ class LessonReader {
       paragraphs.push(isMore ? `${paragraphs.pop()!}\n${text.slice(4)}` : text.trimEnd())
       this.#isNew = false
     } else paragraphs.push(withLine(paragraphs.pop()!, text.trim()))
+  }
+
+  /** Advises at the second item, because a single one may be a wrapped formula, such as “+ 1”. */
+  #adviceForList(line: Line): string | undefined {
+    const paragraph = this.#steps.at(-1)?.text.at(-1)
+    const isInList = paragraph !== undefined && LIST_ITEM.test(paragraph)
+    if (isInList || isCode(line) || !LIST_ITEM.test(line.text)) {
+      if (/^\S/.test(line.text)) this.#joinedItems = 0
+      return undefined
+    }
+    if (++this.#joinedItems !== 2) return undefined
+    return paragraph === undefined
+      ? 'Lists are supported only in a step, not in the description.'
+      : 'To start a list, put an empty line before its first item.'
   }
 
   #readSetup(word: string, rest: string): void {

@@ -1,4 +1,5 @@
 // Tests lesson files as teachers write Markdown: each line is read as meant, or gets a warning.
+import { readdirSync, readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { readLesson } from '../../../src/addons/lab/lesson.ts'
 import { isTranslation } from '../../../src/addons/lab/library.ts'
@@ -130,6 +131,15 @@ test.each([
   ['[a](node-1)', ''],
   ['![a](b.png)', ''],
   ['<b>a</b>', ''],
+  ['[a](https://example.com "Title")', 'a'],
+  ['[a](<https://example.com>)', 'a'],
+  ['[a](mailto:ann@example.com)', 'a'],
+  ['<https://example.com>', 'a'],
+  ['<javascript:alert(1)>', ''],
+  ['[a](<javascript:b.c>)', ''],
+  ['[a](javascript:b.c "Title")', ''],
+  ['x * 2 * 3', ''],
+  ['x * 2 and *+ Topic*', 'em'],
 ])('renders %j as the element %j', (text, tag) => {
   expect(
     inline(text)
@@ -140,4 +150,39 @@ test.each([
 
 test('names curly quotation marks in an action', () => {
   expect(() => read('do: write “tea”')).toThrow(/straight quotation marks/)
+})
+
+test('renders a link between single asterisks', () => {
+  expect(inline('*[a](https://example.com "Title")*')[1]).toMatchObject({
+    type: 'em',
+    props: { children: ['', { type: 'a', props: { href: 'https://example.com' } }, ''] },
+  })
+})
+
+test.each(['- a\n- b\n- c', '* a\n  more\n* b', '1. a\n2. b'])(
+  'warns once if the list %j becomes a part of a paragraph',
+  (list) => {
+    expect(read('', `A list:\n\n${list}`).warnings).toEqual([expect.stringMatching(/in a step/)])
+    expect(read(`Notice\n${list}`).warnings).toEqual([expect.stringMatching(/empty line/)])
+    for (const start of ['Notice:\n', 'Notice\n\n', ''])
+      expect(read(start + list).warnings).toEqual([])
+  },
+)
+
+test('does not take wrapped formulas for a list', () => {
+  const text = 'It is the offset\n+ 1, or the end\nof the log\n- 1.'
+  expect(read(`${text}\n\nIt is x\n+ 1.`, text).warnings).toEqual([])
+})
+
+test('no released lesson gets a warning', () => {
+  const files = readdirSync('test/release', { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /lessons.[^/\\]+\.md$/.test(file),
+  )
+  const warnings: string[] = []
+  for (const file of files) {
+    const text = readFileSync(`test/release/${file}`, 'utf8').replaceAll(/^english: .*/gm, '')
+    readLesson(text, (one) => warnings.push(one))
+  }
+  expect(files.length).toBeGreaterThan(30)
+  expect(warnings).toEqual([])
 })

@@ -58,15 +58,22 @@ export function Word({ name, text }: { readonly name: TermName; readonly text?: 
 /** Returns the glossary terms that are marked in a text. */
 export function termsIn(text: string): TermName[] {
   return text
-    .replaceAll('**', '')
+    .replaceAll('*', '')
     .split(INLINE_MARKUP)
     .flatMap((part) => termOf(part)?.name ?? [])
 }
 
-const INLINE_MARKUP =
-  /(`[^`]+`|\*\*\S.*?\*\*(?!\*)|\*[^*]+\*|(?<!!)\[[^\]]+\]\((?:[^\s()]|\([^\s()]*\))+\)|\[[^\]]+\])/
-/** Matches an http, https or relative URL, but not the text in “[record](s)” or “[ISR](1,2)”. */
-const LINK_TARGET = /^(https?:\/\/|[^:]*([/?#]|\.[a-z]\w*$))/i
+const INLINE_FORMS = [
+  /`[^`]+`/,
+  /\*\*\S.*?\*\*(?!\*)/,
+  /\*[^*\s][^*]*\*/,
+  /<https?:\/\/[^\s<>]+>/,
+  /(?<!!)\[[^\]]+\]\((?:[^\s()]|\([^\s()]*\))+(?: "[^"]*")?\)/,
+  /\[[^\]]+\]/,
+]
+const INLINE_MARKUP = new RegExp(`(${INLINE_FORMS.map(({ source }) => source).join('|')})`)
+/** Matches an http, https, mailto or relative URL, but not “[record](s)” or “[ISR](1,2)”. */
+const LINK_TARGET = /^(https?:\/\/|mailto:|[^:]*([/?#]|\.[a-z]\w*$))/i
 
 /** Renders `code`, **bold text**, *UI labels*, [links](URL), and [terms] with their tooltips. */
 export function inline(text: string): ComponentChildren[] {
@@ -74,15 +81,21 @@ export function inline(text: string): ComponentChildren[] {
     if (i % 2 === 0) return part
     if (part.startsWith('`')) return <code key={i}>{keepWordsUnbroken(part.slice(1, -1))}</code>
     if (part.startsWith('**')) return <strong key={i}>{inline(part.slice(2, -2))}</strong>
-    if (part.startsWith('*')) return <em key={i}>{part.slice(1, -1)}</em>
-    const [, label = '', href] = /^\[([^\]]+)\]\((.+)\)$/.exec(part) ?? []
-    if (href !== undefined) {
-      if (!LINK_TARGET.test(href)) return [inline(`[${label}]`), `(${href})`]
-      return <a {...{ href, target: '_blank', rel: 'noreferrer' }}>{inline(label)}</a>
+    if (part.startsWith('*')) return <em key={i}>{inline(part.slice(1, -1))}</em>
+    if (part.startsWith('<')) return link(part.slice(1, -1), part.slice(1, -1))
+    const [, label = '', target] = /^\[([^\]]+)\]\((.+)\)$/.exec(part) ?? []
+    if (target !== undefined) {
+      const [, href = '', title] = /^<?(\S+?)>?(?: "(.*)")?$/.exec(target) ?? []
+      if (!LINK_TARGET.test(href)) return [inline(`[${label}]`), `(${target})`]
+      return link(href, inline(label), title)
     }
     const term = termOf(part)
     return term === undefined ? part : <Word key={i} {...term} />
   })
+}
+
+function link(href: string, label: ComponentChildren, title?: string) {
+  return <a {...{ href, title, target: '_blank', rel: 'noreferrer' }}>{label}</a>
 }
 
 /** Parses [record], or [Records|record] to show different text for a term. */
