@@ -8,8 +8,8 @@ import { KafkaError } from '../../client/errors.ts'
 import { type Action, type PollSettings, DEFAULT_POLL_SETTINGS } from './acts.ts'
 import { type ConsumerState, LabConsumer } from '../../simulation/clients/consumer-client.ts'
 import { displayText } from '../../simulation/shown-text.ts'
-import { readSeekTarget } from './seek.ts'
-import type { ClientRow } from './tables.ts'
+import { isAfterLastRecord, readSeekTarget } from './seek.ts'
+import type { ClientRow, SeekRow, View } from './tables.ts'
 import type { ProcessingTracker } from './processing-tracker.ts'
 
 /** The default of auto.commit.interval.ms in Kafka's clients. */
@@ -26,6 +26,7 @@ export interface ApplicationOptions {
   readonly act: Consume
   /** The member ID for the consumer protocol, or undefined for the classic protocol. */
   readonly memberId: string | undefined
+  readonly view: View
   readonly tally: ProcessingTracker
   changed(what: Partial<ClientRow>): void
 }
@@ -51,12 +52,12 @@ export class Application {
   readonly #asyncWork: Promise<void>[] = []
   /** The deadline for the next poll, while the records of a poll are being processed. */
   #poll: { readonly deadline: number; readonly ms: number } | undefined
-  #seeks: ClientRow['seeks'] = {}
+  #seeks: Readonly<Record<string, SeekRow>> = {}
   #overruns = 0
   #rejectedCommits = 0
 
   constructor(options: ApplicationOptions) {
-    const { client, act, memberId } = options
+    const { client, act, memberId, view } = options
     this.#options = options
     this.#settings = { ...DEFAULT_POLL_SETTINGS, ...act }
     this.#consumer = new LabConsumer({
@@ -77,14 +78,20 @@ export class Application {
           // Auto commit stores the position, even if no record was read there.
           if (act.commits === 'by time')
             this.#uncommitted.set(partition, seek.resetTo ?? seek.offset)
-          const row = { ...seek, at: client.clock.now() }
-          this.#seeks = { ...this.#seeks, [`${act.topic}-${partition}`]: row }
-          options.changed({ seeks: this.#seeks })
+          const name = `${act.topic}-${partition}`
+          this.#setSeek(name, {
+            ...seek,
+            at: client.clock.now(),
+            isAfterLastRecord: isAfterLastRecord(view, name, seek),
+          })
         },
       },
       changed: (member) => {
         this.#member = member
         this.#progress.clear()
+        for (const [name, seek] of Object.entries(this.#seeks)) {
+          if (!(name in member.reads)) this.#setSeek(name, { ...seek, isRevoked: true })
+        }
         this.#publishState()
       },
     })
@@ -234,6 +241,11 @@ export class Application {
       this.#publishState()
       throw error
     }
+  }
+
+  #setSeek(partition: string, seek: SeekRow): void {
+    this.#seeks = { ...this.#seeks, [partition]: seek }
+    this.#options.changed({ seeks: this.#seeks })
   }
 
   #publishState(): void {

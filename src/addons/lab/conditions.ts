@@ -1,14 +1,15 @@
 // Evaluates the `check:` lines of lessons against the cluster state. docs/reference/lesson-files.md
 // lists them.
+import { maxOf } from '../../../base/arrays.ts'
 import { CLIENT_CONDITIONS } from './conditions/clients.ts'
 import { CLUSTER_CONDITIONS } from './conditions/cluster.ts'
 import { RECORD_CONDITIONS } from './conditions/records.ts'
-import { lagOf } from './group-facts.ts'
+import { lagOf, lagsOf } from './group-facts.ts'
 import { standardCheck } from './old-spellings.ts'
 import type { View } from './tables.ts'
 
 /** The first condition whose form matches a check decides it. */
-const CONDITIONS = [...RECORD_CONDITIONS, ...CLUSTER_CONDITIONS, ...CLIENT_CONDITIONS]
+export const CONDITIONS = [...RECORD_CONDITIONS, ...CLUSTER_CONDITIONS, ...CLIENT_CONDITIONS]
 
 /** An open check outweighs any lag. */
 const DISTANCE_PER_CHECK = 1e6
@@ -47,9 +48,11 @@ export function distanceOf(checks: readonly string[], view: View): number {
   let distance = 0
   for (const check of open) {
     distance += DISTANCE_PER_CHECK
-    const [, group, goal] = /^group (\S+) has a lag of \d+ or (\w+)/.exec(check) ?? []
+    const [, group, goal] = /^group (\S+) has a lag of \d+ or (.+)/.exec(check) ?? []
     if (group === undefined) continue
-    distance += goal === 'less' ? lagOf(view, group) : -lagOf(view, group)
+    const isPerPartition = goal === 'more in one partition'
+    const lag = isPerPartition ? maxOf(lagsOf(view, group).values(), 0) : lagOf(view, group)
+    distance += goal === 'less' ? lag : -lag
   }
   return distance
 }

@@ -56,7 +56,8 @@ export function lagOf(view: View, group: string): number {
 /** Counts of the records of a group by processing outcome. */
 export interface Outcome {
   readonly done: number
-  readonly twice: number
+  /** A record that was processed three times counts as two duplicates. */
+  readonly duplicates: number
   /** Records that were committed but never processed, and whose consumer is gone. */
   readonly missed: number
   readonly overtaken: number
@@ -84,14 +85,14 @@ export function processingStatusOf(
 }
 
 export function outcomeOf(view: View, group: string): Outcome {
-  const counts = { done: 0, twice: 0, overtaken: 0, missed: 0, ahead: 0, owed: 0 }
+  const counts = { done: 0, duplicates: 0, overtaken: 0, missed: 0, ahead: 0, owed: 0 }
   const prefix = `${group}/`
   for (const [place, row] of view.work) {
     if (!place.startsWith(prefix)) continue
     const fate = processingStatusOf(view, place, row)
     if (fate !== 'settled' && fate !== 'held') counts[fate]++
     if (row.times > 0) counts.done++
-    if (row.times > 1) counts.twice++
+    if (row.times > 1) counts.duplicates += row.times - 1
     if (row.isOvertaken) counts.overtaken++
   }
   return counts

@@ -432,7 +432,7 @@ export class Lab {
       this.#trackers.get(`${group}/${topic}`) ??
       new ProcessingTracker(this.#tableStore, group, topic)
     this.#trackers.set(`${group}/${topic}`, tally)
-    const consumer = new Application({ client, act, memberId, tally, changed })
+    const consumer = new Application({ client, act, memberId, view: this.view, tally, changed })
     this.#consumers.set(name, { id, consumer, topic })
   }
 

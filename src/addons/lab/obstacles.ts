@@ -2,7 +2,7 @@
 import { checkText } from './check-text.ts'
 import { countInLogs } from './cluster-facts.ts'
 import { holds } from './conditions.ts'
-import { consumersOf, leadersLog } from './group-facts.ts'
+import { consumersOf, isAlive, lagOf, leadersLog } from './group-facts.ts'
 import { t } from './language.ts'
 import { valuesIn } from './near-miss.ts'
 import { standardCheck } from './old-spellings.ts'
@@ -24,17 +24,28 @@ const EXPLANATIONS: readonly (readonly [check: RegExp, Explanation])[] = [
   [/^"(.+)" is in the log (\d+) times?$/, tooOften],
   [/^a consumer in group (\S+) has crashed with an assigned partition$/, crashedIdle],
   [/^group (\S+) has not read "(.+)"$/, alreadyRead],
+  [/^"(.+)" is (?:replicated|committed)$/, alreadyDeleted],
+  [/^group (\S+) has read ".+" twice$/, seekLost],
 ]
 /** These advise a restart, which makes the advice for any other check useless. */
 const DEAD_ENDS = new Set<Explanation>([notIdempotent, tooOften, alreadyRead])
 /** These advise another write. */
-const REWRITES = new Set<Explanation>([otherKey, otherAcks, replicatedEarly])
+const REWRITES = new Set<Explanation>([otherKey, otherAcks, replicatedEarly, alreadyDeleted])
 
-/** Returns why the step can no longer pass, or else the reason for its first false check. */
-export function obstacleOf(step: Step, truths: readonly boolean[], view: View): string | undefined {
+/**
+ * Returns why the step can no longer pass, or else the reason for its first false check. Until the
+ * learner has acted in this step, only the loss of an earlier step's seek counts.
+ */
+export function obstacleOf(
+  step: Step,
+  truths: readonly boolean[],
+  view: View,
+  hasActed = true,
+): string | undefined {
   let advice: string | undefined
   for (const [i, check] of step.checks.filter((_, at) => !truths[at]).entries()) {
     for (const [form, explain] of EXPLANATIONS) {
+      if (!hasActed && explain !== seekLost) continue
       const found = form.exec(standardCheck(check))
       const text = found === null ? undefined : explain(view, step, ...found.slice(1))
       if (text === undefined) continue
@@ -54,6 +65,27 @@ export function countsCopies(checks: readonly string[]): boolean {
 
 function alreadyRead(_view: View, _step: Step, group: string, value: string): string {
   return t`Group ${group} has already read “${value}”. Restart this step.`
+}
+
+function alreadyDeleted(view: View, _step: Step, value: string): string | undefined {
+  const write = lastWrite(view, value)
+  if (write?.state !== 'acknowledged' || write.offset < 0) return undefined
+  const start = leadersLog(view, `${write.topic}-${write.partition}`)?.start ?? 0
+  return write.offset < start
+    ? t`Retention has already deleted “${value}”. Write it again.`
+    : undefined
+}
+
+/** Explains a step that only waits for a replay. */
+function seekLost(view: View, { does }: Step, group: string): string | undefined {
+  const areLost = consumersOf(view, group).flatMap((consumer) =>
+    Object.values(consumer.seeks ?? {}).map(
+      ({ isRevoked }) => isRevoked === true || !isAlive(consumer),
+    ),
+  )
+  if (does.length > 0 || areLost.length === 0 || areLost.includes(false) || lagOf(view, group) > 0)
+    return undefined
+  return t`The seek was lost in a crash or a rebalance, and the committed offset is at the log end. Seek again with a running consumer.`
 }
 
 function sharedBatch(view: View, _step: Step, partition: string): string | undefined {

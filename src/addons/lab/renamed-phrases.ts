@@ -782,6 +782,7 @@ export const RENAMED_PHRASES: ReadonlyMap<string, string> = new Map([
     'With enable.auto.commit, the consumer periodically commits the records that it has returned to the application (every 5 seconds by default), whether or not they were processed.',
     'With enable.auto.commit, the consumer commits its offsets periodically (every 5 seconds by default). The commit covers the records returned to the application, whether or not they were processed.',
   ],
+  ['seek to {1} found offset {2}', 'seek to {1}: ListOffsets returned offset {2}'],
   ['Starting three brokers and electing a controller…', 'Starting the lab…'],
   [
     '{1} starts reading {2} at the log end (offset {3}) because the group has no committed offset',

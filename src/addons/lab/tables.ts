@@ -127,8 +127,8 @@ export interface ClientRow {
   readonly reads: Readonly<Record<string, number>>
   /** The committed offsets that the coordinator reported for the latest assignment. */
   readonly committed?: Readonly<Record<string, number | undefined>> | undefined
-  /** The consumer's latest seek in each partition, and the time of its result. */
-  readonly seeks?: Readonly<Record<string, Seek & { readonly at: number }>>
+  /** The consumer's latest seek in each partition. */
+  readonly seeks?: Readonly<Record<string, SeekRow>>
   /** The most recent values that the consumer has processed, oldest first. */
   readonly seen: readonly string[]
   /** For a stream application, the value of each key. */
@@ -175,6 +175,15 @@ interface RequestRow {
 }
 
 /** A write by the user and its status. */
+export interface SeekRow extends Seek {
+  /** The time of the result. */
+  readonly at: number
+  /** Whether the target is a time after the last record, which selects the log end. */
+  readonly isAfterLastRecord: boolean
+  /** Whether the partition has been revoked since, which discards the position. */
+  readonly isRevoked?: boolean
+}
+
 export interface WriteRow {
   readonly client: number
   readonly topic: string

@@ -249,7 +249,7 @@ export const CLAIMS: Record<string, Record<string, Claim>> = {
       expect([...view.offsets.values()]).toEqual([3, 3])
     },
     'Read the records again': (view) => {
-      expect(outcomeOf(view, 'billing').twice).toBe(3)
+      expect(outcomeOf(view, 'billing').duplicates).toBe(3)
       expect(seenBy(view, 'shipping')).toEqual([['coffee', 'tea', 'cake']])
     },
     'Seek to a time': (view) => {

@@ -396,6 +396,14 @@ test.each([
   ],
   ['07', 1, ['write "tea"', 'pause node 3'], /paused but still in sync/, each('tea')],
   ['03', 3, ['crash consumer-3'], /not reading a partition/, ['crash consumer-1']],
+  [
+    '22',
+    2,
+    ['crash consumer-2', 'add a consumer to billing', ...Array<string>(4).fill('start node 1')],
+    /Seek again/,
+    ['seek consumer-3 to offset 0'],
+  ],
+  ['22', 4, ['write "juice"', 'start node 1', 'clean the logs'], /deleted “juice”/, each('juice')],
 ])('in lesson %s, after %i steps, %j is explained, and the advice works', async (...row) => {
   const [number, done, mistake, explanation, remedy] = row
   const { view, steps, act, pass } = await lessonAfter(number, done)

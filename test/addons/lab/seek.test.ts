@@ -1,8 +1,11 @@
 // Tests the seeks of the lab's consumers against the lab's brokers.
 import { expect, test } from 'vitest'
 import { readAction } from '../../../src/addons/lab/acts.ts'
+import { holds } from '../../../src/addons/lab/conditions.ts'
+import { outcomeOf } from '../../../src/addons/lab/group-facts.ts'
 import { actOf } from '../../../src/addons/lab/instructions.ts'
-import { readSeekTarget } from '../../../src/addons/lab/seek.ts'
+import { readSeekTarget, TYPED_SEEK_TARGET } from '../../../src/addons/lab/seek.ts'
+import { START_TIME } from '../../../src/simulation/clients/batches.ts'
 import { freeLearner } from './learner.ts'
 
 async function withConsumer(options: string, topic = '1 partition') {
@@ -62,4 +65,41 @@ test('the lookup of a time outlasts a leader that does not respond', async () =>
   await act('pause the leader of orders-0', 400)
   await act('seek ann to the time of "b"', 15_000)
   expect(ann().seeks?.['orders-0']?.offset).toBe(1)
+})
+
+test('the story names ListOffsets, and says if it has found no record', async () => {
+  const { act, story } = await withConsumer('never commit')
+  const lastSeek = () => story.findLast((line) => line.startsWith('ann, orders-0: '))
+  await act('seek ann to the time of "c"')
+  expect(lastSeek()).toMatch(/seek to [\d:.]+: ListOffsets returned offset 2$/)
+  await act('seek ann to 23:00:00')
+  expect(lastSeek()).toMatch(/no record at or after 23:00:00.000, so .* log end/)
+  await act('write every 500 ms')
+  for (const ms of [2510, 2620, 2730]) {
+    await act('seek ann to 23:00:00', ms)
+    expect(lastSeek()).toMatch(/no record/)
+  }
+})
+
+test('a rebalance marks a seek as revoked, and its check stays true', async () => {
+  const { view, act, ann } = await withConsumer('commit after processing')
+  await act('seek ann to offset 0')
+  expect(ann().seeks?.['orders-0']?.isRevoked).toBeUndefined()
+  await act('add bob to readers', 6000)
+  expect(ann().seeks?.['orders-0']?.isRevoked).toBe(true)
+  expect(holds('a consumer in group readers has done a seek to offset 0', view)).toBe(true)
+})
+
+test('each repeated delivery counts as a duplicate', async () => {
+  const { view, act } = await withConsumer('never commit')
+  for (const offset of [0, 1]) await act(`seek ann to offset ${offset}`)
+  expect(outcomeOf(view, 'readers').duplicates).toBe(5)
+})
+
+test('the form accepts a timestamp as the page shows it, but no other day', () => {
+  const targetOf = (text: string) => new RegExp(`^${TYPED_SEEK_TARGET}$`, 'v').exec(text)?.[1]
+  const shown = (ms: number) => new Date(ms).toISOString().replace('T', ' ').replace('Z', ' UTC')
+  expect(targetOf(shown(START_TIME + 1))).toBe('22:13:20.001')
+  expect(targetOf(' 22:13:25.5 ')).toBe('22:13:25.5')
+  expect(targetOf(shown(START_TIME - 86_400_000))).toBeUndefined()
 })

@@ -201,6 +201,10 @@ const CONSUMERS: Condition[] = [
         ms,
   ],
   [
+    /^(\S+), \S+ ListOffsets found no record /,
+    (run, name) => run.lastBody(name, 'ListOffsets', false).topics[0].partitions[0].offset === -1,
+  ],
+  [
     /rejected the offset commit of (\S+), which/,
     (run, name) => hasCode(run.lastBody(name, 'OffsetCommit', false), 'UNKNOWN_MEMBER_ID'),
   ],

@@ -70,7 +70,10 @@ const GROUP_CONDITIONS: readonly Condition[] = [
     'has processed (\\d+) records? or more',
     (view, group, count) => outcomeOf(view, group).done >= Number(count),
   ),
-  groupCondition('has processed a duplicate', (view, group) => outcomeOf(view, group).twice > 0),
+  groupCondition(
+    'has processed a duplicate',
+    (view, group) => outcomeOf(view, group).duplicates > 0,
+  ),
   groupCondition('has skipped a record', (view, group) => outcomeOf(view, group).missed > 0),
   groupCondition(
     'has processed a key out of order',
@@ -154,13 +157,10 @@ const CONSUMER_CONDITIONS: readonly Condition[] = [
   ),
   liveConsumer('is at the log end', isAtLogEnd),
   liveConsumer('waits for a transaction', waitsForTransaction),
-  defineCondition(`${NAME} has read "(.+?)"( twice)?`, (view, consumer, value, twice) => {
-    const client = [...view.clients.values()].find(({ name }) => name === consumer)
-    const times = client?.seen.filter((seen) => seen === value).length ?? 0
-    return times >= (twice === '' ? 1 : 2)
-  }),
-  defineCondition('somebody has read "(.+?)"', (view, value) =>
-    [...view.clients.values()].some(({ seen }) => seen.includes(value)),
+  defineCondition(`${NAME} has read "(.+?)"( twice)?`, (view, name, value, twice) =>
+    clientsCalled(view, name).some(
+      ({ seen }) => seen.filter((one) => one === value).length >= (twice === '' ? 1 : 2),
+    ),
   ),
   defineCondition(
     `${NAME} (is (?:joining|reading|processing)|has (?:crashed|left))`,
@@ -214,6 +214,13 @@ function everyLiveConsumer(text: string, test: ConsumerTest): Condition {
     const living = consumersOf(view, name).filter(isAlive)
     return living.length > 0 && living.every((consumer) => test(consumer, view, ...parts))
   })
+}
+
+/** “somebody” stands for every client, unless a client has that name. */
+function clientsCalled(view: View, name: string): ClientRow[] {
+  const clients = [...view.clients.values()]
+  const named = clients.filter((client) => client.name === name)
+  return named.length === 0 && name === 'somebody' ? clients : named
 }
 
 function hasOnlyLiveMembers(view: View, group: string): boolean {

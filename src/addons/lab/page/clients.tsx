@@ -140,7 +140,7 @@ interface CardProps extends ClientsProps {
 }
 
 function ClientCard({ id, client, view, act }: CardProps) {
-  const { name, kind, group, state, reads, seen, table } = client
+  const { name, kind, group, state, reads, seen, table, seeks = {} } = client
   const concepts = useConcepts()
   const lives = isAlive(client)
   const lags = group === null ? undefined : lagsOf(view, group)
@@ -172,7 +172,9 @@ function ClientCard({ id, client, view, act }: CardProps) {
           {concepts.has('lag')
             ? t`position ${next}, lag ${lags?.get(partition) ?? 0}`
             : t`position ${next}`}
-          {client.seeks?.[partition] && <b>{describeSeek(client.seeks[partition])}</b>}
+          {seeks[partition] && !seeks[partition].isRevoked && (
+            <b>{describeSeek(seeks[partition])}</b>
+          )}
         </p>
       ))}
       {table !== null && lives && <Table rows={table} />}

@@ -9,7 +9,7 @@ import {
 } from '../acts.ts'
 import { nextName, suggestedGroup } from '../instructions.ts'
 import { t } from '../language.ts'
-import { SEEK_TARGET } from '../seek.ts'
+import { TYPED_SEEK_TARGET } from '../seek.ts'
 import type { ClientRow, View } from '../tables.ts'
 import { AS_TYPED, Choice, Count } from './choice.tsx'
 import { topicsOf } from './topics.ts'
@@ -251,7 +251,8 @@ export function SeekForm({ name, reads, act, close }: SeekFormProps) {
   const [partition, setPartition] = useState('')
   const seek = (event: Event): void => {
     event.preventDefault()
-    const to = new FormData(event.target as HTMLFormElement).get('seek-to') as string
+    const typed = new FormData(event.target as HTMLFormElement).get('seek-to') as string
+    const to = typed.replace(new RegExp(`^${TYPED_SEEK_TARGET}$`), '$1')
     act({ do: 'seek', name, to, ...(partition && { partition }) })
     close()
   }
@@ -260,7 +261,7 @@ export function SeekForm({ name, reads, act, close }: SeekFormProps) {
     <form class="settings" onSubmit={seek}>
       <label>
         {t`Offset or time`} (0, 22:13:25.500, earliest, latest)
-        <input class="field" name="seek-to" {...AS_TYPED} pattern={SEEK_TARGET} required />
+        <input class="field" name="seek-to" {...AS_TYPED} pattern={TYPED_SEEK_TARGET} required />
       </label>
       <Choice label={t`Partition`} name="seek-in" value={partition} choose={setPartition}>
         {[['', t`all assigned`], ...Object.keys(reads).map((one) => [one, one])]}

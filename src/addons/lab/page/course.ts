@@ -385,9 +385,11 @@ export class Course {
       if (distance < this.#distance) this.#arrivedAt = time
       this.#distance = Math.min(this.#distance, distance)
       this.nearMiss = this.#current && nearMiss(this.#named!, this.#current, view)
-      const isOwnAttempt = this.#hasActed && this.#shownAt === Infinity
+      const isOwnAttempt = this.#shownAt === Infinity
       this.obstacle =
-        isOwnAttempt && this.#current ? obstacleOf(this.#current, this.truths, view) : undefined
+        isOwnAttempt && this.#current
+          ? obstacleOf(this.#current, this.truths, view, this.#hasActed)
+          : undefined
     }
     const isOpen = this.step === this.reached && checks.length > 0
     // Checks count only at the present time. At an earlier time they may be true by coincidence.

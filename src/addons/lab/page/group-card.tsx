@@ -30,7 +30,7 @@ export function GroupCard({ group, view, act }: GroupProps) {
   const coordinator = offsetsPartitionOf(view, group)?.leader ?? -1
   const lag = lagOf(view, group)
   const lags = [...lagsOf(view, group).values()]
-  const { twice, missed, overtaken } = outcomeOf(view, group)
+  const { duplicates, missed, overtaken } = outcomeOf(view, group)
   return (
     <section class="group" data-group={group}>
       <h2>
@@ -58,7 +58,7 @@ export function GroupCard({ group, view, act }: GroupProps) {
         {concepts.has('lag') && lags.length > 1 && (
           <span class="faint">{t`lag by partition: ${lags.join(', ')}`}</span>
         )}
-        {twice > 0 && <span class="badge warn">{t`duplicates: ${twice}`}</span>}
+        {duplicates > 0 && <span class="badge warn">{t`duplicates: ${duplicates}`}</span>}
         {missed > 0 && <span class="badge bad">{t`${missed} skipped`}</span>}
         {overtaken > 0 && <span class="badge bad">{t`${overtaken} out of order`}</span>}
       </p>
