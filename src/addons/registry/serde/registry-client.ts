@@ -1,5 +1,7 @@
 // A client for any registry with Confluent's REST API. It fetches schemas with all their references
-// and caches the parsed results.
+// and caches the parsed results. A registry that has lost its data gives the same IDs to other
+// schemas, so a schema for writing is always fetched, and replaces what is cached under its ID.
+import { createHash } from 'node:crypto'
 import type { Clock } from '../../../../base/clock.ts'
 import { startOf } from '../../../../base/printable.ts'
 import type { Network } from '../../../net/network.ts'
@@ -113,11 +115,14 @@ interface Entry {
   found?: RegisteredSchema
   failure?: { readonly error: unknown; readonly until: number }
   length: number
+  digest?: string
 }
 
 interface ParsedSchema extends RegisteredSchema {
   /** The length of the schema and its references, in characters. */
   readonly length: number
+  /** A hash of the schema and its references. */
+  readonly digest: string
 }
 
 interface Rule {
@@ -162,7 +167,8 @@ export class RegistryClient {
     const entry: Entry = {
       length: 0,
       pending: this.#fetchByKey(key, subject).then(
-        ({ id, length, ...parsed }) => {
+        ({ id, length, digest, ...parsed }) => {
+          entry.digest = digest
           if (this.#cache.get(cacheKey) === entry) this.#cachedLength += entry.length = length
           this.#evict()
           return (entry.found = { id: typeof key === 'number' ? key : id, ...parsed })
@@ -188,12 +194,14 @@ export class RegistryClient {
     return entry?.found
   }
 
+  /** Like `schema`, but always asks the registry. */
+  async currentSchema(id: number, subject = ''): Promise<RegisteredSchema> {
+    return this.#dropOutdated({ ...(await this.#fetchByKey(id, subject)), id })
+  }
+
   async version(subject: string, version: number | 'latest' = 'latest'): Promise<RegisteredSchema> {
-    const { length: _length, ...found } = await this.#parseSchema(
-      await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`),
-      subject,
-    )
-    return found
+    const response = await this.#fetchSchema('GET', `${pathOf(subject)}/versions/${version}`)
+    return this.#dropOutdated(await this.#parseSchema(response, subject))
   }
 
   /** Returns the latest version number. A subject without a prefix is in the context of `referrer`. */
@@ -316,7 +324,7 @@ export class RegistryClient {
     const response = await this.#call('POST', pathOf(subject) + (isLookUp ? '' : '/versions'), body)
     const id = (response as SchemaResponse | null)?.id
     if (typeof id !== 'number') throw this.#unexpectedResponse()
-    return this.schema(id, subject)
+    return this.currentSchema(id, subject)
   }
 
   /**
@@ -369,12 +377,25 @@ export class RegistryClient {
     return entry
   }
 
-  #evict(): void {
-    for (const [key, { length }] of this.#cache) {
-      if (this.#cache.size <= MAX_CACHED_SCHEMAS && this.#cachedLength <= MAX_CACHED_LENGTH) return
-      this.#cache.delete(key)
-      this.#cachedLength -= length
+  /** Drops every other result that is cached under the ID of this schema, for any subject. */
+  #dropOutdated({ length: _length, digest, ...found }: ParsedSchema): RegisteredSchema {
+    for (const [key, entry] of this.#cache) {
+      const hasId = key === found.id || String(key).startsWith(`${found.id} `)
+      if (hasId && entry.digest !== digest) this.#drop(key, entry)
     }
+    return found
+  }
+
+  #evict(): void {
+    for (const [key, entry] of this.#cache) {
+      if (this.#cache.size <= MAX_CACHED_SCHEMAS && this.#cachedLength <= MAX_CACHED_LENGTH) return
+      this.#drop(key, entry)
+    }
+  }
+
+  #drop(key: SchemaKey, { length }: Entry): void {
+    this.#cache.delete(key)
+    this.#cachedLength -= length
   }
 
   /** Parses a schema. Its references are resolved in the context of `ownSubject`. */
@@ -407,10 +428,12 @@ export class RegistryClient {
     }
     await follow(response, ownSubject)
     const id = typeof response.id === 'number' ? response.id : 0
-    const schema = parseSchema({ type, text: response.schema, references })
+    const source = { type, text: response.schema, references }
+    const schema = parseSchema(source)
+    const digest = createHash('sha256').update(JSON.stringify(source)).digest('base64')
     const rules = [response.ruleSet?.domainRules, response.ruleSet?.encodingRules].flat()
     const hasWriteRules = rules.some((rule) => rule && rule.mode !== 'READ' && !rule.disabled)
-    return { id, length, schema, ...(hasWriteRules && { hasWriteRules }) }
+    return { id, length, digest, schema, ...(hasWriteRules && { hasWriteRules }) }
   }
 
   async #fetchSchema(method: string, path: string): Promise<SchemaResponse> {
