@@ -2,11 +2,12 @@
 // one at a time. Its positions advance only past records that were included in a response, so a
 // commit never skips records.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
+import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
-import { type ConsumedRecord, LATEST, listOffsets } from '../../client/consume.ts'
+import { type ConsumedRecord, type StartingPoint, startingOffsets } from '../../client/consume.ts'
 import { Consumer } from '../../client/consumer.ts'
-import { asError } from '../../client/errors.ts'
+import { asError, hasCode } from '../../client/errors.ts'
 import type { PolledPartition } from '../../client/fetcher.ts'
 import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
@@ -14,7 +15,8 @@ import { RestError } from '../../net/rest/exchange.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { reject } from './call.ts'
 import { type Format, hasSchema, plainJson } from './payloads.ts'
-import type { Schemas } from './schemas.ts'
+import { isRegistryUnavailable } from './schemas.ts'
+import type { Session } from './sessions.ts'
 
 export interface InstanceSettings {
   readonly group: string
@@ -50,6 +52,15 @@ const METADATA_MS = 10_000
 const CLOSE_MS = 5000
 const WRONG_STATE = 40903
 
+interface SeekTarget extends TopicPartition {
+  readonly to: number | StartingPoint
+}
+
+interface BlockingRecord {
+  readonly partition: TopicPartition
+  readonly record: ConsumedRecord
+}
+
 type Subscription =
   | { readonly kind: 'none' | 'assigned' }
   | { readonly kind: 'names'; readonly topics: readonly string[] }
@@ -62,31 +73,29 @@ export class Instance {
   readonly name: string
   readonly settings: InstanceSettings
   readonly consumer: Consumer
+  /** The session of the latest request, because the user's password may have changed. */
+  session: Session
   readonly #client: Client
-  readonly #schemas: Schemas
   #subscription: Subscription = { kind: 'none' }
   #calls: Promise<unknown> = Promise.resolve()
   #pendingCalls = 0
   #usedAt: number
   /** Aborts the poll in progress. */
   #interruption: AbortController | undefined
+  /** A record that could not be decoded in a poll that returned other records. */
+  #unreported: BlockingRecord | undefined
   #isClosed = false
 
   constructor(
     name: string,
     settings: InstanceSettings,
-    {
-      client,
-      schemas,
-      codecs,
-      log,
-    }: { client: Client; schemas: Schemas; codecs: Codecs; log: Logger },
+    { session, codecs, log }: { session: Session; codecs: Codecs; log: Logger },
   ) {
     const { group: groupId, reset, autoCommit, fetchMinBytes } = settings
     this.name = name
     this.settings = settings
-    this.#client = client
-    this.#schemas = schemas
+    this.session = session
+    const client = (this.#client = session.newClient(name, () => this.session))
     this.#usedAt = client.clock.monotonic()
     const warn = (message: string) => (error: Error) =>
       log.warn(message, { group: groupId, instance: name, error: error.message })
@@ -183,9 +192,7 @@ export class Instance {
   }
 
   /** Moves either all positions or none. A timestamp after the last record seeks to the end. */
-  async seek(
-    targets: readonly (TopicPartition & { readonly to: Parameters<Consumer['seek']>[1] })[],
-  ): Promise<void> {
+  async seek(targets: readonly SeekTarget[]): Promise<void> {
     const assigned = new Set(this.consumer.assignment().map(formatTopicPartition))
     const other = targets.map(formatTopicPartition).find((name) => !assigned.has(name))
     if (other !== undefined) {
@@ -195,13 +202,23 @@ export class Instance {
       reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
-    // Look up the end offsets now, so that records produced after this request are consumed.
-    for (const { topic, partition, to } of targets) {
-      const ends =
-        to === 'latest' ? await listOffsets(this.#client, topic, [partition], LATEST) : null
-      offsets.push(ends?.get(partition))
+    for (const target of targets) offsets.push(await this.#offsetOf(target))
+    targets.forEach((target, i) => this.consumer.seek(target, offsets[i] ?? target.to))
+  }
+
+  /**
+   * Looks up the offset now, so that a commit before the next poll includes it, and a seek to the
+   * end skips no later record. Returns undefined if the next poll has to look it up.
+   */
+  async #offsetOf({ topic, partition, to }: SeekTarget): Promise<number | undefined> {
+    if (typeof to === 'number') return to
+    try {
+      return (await startingOffsets(this.#client, topic, [partition], { from: to })).get(partition)
+    } catch (error) {
+      // The topic may be created later.
+      if (to !== 'latest' && hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) return undefined
+      throw error
     }
-    targets.forEach((selector, i) => this.consumer.seek(selector, offsets[i] ?? selector.to))
   }
 
   /** Polls for records and returns them as the text of a JSON array. */
@@ -225,6 +242,7 @@ export class Instance {
     const { signal } = interruption
     if (gone?.aborted === true) interruption.abort()
     gone?.addEventListener('abort', () => interruption.abort())
+    await this.#throwIfStillBlocked()
     const { clock } = this.#client
     const deadline = clock.monotonic() + timeoutMs
     const limits = { maxBytes: Math.min(maxBytes, MAX_POLL_BYTES), signal }
@@ -260,18 +278,23 @@ export class Instance {
 
   /**
    * Decodes polled records and seeks back to those that are not returned. A record that cannot be
-   * decoded blocks its partition. Its error is thrown only if there is nothing else to return.
+   * decoded blocks its partition. If there are other records to return, the next poll throws its
+   * error.
    */
   async #deliver(polled: readonly PolledPartition[], signal: AbortSignal): Promise<string[]> {
     const texts: string[] = []
     let length = 0
     let restError: Error | undefined
+    let blocked: BlockingRecord | undefined
     for (const part of polled) {
       for (const record of part.records) {
         const text =
           length < MAX_RESPONSE_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined
         if (typeof text !== 'string') {
-          restError ??= text
+          if (restError === undefined && text !== undefined) {
+            restError = text
+            blocked = { partition: { topic: part.topic, partition: part.partition }, record }
+          }
           this.consumer.seek(part, record.offset)
           break
         }
@@ -286,7 +309,19 @@ export class Instance {
       return []
     }
     if (restError !== undefined && texts.length === 0) throw restError
+    this.#unreported = blocked
     return texts
+  }
+
+  /** Decodes the unreported record again, because the registry may be available by now. */
+  async #throwIfStillBlocked(): Promise<void> {
+    if (this.#unreported === undefined) return
+    const { partition, record } = this.#unreported
+    this.#unreported = undefined
+    const assigned = this.consumer.assignment().map(formatTopicPartition)
+    if (!assigned.includes(formatTopicPartition(partition))) return
+    if ((await this.consumer.position(partition)) === record.offset)
+      await this.#textOf(partition, record)
   }
 
   async #textOf(part: TopicPartition, record: ConsumedRecord): Promise<string> {
@@ -298,14 +333,14 @@ export class Instance {
         if (bytes === null) return 'null'
         if (!hasSchema(format)) return plainJson(format, bytes)
         const header = schemaHeader(record.headers, of)
-        return await this.#schemas.decode(format, bytes, header, `${part.topic}-${of}`)
+        return await this.session.schemas.decode(format, bytes, header, `${part.topic}-${of}`)
       } catch (error) {
         const what = `The ${of} at offset ${offset} of ${formatTopicPartition(part)} cannot be read as ${format}`
         const why = asError(error).message.replace(/\.$/, '')
-        throw new RestError(
-          40801,
-          `${what}: ${why}. To skip the record, set the position to offset ${offset + 1}.`,
-        )
+        const advice = isRegistryUnavailable(asError(error))
+          ? 'The instance keeps its position, so fetch again when the registry can return the schema.'
+          : `To skip the record, set the position to offset ${offset + 1}.`
+        throw new RestError(40801, `${what}: ${why}. ${advice}`)
       }
     }
     const content = `"key":${await decoded('key')},"value":${await decoded('value')}`

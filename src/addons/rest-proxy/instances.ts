@@ -42,26 +42,26 @@ export class Instances {
           'instances that are no longer needed.',
       )
     }
-    const parts = {
-      client: session.newClient(name),
-      schemas: session.schemas,
-      log: this.#options.log,
-    }
-    this.#byKey.set(key, new Instance(name, settings, { ...parts, codecs: this.#codecs }))
+    const parts = { session, codecs: this.#codecs, log: this.#options.log }
+    this.#byKey.set(key, new Instance(name, settings, parts))
     return name
   }
 
-  /** Returns one of the user's instances, or throws RestError if it does not exist. */
+  /**
+   * Returns one of the user's instances, which uses this session from now on. Throws RestError if
+   * it does not exist.
+   */
   find(session: Session, group: string, name: string): Instance {
     const seconds = this.#timeoutMs() / 1000
-    return (
+    const instance =
       this.#byKey.get(keyOf(session, group, name)) ??
       reject(
         40403,
         `The group ${group} has no consumer instance ${name}. Instances expire after ` +
           `${seconds} s of inactivity.`,
       )
-    )
+    instance.session = session
+    return instance
   }
 
   /** Closes and removes an instance. Throws RestError if it does not exist. */

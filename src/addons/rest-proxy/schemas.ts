@@ -4,7 +4,12 @@ import { createHash } from 'node:crypto'
 import type { Clock } from '../../../base/clock.ts'
 import type * as Formats from '../registry/bundled-formats.ts'
 import { jsonText } from '../registry/formats/json.ts'
-import type { RegisteredSchema, RegistryOptions } from '../registry/serde/registry-client.ts'
+import { contextPrefixOf } from '../registry/serde/contexts.ts'
+import type {
+  RegisteredSchema,
+  RegistryError,
+  RegistryOptions,
+} from '../registry/serde/registry-client.ts'
 import type { SchemaRecords } from '../registry/serde/schema-records.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import { reject } from './call.ts'
@@ -39,14 +44,18 @@ export interface ChosenSchema {
   readonly subject: string
   readonly id: number
   readonly version: number
+  /** The schema's canonical text. */
+  readonly text: string
   /** Encodes a field with this schema. Throws RestError if the value does not match. */
   bytes(fields: Fields, name: string): Buffer | null
 }
 
 /** How long the schema that a selector resolved to is cached. */
-const SELECTION_TTL_MS = 5000
+export const SELECTION_TTL_MS = 5000
 const MAX_CACHED_SELECTIONS = 100
 const NOT_SERIALIZED = 42207
+/** The statuses with which registries reject an unknown or invalid schema ID. */
+const UNKNOWN_ID_STATUSES = [400, 404, 422]
 
 let formatsPromise: Promise<typeof Formats> | undefined
 
@@ -101,6 +110,12 @@ export class Schemas {
     const chosen = await this.#choose(selector).catch((error: unknown) => {
       throw toSchemaRestError(error)
     })
+    // A registry that has lost its data gives the same IDs to other schemas.
+    for (const [other, { chosen: earlier }] of this.#choices) {
+      const isSameContext = contextPrefixOf(earlier.subject) === contextPrefixOf(chosen.subject)
+      if (isSameContext && earlier.id === chosen.id && earlier.text !== chosen.text)
+        this.#choices.delete(other)
+    }
     this.#choices.set(key, { until: now + SELECTION_TTL_MS, chosen })
     return chosen
   }
@@ -156,7 +171,7 @@ export class Schemas {
         )
       }
     }
-    return { format: formatOf(schema.type), subject, id, version, bytes }
+    return { format: formatOf(schema.type), subject, id, version, text: schema.canonical, bytes }
   }
 }
 
@@ -165,7 +180,7 @@ async function find(
   selector: SchemaSelector,
 ): Promise<{ subject: string; registered: RegisteredSchema }> {
   if (selector.id !== undefined) {
-    const registered = await registry.schema(selector.id, selector.subject)
+    const registered = await registry.currentSchema(selector.id, selector.subject)
     return { subject: subjectOf(selector, registered.schema.name), registered }
   }
   if (selector.given === undefined) {
@@ -198,6 +213,16 @@ function subjectOf(selector: SchemaSelector, recordName: string | undefined): st
 
 function formatOf(type: RegisteredSchema['schema']['type']): SchemaFormat {
   return type === 'JSON' ? 'JSONSCHEMA' : type
+}
+
+/**
+ * Returns whether a lookup failed for a reason that is not the record's, such as an outage or
+ * missing permissions. A 404 without an error code comes from another server than the registry.
+ */
+export function isRegistryUnavailable(error: Error): boolean {
+  if (error.name !== 'RegistryError') return false
+  const { status, code } = error as RegistryError
+  return code === undefined || !UNKNOWN_ID_STATUSES.includes(status)
 }
 
 /**

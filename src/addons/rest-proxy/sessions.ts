@@ -2,6 +2,7 @@
 // connects as the user, and the brokers enforce permissions.
 import type { Clock } from '../../../base/clock.ts'
 import { Client, type ClientOptions } from '../../client/client.ts'
+import type { Network } from '../../net/network.ts'
 import type { RegistryOptions } from '../registry/serde/registry-client.ts'
 import { reject } from './call.ts'
 import { type ProtobufJson, Schemas } from './schemas.ts'
@@ -47,9 +48,20 @@ export class Session {
     this.schemas = new Schemas(clock, registry, protobufJson)
   }
 
-  /** Creates a client that outlives the session. The caller must close it. */
-  newClient(clientId: string): Client {
-    return new Client({ ...this.#kafka, clock: this.client.clock, clientId })
+  /**
+   * Creates a client that outlives the session, and opens each connection with the credentials of
+   * the session that `current` returns. The caller must close it.
+   */
+  newClient(clientId: string, current: () => Session): Client {
+    const network: Network = {
+      listen: (...given) => current().#kafka.network.listen(...given),
+      connect: (address, ...rest) => {
+        const { network: own, bootstrap } = current().#kafka
+        // A session's network may recognize its own bootstrap addresses by identity.
+        return own.connect(bootstrap[this.#kafka.bootstrap.indexOf(address)] ?? address, ...rest)
+      },
+    }
+    return new Client({ ...this.#kafka, network, clock: this.client.clock, clientId })
   }
 
   async isOfCluster(id: string): Promise<boolean> {

@@ -12,6 +12,7 @@ import { BrokerHarness } from '../../support/broker-harness.ts'
 import { recordsOf } from '../../support/broker-client.ts'
 
 export const PROXY = { host: 'localhost', port: 8082 }
+const NOWHERE = { host: 'localhost', port: 1 }
 export const typeOf = (format: string) => `application/vnd.kafka.${format}.v2+json`
 export const base64 = (text: string) => Buffer.from(text).toString('base64')
 
@@ -36,18 +37,31 @@ export async function proxied({
   const faults = []
   const log = { ...silentLogger, error: (_, facts) => faults.push(facts.error) }
   const seams = { network, clock, log }
+  const examiner = { examine, close: () => undefined }
+  const newRegistry = () => new Registry(memoryStore(clock, 'cluster'), examiner, '1.2.3')
+  let registry = newRegistry()
+  let registryError: Error | undefined
+  const registryRequests: string[] = []
   if (running === undefined) {
-    const examiner = { examine, close: () => undefined }
-    const registry = new Registry(memoryStore(clock, 'cluster'), examiner, '1.2.3')
     const address = { host: '127.0.0.1', port: 8081 }
-    ;(await openRegistryPort({ ...seams, address })).serve((request) => registry.serve(request))
+    ;(await openRegistryPort({ ...seams, address })).serve((request) => {
+      registryRequests.push(request.target)
+      if (registryError !== undefined) throw registryError
+      return registry.serve(request)
+    })
   }
   const kafka = { network, bootstrap: [{ host: 'localhost', port: 9092 }] }
   const access = () => ({
     kafka,
     registry: hasRegistry ? { url: 'http://localhost:8081', network } : undefined,
   })
-  const identify = ({ username: name = '' }) => ({ name, key: name, access })
+  const revokedPasswords = new Set<string>()
+  const identify = ({ username: name = '', password = '' }) => {
+    const connect: typeof network.connect = (address, ...rest) =>
+      network.connect(revokedPasswords.has(password) ? NOWHERE : address, ...rest)
+    const own = { ...kafka, network: { ...network, connect } }
+    return { name, key: `${name}:${password}`, access: () => ({ ...access(), kafka: own }) }
+  }
   const proxy = new RestProxy({
     clock,
     log,
@@ -85,6 +99,13 @@ export async function proxied({
     begin,
     whole,
     sendRequest,
+    registryRequests,
+    /** New connections to Kafka fail for the callers that have one of these passwords. */
+    revokedPasswords,
+    /** Replaces the registry with one that has no schemas. */
+    emptyRegistry: () => void (registry = newRegistry()),
+    /** Makes the registry respond with this error, or work again. */
+    failRegistry: (error?: Error) => void (registryError = error),
     pass: (ms: number) => passed(clock, ms),
     stored: (topic: string) => play(recordsOf(client, topic)),
     /** Produces JSON values to a partition. */

@@ -4,6 +4,7 @@ import { committedOffsets, describeGroup } from '../../../src/client/index.ts'
 import { MAX_PENDING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
 import { MAX_INSTANCES } from '../../../src/addons/rest-proxy/instances.ts'
 import type { Socket } from '../../../src/net/network.ts'
+import { RestError } from '../../../src/net/rest/exchange.ts'
 import { halfCloser } from '../../net/rest/played.ts'
 import { base64, proxied, PROXY, typeOf } from './harness.ts'
 
@@ -75,6 +76,18 @@ describe('a consumer instance', () => {
     const other = { authorization: `Basic ${base64('bob:secret')}` }
     expect(await sendRequest(`DELETE ${url}`, undefined, other)).toBe(40403)
     expect(await sendRequest(`DELETE ${url}`)).toBe(204)
+  })
+
+  test("connects with its user's current password", async () => {
+    const { sendRequest, send, revokedPasswords } = await start()
+    await send('t', 0, 'a')
+    const as = (password) => ({ authorization: `Basic ${base64(`ann:${password}`)}` })
+    const settings = { format: 'json', 'auto.offset.reset': 'earliest' }
+    const { base_uri: url } = await sendRequest('POST /consumers/g', settings, as('old'))
+    await sendRequest(`POST ${url}/subscription`, { topics: ['t'] }, as('old'))
+    revokedPasswords.add('old')
+    const records = await sendRequest(`GET ${url}/records?timeout=10000`, undefined, as('new'))
+    expect(records).toMatchObject([{ value: 'a' }])
   })
 
   test('commits and leaves when it is idle, but stays while it is used', async () => {
@@ -169,6 +182,47 @@ describe('subscriptions and assignments', () => {
     expect(await read(url)).toEqual([4])
   })
 
+  const at = (second) => ({ timestamps: [{ ...T0, timestamp: `2001-01-01T00:00:0${second}Z` }] })
+  test.each([
+    ['a timestamp', '', at(2), 1],
+    ['a timestamp after the last record', '', at(9), 4],
+    ['an offset', '', { offsets: [{ ...T0, offset: 3 }] }, 3],
+    ['the beginning', '/beginning', { partitions: [T0] }, 0],
+    ['the end', '/end', { partitions: [T0] }, 4],
+  ])('a seek to %s is committed without a poll', async (_, path, body, expected) => {
+    const { sendRequest, instance, committed } = await start()
+    for (const second of [1, 2, 3, 4]) {
+      const value = { type: 'JSON', data: second }
+      const timestamp = `2001-01-01T00:00:0${second}Z`
+      await sendRequest('POST ~/topics/t/records', { partition_id: 0, value, timestamp })
+    }
+    for (const ending of ['POST %/offsets', 'DELETE %/subscription', 'DELETE %']) {
+      const url = await instance()
+      await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+      await sendRequest(`POST ${url}/offsets`, { offsets: [{ ...T0, offset: 1 }] })
+      expect(await sendRequest(`POST ${url}/positions${path}`, body)).toBe(204)
+      await sendRequest(ending.replace('%', url))
+      expect(await committed()).toBe(expected)
+    }
+  })
+
+  test('seeks to the beginning of a topic that does not exist yet', async () => {
+    const { sendRequest, send, read, instance } = await start()
+    const url = await instance({ 'auto.offset.reset': 'latest' })
+    await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+    expect(await sendRequest(`POST ${url}/positions/beginning`, { partitions: [T0] })).toBe(204)
+    await send('t', 0, 'a')
+    expect(await read(url, '?timeout=15000')).toEqual(['a'])
+  })
+
+  test('a commit of offset -1 moves the group to offset 0', async () => {
+    const { sendRequest, send, instance, committed } = await start()
+    await send('t', 0, 'a')
+    const url = await instance()
+    const commit = (offset) => sendRequest(`POST ${url}/offsets`, { offsets: [{ ...T0, offset }] })
+    expect([await commit(-2), await commit(-1), await committed()]).toEqual([400, [], 0])
+  })
+
   test('a commit names the last processed record, or defaults to the current positions', async () => {
     const { sendRequest, send, read, instance, committed } = await start()
     await send('t', 0, 'a', 'b', 'c')
@@ -204,6 +258,44 @@ describe('no record is skipped', () => {
     await sendRequest(`POST ${url}/positions`, { offsets: [{ ...T0, offset: 2 }] })
     await send('t', 0, 4)
     expect(await read(url)).toEqual([3, 4])
+  })
+
+  test('when one partition is blocked and another always has records', async () => {
+    const { sendRequest, send, read, instance, pass } = await start()
+    const records = ['0', 'no JSON', '-1'].map((text) => ({ value: base64(text) }))
+    await sendRequest('POST /topics/t/partitions/0', { records })
+    const url = await instance({}, 't')
+    const results = []
+    for (let value = 1; value <= 8; value++) {
+      await send('t', 1, value)
+      await pass(1000)
+      results.push(await read(url))
+    }
+    expect(results[1]).toBe(40801)
+    await sendRequest(`POST ${url}/positions`, { offsets: [{ ...T0, offset: 2 }] })
+    const delivered = results.filter((result) => result !== 40801).flat()
+    expect(delivered).toEqual(expect.arrayContaining([0, 1, 2, 3, 4]))
+    delivered.push(...(await read(url)), ...(await read(url)))
+    expect(delivered.toSorted((a, b) => a - b)).toEqual([-1, 0, 1, 2, 3, 4, 5, 6, 7, 8])
+  })
+
+  test.each([50001, 401, 40301, 429])('while the registry fails with %i', async (code) => {
+    const { sendRequest, whole, read, instance, failRegistry, bench, pass } = await start()
+    await requesterOf(bench, 8081).register('t-value', { schema: '"int"' })
+    const records = ['\0\0\0\0\x01\x02', '\0\0\0\0\x09\x02'].map((text) => ({
+      value: base64(text),
+    }))
+    await sendRequest('POST /topics/t/partitions/0', { records })
+    const url = await instance({ format: 'avro' }, 't')
+    const failure = async () => (await whole(`GET ${url}/records`)).body
+    failRegistry(new RestError(code, 'Not now'))
+    const { error_code: errorCode, message } = await failure()
+    expect([errorCode, message]).toEqual([40801, expect.stringMatching(/Not now.*fetch again/)])
+    expect(message).not.toContain('skip')
+    failRegistry()
+    await pass(5000)
+    expect(await read(url)).toEqual([1])
+    expect((await failure()).message).toContain('To skip the record, set the position to offset 2')
   })
 
   test('when the caller has disconnected', async () => {

@@ -148,7 +148,7 @@ async function commit({ consumer }: Instance, request: ConsumerRequest): Promise
   const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
   const offsets = given?.map((entry) => ({
     ...partitionIn(entry),
-    offset: entry.requireInteger('offset', 0, MAX_OFFSET) + 1,
+    offset: entry.requireInteger('offset', -1, MAX_OFFSET) + 1,
     metadata: entry.text('metadata') ?? '',
   }))
   await consumer.commit(offsets && checkListSize(offsets))
