@@ -4,9 +4,15 @@ import { alwaysRunning, groupBrokers, hostOf, votersOf } from './cluster-members
 import { SINGLE_REPLICAS } from './families.ts'
 import { type Project, usesPort } from './project.ts'
 import type { Replacement } from './replacement.ts'
+import {
+  CONTROLLER_LISTENER,
+  DEFAULT_ID,
+  idOf,
+  type StoredNodes,
+  voterIdsOf,
+} from './stored-data.ts'
 
 export const DEFAULT_LISTENERS = 'PLAINTEXT://:9092'
-const CONTROLLER_LISTENER = 'SAMSA_CONTROLLER'
 const FIRST_CONTROLLER_PORT = 29_900
 /** The first ID that Apache Kafka generates in ZooKeeper mode. */
 const FIRST_GENERATED_ID = 1001
@@ -16,14 +22,18 @@ const DEFAULT_PROTOCOLS =
   'PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL'
 
 /** Returns the service names of each cluster that it formed. */
-export function formClusters(project: Project, nodes: readonly Replacement[]): string[][] {
+export function formClusters(
+  project: Project,
+  nodes: readonly Replacement[],
+  stored: StoredNodes,
+): string[][] {
   const groups = groupBrokers(project, nodes)
-  for (const group of groups) assignIds(group)
+  for (const group of groups) assignIds(group, stored)
 
   const clusters = groups.filter((group) => group.length > 1)
   const ports = controllerPorts(
     project,
-    clusters.flatMap((members) => votersOf(project, members)),
+    clusters.flatMap((members) => keepEarlierVoters(members, votersOf(project, members), stored)),
   )
   for (const members of clusters) {
     const voters = members
@@ -36,13 +46,20 @@ export function formClusters(project: Project, nodes: readonly Replacement[]): s
   return clusters.map((members) => members.map(({ name }) => name))
 }
 
-/** Sets broker.id for each member of a cluster, and for a single broker that asks for an ID. */
-function assignIds(group: readonly Replacement[]): void {
-  if (group.length === 1 && idOf(group[0]!) !== GENERATE_ID) return
-  for (const node of group) {
-    const id = idOf(node) ?? GENERATE_ID
-    node.set('broker.id', id === GENERATE_ID ? unusedId(group) : id)
+/**
+ * Sets broker.id for each member of a cluster, and for a single broker that asks for an ID or had
+ * one. A broker that has no ID of its own keeps the one that is stored with its data.
+ */
+function assignIds(group: readonly Replacement[], stored: StoredNodes): void {
+  const needsId = (node: Replacement) => (idOf(node) ?? GENERATE_ID) === GENERATE_ID
+  const [first] = group
+  const keepsDefault = idOf(first!) === undefined && stored.get(first!.name)?.id === undefined
+  if (group.length === 1 && (!needsId(first!) || keepsDefault)) return
+  for (const node of group.filter((one) => needsId(one) && stored.has(one.name))) {
+    const id = stored.get(node.name)!.id ?? DEFAULT_ID
+    if (!group.some((other) => idOf(other) === id)) node.set('broker.id', id)
   }
+  for (const node of group) node.set('broker.id', needsId(node) ? unusedId(group) : idOf(node)!)
 }
 
 function unusedId(group: readonly Replacement[]): string {
@@ -52,9 +69,18 @@ function unusedId(group: readonly Replacement[]): string {
   return String(id)
 }
 
-function idOf(node: Replacement): string | undefined {
-  const { NODE_ID, BROKER_ID } = node.service.environment ?? {}
-  return node.get('broker.id') ?? node.get('node.id') ?? NODE_ID ?? BROKER_ID
+/** Returns the earlier voters if all can still vote, because stored data accepts no others. */
+function keepEarlierVoters(
+  members: readonly Replacement[],
+  candidates: readonly Replacement[],
+  stored: StoredNodes,
+): readonly Replacement[] {
+  for (const { name } of members) {
+    const ids = voterIdsOf(stored.get(name)?.voters)
+    const voters = candidates.filter((node) => ids.includes(idOf(node)!))
+    if (ids.length > 0 && voters.length === ids.length) return voters
+  }
+  return candidates
 }
 
 /** The ports differ, because the brokers may share a network namespace. */

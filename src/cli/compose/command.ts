@@ -9,10 +9,11 @@ import { type Capture, captureWith, findCompose, readProject } from './compose-p
 import { publishConsoles } from './console-ports.ts'
 import { imageBuild } from './image-build.ts'
 import { warnOfDown } from './old-data.ts'
-import { readOverride, writeOverride } from './override-file.ts'
+import { firstUnedited, readOverride, writeOverride } from './override-file.ts'
 import { type Plan, planOverride, profileWarnings } from './plan.ts'
 import { defaultProfiles, findGenerated, findProjectFiles } from './project-files.ts'
 import { reportOf, reportText } from './report.ts'
+import { readStoredNodes } from './stored-data.ts'
 
 export const composeDeclaration = {
   name: 'compose',
@@ -96,7 +97,9 @@ export async function compose(
   const original = [...program, ...repeatOption('-f', sources)]
   const { project, hasAllProfiles, warnings } = await readProject(capture, original)
   const host = { fs: context.fs, packageFolder: root }
-  const plan = planOverride(host, project, options, generated)
+  // Runs with and without -f write different files, but use the same volumes.
+  const stored = await readStoredNodes(previous || firstUnedited(context, generated))
+  const plan = planOverride(host, project, options, { generated, stored })
   const enabled =
     options.profile.length > 0
       ? options.profile

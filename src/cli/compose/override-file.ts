@@ -32,13 +32,18 @@ export function readOverride(context: CommandContext, file: string): string {
   const exists = context.fs.stat(file) !== undefined
   // A symbolic link whose target is missing appears only in its directory.
   if (!exists && !context.fs.readdir(path.dirname(file)).includes(path.basename(file))) return ''
-  const text = exists ? readText(context, file).replaceAll('\r\n', '\n') : ''
-  if (text === withChecksum(text.slice(text.indexOf('\n') + 1))) return text
+  const text = exists ? textOf(context, file) : ''
+  if (isUnedited(text)) return text
   const problem = isGenerated(text) ? 'was edited after Samsa wrote it' : 'was not written by Samsa'
   throw new StartFailure(
     `${file} ${problem}.\nNothing was changed. Rename or delete it, and run this command again.`,
     EXIT_FAILURE,
   )
+}
+
+/** Returns the text of the first of these files that is as Samsa wrote it, or ''. */
+export function firstUnedited(context: CommandContext, files: readonly string[]): string {
+  return files.map((file) => textOf(context, file)).find(isUnedited) ?? ''
 }
 
 /** Throws StartFailure. */
@@ -54,6 +59,14 @@ export function writeOverride({ fs, random }: CommandContext, file: string, cont
     if (fs.stat(temporary)) removeFile(fs, temporary)
     throw new StartFailure(`Cannot write ${file}: ${codeOf(error)}.`, EXIT_FAILURE)
   }
+}
+
+function textOf(context: CommandContext, file: string): string {
+  return readText(context, file).replaceAll('\r\n', '\n')
+}
+
+function isUnedited(text: string): boolean {
+  return text === withChecksum(text.slice(text.indexOf('\n') + 1))
 }
 
 function withChecksum(body: string): string {

@@ -12,6 +12,7 @@ import { commandOf, isEnabled, type Project, replicasOf, type Service } from './
 import { findServers, type Selection } from './recognize.ts'
 import { adminApiWarning, applyRedpandaFlags } from './redpanda.ts'
 import { Replacement } from './replacement.ts'
+import { storedDataWarnings, type StoredNodes } from './stored-data.ts'
 import { separateData } from './volumes.ts'
 import { setBootstrapServers, zooKeeperWarning } from './zookeeper-clients.ts'
 
@@ -35,7 +36,7 @@ export function planOverride(
   host: Host,
   project: Project,
   selection: Selection,
-  generated: readonly string[],
+  { generated, stored }: { generated: readonly string[]; stored: StoredNodes },
 ): Plan {
   const servers = findServers(project, selection)
   const replacements = [...servers].map(
@@ -44,6 +45,12 @@ export function planOverride(
   if (replacements.length === 0) throw noKafka(project, selection, generated)
   const nodes = replacements.filter(({ isNode }) => isNode)
   const volumeNames = new Set(project.volumeNames)
+  for (const node of nodes) {
+    const earlier = stored.get(node.name)?.dataVolume
+    if (earlier === undefined || volumeNames.has(earlier) || replicasOf(node.service) > 1) continue
+    node.dataVolume = earlier
+    volumeNames.add(earlier)
+  }
   for (const node of nodes) {
     separateData(host.fs, node, volumeNames)
     if (node.family.usesRpk) applyRedpandaFlags(node, host.fs)
@@ -77,9 +84,12 @@ export function planOverride(
   })
   if (nodes.length === 0) warnings.push({ service: null, message: 'Found no broker to replace.' })
   const kept = others.filter(({ name, image }) => familyOf(image) ?? selection.keep.includes(name))
+  const clusters = formClusters(project, nodes, stored)
+  for (const message of storedDataWarnings(project, nodes, stored))
+    warnings.push({ service: null, message })
   return {
     replacements,
-    clusters: formClusters(project, nodes),
+    clusters,
     kept: kept.map(({ name }) => name),
     warnings,
   }

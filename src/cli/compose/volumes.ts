@@ -29,7 +29,7 @@ const PRIVATE_DIRECTORY = '/var/lib/samsa'
 const USER_FILES = /\/[\w./-]+\.(sh|jks|p12|pem|conf)\b/g
 const BITNAMI_CONFIG = '/bitnami/kafka/config'
 
-/** Adds the names of the new volumes to `names`. Throws StartFailure. */
+/** Keeps a `dataVolume` that is set, and adds the new volumes to `names`. Throws StartFailure. */
 export function separateData(fs: FileSystem, node: Replacement, names: Set<string>): void {
   const { volumes = [], tmpfs = [] } = node.service
   const oldPaths = oldDirectories(node)
@@ -83,7 +83,7 @@ function addDataVolume(
     node.mounts.push({ type: 'volume', target })
   } else {
     // The name does not follow a move to the private path, so an existing volume stays in use.
-    node.dataVolume = reserveName(node, preferred, names)
+    node.dataVolume ??= reserveName(node, preferred, names)
     node.mounts.push({ type: 'volume', source: node.dataVolume, target })
   }
   return target
