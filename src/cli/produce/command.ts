@@ -22,6 +22,7 @@ import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
+import { warnOfOldTimestamps } from './old-timestamps.ts'
 import { type InputRecord, Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
 
@@ -129,11 +130,16 @@ export async function produce(context: CommandContext, words: readonly string[])
       const keys = generation && (await readKeys(context, client, generation, registry))
       const sender = new Sender(context, client, topic, sending)
       const send = async (batches: AsyncIterable<Iterable<InputRecord>>): Promise<number> => {
+        let uncheckedStartMs = generation?.startMs
         try {
           for await (const batch of batches) {
             await sender.send(batch, applyOptions)
             // The broker would reject the remaining generated records for the same reason.
             if (generation && sender.rejected > 0) break
+            // The first batch may have created the topic.
+            if (uncheckedStartMs !== undefined)
+              await warnOfOldTimestamps(context, client, topic, uncheckedStartMs)
+            uncheckedStartMs = undefined
             if (!readsLines) sender.showProgress()
           }
         } finally {

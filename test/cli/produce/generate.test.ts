@@ -1,17 +1,27 @@
 // Tests `samsa produce --generate` with an in-process broker and registry.
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { consume } from '../../../src/cli/consume/command.ts'
 import { produce } from '../../../src/cli/produce/command.ts'
 import { generatedRecords } from '../../../src/cli/produce/generated-input.ts'
 import { schemaWriters } from '../../../src/cli/shared/record-schemas.ts'
+import { topics } from '../../../src/cli/topics/command.ts'
+import { startBroker } from '../../../src/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { fakeContext } from '../fake-context.ts'
 
+const idSchema = (bounds) =>
+  JSON.stringify({
+    properties: { id: { type: 'integer', ...bounds }, n: { enum: [1] } },
+    required: ['id'],
+  })
 const FILES = {
   '/a.proto': 'syntax = "proto3"; message A { string id = 1; string at = 2; string city = 3; }',
   '/key.json': '{"properties":{"id":{"type":"string"}},"required":["id","shard"]}',
+  '/bounded.json': idSchema({ minimum: 1, maximum: 999_999 }),
+  '/small.json': idSchema({ minimum: 1, maximum: 10 }),
+  '/unbounded.json': idSchema({}),
   '/hard.json': '{"properties":{"a":{"type":"string","pattern":"^(?=secret)"}},"required":["a"]}',
 }
 
@@ -22,12 +32,17 @@ beforeAll(async () => {
 afterAll(() => kafka.stop())
 
 /** Runs a command line in which `@` is replaced by the registry option. */
-async function run(command: typeof produce, line: string, more = {}) {
+async function run(
+  command: typeof produce,
+  line: string,
+  more = {},
+  servers = kafka.bootstrapServers,
+) {
   const context = fakeContext({ network: async () => tcpNetwork(), clock: systemClock(), ...more })
   for (const [path, text] of Object.entries(FILES)) context.addFile(path, text)
   const words = line.replace('@', `--schema-registry ${kafka.schemaRegistryUrl}`).split(' ')
   return {
-    code: await command(context, [...words, '-b', kafka.bootstrapServers]),
+    code: await command(context, [...words, '-b', servers]),
     ...context.printed,
   }
 }
@@ -53,6 +68,39 @@ test('sends the same records for the same random seed and start time', async () 
     key: { id: all[1].value.id, shard: 4 },
     value: { at: '2026-01-01T00:00:00.001Z', city: 'Rome' },
   })
+})
+
+test.each([
+  ['bounded.json --key-field id --generate 300', 1],
+  ['bounded.json --key-field id --generate 2', 0],
+  ['bounded.json --key-field n --generate 300', 0],
+  ['bounded.json --key-field id --set id=5 --generate 300', 0],
+  ['bounded.json --generate 300', 0],
+  ['small.json --key-field id --generate 300', 0],
+  ['unbounded.json --key-field id --generate 300', 0],
+])('with %s, says %i times that IDs repeat as keys', async (options, count) => {
+  const { code, error } = await run(produce, `ids --random-seed 7 --value-schema /${options}`)
+  expect([code, error.split('keys repeat').length - 1]).toEqual([0, count])
+})
+
+test('warns of a start time only if retention can delete the records', async () => {
+  const broker = await startBroker({ memory: true, port: 0 })
+  onTestFinished(() => broker.stop())
+  const on = (command, line) => run(command, line, {}, `localhost:${broker.listeners[0].port}`)
+  const generate = async (topic, start = '2020-01-01') =>
+    (await on(produce, `${topic} --value-schema /a.proto --generate 1500 --start-time ${start}`))
+      .error
+  expect((await generate('old')).match(/Retention may delete.*retention.ms=-1/g)).toHaveLength(1)
+  expect(await generate('old', '2h')).not.toContain('Retention')
+  const configs = [
+    'retention.ms=-1',
+    'cleanup.policy=compact',
+    'message.timestamp.type=LogAppendTime',
+  ]
+  for (const [i, config] of configs.entries()) {
+    await on(topics, `create kept${i} --config ${config}`)
+    expect(await generate(`kept${i} --key-field id`)).toMatch(/^(.* so far\n)*1,?500 records sent/)
+  }
 })
 
 test('keeps to the rate, and catches up on at most one second after a stall', async () => {

@@ -20,6 +20,8 @@ export class Draw {
   /** The time of the record, in epoch milliseconds. */
   readonly timeMs: number
   readonly index: number
+  /** Set if the key field is an ID that was drawn from only a part of its allowed range. */
+  hasNarrowedKey = false
   readonly #seed: number
   // One generator has only 32 bits of state, with which UUIDs would repeat within a large run.
   readonly #seedRandom: Random

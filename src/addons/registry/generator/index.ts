@@ -33,7 +33,7 @@ export interface GeneratorOptions {
   readonly randomSeed: number
   /** Returns a sentence that says how to fix the value of a field that cannot be generated. */
   readonly advice: (part: Part, path: string) => string
-  /** Called at most once, with the parts of the schemas that have no effect. */
+  /** Called once if parts of the schemas have no effect, and once if IDs repeat as keys. */
   readonly warn?: (notice: string) => void
 }
 
@@ -50,6 +50,7 @@ export class GenerationError extends Error {
 
 /** Unlucky choices can exhaust a record's limits, which should not end a long run. */
 const MAX_ATTEMPTS = 6
+const MAX_REMEMBERED_KEYS = 100_000
 
 /** Returns a function that generates and validates one record. Both throw GenerationError. */
 export function recordGenerator(
@@ -72,10 +73,29 @@ export function recordGenerator(
       `The key field ${quoted(keyField)} does not match the key schema. ${keys.problemWith(field)}`,
     )
   }
+  const noteKey = repeatNotice(options)
   return (index, timeMs) => {
     const draw = new Draw(randomSeed, index, timeMs)
     const value = values.generate(draw)
-    return { key: keyOf(value, draw), value: jsonText(value) }
+    const key = keyOf(value, draw)
+    if (draw.hasNarrowedKey && key !== null) noteKey(key, index)
+    return { key, value: jsonText(value) }
+  }
+}
+
+/** Returns a function that warns once if it gets the same key for two different records. */
+function repeatNotice({ keyField, warn }: GeneratorOptions): (key: string, index: number) => void {
+  const indexes = new Map<string, number>()
+  let hasWarned = false
+  return (key, index) => {
+    if (hasWarned) return
+    hasWarned = (indexes.get(key) ?? index) !== index
+    if (indexes.size < MAX_REMEMBERED_KEYS) indexes.set(key, index)
+    if (!hasWarned) return
+    warn?.(
+      `The generated keys repeat, because the schema rejects increasing IDs for ${quoted(keyField!)}, ` +
+        "so it gets random numbers. For unique keys, remove the field's limits and multipleOf.",
+    )
   }
 }
 
@@ -175,7 +195,7 @@ function fixedTree(
     const readings = fixed.has(path) && readingsOf(fixed.get(path)!, false)
     nodeAt(path).readings = () => readings || readingsOf(draw().pick(keys.get(path)!), true)
   }
-  if (keyField !== undefined) nodeAt(keyField)
+  if (keyField !== undefined) nodeAt(keyField).isKey = true
   return root
 }
 

@@ -9,6 +9,8 @@ const ADDRESS = /[Aa]ddress|ADDRESS|Location|(?<![a-zA-Z])(location|LOCATION)/
 export interface FixedField {
   /** The possible meanings of the user's text, such as 7 and "7". The first valid one is used. */
   readings?: () => readonly Json[]
+  /** Whether the field's value is copied to the record's key. */
+  isKey?: boolean
   readonly children: Map<string, FixedField>
 }
 

@@ -1,7 +1,5 @@
 // Warns if results carry event times that are older than the retention of their output topic.
-import { RESOURCE_BROKER } from '../../../../protocol/codes.ts'
-import type { Client } from '../../../client/client.ts'
-import { describeConfigs, describeTopicConfigs } from '../../../client/configs.ts'
+import { timestampRetentionMs } from '../../../client/retention.ts'
 import { describeTime } from '../failure-policy.ts'
 import { remedyFor, type StateWarningsOptions } from './state-warnings.ts'
 
@@ -34,7 +32,7 @@ export class OutputRetention {
       // A request without a response would block the connections of the shared client.
       const client = this.#options.client.fork()
       const alarm = clock.at(clock.monotonic() + TIMEOUT_MS, () => void client.close())
-      const retentionMs = await this.#retentionOf(client, topic).catch(() => Infinity)
+      const retentionMs = await timestampRetentionMs(client, topic).catch(() => Infinity)
       alarm.cancel()
       await client.close()
       const isExpired = timestamp < clock.now() - retentionMs
@@ -47,23 +45,5 @@ export class OutputRetention {
           `To keep them, ${remedyFor(this.#options.client, topic)}`,
       )
     }
-  }
-
-  async #retentionOf(client: Client, topic: string): Promise<number> {
-    const broker = String((await client.topic(topic)).partitions[0]!.leaderId)
-    const described = [
-      ...(await describeTopicConfigs(client, [topic])),
-      ...(await describeConfigs(client, RESOURCE_BROKER, [broker], { keys: ['samsa.record.age'] })),
-    ]
-    const config = new Map(
-      described.flatMap(({ configs }) => configs.map((one) => [one.name, one.value])),
-    )
-    const isByEventTime =
-      config.get('message.timestamp.type') === 'CreateTime' &&
-      config.get('samsa.record.age') !== 'arrival'
-    const ms = Number(config.get('retention.ms'))
-    return isByEventTime && config.get('cleanup.policy')?.includes('delete') && ms >= 0
-      ? ms
-      : Infinity
   }
 }

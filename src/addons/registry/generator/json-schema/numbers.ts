@@ -30,6 +30,7 @@ export function numberFor(attempt: Attempt, isIntegerType: boolean): JsonNumber 
   const step = divisors.length > 0 ? divisors.reduce(commonMultiple) : finest
   const usual = isVaried ? draw.pick(VARIED_RANGES) : rangeFor(place.hint)
   const [from, to] = nearestAllowedRange([min, max], usual, step)
+  if (place.fixed?.isKey && place.hint === 'id' && to < max) draw.hasNarrowedKey = true
   let value = new JsonNumber('0')
   for (let i = 0; i < MAX_DRAWS; i++) {
     const count = draw.integer(
