@@ -182,6 +182,20 @@ test('init scripts run once on a volume at /bitnami that is still empty', () => 
   expect([start(), start()]).toEqual(['ran\n', ''])
 })
 
+test.each([
+  [{ '/data/meta.properties': '' }, {}, true],
+  [{ '/own/meta.properties': '' }, { KAFKA_LOG_DIRS: '/own,/other' }, true],
+  [{ '/data/meta.properties': '' }, { KAFKA_LOG_DIRS: '/own' }, false],
+  [{}, {}, false],
+])('a new container says if its init scripts meet kept data: %j, %j', (files, variables, says) => {
+  const root = imageRoot({ ...files, '/docker-entrypoint-initdb.d/1.sh': 'echo ran\n' })
+  const command = ['-c', `"${path.join(bin, 'samsa-init')}" true 2>&1`]
+  const start = () => run('/bin/sh', command, { ...root, ...variables }).stdout
+  const first = start()
+  expect([first.includes('already holds data'), first.endsWith('ran\n')]).toEqual([says, true])
+  expect(start()).toBe('')
+})
+
 test('a folder mounted at /seed becomes the seed of the broker', () => {
   program('samsa-role', 'echo broker')
   program('samsa-init', 'echo "$@"')

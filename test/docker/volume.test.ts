@@ -82,10 +82,18 @@ describe('the data directory of a container', () => {
   )
 
   test('stays /data if an earlier image wrote there, with a warning that names the volume', () => {
-    const files = { '/data/meta.properties': '', '/bitnami/kafka/data/meta.properties': '' }
+    const files = { '/data/meta.properties': '' }
     const { directory, warning } = select({ mounts: ['/bitnami'], files })
     expect(directory).toBe('/data')
-    expect(warning).toMatch(/WARN.* \/data.* \/bitnami\/kafka\/data/s)
+    expect(warning).toMatch(/WARN.* \/data.* \/bitnami\/kafka\/data.*To move it/s)
+  })
+
+  test('stays /data if a volume holds data too, and the warning advises emptying neither', () => {
+    const files = { '/data/meta.properties': '', '/var/lib/kafka/data/meta.properties': '' }
+    const { directory, warning } = select({ mounts: ['/bitnami', '/var/lib/kafka'], files })
+    expect(directory).toBe('/data')
+    expect(warning).toMatch(/^WARN Both .*KAFKA_LOG_DIRS=\/var\/lib\/kafka\/data/s)
+    expect(warning).not.toMatch(/empty|move/)
   })
 
   test('is the volume that holds data if there are two volumes', () => {
@@ -113,7 +121,7 @@ describe('the data directory of a container', () => {
   test('is /data, with a warning, if the directory cannot be created on the volume', () => {
     const { directory, warning } = select({ mounts: ['/bitnami'], files: { '/bitnami/kafka': '' } })
     expect(directory).toBe('/data')
-    expect(warning).toContain('not writable')
+    expect(warning).toMatch(/not writable.*'docker compose down'/s)
   })
 
   test('stays a volume that Samsa has written, even if the broker will reject it', () => {
