@@ -120,7 +120,7 @@ test.each(seedsOf(1, 32, 8))('the port delivers once or warns, with seed %i', as
   await passing(bench, port.stop())
 })
 
-const FILTERS = { 'door/+': ['doors'], 'cmd/+': ['commands'], '#': ['doors', 'commands'] }
+const FILTERS = ['door/+', 'cmd/+', '#']
 
 test.each(seedsOf(1, 64, 8))('visitors of the port cause no warning, with seed %i', (seed) =>
   playVisitors(seed, { removesRoute: false }),
@@ -166,16 +166,14 @@ async function playVisitors(seed: number, { removesRoute }) {
     await pass(20)
   }
   let guestFilter: string | undefined
-  const guestTopics = (): string[] => FILTERS[guestFilter!] ?? []
   const actions = {
     write,
-    view: () => visit('viewer', (one) => one.subscribe(pick(Object.keys(FILTERS))).then(write)),
+    view: () => visit('viewer', (one) => one.subscribe(pick(FILTERS)).then(write)),
     drain: () => visit('device', () => pass(50)),
     // The guest acknowledges nothing, so it often unsubscribes with messages in flight.
     toggle: () =>
       visit('guest', async (one) => {
-        if (guestFilter === undefined)
-          return one.subscribe((guestFilter = pick(Object.keys(FILTERS))))
+        if (guestFilter === undefined) return one.subscribe((guestFilter = pick(FILTERS)))
         one.link.send({ cmd: 'unsubscribe', messageId: 1, unsubscriptions: [guestFilter] })
         guestFilter = undefined
         return one.packet('unsuback')
@@ -183,8 +181,6 @@ async function playVisitors(seed: number, { removesRoute }) {
   }
 
   await visit('device', (one) => one.subscribe('cmd/+'))
-  /** The topics whose positions an earlier run has saved for the guest. */
-  const savedForGuest = new Set<string>()
   for (let run = 1; run <= 3; run++) {
     for (let i = 0; i < 4; i++) {
       const action = pick(['write', 'view', 'drain', 'toggle', 'toggle'])
@@ -192,7 +188,6 @@ async function playVisitors(seed: number, { removesRoute }) {
       isReadByGuest ||= guestFilter === '#'
       steps.push(`${action} (guest: ${guestFilter})`)
     }
-    for (const topic of guestTopics()) savedForGuest.add(topic)
     lacksRoute = removesRoute && run < 3
     isReadByGuest = guestFilter === '#'
     steps.push('restart')
@@ -206,13 +201,7 @@ async function playVisitors(seed: number, { removesRoute }) {
   check(new Set(received).size === received.length, `A command is repeated: ${received}`)
   const isExplained = removesRoute && names(warnings, 'commands')
   check(missing.length === 0 || isExplained, `The device misses ${missing}`)
-  // The stored state cannot tell a position that has outlived its subscription from one that has
-  // lost its route.
-  const isAmbiguous = (line: string) =>
-    line.includes('saved position') && savedForGuest.has('doors') && names([line], 'doors')
-  const needless = warnings.filter(
-    (line) => !isAmbiguous(line) && !(removesRoute && names([line], 'commands')),
-  )
+  const needless = warnings.filter((line) => !(removesRoute && names([line], 'commands')))
   check(needless.length === 0, `Needless warning: ${needless}`)
 }
 

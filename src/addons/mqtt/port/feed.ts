@@ -32,6 +32,8 @@ export interface Progress {
   readonly offsets: Readonly<Record<number, number>>
   /** The routes that have retained the records before these offsets. Missing up to 0.3.0. */
   readonly routes?: readonly string[] | undefined
+  /** Missing up to 0.8.0, and once the topic's routes have changed under this position. */
+  readonly routesHash?: string | undefined
 }
 
 /** The state of a topic that the feed is reading or is about to read. */
@@ -73,6 +75,8 @@ export class Feed {
   readonly #parked = new Map<string, TopicState>()
   /** The topics that had a saved position at startup. */
   readonly #restoredTopics = new Set<string>()
+  /** Those of the restored topics that a subscription may have read through other routes. */
+  readonly #reroutedTopics = new Set<string>()
   readonly #subscribedTopics: SubscribedTopics
   /**
    * The topics that existed at the last refresh. Any other topic is new and is read from its
@@ -123,7 +127,7 @@ export class Feed {
   }
 
   /** Restores the position in a topic from before the restart. Must be called before `start`. */
-  restore(topic: string, { topicId, offsets, routes }: Progress): void {
+  restore(topic: string, { topicId, offsets, routes, routesHash }: Progress): void {
     const current = this.#options.topicMapper.retainingRoutes(topic)
     for (const route of routes?.filter((one) => !current.includes(one)) ?? []) {
       const advice = 'Publish an empty retained message to clear each of them'
@@ -132,6 +136,7 @@ export class Feed {
     const added = current.filter((route) => routes?.includes(route) === false)
     this.#topics.set(topic, { topicId, sources: new Map(), state: 'restored' })
     this.#restoredTopics.add(topic)
+    if (routesHash !== this.#options.topicMapper.routesHash(topic)) this.#reroutedTopics.add(topic)
     for (const [partition, next] of Object.entries(offsets)) {
       const source = this.source({ topic, partition: Number(partition) })!
       source.next = next
@@ -156,6 +161,8 @@ export class Feed {
     for (const [topic, { sources }] of this.#parked) {
       if (!isSubscribed(topic)) continue
       this.#parked.delete(topic)
+      // With unchanged routes, the position has only outlived its subscriptions.
+      if (!this.#reroutedTopics.has(topic)) continue
       const live = [...(this.#topics.get(topic)?.sources ?? [])]
       if (live.every(([at, { next }]) => next <= (sources.get(at)?.next ?? 0))) continue
       this.#options.warn(
@@ -189,6 +196,7 @@ export class Feed {
    * topic through an earlier route.
    */
   progress(filters: ReadonlySet<string>): [string, Progress][] {
+    const { topicMapper } = this.#options
     const all = new Map([...this.#topics, ...this.#parked])
     const isKept = (topic: string): boolean =>
       this.#retainedTopics.has(topic) || (filters.size > 0 && this.#restoredTopics.has(topic))
@@ -199,8 +207,11 @@ export class Feed {
       .map(([topic, { topicId, sources }]) => {
         const offsets = Object.fromEntries(Array.from(sources, ([at, { next }]) => [at, next]))
         const unread = [...sources.values()].flatMap((one) => this.#rereads.get(one) ?? [])
-        const routes = this.#options.topicMapper.retainingRoutes(topic)
-        return [topic, { topicId, offsets, routes: routes.filter((one) => !unread.includes(one)) }]
+        const routes = topicMapper.retainingRoutes(topic).filter((one) => !unread.includes(one))
+        const routesHash = this.#reroutedTopics.has(topic)
+          ? undefined
+          : topicMapper.routesHash(topic)
+        return [topic, { topicId, offsets, routes, routesHash }]
       })
   }
 

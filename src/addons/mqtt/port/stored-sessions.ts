@@ -59,12 +59,13 @@ export function fromStoredOffsets(
 
 /** Parses a `topic/` value. Returns undefined if it does not have the expected format. */
 export function readProgress(text: string): Progress | undefined {
-  const { topicId, offsets, routes } = fieldsOf(text)
+  const { topicId, offsets, routes, routesHash } = fieldsOf(text)
   if (typeof topicId !== 'string' || typeof offsets !== 'object' || !offsets) return undefined
   const isOffset = ([at, offset]: [string, unknown]): boolean => /^\d+$/.test(at) && isCount(offset)
   if (!Object.entries(offsets).every(isOffset)) return undefined
   const names = Array.isArray(routes) ? routes.map(String) : undefined
-  return { topicId, offsets: offsets as Progress['offsets'], routes: names }
+  const hash = typeof routesHash === 'string' ? routesHash : undefined
+  return { topicId, offsets: offsets as Progress['offsets'], routes: names, routesHash: hash }
 }
 
 /** Parses a `session/` value. Returns undefined if it does not have the expected format. */

@@ -3,6 +3,7 @@
 // there is no other. Also maps in reverse, from a topic filter to the Kafka topics that it can
 // match.
 import type { DecodedRecord, RecordHeader } from '../../../../protocol/records/index.ts'
+import { murmur2 } from '../../../client/partitioner.ts'
 import { COPY, headerText, qosOf, TOPIC_HEADER } from '../headers.ts'
 import { type OutwardRoute, topicOfRecord } from '../outward-routes.ts'
 import type { Qos } from '../protocol/publish.ts'
@@ -116,10 +117,7 @@ export class TopicMapper {
   /** Returns true if any of the filters can match records of the Kafka topic. */
   isWanted(kafkaTopic: string, filters: Iterable<string>): boolean {
     if (kafkaTopic === RETAINED_TOPIC || kafkaTopic === SESSIONS_TOPIC) return false
-    const routed = [
-      ...this.#filtersInto(kafkaTopic),
-      ...this.#readers.filter((route) => route.kafkaTopic === kafkaTopic).map((one) => one.filter),
-    ]
+    const routed = this.#routedFilters(kafkaTopic)
     const own = `${KAFKA_PREFIX}${kafkaTopic}`.split('/')
     for (const filter of filters) {
       // Skip the full match when possible: at startup this runs for every topic and every filter of
@@ -129,6 +127,19 @@ export class TopicMapper {
       if (routed.some((other) => overlap(other, filter))) return true
     }
     return false
+  }
+
+  /** Returns a hash that changes with the MQTT topics under which a Kafka topic is delivered. */
+  routesHash(kafkaTopic: string): string {
+    const filters = JSON.stringify(this.#routedFilters(kafkaTopic).toSorted())
+    return (murmur2(Buffer.from(filters)) >>> 0).toString(16)
+  }
+
+  #routedFilters(kafkaTopic: string): string[] {
+    return [
+      ...this.#filtersInto(kafkaTopic),
+      ...this.#readers.filter((route) => route.kafkaTopic === kafkaTopic).map((one) => one.filter),
+    ]
   }
 
   /**
