@@ -384,6 +384,21 @@ test('says that a group has committed its last record, instead of the offset aft
   expect([kind, message]).toEqual(['behind', expect.stringContaining('it has to commit 3')])
 })
 
+test.each(['before', 'after'])(
+  'a commit of the start position is not one behind if one record is written %s it',
+  async (order) => {
+    broker.consumer('app').fetch(0).commit(3).exit()
+    if (order === 'before') write('d')
+    const app = broker.consumer('app').commit(3)
+    pass(1, app)
+    if (order === 'after') write('d')
+    app.fetch(3).fetch(4)
+    expect((await current()).message).toMatch(/^Group app has fetched all records without/)
+    app.commit(4)
+    expect((await current()).message).toMatch(/^Group app is caught up/)
+  },
+)
+
 test('the map counts a warning that belongs to none of its nodes', async () => {
   broker.link().bytes(Buffer.from('160301020001', 'hex'))
   pass(1)

@@ -174,8 +174,11 @@ function progressOf(group: string, standings: readonly PartitionPosition[]): Ver
   return { kind: 'caught-up', message: `Group ${group} ${what}${after}.${hint}` }
 }
 
-function hasCommittedLastRecord({ claim, tracked, partition }: PartitionPosition): boolean {
+function hasCommittedLastRecord(standing: PartitionPosition): boolean {
+  const { claim, tracked, partition, readers } = standing
   if (claim === undefined || claim.committedOffset < 0 || tracked!.isLastInTransaction) return false
+  // A commit before the record was received is the consumer's start position.
+  if (readers.every(({ servedAt }) => servedAt > claim.committedAt)) return false
   // A record that was appended but never written, as on a full disk, does not count.
   const { lastRecordOffset } = tracked!
   return claim.committedOffset === lastRecordOffset && lastRecordOffset < partition.highWatermark
