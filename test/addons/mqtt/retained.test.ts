@@ -248,3 +248,29 @@ test('a new route finishes its reread at a transaction marker', async () => {
   await on.restart(port, 'stop', undefined, retaining)
   expect(on.bench.clock.monotonic() - before).toBeLessThan(2000)
 })
+
+test('a stop at any tick after a record neither loses its retained message nor warns', async () => {
+  const on = await start(['temp/{key} <= limits retain'])
+  await on.write('limits', ['hall first'])
+  let { port } = on
+  for (let count = 0; count < 12; count++) {
+    await on.pass(2000)
+    const writing = produce(on.client, 'limits', recordsFrom([`hall ${count}`]))
+    await ticks(on, count * 2)
+    port = await on.restart(port, 'stop', () => passing(on.bench, writing))
+    await on.pass(2000)
+    expect(await served(on, 'temp/+')).toEqual([`temp/hall ${count}`])
+  }
+  expect(on.said.filter((line) => line.includes('retained'))).toEqual([])
+})
+
+test('warns if Kafka rejects the retained message of an outbound route', async () => {
+  const on = await start(['temp/{key} <= limits retain'], (bench, client) => {
+    const configs = [{ name: 'max.message.bytes', value: '300' }]
+    const small = { name: 'mqtt-retained', numPartitions: 1, replicationFactor: 1, configs }
+    return passing(bench, createTopics(client, [small]))
+  })
+  await on.write('limits', [`hall ${'x'.repeat(1000)}`])
+  await on.pass(2000)
+  expect(on.said.join()).toContain('message of temp/hall, so it will be lost on restart')
+})

@@ -100,6 +100,7 @@ export class RetainedMessages {
   #version = 0
   #bytes = 0
   #hasWarned = false
+  #isClosed = false
   /** The cleanup timer. Set while any retained message has an expiry interval. */
   #sweep: Alarm | null = null
 
@@ -147,6 +148,7 @@ export class RetainedMessages {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#sweep?.cancel()
   }
 
@@ -194,13 +196,19 @@ export class RetainedMessages {
     }
     if (kafkaTopic) record.headers.push({ key: SOURCE_HEADER, value: Buffer.from(kafkaTopic) })
     producer.send(RETAINED_TOPIC, record, (error) => {
-      if (error !== null)
+      if (error !== null && !this.#isReadAfterRestart(message))
         warn(
           `Cannot store the retained message of ${topic}, so it will be lost on restart: ` +
             error.message,
         )
       done()
     })
+  }
+
+  /** A stopped feed resumes at the first record that it has not offered, and retains it again. */
+  #isReadAfterRestart({ position }: RetainedMessage): boolean {
+    if (!this.#isClosed || position?.source === undefined) return false
+    return position.offset >= position.source.next
   }
 
   /**
