@@ -45,8 +45,12 @@ export interface SeedResult {
 }
 
 const PROGRESS_INTERVAL_MS = 2000
-/** Marks offsets that match a seeded state. A streams job takes empty metadata for a reset. */
-const SEEDED_METADATA = 'samsa-seed'
+/**
+ * Marks offsets that match a seeded state, because Samsa's streams take empty metadata for a reset.
+ * The job may also use Kafka Streams, which warns or fails unless the text has its own format. This
+ * is that format's version 1 with an unknown partition time, in Base64.
+ */
+const SEEDED_METADATA = 'Af//////////'
 const NO_MEMBER = { memberId: '', generationId: -1 }
 
 /** Rejects with StartFailure or a Kafka client error. */

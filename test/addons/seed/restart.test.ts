@@ -224,7 +224,9 @@ groups:
     (await committedOffsetsAndMetadata(client, group)).get('t')!.get(0)!.metadata
   await apply(seed)
   const found = await Promise.all(['job', 'named', 'plain'].map(metadataOf))
-  expect(found).toEqual(['samsa-seed', '', ''])
+  // Kafka Streams expects Base64 of a version and a partition time, in which -1 means unknown.
+  const unknownTime = Buffer.from('01ffffffffffffffff', 'hex').toString('base64')
+  expect(found).toEqual([unknownTime, '', ''])
   await deleteGroup(client, 'job')
   await apply(seed)
   expect(await metadataOf('job')).toBe('')
