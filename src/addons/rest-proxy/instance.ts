@@ -84,6 +84,11 @@ export class Instance {
   #interruption: AbortController | undefined
   /** A record that could not be decoded in a poll that returned other records. */
   #unreported: BlockingRecord | undefined
+  /**
+   * The partitions that have returned nothing since a seek to the beginning. Records can be deleted
+   * after the seek has looked up its offset, and auto.offset.reset must not skip the others.
+   */
+  readonly #atBeginning = new Set<string>()
   #isClosed = false
 
   constructor(
@@ -109,7 +114,10 @@ export class Instance {
       fetchMaxBytes: FETCH_BYTES,
       metadataMaxAgeMs: METADATA_MS,
       createsTopics: true,
-      reset: () => (reset === 'none' ? undefined : reset),
+      reset: (partition) => {
+        if (this.#atBeginning.has(formatTopicPartition(partition))) return 'earliest'
+        return reset === 'none' ? undefined : reset
+      },
       autoCommitIntervalMs: autoCommit ? AUTO_COMMIT_MS : undefined,
     })
   }
@@ -179,6 +187,7 @@ export class Instance {
 
   unsubscribe(): Promise<void> {
     this.#subscription = { kind: 'none' }
+    this.#atBeginning.clear()
     return this.consumer.unsubscribe()
   }
 
@@ -203,7 +212,11 @@ export class Instance {
     }
     const offsets: (number | undefined)[] = []
     for (const target of targets) offsets.push(await this.#offsetOf(target))
-    targets.forEach((target, i) => this.consumer.seek(target, offsets[i] ?? target.to))
+    for (const [i, target] of targets.entries()) {
+      this.consumer.seek(target, offsets[i] ?? target.to)
+      if (target.to === 'earliest') this.#atBeginning.add(formatTopicPartition(target))
+      else this.#atBeginning.delete(formatTopicPartition(target))
+    }
   }
 
   /**
@@ -287,6 +300,7 @@ export class Instance {
     let restError: Error | undefined
     let blocked: BlockingRecord | undefined
     for (const part of polled) {
+      this.#atBeginning.delete(formatTopicPartition(part))
       for (const record of part.records) {
         const text =
           length < MAX_RESPONSE_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined

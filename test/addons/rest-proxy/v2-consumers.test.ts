@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest'
+import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { requesterOf } from '../registry/harness.ts'
 import { committedOffsets, describeGroup } from '../../../src/client/index.ts'
 import { MAX_PENDING_CALLS } from '../../../src/addons/rest-proxy/instance.ts'
@@ -214,6 +215,27 @@ describe('subscriptions and assignments', () => {
     await send('t', 0, 'a')
     expect(await read(url, '?timeout=15000')).toEqual(['a'])
   })
+
+  test.each(['latest', 'none'])(
+    'a seek to the beginning outlasts a deletion of records before the poll, with the reset %s',
+    async (reset) => {
+      const { sendRequest, send, read, instance, client, play } = await start()
+      const deleteBefore = (offset) => {
+        const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
+        return play(client.send(DeleteRecords, { topics, timeoutMs: 1000 }))
+      }
+      await send('t', 0, 'a', 'b', 'c')
+      const url = await instance({ 'auto.offset.reset': reset })
+      await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+      await sendRequest(`POST ${url}/positions/beginning`, { partitions: [T0] })
+      await deleteBefore(1)
+      expect(await read(url)).toEqual(['b', 'c'])
+      // An explicit offset that is out of range follows auto.offset.reset.
+      await sendRequest(`POST ${url}/positions/beginning`, { partitions: [T0] })
+      await sendRequest(`POST ${url}/positions`, { offsets: [{ ...T0, offset: 0 }] })
+      expect(await read(url)).not.toEqual(['b', 'c'])
+    },
+  )
 
   test('a commit of offset -1 moves the group to offset 0', async () => {
     const { sendRequest, send, instance, committed } = await start()
