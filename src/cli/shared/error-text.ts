@@ -5,16 +5,30 @@ import type { CommandContext } from './context.ts'
 import { withProgramName } from './hints.ts'
 import { screenSize } from './screen.ts'
 
-/** Users copy a command in quotes or at the end of a line, so it counts as one word. */
-const WORD = /(?<=: )samsa .*|'[^']*'\S*|\S+/g
+/** Users copy commands and quoted values, so each counts as one word. */
+const WORD = new RegExp(
+  [
+    /(?<=: )samsa .*/,
+    // A command in quotes can have quoted arguments.
+    /'(?: '[^']*'|[^'])*'\S*/,
+    /"[^"]*"\S*/,
+    /\S*samsa \S+(?: --\S+)*/,
+    /\S+/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'g',
+)
+/** An indented line, or one that may have a path, whose spaces look like those between words. */
+const VERBATIM_LINE = /^\s|[/\\]/
 
-/** On a terminal, a line that would not fit is wrapped at words, unless it is indented. */
+/** On a terminal, a line of prose that would not fit is wrapped at words. */
 export function errorText(context: CommandContext, message: string): string {
   const { program, isErrorTerminal } = context
   const columns = isErrorTerminal === true ? screenSize(context).columns || Infinity : Infinity
   const lines = `samsa: ${printableLines(message)}`.split('\n').flatMap((line) => {
     const whole = withProgramName(line, program)
-    if (whole.length <= columns || /^\s/.test(line)) return whole
+    if (whole.length <= columns || VERBATIM_LINE.test(line)) return whole
     const words = Array.from(line.matchAll(WORD), ([word]) => withProgramName(word, program))
     return wrapWords(words, columns)
   })
