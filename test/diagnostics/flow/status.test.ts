@@ -222,6 +222,17 @@ test.each([
   },
 )
 
+test('a failed creation stays resolved if the topic was created and has been deleted', async () => {
+  const tool = broker.link('tool')
+  const topics = [{ ...newTopic('wide', 1), replicationFactor: 3 }]
+  tool.sendRequest(CreateTopics, 7, { topics, timeoutMs: 1000 })
+  pass(1)
+  createTopic(broker.link('tool'), 'wide')
+  tool.sendRequest(DeleteTopics, 5, { topicNames: ['wide'], timeoutMs: 1000 })
+  pass(40)
+  expect((await current()).warnings).toEqual([])
+})
+
 test.each([{}, { memberId: 'new' }])(
   'a lost member that rejoins with %o stays resolved',
   async (id) => {

@@ -79,7 +79,7 @@ export class Recovery {
     const topic = node.metadata.image().topicsByName.get(subject.topic ?? '')
     // Creating another topic is a remedy only if the name was the error.
     const needsTopic = api === 'CreateTopics' && rejection.error !== 'INVALID_TOPIC_EXCEPTION'
-    if (needsTopic && topic === undefined) return false
+    if (needsTopic && topic === undefined) return this.#wasDeleted(subject.topic, lastAt)
     // The traffic shows more exactly whether a producer writes to this topic again.
     const isWrite = api === 'Produce' && topic !== undefined && !isFenced(rejection)
     const isResolved = node.telemetry?.isResolved(rejection) === true
@@ -102,6 +102,11 @@ export class Recovery {
       ({ identity, writes }) =>
         identity.clientId === clientId && (writes.get(topic.id)?.lastAt ?? 0) > since,
     )
+  }
+
+  #wasDeleted(topic: string | undefined, since: number): boolean {
+    const deleted = this.#survey.node.telemetry?.deletedTopics.list() ?? []
+    return deleted.some(({ name, timestamp }) => name === topic && timestamp > since)
   }
 
   #hasJoined(group: string, since: number, clientId?: string): boolean {
