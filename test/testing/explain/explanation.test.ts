@@ -4,6 +4,7 @@ import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { Consumer } from '../../../src/client/consumer.ts'
 import { GroupMember } from '../../../src/client/group-member.ts'
+import { produce } from '../../../src/client/produce.ts'
 import { commitKey, MAX_JOURNAL_EVENTS } from '../../../src/testing/clients/journal.ts'
 import { explainWait } from '../../../src/testing/explain/explanation.ts'
 import { startKafka } from '../../../src/testing/index.ts'
@@ -81,6 +82,33 @@ test('lists the failure of a second client that has the same error', async () =>
   const message = await chain.failedWait()
   expect(message).toContain('Its JoinGroup request failed with GROUP_AUTHORIZATION_FAILED.')
   expect(message.match(/\w+(?= has a problem)/g)).toEqual(['mailer'])
+})
+
+test('a missing key that keeps failing does not get the guess about a paused partition', async () => {
+  const chain = await VirtualChain.start(['orders', 'invoices'], 3)
+  const consumer = await abandoned(chain)
+  const send = (clientId, topic, partition) => {
+    const record = { key: Buffer.from(`k${partition}`), value: Buffer.from('{}'), partition }
+    return chain.run(produce(chain.client(clientId), topic, [record]))
+  }
+  const retry = async (partition) => {
+    consumer.seek({ topic: 'orders', partition }, 0)
+    await consumer.poll({ timeoutMs: 1000 })
+  }
+  // k0 arrives after the most attempts, so it hides the retries of k1 outside the trail of k1.
+  await send('samsa-testing', 'orders', 0)
+  for (let i = 0; i < 30; i++) await chain.run(retry(0))
+  await send('old', 'invoices', 0)
+  consumer.pause({ topic: 'orders', partition: 2 })
+  await chain.run(consumer.poll({ timeoutMs: 1000 }))
+  for (const partition of [1, 2]) await send('samsa-testing', 'orders', partition)
+  const client = chain.client()
+  void (async () => {
+    for (;;) await retry(1).then(() => client.sleep(300))
+  })()
+  const headline = await headlineOf(chain)
+  expect(headline).toMatch(/orders-1@0 \d+ times and never committed it, so its handler probably/)
+  expect(headline).not.toContain('paused')
 })
 
 test('gives up instead of guessing once the journal is full, until the next reset', async () => {
