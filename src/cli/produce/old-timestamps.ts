@@ -3,6 +3,7 @@ import type { Client } from '../../client/index.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { timestampRetentionMs } from '../../client/retention.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { withProgramName } from '../shared/hints.ts'
 
 /** Call this when the topic exists. It stays silent if it cannot read the topic's configuration. */
 export async function warnOfOldTimestamps(
@@ -23,6 +24,7 @@ export async function warnOfOldTimestamps(
   )
   context.error(
     'samsa: Retention may delete these records at once, because --start-time is older than ' +
-      `the retention.ms of ${topic} (${retentionMs}). To keep them, run: ${alter}\n`,
+      `the retention.ms of ${topic} (${retentionMs}). To keep them, run: ` +
+      `${withProgramName(alter, context.program)}\n`,
   )
 }
