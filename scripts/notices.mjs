@@ -1,12 +1,13 @@
 // Writes the licence texts of the npm packages whose code is bundled into dist/.
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 
 const HEADING =
   'The files in this directory include code from the following packages, under these licences.\n'
+const README_LICENCE = /^#+ licen[cs]e\s([^]*Copyright[^]*)/im
 
 /**
- * Writes THIRD-PARTY-NOTICES.txt into `directory`. Throws if a bundled package has no licence file.
+ * Writes THIRD-PARTY-NOTICES.txt into `directory`. Throws if a bundled package has no licence text.
  * @param {readonly import('esbuild').Metafile[]} metafiles
  * @param {string} directory
  * @param {readonly string[]} embedded bundled files that esbuild did not read itself
@@ -24,7 +25,10 @@ export function writeNotices(metafiles, directory, embedded = []) {
 function noticeOf(folder) {
   const read = (name) => readFileSync(path.join(folder, name), 'utf8')
   const { name, version, license } = JSON.parse(read('package.json'))
-  const text = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each))
-  if (text === undefined) throw new Error(`${name} is bundled, but has no licence file.`)
-  return `${name} ${version} (${license})\n\n${read(text).trim()}\n`
+  const file = readdirSync(folder).find((each) => /^licen[cs]e/i.test(each))
+  // Some packages have their licence only at the end of the README.
+  const readme = existsSync(path.join(folder, 'README.md')) ? read('README.md') : ''
+  const text = file === undefined ? README_LICENCE.exec(readme)?.[1] : read(file)
+  if (text === undefined) throw new Error(`${name} is bundled, but has no licence text.`)
+  return `${name} ${version} (${license})\n\n${text.trim()}\n`
 }

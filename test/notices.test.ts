@@ -10,13 +10,14 @@ function project() {
   const root = mkdtempSync(path.join(tmpdir(), 'samsa-notices-'))
   onTestFinished(() => rmSync(root, { recursive: true }))
   return {
-    install(name: string, code: string, licenceFile: string | null = 'LICENSE') {
+    install(name: string, code: string, licenceFile: string | null = 'LICENSE', before = '') {
       const folder = path.join(root, 'node_modules', name)
       mkdirSync(folder, { recursive: true })
       const manifest = { name, version: '1.2.3', license: 'MIT' }
       writeFileSync(path.join(folder, 'package.json'), JSON.stringify(manifest))
       writeFileSync(path.join(folder, 'index.js'), code)
-      if (licenceFile !== null) writeFileSync(path.join(folder, licenceFile), `Copyright ${name}`)
+      if (licenceFile !== null)
+        writeFileSync(path.join(folder, licenceFile), `${before}Copyright ${name}`)
     },
     /** Bundles each entry point in a build of its own, and returns the notices for all builds. */
     noticesOf(...entryPoints: string[]): string {
@@ -42,8 +43,14 @@ test('lists each bundled package once with its licence text, including indirect 
   expect(notices.match(/(?<=^Copyright ).*/gm)).toEqual(names)
 })
 
-test('fails if a bundled package has no licence file', () => {
+test('takes a licence from the README of a package that has no file for it', () => {
+  const { install, noticesOf } = project()
+  install('terse', 'console.log(1)', 'README.md', '# Usage\nCall it.\n## License\n')
+  expect(noticesOf('require("terse")')).toMatch(/\(MIT\)\n\nCopyright terse\n$/)
+})
+
+test('fails if a bundled package has no licence text', () => {
   const { install, noticesOf } = project()
   install('unlicensed', 'console.log(1)', null)
-  expect(() => noticesOf('require("unlicensed")')).toThrow(/unlicensed .*no licence file/)
+  expect(() => noticesOf('require("unlicensed")')).toThrow(/unlicensed .*no licence text/)
 })

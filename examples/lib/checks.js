@@ -35,6 +35,8 @@ export async function pageState(url) {
   return JSON.parse(text.slice('data: '.length, text.indexOf('\n')))
 }
 
+export const passedChecks = () => passed
+
 export function summary() {
   console.log(`${passed} passed, ${failed} failed`)
   process.exitCode = failed === 0 ? 0 : 1

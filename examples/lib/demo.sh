@@ -56,7 +56,7 @@ stop_if_missing() { # [COMMAND]: if anything is missing, prints install commands
 }
 # The installed package does not include the libraries that only the examples use. They are installed into the package's
 # examples directory, so that the user's project is not modified.
-libraries=(kafkajs pg jose)
+libraries=(kafkajs jose)
 fetch_libraries() {
   local folder=$root/examples wanted
   wanted=$(node -p 'const [file, ...names] = process.argv.slice(1)

@@ -1,6 +1,8 @@
+-- After a change to this file, the next start replaces all tables, and fills them from the topics.
 create table reviews (
-  id text primary key, course text not null, account text not null, stars int not null, body text not null,
-  written_at timestamptz not null
+  id text, course text, account text not null, stars int not null, body text not null,
+  written_at timestamptz not null,
+  primary key (course, id)
 );
 create table frauds (like reviews including all, reason text not null);
 create table statistics_all_time (

@@ -112,6 +112,14 @@ export const ADD_ONS: readonly Stage[] = [
     fullNeeds: ['chromium'],
   },
   {
+    name: 'example-systems',
+    covers: 'runs the large examples without their servers, and restarts their copies with data',
+    command: tsx('test/e2e/package/example-systems.ts'),
+    short: tsx('test/e2e/package/example-systems.ts reviews'),
+    sources: ['scripts/examples.mjs', 'examples/lib/', 'examples/reviews/'],
+    needs: ['root', 'chromium'],
+  },
+  {
     name: 'registry',
     covers: "tests the registry with Confluent's serializers, Debezium and Apicurio, and the proxy",
     command: tsx(

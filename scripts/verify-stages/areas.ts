@@ -48,7 +48,7 @@ export const AREAS: readonly Area[] = [
   area(
     'learning',
     'the lab, exercises, examples or docs',
-    'lab lessons exercises course demos example-projects recipes site',
+    'lab lessons exercises course demos example-projects example-systems recipes site',
   ),
   area(
     'package',

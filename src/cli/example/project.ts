@@ -1,4 +1,5 @@
 // Turns an example into a project of its own, with the files that it uses from examples/lib.
+import { readdirSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import type { Example } from './catalog.ts'
 import { type Files, readFiles, rewrite } from '../shared/project/files.ts'
@@ -9,22 +10,29 @@ import {
 } from '../shared/project/samsa-dependency.ts'
 
 const CODE = /\.(ts|js|sh)$/
-/** Samsa's own checks of a TypeScript project, which has `npm test` for its user. */
-const VERIFICATION = /^(run\.sh$|verify\/)/
+/** A project that has run in place keeps its topics and passwords here. */
+const DATA_FOLDER = 'data'
 
 /** Returns the files of the project. `root` is the folder of Samsa's package. */
 export function projectFiles(root: string, example: Example): Files {
   const samsa = samsaManifest(root)
-  const files = readFiles(path.join(root, 'examples', example.name))
-  if (example.script === undefined) {
-    for (const name of files.keys()) if (VERIFICATION.test(name)) files.delete(name)
-  }
+  const folder = path.join(root, 'examples', example.name)
+  const files = readFiles(folder, copiedNames(folder, example))
   addLibrary(files, readFiles(path.join(root, 'examples', 'lib')))
   if (example.script !== undefined) files.set('package.json', manifestOf(example, files, samsa))
   rewrite(files, /^README\.md$/, (text) => movedReadme(text, example))
-  files.set('.gitignore', Buffer.from('node_modules/\n'))
+  files.set('.gitignore', Buffer.from(`node_modules/\n/${DATA_FOLDER}/\n`))
   dependOnSamsa(files, root)
   return files
+}
+
+function copiedNames(folder: string, { script }: Example): string[] {
+  const names = readdirSync(folder)
+  if (script !== undefined) return names
+  // Without `npm run verify`, the checks in verify/ are Samsa's own, and need run.sh.
+  const isVerifiable = readFileSync(path.join(folder, 'package.json'), 'utf8').includes('"verify":')
+  const omitted = ['run.sh', DATA_FOLDER, ...(isVerifiable ? [] : ['verify'])]
+  return names.filter((name) => !omitted.includes(name))
 }
 
 /** Adds the library files that the code names, and those that they name in turn. */

@@ -4,7 +4,7 @@ import { createServer } from 'node:net'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { withLocation } from '../../../examples/lib/errors.ts'
 import { choosePort } from '../../../examples/lib/ports.ts'
-import { generate } from '../../../examples/reviews/generator.js'
+import { generate } from '../../../examples/reviews/src/generator.ts'
 import { stablePort } from '../../support/port.ts'
 
 test('takes another port if the usual one is busy or already chosen', async () => {

@@ -8,6 +8,8 @@ import { Project } from '../platforms/project.ts'
 import { RUNTIMES } from '../platforms/runtimes.ts'
 
 export const PROJECTS = ['smart-meter', 'activity', 'three-brokers']
+/** The projects that consist of several programs. example-systems.ts runs them. */
+export const SYSTEMS = ['reviews']
 
 /** `home` is a project that has Samsa installed. */
 export async function runExamples(home: string): Promise<void> {
@@ -28,7 +30,7 @@ export async function testCopies(
   folder: string,
   install: (copy: string, samsa: string) => unknown,
 ): Promise<void> {
-  for (const name of PROJECTS) {
+  for (const name of [...PROJECTS, ...SYSTEMS]) {
     const cwd = path.join(folder, `my ${name}`)
     await programOutput(process.execPath, [
       path.join(samsa, 'bin/samsa'),
@@ -44,6 +46,10 @@ export async function testCopies(
     assert.match(output, name === 'smart-meter' ? /raises an alert/ : /\bpass [1-9]/)
     process.stdout.write(`ok  a copy of ${name} passes a strict type check and npm test\n`)
   }
+}
+
+export function npmInstall(cwd: string, ...packages: string[]): Promise<string> {
+  return programOutput('npm', ['install', '--no-audit', '--no-fund', ...packages], { cwd })
 }
 
 /**

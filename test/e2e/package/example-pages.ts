@@ -7,16 +7,15 @@
 import assert from 'node:assert/strict'
 import { mkdirSync } from 'node:fs'
 import path from 'node:path'
-import axe from 'axe-core'
 import { connectAsync } from 'mqtt'
 import type { Page } from 'playwright-core'
 import { formatReading } from '../../../examples/smart-meter/src/messages.ts'
 import { startProgram } from '../../support/program.ts'
 import { freePorts } from '../platforms/examples.ts'
+import { inspectPage } from './inspect-page.ts'
 import { startBrowser, Visitor } from '../web-pages/visitor.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
-const WIDTHS = { narrow: 360, wide: 1200 }
 
 const [folder = 'logs'] = process.argv.slice(2)
 mkdirSync(folder, { recursive: true })
@@ -32,7 +31,7 @@ await visit('smart-meter', async (page, ports) => {
     .getByText(/^(0\.[89]|1\.)/)
     .first()
     .waitFor()
-  await inspect(page, 'smart-meter')
+  await inspectPage(page, path.join(folder, 'smart-meter'))
 
   const device = await connectAsync(`mqtt://127.0.0.1:${ports['MQTT_PORT']}`)
   const reading = formatReading(MARKUP + 'x'.repeat(80), { time: 0, wattHours: 1, watts: 1 })
@@ -42,7 +41,7 @@ await visit('smart-meter', async (page, ports) => {
   await device.endAsync()
   await page.getByRole('heading', { name: MARKUP }).waitFor()
   assert.equal(await page.getByRole('switch').count(), 3)
-  await inspect(page, 'smart-meter-markup')
+  await inspectPage(page, path.join(folder, 'smart-meter-markup'))
 })
 
 await visit('activity', async (page) => {
@@ -50,7 +49,7 @@ await visit('activity', async (page) => {
     .locator('[data-text=total]')
     .getByText(/^[4-9]\d\d/)
     .waitFor()
-  await inspect(page, 'activity')
+  await inspectPage(page, path.join(folder, 'activity'))
 
   await page.getByLabel('Search terms').fill(MARKUP)
   await page.keyboard.press('Enter')
@@ -60,7 +59,7 @@ await visit('activity', async (page) => {
   await page.getByLabel('Your comment').fill(MARKUP)
   await page.keyboard.press('Enter')
   await page.locator('#comments').getByText(MARKUP).waitFor()
-  await inspect(page, 'activity-markup')
+  await inspectPage(page, path.join(folder, 'activity-markup'))
 })
 await browser.close()
 
@@ -90,22 +89,5 @@ async function visit(
     process.stdout.write(`ok  the page of ${name}\n`)
   } finally {
     await example.stop()
-  }
-}
-
-async function inspect(page: Page, name: string): Promise<void> {
-  await page.getByRole('heading', { level: 1 }).click()
-  await page.evaluate(axe.source)
-  for (const [size, width] of Object.entries(WIDTHS)) {
-    for (const colorScheme of ['dark', 'light'] as const) {
-      await page.setViewportSize({ width, height: 640 })
-      await page.emulateMedia({ colorScheme })
-      const file = path.join(folder, `${name}-${size}-${colorScheme}.png`)
-      await page.screenshot({ path: file, fullPage: true })
-      const { violations } = await page.evaluate<axe.AxeResults>('axe.run()')
-      const found = violations.map(({ id, nodes }) => `${id}: ${nodes[0]?.html}`)
-      assert.deepEqual(found, [])
-      assert.equal(await page.evaluate('document.documentElement.scrollWidth'), width)
-    }
   }
 }

@@ -11,7 +11,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { programOutput, startProgram } from '../../support/program.ts'
 import { freePorts } from '../platforms/examples.ts'
-import { PROJECTS, runExamples, testCopies } from './example-checks.ts'
+import { npmInstall, PROJECTS, runExamples, testCopies } from './example-checks.ts'
 import { packSamsa } from './pack.ts'
 
 const SOURCES = ['tarball', 'git', 'clone']
@@ -51,10 +51,6 @@ async function installSamsa(source: string, home: string): Promise<string> {
     rmSync(tarball)
   }
   return path.join(home, 'node_modules', 'samsa')
-}
-
-function npmInstall(cwd: string, ...packages: string[]): Promise<string> {
-  return programOutput('npm', ['install', '--no-audit', '--no-fund', ...packages], { cwd })
 }
 
 async function npmStart(cwd: string): Promise<void> {

@@ -1,0 +1,14 @@
+// Ends the --verify run of an example that has a workspace.
+import { readFileSync } from 'node:fs'
+import { check, passedChecks, summary } from './checks.js'
+import { exit } from './exit.ts'
+
+/** Fails if fewer than `minimum` checks have passed, or if the broker has warned about the example. */
+export async function conclude(workspace, minimum) {
+  const passed = passedChecks()
+  if (passed < minimum) await check('all checks have run', () => passed, minimum, 0)
+  const findings = readFileSync(workspace.logFile('broker'), 'utf8').match(/^[\d:.]+ WARN {2}[a-z-]+$/gm) ?? []
+  await check('the broker has no warning about the example', () => findings, [], 0)
+  summary()
+  await exit(process.exitCode)
+}
