@@ -10,6 +10,7 @@ import { readFile, removeFile, replaceFile, writeFile } from '../fs/whole-file.t
 
 export const META_PROPERTIES = 'meta.properties'
 export const PARTITION_METADATA = 'partition.metadata'
+export const MIRROR_STATE = 'samsa.mirror.json'
 export const CLEAN_SHUTDOWN = '.kafka_cleanshutdown'
 /** An empty file in the directory of a partition that failed to open because it is damaged. */
 export const DAMAGE_MARKER = 'samsa.damaged'

@@ -1,6 +1,11 @@
 // Inspects a whole data directory without changing it. It checks the identity files, the
 // checkpoints, the subdirectory names and each partition.
-import { CLEAN_SHUTDOWN, META_PROPERTIES, readMetaProperties } from '../directory/identity.ts'
+import {
+  CLEAN_SHUTDOWN,
+  MIRROR_STATE,
+  META_PROPERTIES,
+  readMetaProperties,
+} from '../directory/identity.ts'
 import * as checkpoints from '../directory/checkpoint.ts'
 import type { FileSystem } from '../fs/fs.ts'
 import { join } from '../fs/path.ts'
@@ -44,6 +49,8 @@ export function* checkDataDirectory(
     yield { kind: 'directory', findings: check.take() }
   }
   const isClean = fileNames.includes(CLEAN_SHUTDOWN)
+  // A mirror copies the gaps that compaction has left at its source.
+  const recordsCompaction = !options.isSegmentsOnly && !fileNames.includes(MIRROR_STATE)
   const found = new Set<string>()
   for (const name of fileNames) {
     const parsed = parsePartitionDirectory(name)
@@ -52,7 +59,7 @@ export function* checkDataDirectory(
     found.add(name)
     const logStartOffset = check.startOf(name)
     const isCompacted = check.compactedTopics.has(parsed.topic)
-    const cleaned = options.isSegmentsOnly ? {} : { cleanedOffset: check.cleanedOffsetOf(name) }
+    const cleaned = recordsCompaction ? { cleanedOffset: check.cleanedOffsetOf(name) } : {}
     const known = {
       isCompacted,
       ...cleaned,

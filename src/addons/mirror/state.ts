@@ -2,6 +2,7 @@
 // records which topics and offsets the mirror wrote. The progress of each partition is not stored
 // here, because the log end offset provides it.
 import type { Uuid } from '../../../base/uuid.ts'
+import { MIRROR_STATE } from '../../../storage/directory/identity.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'
 import { readFile, replaceFile } from '../../../storage/fs/whole-file.ts'
@@ -45,7 +46,6 @@ interface StoredState {
   readonly groups: readonly (readonly [string, readonly (readonly [string, number[]])[]])[]
 }
 
-const FILE = 'samsa.mirror.json'
 const VERSION = 1
 
 export class MirrorState {
@@ -63,7 +63,7 @@ export class MirrorState {
    */
   constructor(fs: FileSystem, directory: string | undefined) {
     this.#fs = fs
-    this.#path = directory === undefined ? undefined : join(directory, FILE)
+    this.#path = directory === undefined ? undefined : join(directory, MIRROR_STATE)
     try {
       const bytes = this.#path === undefined ? undefined : readFile(fs, this.#path)
       if (bytes !== undefined) this.#load(JSON.parse(bytes.toString()) as StoredState)

@@ -172,7 +172,7 @@ function gapNotice(partition: string, { first, last }: { first: number; last: nu
     `${partition} has no records at offsets ${first} to ${last}, and no compaction there is\n` +
     'recorded (--notes lists all gaps). That is normal if the topic is no longer\n' +
     'compacted, if a compaction is running or was interrupted, or if the log was\n' +
-    'copied by a follower, a mirror or a move between log directories. Otherwise a\n' +
+    'copied by a follower or moved between log directories. Otherwise a\n' +
     'segment is probably lost: restore it from a replica or a backup.'
   )
 }

@@ -4,7 +4,7 @@ import { buildBatch } from '../../../protocol/records/builder.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 import { writeOffsetCheckpoint } from '../../../storage/directory/checkpoint.ts'
 import { writeMetaProperties } from '../../../storage/directory/identity.ts'
-import { removeFile } from '../../../storage/fs/whole-file.ts'
+import { removeFile, writeFile } from '../../../storage/fs/whole-file.ts'
 import { CleanerKit } from '../../storage/cleaner/cleaner-kit.ts'
 import { fakeContext } from '../fake-context.ts'
 
@@ -66,6 +66,12 @@ test('finds no problem in a gap that the checkpoint covers', async () => {
 test('finds no problem in a copy whose later gap inside a segment proves compaction', async () => {
   const out = await verify(logOf([0], [2, 4], [5]), { partition: 1, offset: 9 })
   expect(out).toMatch(/: no problems found .*\n$/)
+})
+
+test("finds no problem in a mirror's copy of a compacted log", async () => {
+  const kit = logOf([0], [1], [3])
+  writeFile(kit.memory, '/logs/samsa.mirror.json', Buffer.from('{}'))
+  expect(await verify(kit, { partition: 0, offset: 1 })).toMatch(/: no problems found .*\n$/)
 })
 
 test("a follower's healthy copy can have the same files as a damaged log", () => {
