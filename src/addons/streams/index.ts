@@ -1,4 +1,6 @@
 // The public entry point of samsa/streams.
+export type { Clock } from '../../../base/clock.ts'
+export type { RecordHeader } from '../../../protocol/records/index.ts'
 export { StreamsError, type StreamsErrorCode } from './errors.ts'
 export type {
   Cancellable,
@@ -24,8 +26,10 @@ export { type Serde, Serdes } from './serdes.ts'
 export { type SchemaSerde, schemaSerde, type SchemaSerdeOptions } from './schema-serde.ts'
 export { JoinWindows, SessionWindows, SlidingWindows, TimeWindows } from './windows.ts'
 export { type Consumed, type ConsumedTable, StreamsBuilder } from './streams-builder.ts'
-export type { Topology } from './topology.ts'
-export type { KStream } from './dsl/k-stream.ts'
+export type { TimestampExtractor, TopicNameExtractor, Topology } from './topology.ts'
+export type { KStream, Processed, Repartitioned } from './dsl/k-stream.ts'
+export type { Branches } from './dsl/branches.ts'
+export type { SerdeOptions } from './dsl/stage.ts'
 export type { AsyncCall, AsyncOptions } from './dsl/async-calls.ts'
 export type { KTable } from './dsl/k-table.ts'
 export type { GlobalKTable } from './dsl/global-k-table.ts'
@@ -43,7 +47,7 @@ export type {
 export type { StreamJoined } from './dsl/stream-join.ts'
 export type { TableJoined } from './dsl/foreign-key-join.ts'
 export { type BufferConfig, Suppressed } from './dsl/suppress.ts'
-export type { Materialized } from './dsl/materialized.ts'
+export type { Materialized, MaterializedAnew } from './dsl/materialized.ts'
 export {
   type KeyValueStore,
   type ReadOnlyKeyValueStore,
@@ -54,11 +58,17 @@ export {
   type SessionStore,
   sessionStoreBuilder,
 } from './state/session-store.ts'
-export type { StateStore, StoreBuilder } from './state/state-store.ts'
+export type {
+  StateStore,
+  StoreBuilder,
+  StoreSerdes,
+  ValueAndTimestamp,
+} from './state/state-store.ts'
 export {
   type ReadOnlyWindowStore,
   type WindowStore,
   windowStoreBuilder,
+  type WindowStoreOptions,
 } from './state/window-store.ts'
 export type { ErrorPolicy } from './failure-policy.ts'
 export {

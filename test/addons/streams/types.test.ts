@@ -1,6 +1,11 @@
 // Types that operators infer under `strict`. `npm run check` compiles this file.
 import { expectTypeOf, test } from 'vitest'
 import {
+  type Branches,
+  type Headers,
+  type Processed,
+  type RecordHeader,
+  type SerdeOptions,
   keyValueStoreBuilder,
   type KGroupedStream,
   type KGroupedTable,
@@ -99,4 +104,16 @@ test('a source can declare its tombstones, and a filter removes them from the ty
 test('a table join with a store takes its type from the joiner', () => {
   const joined = table.join(table, (line) => ({ line }), { as: 'joined', value: Serdes.json() })
   expectTypeOf(joined).toEqualTypeOf<KTable<string, Wrapped>>()
+})
+
+test('a helper can name the options, branches and headers that operators use', () => {
+  const serdes: SerdeOptions<string, string> = text
+  const processed: Processed<string, string> = { ...serdes, stores: [] }
+  const passed = stream.process<string, string>(
+    (context) => (one) => context.forward(one),
+    processed,
+  )
+  const branches = passed.split().branch((_key, value) => value === '', 'empty')
+  expectTypeOf(branches).toEqualTypeOf<Branches<string, string, 'empty'>>()
+  expectTypeOf<Headers[number]>().toEqualTypeOf<RecordHeader>()
 })
