@@ -29,7 +29,7 @@ test('stores a review under its course before it responds', async (t) => {
 
   const [record, ...others] = await kafka.records(TOPICS.reviews)
   assert.deepEqual([record?.key, others], ['Kafka', []])
-  const { course, account, stars, text } = record!.json<typeof REVIEW>()
+  const { course, account, stars, text } = record!.decoded<typeof REVIEW>()
   assert.deepEqual({ course, account, stars, text }, REVIEW)
 })
 

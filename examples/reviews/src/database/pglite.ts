@@ -51,8 +51,10 @@ async function download(installation: string): Promise<void> {
     rmSync(installation, { recursive: true, force: true })
     renameSync(draft, installation)
   } catch (error) {
-    const { stderr, message, killed } = error as Error & { stderr?: string; killed?: boolean }
-    const reason = killed ? 'npm did not finish in time.' : stderr?.trim() || message
+    const { stderr = '', message, killed } = error as Error & { stderr?: string; killed?: boolean }
+    // npm follows its error with a stack trace.
+    const [summary] = stderr.trim().split(/\n.* {4}at /)
+    const reason = killed ? 'npm did not finish in time.' : summary || message
     throw new Error(
       `Cannot download PGlite:\n${reason}\n\nTry again, or use PostgreSQL instead.\n` +
         INSTALL_POSTGRESQL,
