@@ -4,10 +4,10 @@ import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
 
 const program = fileURLToPath(new URL('bin/samsa', import.meta.resolve('samsa/package.json')))
-const broker = ['--bootstrap-server', process.env.KAFKA ?? 'localhost:9092']
 
 /** Runs a command with --json and returns the objects that it prints. */
 export async function samsa(...args) {
+  const broker = ['--bootstrap-server', process.env.KAFKA ?? 'localhost:9092']
   const options = { maxBuffer: 2 ** 28 }
   const { stdout } = await promisify(execFile)(process.execPath, [program, ...args, '--json', ...broker], options)
   return stdout.split('\n').filter(Boolean).map((line) => JSON.parse(line))
