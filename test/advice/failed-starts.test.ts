@@ -32,6 +32,7 @@ const NOT_FOLLOWED = {
   'The remedy starts several processes': ['format.ts: directory of a cluster'],
   'test/broker/cluster/cluster-id.test.ts follows the remedy': [
     'cluster-id.ts: another cluster ID',
+    'cluster-id.ts: denied',
   ],
   'test/broker/cluster/second-start.test.ts follows the remedy': [
     'registration.ts: newer metadata',

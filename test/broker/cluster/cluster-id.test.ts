@@ -145,6 +145,7 @@ test.each([
 describe('a broker whose principal the controller denies', () => {
   const AUTHORIZER = 'authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer'
 
+  /** Also checks that the broker starts once its principal is a super user. */
   async function failureOf(directory: 'empty' | 'formatted' | 'used'): Promise<string> {
     let user = 'ANONYMOUS'
     let ofBroker: string[] = []
@@ -163,7 +164,13 @@ describe('a broker whose principal the controller denies', () => {
     if (directory === 'formatted') ofBroker = [`samsa.cluster.id=${clusterId}`]
     cluster.boot(2)
     await cluster.until(() => cluster.failures.length > 0, 120_000)
-    return String(cluster.failures[0])
+    const [failure] = cluster.failures.splice(0)
+
+    await cluster.stop(1)
+    user = 'ANONYMOUS'
+    for (const id of [1, 2]) cluster.boot(id)
+    expect((await cluster.running(2)).clusterId).toBe(clusterId)
+    return String(failure)
   }
 
   test('names the denial and both remedies if its directory is empty', async () => {

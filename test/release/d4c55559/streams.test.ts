@@ -79,7 +79,7 @@ test('a join continues from its state directory without a warning', async () => 
 test('the stored side reveals that the inputs of the join were swapped', async () => {
   const swapped = { shipments: 'payments', payments: 'shipments' }
   class SwappingBuilder extends streams.StreamsBuilder {
-    override stream(topic, options) {
+    override stream<K, V>(topic, options: streams.Consumed<K, V>) {
       return super.stream(swapped[topic] ?? topic, options)
     }
   }
