@@ -19,6 +19,10 @@ topics:
     partitions: 3
     config:
       cleanup.policy: compact
+  listings:
+    partitions: 1
+    config:
+      cleanup.policy: compact
   mean-prices: 3
   predictions: 3
   transfers: 3

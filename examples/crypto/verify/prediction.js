@@ -1,28 +1,30 @@
 // Recomputes the error of the published predictions from the prices that followed them. The model must not beat the
 // naive forecast on a random walk, because that would mean that it had seen future prices.
-import { check, summary } from '../../lib/checks.js'
+import { check } from '../../lib/checks.js'
 import { readTopic } from '../../lib/samsa.js'
-import { PAIRS, TOPICS } from '../market.js'
+import { PAIRS } from '../src/market.ts'
+import { PAIRS_WITH_TREND } from '../src/simulation.ts'
+import { TOPICS } from '../src/topics.ts'
 
-const WITH_TREND = ['SOL/USD', 'XRP/USD', 'ADA/USD']
-const predictions = await readTopic(TOPICS.predictions)
-const means = await readTopic(TOPICS.means)
 const mean = (numbers) => numbers.reduce((sum, each) => sum + each, 0) / numbers.length
 const percent = (share) => `${(share * 100).toFixed(4)} %`.padStart(10)
 
-console.log('pair     rounds     error     naive  ratio')
-for (const pair of Object.keys(PAIRS)) {
-  const of = (records) => records.filter(({ key }) => key === pair).map(({ value }) => value)
-  const [guesses, prices] = [of(predictions), of(means).map(({ price }) => price)]
-  const errorOf = (guess) => mean(prices.slice(1, guesses.length).map((price, i) => Math.abs(guess(i) - price) / price))
-  const [error, naiveError] = [errorOf((i) => guesses[i].predicted), errorOf((i) => prices[i])]
-  const [reported, ratio, hasTrend] = [guesses.at(-1), error / naiveError, WITH_TREND.includes(pair)]
-  const columns = `${String(reported.rounds).padStart(7)}${percent(error)}${percent(naiveError)}   ${ratio.toFixed(2)}`
-  console.log(`${pair} ${columns}  ${hasTrend ? 'has a trend' : 'random walk'}`)
+export async function checkPredictions() {
+  const predictions = await readTopic(TOPICS.predictions)
+  const means = await readTopic(TOPICS.means)
+  console.log('pair     rounds     error     naive  ratio')
+  for (const pair of Object.keys(PAIRS)) {
+    const of = (records) => records.filter(({ key }) => key === pair).map(({ value }) => value)
+    const [guesses, prices] = [of(predictions), of(means).map(({ price }) => price)]
+    const errorOf = (guess) => mean(prices.slice(1, guesses.length).map((price, i) => Math.abs(guess(i) - price) / price))
+    const [error, naiveError] = [errorOf((i) => guesses[i].predicted), errorOf((i) => prices[i])]
+    const [reported, ratio, hasTrend] = [guesses.at(-1), error / naiveError, PAIRS_WITH_TREND.includes(pair)]
+    const columns = `${String(reported.rounds).padStart(7)}${percent(error)}${percent(naiveError)}   ${ratio.toFixed(2)}`
+    console.log(`${pair} ${columns}  ${hasTrend ? 'has a trend' : 'random walk'}`)
 
-  const deviations = () => [reported.error / error - 1, reported.naiveError / naiveError - 1]
-  await check(`${pair} reports the correct errors`, deviations, (all) => reported.rounds >= 1800 && all.every((each) => Math.abs(each) < 1e-9))
-  if (hasTrend) await check(`${pair} beats the naive forecast`, () => ratio, (found) => found < 0.9)
-  else await check(`${pair} is as good as the naive forecast`, () => ratio, (found) => Math.abs(found - 1) < 0.02)
+    const deviations = () => [reported.error / error - 1, reported.naiveError / naiveError - 1]
+    await check(`${pair} reports the correct errors`, deviations, (all) => reported.rounds >= 1800 && all.every((each) => Math.abs(each) < 1e-9))
+    if (hasTrend) await check(`${pair} beats the naive forecast`, () => ratio, (found) => found < 0.9)
+    else await check(`${pair} is as good as the naive forecast`, () => ratio, (found) => Math.abs(found - 1) < 0.02)
+  }
 }
-summary()

@@ -1,15 +1,15 @@
-// Sends 10,000 transfers between 50 users, in three parts. run.sh kills a process between these two commands:
-//   wallets.js send PART     Send one part, and leave the wallet service in the middle of a transaction
-//   wallets.js audit PART    Compare the ledger and the receipts with independently computed results
-import { check, summary } from '../../lib/checks.js'
-import { connectProducer } from '../../lib/kafka.js'
+// Sends 10,000 transfers between 50 users, in three parts. main.js kills a process between `send` and `audit`.
+import { check } from '../../lib/checks.js'
+import { seededRandom } from '../../lib/random.ts'
 import { readTopic, samsa } from '../../lib/samsa.js'
-import { seeded } from '../../lib/seeded.js'
-import { BANK, COINS, TOPICS } from '../market.js'
+import { connectProducer, createServiceClient } from '../../lib/service.ts'
+import { COINS } from '../src/market.ts'
+import { TOPICS } from '../src/topics.ts'
+import { BANK } from '../src/transfer.ts'
 
 const USERS = Array.from({ length: 50 }, (_, i) => `user-${i}`)
 const DEPOSIT = 1000
-const { below, pick } = seeded(1)
+const { below, pick } = seededRandom(1)
 const deposits = COINS.flatMap((coin) => USERS.map((to) => ({ id: `for-${to}`, coin, from: BANK, to, amount: DEPOSIT })))
 const payments = Array.from({ length: 10_000 }, (_, i) => {
   const from = pick(USERS)
@@ -25,14 +25,15 @@ async function control(path, body) {
   return response.text()
 }
 
-async function send(part) {
+/** Sends one part, and leaves the wallet service in the middle of a transaction. */
+export async function send(part) {
   // Make the wallet service's next commit hang, so that its transaction stays open after writing all its records.
   await control('/faults', { api: 'EndTxn', clientId: 'wallets', times: 1, then: 'hang' })
 
   // Resend the last transfers of the previous part, as a sender would after getting no response.
   const retries = (PARTS[part - 1] ?? []).slice(-100)
   const messages = [...PARTS[part], ...retries].map(({ coin, ...transfer }) => ({ key: coin, value: JSON.stringify(transfer) }))
-  const producer = await connectProducer()
+  const producer = await connectProducer(createServiceClient('verify'))
   while (messages.length > 0) await producer.send({ topic: TOPICS.transfers, messages: messages.splice(0, 200) })
   await producer.disconnect()
 
@@ -54,7 +55,8 @@ function computeExpected(transfers) {
   return { balances, results: results.toSorted() }
 }
 
-async function audit(part) {
+/** Compares the ledger and the receipts with independently computed results. */
+export async function audit(part) {
   await control('/groups/wallets/wait', { timeoutMs: 180_000 }) // Wait until the service has consumed all transfers.
   const transfers = PARTS.slice(0, part + 1).flat()
   const expected = computeExpected(transfers)
@@ -78,7 +80,3 @@ async function audit(part) {
   console.log(`  ${transfers.length - deposits.length} transfers, ${transfers.length - done} rejected; ${aborted} aborted records in the ledger`)
   console.log(`  ${COINS.map((coin, i) => `${coin} ${sums[i]}`).join('  ')}`)
 }
-
-const [command, part] = process.argv.slice(2)
-await { send, audit }[command](Number(part))
-summary()

@@ -11,7 +11,7 @@ import { type Program, programOutput, startProgram } from '../../../support/prog
 const WAIT_MS = 240_000
 /** Debian's places, below /usr. */
 const SERVERS = ['lib/postgresql', 'sbin/mosquitto', 'bin/influxd', 'share/iso-codes']
-const PORTS = 'KAFKA CONSOLE PAGE REGISTRY API DATABASE'
+const PORTS = 'KAFKA CONSOLE PAGE REGISTRY API DATABASE GATEWAY EXCHANGES INFLUX INFLUX_BACKUP'
 
 export interface Story {
   /** The lines with which the example says what it uses in place of a missing server. */

@@ -1,0 +1,51 @@
+// Tests the price alarms without a broker.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Serdes, TopologyTestDriver } from 'samsa/streams'
+import { buildAlarms, type Notification } from '../src/alarms.ts'
+import { TOPICS } from '../src/topics.ts'
+
+const pair = 'BTC/USD'
+
+function setUp() {
+  const driver = new TopologyTestDriver(buildAlarms())
+  const alarms = driver.createInputTopic(TOPICS.alarms, Serdes.string, Serdes.json())
+  const best = driver.createInputTopic(TOPICS.best, Serdes.string, Serdes.json())
+  const json = Serdes.json<Notification[]>()
+  const inboxes = driver.createOutputTopic(TOPICS.inboxes, Serdes.string, json)
+  return {
+    best,
+    setAlarm: (user: string, below: number) => alarms.pipeInput(pair, { user, below }),
+    offer: (low: number, of = pair) => best.pipeInput(of, { low, lowExchange: 'A' }),
+    /** Returns the inboxes that have changed since the last call. */
+    read: () => Object.fromEntries(inboxes.readKeyValuesToList()),
+  }
+}
+
+test('notifies a user once, when the pair falls below the alarm', () => {
+  const { setAlarm, offer, read } = setUp()
+  setAlarm('ann', 100)
+  setAlarm('bob', 50)
+  offer(100)
+  offer(1, 'ETH/USD')
+  assert.deepEqual(read(), {})
+  offer(99)
+  offer(98)
+  assert.deepEqual(read(), { ann: [{ pair, below: 100, price: 99, exchange: 'A' }] })
+})
+
+test('a new alarm replaces the old one of the same user', () => {
+  const { setAlarm, offer, read } = setUp()
+  setAlarm('ann', 100)
+  setAlarm('ann', 50)
+  offer(60)
+  assert.deepEqual(read(), {})
+})
+
+test('an alarm stays set while no exchange offers its pair', () => {
+  const { best, setAlarm, offer, read } = setUp()
+  setAlarm('ann', 100)
+  best.pipeInput(pair, null)
+  offer(99)
+  assert.deepEqual(Object.keys(read()), ['ann'])
+})

@@ -1,0 +1,76 @@
+// Tests the gateway as a client uses it, with the wallet service and a real broker.
+import assert from 'node:assert/strict'
+import type { AddressInfo } from 'node:net'
+import { type TestContext, test } from 'node:test'
+import { useKafka } from 'samsa/testing/node'
+import { createClient } from '../../lib/client.ts'
+import { serveJson } from '../../lib/json-api.ts'
+import { connectProducer, runTopology } from '../../lib/service.ts'
+import { createGateway } from '../src/gateway.ts'
+import { RateLimiter } from '../src/rate-limiter.ts'
+import { TABLES } from '../src/routes.ts'
+import { openTables } from '../src/tables.ts'
+import { createLogin, saveUsers } from '../src/users.ts'
+import { buildWallets } from '../src/wallets.ts'
+
+const ADMIN = createLogin({ name: 'admin', role: 'admin' })
+const ANN = createLogin({ name: 'ann', role: 'trader' })
+const VIC = createLogin({ name: 'vic', role: 'viewer', perMinute: 2 })
+
+const kafka = useKafka({ seed: 'seed' })
+
+/** Starts the services, and returns a function that sends a request to the gateway. */
+async function startGateway(t: TestContext) {
+  const { bootstrapServers } = kafka
+  const producer = await connectProducer(createClient(bootstrapServers, { clientId: 'gateway' }))
+  await saveUsers(producer, [ADMIN.user, ANN.user, VIC.user])
+  const wallets = await runTopology(buildWallets(), 'wallets', { bootstrapServers })
+  const { tables, close } = await openTables('gateway', TABLES, { bootstrapServers })
+  const server = await serveJson(0, createGateway(tables, producer))
+  t.after(() =>
+    Promise.all([server[Symbol.asyncDispose](), close(), wallets.close(), producer.disconnect()]),
+  )
+  const url = `http://localhost:${(server.address() as AddressInfo).port}`
+  return async ({ key }: { key: string }, route: string, fields?: object) => {
+    const [method, path] = route.split(' ')
+    const request = { method: method!, headers: { 'x-api-key': key }, body: JSON.stringify(fields) }
+    const response = await fetch(`${url}${path}`, request)
+    return { status: response.status, body: await response.json() }
+  }
+}
+
+test('checks the API key, the role and the rate limit', async (t) => {
+  const send = await startGateway(t)
+  assert.equal((await send({ key: '' }, 'GET /prices')).status, 401)
+  assert.equal((await send({ key: VIC.key.replace('vic', 'ann') }, 'GET /prices')).status, 401)
+  assert.equal((await send(VIC, 'GET /prices')).status, 200)
+  assert.equal((await send(VIC, 'GET /wallet')).status, 403)
+  assert.equal((await send(VIC, 'GET /prices')).status, 429)
+})
+
+test('pays from the wallet of the caller, and only once for each ID', async (t) => {
+  const send = await startGateway(t)
+  await send(ADMIN, 'POST /deposits', { id: 'start', to: 'ann', coin: 'BTC', amount: 100 })
+  const rent = { id: 'rent', to: 'admin', coin: 'BTC', amount: 30 }
+  const paid = { status: 200, body: { id: 'rent', result: 'done', balance: 70 } }
+  assert.deepEqual(await send(ANN, 'POST /transfers', rent), paid)
+  assert.deepEqual(await send(ANN, 'POST /transfers', rent), paid)
+  assert.equal((await send(ANN, 'POST /transfers', { ...rent, amount: 31 })).status, 409)
+  const theft = { ...rent, id: 'theft', from: 'bank', amount: 71 }
+  assert.equal((await send(ANN, 'POST /transfers', theft)).status, 422)
+})
+
+test('revokes the API key of a user who is replaced or deleted', async (t) => {
+  const send = await startGateway(t)
+  await send(ADMIN, 'POST /users', { name: 'ann', role: 'trader' })
+  await send(ADMIN, 'DELETE /users', { name: 'vic' })
+  assert.equal((await send(ANN, 'GET /prices')).status, 401)
+  assert.equal((await send(VIC, 'GET /prices')).status, 401)
+})
+
+test('the rate limit says how long to wait, and refills evenly', () => {
+  const limiter = new RateLimiter()
+  const waits = [0, 0, 0, 15_000, 30_000, 30_000].map((nowMs) => limiter.take('ann', 2, nowMs))
+  assert.deepEqual(waits, [0, 0, 30, 15, 0, 30])
+  assert.equal(limiter.take('bob', 2, 30_000), 0)
+})
