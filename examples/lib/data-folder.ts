@@ -28,7 +28,7 @@ export function lockFolder(folder: string): string {
   return folder
 }
 
-function isOtherProcess(pid: number): boolean {
+export function isOtherProcess(pid: number): boolean {
   if (!(pid > 0) || pid === process.pid) return false
   try {
     // Signal 0 only checks that the process exists, and that it belongs to this user.

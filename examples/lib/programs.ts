@@ -7,18 +7,24 @@ import { INTERRUPTED, onExit, pendingExitCode, warn } from './exit.ts'
 
 const IS_WINDOWS = process.platform === 'win32'
 const START_TIMEOUT_MS = 120_000
+const RUN_TIMEOUT_MS = 180_000
 const STOP_TIMEOUT_MS = 15_000
 const REPORTED_LINES = 12
 
-export interface ProgramOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
+type Command = readonly [string, ...string[]]
+
+export interface ProcessOptions extends Pick<SpawnOptions, 'cwd' | 'env' | 'uid' | 'gid'> {
+  /** The signal that stops the program when the example exits. Default: SIGTERM. */
+  stopSignal?: NodeJS.Signals
+}
+
+export interface ProgramOptions extends ProcessOptions {
   /** Matches the line with which the program says that it has started. */
   ready: RegExp
   /** Matches the lines that are repeated in the terminal. */
   show?: RegExp
   /** The file to which all lines are appended. */
   logFile?: string
-  /** The signal that stops the program when the example exits. Default: SIGTERM. */
-  stopSignal?: NodeJS.Signals
   /** If true, the example exits with the program. Otherwise the other programs keep running. */
   isEssential?: boolean
 }
@@ -31,22 +37,12 @@ export interface Program {
 /** Resolves when the program is ready. Rejects with its last lines if it fails to start. */
 export async function startProgram(
   name: string,
-  [command, ...args]: readonly [string, ...string[]],
+  command: Command,
   options: ProgramOptions,
 ): Promise<Program> {
   if (pendingExitCode() !== undefined) return never()
-  const { cwd, env, uid, gid } = options
-  // Ctrl-C does not reach a detached program, so the example can stop its programs in order.
-  const detached = !IS_WINDOWS
-  const child = spawn(command, args, { cwd, env, uid, gid, detached, stdio: 'pipe' })
-  if (!IS_WINDOWS) killWithThisProcess(child)
-
+  const { child, exited } = launch(name, command, options)
   const output = watchOutput(name, child, options)
-  const exited = new Promise<string>((resolve) => {
-    child.once('error', (error) => resolve(`could not run: ${error.message}`))
-    child.once('close', (code, signal) => resolve(`exited with ${signal ?? `code ${code}`}`))
-  })
-  onExit(() => stop(name, child, exited, options.stopSignal ?? 'SIGTERM'))
   const report = (event: string) => `${name} ${event}.${output.lastLines()}`
 
   const timeout = after(START_TIMEOUT_MS, `was not ready after ${START_TIMEOUT_MS / 1000} s`)
@@ -65,6 +61,40 @@ export async function startProgram(
       await exited
     },
   }
+}
+
+/** Runs a setup command to its end. Rejects with its standard error if it fails. */
+export async function runProgram(
+  name: string,
+  command: Command,
+  options: ProcessOptions = {},
+): Promise<void> {
+  if (pendingExitCode() !== undefined) return never()
+  const { child, exited } = launch(name, command, options)
+  let errors = ''
+  child.stdout.resume()
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (errors += text))
+
+  const timeout = after(RUN_TIMEOUT_MS, `did not finish within ${RUN_TIMEOUT_MS / 1000} s`)
+  const event = await Promise.race([exited, timeout])
+  if (pendingExitCode() !== undefined) return never()
+  if (child.exitCode !== 0) throw new Error(`${name} ${event}.\n${errors}`.trim())
+}
+
+/** Starts a process that ends with the example. `exited` resolves with how it has ended. */
+function launch(name: string, [command, ...args]: Command, options: ProcessOptions) {
+  const { cwd, env, uid, gid, stopSignal = 'SIGTERM' } = options
+  // Ctrl-C does not reach a detached program, so the example can stop its programs in order.
+  const detached = !IS_WINDOWS
+  const child = spawn(command, args, { cwd, env, uid, gid, detached, stdio: 'pipe' })
+  if (!IS_WINDOWS) killWithThisProcess(child)
+
+  const exited = new Promise<string>((resolve) => {
+    child.once('error', (error) => resolve(`could not run: ${error.message}`))
+    child.once('close', (code, signal) => resolve(`exited with ${signal ?? `code ${code}`}`))
+  })
+  onExit(() => stop(name, child, exited, stopSignal))
+  return { child, exited }
 }
 
 function watchOutput(name: string, child: ChildProcess, { ready, show, logFile }: ProgramOptions) {

@@ -1,19 +1,18 @@
 // Runs PGlite, which is PostgreSQL compiled to WebAssembly, as a server. It is downloaded on first
 // use, and kept in the user's cache folder.
-import { execFile } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import path from 'node:path'
-import { promisify } from 'node:util'
+import { isOtherProcess } from '../../../lib/data-folder.ts'
 import { onExit } from '../../../lib/exit.ts'
+import { runProgram } from '../../../lib/programs.ts'
 import type { Workspace } from '../../../lib/workspace.ts'
 import { INSTALL_POSTGRESQL } from './postgresql.ts'
 
 const VERSION = '0.6.3'
 const PACKAGES = [`@electric-sql/pglite@${VERSION}`, '@electric-sql/pglite-socket@0.3.4']
 const SERVER = 'node_modules/@electric-sql/pglite-socket/dist/scripts/server.js'
-const DOWNLOAD_TIMEOUT_MS = 180_000
 
 /** PGlite checks no password, so any user of this machine can connect to it. */
 export async function startPglite(workspace: Workspace, port: number): Promise<void> {
@@ -35,26 +34,16 @@ export async function startPglite(workspace: Workspace, port: number): Promise<v
 
 async function download(installation: string): Promise<void> {
   console.error(`Downloading PGlite with npm (10 MB, only once) to ${installation}\n`)
-  const interruption = new AbortController()
   try {
-    mkdirSync(path.dirname(installation), { recursive: true })
-    const draft = mkdtempSync(`${installation}.`)
-    const npm = installWithNpm(draft, interruption.signal)
-    onExit(async () => {
-      interruption.abort()
-      await Promise.allSettled([npm])
-      await rm(draft, { recursive: true, force: true, maxRetries: 10 })
-    })
-    await npm
+    const draft = createDraft(installation)
+    await installWithNpm(draft)
     // Another example may have finished the same download first.
     if (existsSync(path.join(installation, SERVER))) return
     rmSync(installation, { recursive: true, force: true })
     renameSync(draft, installation)
   } catch (error) {
-    const { stderr = '', message, killed } = error as Error & { stderr?: string; killed?: boolean }
     // npm follows its error with a stack trace.
-    const [summary] = stderr.trim().split(/\n.* {4}at /)
-    const reason = killed ? 'npm did not finish in time.' : summary || message
+    const [reason] = (error as Error).message.split(/\n.* {4}at /)
     throw new Error(
       `Cannot download PGlite:\n${reason}\n\nTry again, or use PostgreSQL instead.\n` +
         INSTALL_POSTGRESQL,
@@ -63,7 +52,22 @@ async function download(installation: string): Promise<void> {
   }
 }
 
-function installWithNpm(folder: string, signal: AbortSignal): Promise<unknown> {
+/** Creates this process's download folder, and deletes those that a crash has left behind. */
+function createDraft(installation: string): string {
+  const cache = path.dirname(installation)
+  mkdirSync(cache, { recursive: true })
+  for (const name of readdirSync(cache)) {
+    const pid = /^pglite-download-(\d+)$/.exec(name)?.[1]
+    if (pid === undefined || isOtherProcess(Number(pid))) continue
+    rmSync(path.join(cache, name), { recursive: true, force: true })
+  }
+  const draft = path.join(cache, `pglite-download-${process.pid}`)
+  mkdirSync(draft)
+  onExit(() => rm(draft, { recursive: true, force: true, maxRetries: 10 }))
+  return draft
+}
+
+function installWithNpm(folder: string): Promise<void> {
   const args = [
     'install',
     `--prefix=${folder}`,
@@ -78,9 +82,9 @@ function installWithNpm(folder: string, signal: AbortSignal): Promise<unknown> {
     '--loglevel=error',
     ...PACKAGES,
   ]
-  const options = { signal, timeout: DOWNLOAD_TIMEOUT_MS, killSignal: 'SIGKILL' } as const
-  if (process.platform !== 'win32') return promisify(execFile)('npm', args, options)
-  // npm.cmd would need a shell.
-  const npm = path.join(path.dirname(process.execPath), 'node_modules/npm/bin/npm-cli.js')
-  return promisify(execFile)(process.execPath, [npm, ...args], options)
+  // On Windows, npm.cmd would need a shell.
+  const script = path.join(path.dirname(process.execPath), 'node_modules/npm/bin/npm-cli.js')
+  const npm: [string, ...string[]] =
+    process.platform === 'win32' ? [process.execPath, script] : ['npm']
+  return runProgram('npm', [...npm, ...args], { stopSignal: 'SIGKILL' })
 }

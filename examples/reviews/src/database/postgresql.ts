@@ -1,5 +1,5 @@
 // Runs a private PostgreSQL server with the programs of an existing installation.
-import { execFile, execFileSync, spawnSync } from 'node:child_process'
+import { execFileSync, spawnSync } from 'node:child_process'
 import {
   chmodSync,
   chownSync,
@@ -12,8 +12,8 @@ import {
   writeFileSync,
 } from 'node:fs'
 import path from 'node:path'
-import { promisify } from 'node:util'
 import { findProgram, HOMEBREW, installAdvice } from '../../../lib/installed.ts'
+import { runProgram } from '../../../lib/programs.ts'
 import type { Workspace } from '../../../lib/workspace.ts'
 
 export const INSTALL_POSTGRESQL = installAdvice({ apt: 'postgresql', brew: 'postgresql@17' })
@@ -65,6 +65,9 @@ export async function startPostgreSql(
   const version = /\d+/.exec(execFileSync(postgres, ['--version'], { encoding: 'utf8' }))?.[0]
   const folder = workspace.path(`postgresql-${version}`)
   if (!existsSync(folder)) await createDatabase(folder, installation, login, workspace.keepsData)
+  // After a crash, the server would refuse to start while any process has the ID in its lock file.
+  // The workspace's own lock already excludes a second server.
+  rmSync(path.join(folder, 'data', 'postmaster.pid'), { force: true })
 
   const settings = [
     `port=${login.port}`,
@@ -97,7 +100,7 @@ async function createDatabase(
   if (owner) for (const file of [draft, passwordFile]) chownSync(file, owner.uid, owner.gid)
   const login = [`--username=${user}`, `--pwfile=${passwordFile}`, '--auth=scram-sha-256']
   const format = ['--encoding=UTF8', '--locale=C', ...(isDurable ? [] : ['--no-sync'])]
-  await promisify(execFile)(initdb, [...login, ...format, 'data'], { ...owner, cwd: draft })
+  await runProgram('initdb', [initdb, ...login, ...format, 'data'], { ...owner, cwd: draft })
   rmSync(passwordFile)
   renameSync(draft, folder)
 }
