@@ -12,6 +12,11 @@ import { type Program, type ProgramOptions, startProgram } from './programs.ts'
 const MAIN_FILE = process.argv[1] ?? ''
 const IS_BUNDLE = MAIN_FILE.endsWith('.js')
 const EXIT_USAGE = 2
+/**
+ * By default, the offsets of a group expire when it has had no members for a week. Its state would
+ * remain, so a service would then count all records a second time.
+ */
+const KEEP_OFFSETS = `--set=offsets.retention.minutes=${2 ** 31 - 1}`
 
 export class Workspace {
   /** With --verify, the example needs its real servers, and avoids the usual ports. */
@@ -104,7 +109,7 @@ export class Workspace {
   /** Starts a broker that stores its data in the folder. `args` follow `samsa start`. */
   startBroker(args: readonly string[]): Promise<Program> {
     const dataDir = `--data-dir=${this.path('kafka')}`
-    return this.startSamsa('broker', ['start', ...args, dataDir], BROKER_IS_READY)
+    return this.startSamsa('broker', ['start', KEEP_OFFSETS, ...args, dataDir], BROKER_IS_READY)
   }
 
   /** Starts src/services/NAME.ts, and resolves when it prints a line that ends in "is running". */
