@@ -1,7 +1,7 @@
 // The contract between the services: the structure of a review, and the topics that it passes
 // through. The key of every record is the course.
-import { readFileSync } from 'node:fs'
 import { schemaSerde, type Serde } from 'samsa/streams'
+import { readTextFile } from '../../lib/text-file.ts'
 
 export const TOPICS = {
   reviews: 'reviews',
@@ -14,6 +14,11 @@ export const TOPICS = {
 
 export const DAY_MS = 86_400_000
 const MAX_TEXT_LENGTH = 5000
+/**
+ * The course and the ID form a primary key, which PostgreSQL limits to about 2,700 bytes. A review
+ * that the database rejects would stop the sink at every start.
+ */
+const MAX_NAME_LENGTH = 400
 /** The end of the year 9999. */
 const MAX_TIMESTAMP = 253_402_300_799_999
 
@@ -44,7 +49,7 @@ export function checkReview(fields: Record<string, unknown>): Review {
   const { id, course, account, stars, text, writtenAt } = fields
   if (!isName(id) || !isName(course) || !isName(account)) {
     throw new TypeError(
-      `"id", "course" and "account" must be strings of 1 to ${MAX_TEXT_LENGTH} characters`,
+      `"id", "course" and "account" must be strings of 1 to ${MAX_NAME_LENGTH} characters`,
     )
   }
   if (!isInteger(stars, 1, 5)) throw new TypeError('"stars" must be an integer from 1 to 5')
@@ -57,7 +62,7 @@ export function checkReview(fields: Record<string, unknown>): Review {
   return { id, course, account, stars, text, writtenAt }
 }
 
-export const SCHEMA = readFileSync(new URL('../review.avsc', import.meta.url), 'utf8')
+export const SCHEMA = readTextFile(new URL('../review.avsc', import.meta.url))
 
 /** Registers the Avro schema for a topic, and returns a serde that reads all its versions. */
 export function reviewSerde(
@@ -77,7 +82,7 @@ function isText(value: unknown): value is string {
 }
 
 function isName(value: unknown): value is string {
-  return isText(value) && value !== ''
+  return isText(value) && value !== '' && value.length <= MAX_NAME_LENGTH
 }
 
 function isInteger(value: unknown, min: number, max: number): value is number {

@@ -47,6 +47,8 @@ export async function startSystem(workspace: Workspace) {
 
 /** Both servers speak the same protocol, so the services use `pg` in either case. */
 async function startDatabase(workspace: Workspace): Promise<'PostgreSQL' | 'PGlite'> {
+  // PostgreSQL and `pg` read these variables, which the user may have set for another database.
+  for (const name of Object.keys(process.env)) if (name.startsWith('PG')) delete process.env[name]
   const login = {
     port: await workspace.port('DATABASE_PORT', 5433),
     user: 'postgres',

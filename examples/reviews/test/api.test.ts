@@ -40,3 +40,11 @@ test('rejects six stars, and stores nothing', async (t) => {
   assert.match(await response.text(), /must be an integer from 1 to 5/)
   assert.deepEqual(await kafka.records(TOPICS.reviews), [])
 })
+
+test('rejects a course or an ID that is too long for the primary key', async (t) => {
+  const post = await startApi(t)
+  for (const field of ['course', 'id']) {
+    assert.equal((await post({ ...REVIEW, [field]: 'x'.repeat(401) })).status, 400)
+  }
+  assert.deepEqual(await kafka.records(TOPICS.reviews), [])
+})

@@ -1,11 +1,11 @@
 // Creates the tables of schema.sql. The topics keep every review, so the tables are only a view of
 // them. If schema.sql changes, the tables are replaced and filled again instead of being migrated.
 import { randomBytes } from 'node:crypto'
-import { readFileSync } from 'node:fs'
 import { Client, type Pool } from 'pg'
+import { readTextFile } from '../../../lib/text-file.ts'
 
 export async function prepareTables(): Promise<void> {
-  const schema = readFileSync(new URL('../../schema.sql', import.meta.url), 'utf8')
+  const schema = readTextFile(new URL('../../schema.sql', import.meta.url))
   const database = new Client()
   await database.connect()
   try {

@@ -1,6 +1,9 @@
 // What the example `reviews` has to show without PostgreSQL, and after a restart.
 import assert from 'node:assert/strict'
+import { readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
 import { pageState } from '../../../../examples/lib/checks.js'
+import { seededRandom } from '../../../../examples/lib/random.ts'
 import { eventually, type Run, type Story } from './run.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
@@ -22,6 +25,8 @@ export const story: Story = {
   async use(run, number) {
     // The first review is the same in each run, so it counts once.
     for (const id of ['repeated', `run ${number}`]) await post(run, { id, course: 'Mine' })
+    await post(run, { id: longestName(1), course: longestName(2) })
+    if (number === 1) for (const file of ['schema.sql', 'review.avsc']) saveAsOnWindows(run, file)
     const url = await run.printed(/Open +(\S+)/)
     const { length: before } = await run.records('reviews-valid')
     await eventually(async () => assert.ok((await pageState(url)).valid > before + 50))
@@ -41,6 +46,17 @@ export const story: Story = {
     })
     process.kill(simulation!, 'SIGCONT')
   },
+}
+
+/** Returns 400 characters of three bytes each, which PostgreSQL cannot compress. */
+function longestName(seed: number): string {
+  const { below } = seededRandom(seed)
+  return String.fromCodePoint(...Array.from({ length: 400 }, () => 0x4e00 + below(20_000)))
+}
+
+function saveAsOnWindows(run: Run, name: string): void {
+  const file = path.join(run.cwd, name)
+  writeFileSync(file, `\uFEFF${readFileSync(file, 'utf8').replaceAll('\n', '\r\n')}`)
 }
 
 async function post(run: Run, fields: object): Promise<void> {
