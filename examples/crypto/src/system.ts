@@ -10,8 +10,6 @@ const SEED = fileURLToPath(new URL('../seed', import.meta.url))
 /** Each is a program in src/services, like `exchanges`, which starts with the servers. */
 const SERVICES = ['wallets', 'collector', 'best', 'prediction', 'alarms', 'gateway', 'page']
 const INFLUXDB_SERVICES = ['sink', 'backup']
-/** By default, a group's offsets expire after a week, and it then processes its input again. */
-const KEEP_OFFSETS = `offsets.retention.minutes=${100 * 365 * 24 * 60}`
 
 /** Starts everything that the services connect to. `brokerOptions` follow `samsa start`. */
 export async function startServers(workspace: Workspace, brokerOptions: string[] = []) {
@@ -45,7 +43,6 @@ export async function startServers(workspace: Workspace, brokerOptions: string[]
       `--port=${kafkaPort}`,
       `--console-port=${consolePort}`,
       `--seed=${SEED}`,
-      `--set=${KEEP_OFFSETS}`,
       ...brokerOptions,
     ])
   const [broker] = await Promise.all([
