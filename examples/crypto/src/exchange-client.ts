@@ -7,8 +7,6 @@ export type ExchangeResponse =
   | { result: Record<string, { c: string[] }> }
   | { tickers: { market: string[]; last: number }[] }
 
-const PAIR_BY_SYMBOL = new Map(Object.keys(PAIRS).map((pair) => [pair.replace('/', ''), pair]))
-
 /** Returns null if the exchange is closed or too slow, which is routine. Throws other errors. */
 export async function fetchPrices(url: string, exchange: string): Promise<Price[] | null> {
   const signal = AbortSignal.timeout(ROUND_MS)
@@ -24,12 +22,22 @@ export async function fetchPrices(url: string, exchange: string): Promise<Price[
   }
 }
 
-/** Leaves out the pairs that are not in PAIRS, and throws if a price is invalid. */
-export function parsePrices(exchange: string, response: ExchangeResponse): Price[] {
+/** Leaves out the pairs that are not in `pairs`, and throws if a price is invalid. */
+export function parsePrices(
+  exchange: string,
+  response: ExchangeResponse,
+  pairs = Object.keys(PAIRS),
+): Price[] {
+  const pairBySymbol = new Map(pairs.map((pair) => [normalized(pair), pair]))
   return pricesBySymbol(response).flatMap(([symbol, price]) => {
-    const pair = PAIR_BY_SYMBOL.get(symbol)
+    const pair = pairBySymbol.get(normalized(symbol))
     return pair === undefined ? [] : [checkPrice({ exchange, pair, price })]
   })
+}
+
+/** The exchanges write the same pair with or without a slash, and in either case. */
+function normalized(symbol: string): string {
+  return symbol.replace('/', '').toUpperCase()
 }
 
 function pricesBySymbol(response: ExchangeResponse): [symbol: string, price: number][] {
@@ -37,10 +45,7 @@ function pricesBySymbol(response: ExchangeResponse): [symbol: string, price: num
     return response.map(({ symbol, lastPrice }) => [symbol, Number(lastPrice)])
   }
   if ('result' in response) {
-    return Object.entries(response.result).map(([pair, { c }]) => [
-      pair.replace('/', ''),
-      Number(c[0]),
-    ])
+    return Object.entries(response.result).map(([pair, { c }]) => [pair, Number(c[0])])
   }
-  return response.tickers.map(({ market, last }) => [market.join('').toUpperCase(), last])
+  return response.tickers.map(({ market, last }) => [market.join(''), last])
 }

@@ -27,9 +27,11 @@ export function createGateway(tables: Backend['tables'], producer: Producer): Js
   return async (request) => {
     const user = authenticate(request)
     limitRate(user)
-    const route = ROUTES[`${request.method} ${request.url}`]
+    const requested = `${request.method} ${request.url}`
+    const route = ROUTES[requested]
     if (route === undefined) {
-      throw new HttpError(404, `unknown route; expected one of ${Object.keys(ROUTES).join(', ')}`)
+      const known = Object.keys(ROUTES).join(', ')
+      throw new HttpError(404, `unknown route ${requested}; expected one of ${known}`)
     }
     if (!hasRole(user, route.role)) {
       const actual = `${user.name} has the role ${user.role}`

@@ -41,6 +41,6 @@ Press Ctrl-C to stop.`)
 async function describeKey({ key, user: { name, role } }: Login): Promise<string> {
   const { status } = await fetch(`${system.gatewayUrl}/inbox`, { headers: { 'x-api-key': key } })
   if (status !== 401) return `${name.toUpperCase()}='X-Api-Key: ${key}'`
-  const command = `npm run add-user ${name} ${role}`
+  const command = `KAFKA=${system.bootstrapServers} npm run add-user ${name} ${role}`
   return `# The first key of ${name} was revoked. To get a new one, run: ${command}`
 }

@@ -9,7 +9,7 @@ export const PAIRS: Record<string, number> = {
   'ADA/USD': 0.45,
   'LTC/USD': 82,
 }
-export const COINS = [...new Set(Object.keys(PAIRS).map((pair) => pair.split('/')[0]!))]
+export const COINS = [...new Set(Object.keys(PAIRS).map(coinOf))]
 
 const FIRST = ['North', 'Blue', 'Iron', 'Delta', 'Lumen', 'Cedar', 'Quartz', 'Harbor', 'Nimbus']
 const LAST = ['Trade', 'Coin', 'Market', 'X', 'Exchange']
@@ -17,3 +17,12 @@ export const EXCHANGES = FIRST.flatMap((first) => LAST.map((last) => first + las
 
 /** The collector's polling interval, which is also how far ahead a prediction looks. */
 export const ROUND_MS = 2000
+
+/** Returns the pair that an alarm for one of the COINS watches. */
+export function firstPairOf(coin: string, pairs = Object.keys(PAIRS)): string {
+  return pairs.find((pair) => coinOf(pair) === coin)!
+}
+
+function coinOf(pair: string): string {
+  return pair.split('/')[0]!
+}

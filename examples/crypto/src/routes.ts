@@ -6,7 +6,7 @@ import { checked, HttpError, type JsonResponse } from '../../lib/json-api.ts'
 import { checkAlarm } from './alarms.ts'
 import { quotesOf } from './board.ts'
 import { isName } from './fields.ts'
-import { COINS } from './market.ts'
+import { COINS, firstPairOf } from './market.ts'
 import type { Tables } from './tables.ts'
 import { TOPICS } from './topics.ts'
 import { accountKey, BANK, checkTransfer, receiptKey } from './transfer.ts'
@@ -54,7 +54,7 @@ function getPrices({ tables }: Backend): JsonResponse {
 async function setAlarm({ producer }: Backend, { name }: User, body: Body): Promise<JsonResponse> {
   const coin = knownCoin(body['coin'])
   const alarm = checked(checkAlarm, { ...body, user: name })
-  await send(producer, TOPICS.alarms, `${coin}/USD`, alarm)
+  await send(producer, TOPICS.alarms, firstPairOf(coin), alarm)
   return [202, { coin, below: alarm.below }]
 }
 

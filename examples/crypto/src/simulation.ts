@@ -14,7 +14,7 @@ export const PAIRS_WITH_TREND = ['SOL/USD', 'XRP/USD', 'ADA/USD']
 
 type Format = (prices: [pair: string, price: number][]) => ExchangeResponse
 
-const FORMATS: Format[] = [
+export const FORMATS: Format[] = [
   (prices) =>
     prices.map(([pair, price]) => ({ symbol: pair.replace('/', ''), lastPrice: String(price) })),
   (prices) => ({

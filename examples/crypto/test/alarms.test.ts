@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Serdes, TopologyTestDriver } from 'samsa/streams'
 import { buildAlarms, type Notification } from '../src/alarms.ts'
+import { firstPairOf } from '../src/market.ts'
 import { TOPICS } from '../src/topics.ts'
 
 const pair = 'BTC/USD'
@@ -48,4 +49,9 @@ test('an alarm stays set while no exchange offers its pair', () => {
   best.pipeInput(pair, null)
   offer(99)
   assert.deepEqual(Object.keys(read()), ['ann'])
+})
+
+test('an alarm watches the first pair of its coin, in any currency', () => {
+  const pairs = ['DOTX/USD', 'DOT/EUR', 'DOT/USD']
+  assert.equal(firstPairOf('DOT', pairs), 'DOT/EUR')
 })

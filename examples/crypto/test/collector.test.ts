@@ -5,7 +5,7 @@ import type { TopicMessages } from 'kafkajs'
 import { seededRandom } from '../../lib/random.ts'
 import { Collector } from '../src/collector.ts'
 import { parsePrices } from '../src/exchange-client.ts'
-import { Simulation } from '../src/simulation.ts'
+import { FORMATS, Simulation } from '../src/simulation.ts'
 import { TOPICS } from '../src/topics.ts'
 
 const LISTING = { exchanges: ['A', 'B'], pairs: ['BTC/USD', 'ETH/USD'] }
@@ -23,6 +23,14 @@ test('reads the format of every exchange', () => {
   for (const { name, format, prices } of new Simulation(seededRandom(1), 0).exchanges) {
     const expected = Array.from(prices, ([pair, price]) => ({ exchange: name, pair, price }))
     assert.deepEqual(parsePrices(name, format([...prices])), expected)
+  }
+})
+
+test('finds a pair with lowercase letters in every format', () => {
+  const pair = 'stETH/USD'
+  for (const format of FORMATS) {
+    const prices = parsePrices('A', format([[pair, 5]]), [pair])
+    assert.deepEqual(prices, [{ exchange: 'A', pair, price: 5 }])
   }
 })
 

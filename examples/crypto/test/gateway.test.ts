@@ -48,6 +48,13 @@ test('checks the API key, the role and the rate limit', async (t) => {
   assert.equal((await send(VIC, 'GET /prices')).status, 429)
 })
 
+test('names the request that matches no route', async (t) => {
+  const send = await startGateway(t)
+  const { status, body } = await send(ANN, 'GET /prices?coin=BTC')
+  assert.equal(status, 404)
+  assert.match(JSON.stringify(body), /unknown route GET \/prices\?coin=BTC; expected/)
+})
+
 test('pays from the wallet of the caller, and only once for each ID', async (t) => {
   const send = await startGateway(t)
   await send(ADMIN, 'POST /deposits', { id: 'start', to: 'ann', coin: 'BTC', amount: 100 })
