@@ -5,7 +5,7 @@ import path from 'node:path'
 
 const OUTPUT = 'dist/examples'
 /** The examples that consist of several programs. */
-const SYSTEMS = ['reviews', 'crypto']
+const SYSTEMS = ['reviews', 'crypto', 'vehicles']
 
 /** Keeps `import.meta.url` at the source file, next to which an example finds its page and seed. */
 const sourceUrls = {

@@ -7,8 +7,8 @@ library=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 . "$library/root.sh"
 PATH=$PATH:/usr/sbin # Debian installs servers here
 homebrew=${HOMEBREW_PREFIX:-$(brew --prefix 2>/dev/null || true)}
-# Homebrew installs Mosquitto in sbin, and does not link versioned formulae into bin.
-[ -z "$homebrew" ] || PATH=$PATH:$homebrew/sbin:$homebrew/opt/influxdb@1/bin
+# Homebrew installs Mosquitto in sbin.
+[ -z "$homebrew" ] || PATH=$PATH:$homebrew/sbin
 
 exec 3>&2 # keep standard error available, because wait_for discards its command's output
 switches+=(verify) # --NAME sets $NAME; an example can add its own switches before it sources this file
@@ -56,7 +56,7 @@ stop_if_missing() { # [COMMAND]: if anything is missing, prints install commands
 }
 # The installed package does not include the libraries that only the examples use. They are installed into the package's
 # examples directory, so that the user's project is not modified.
-libraries=(kafkajs jose)
+libraries=(kafkajs)
 fetch_libraries() {
   local folder=$root/examples wanted
   wanted=$(node -p 'const [file, ...names] = process.argv.slice(1)
@@ -129,22 +129,6 @@ kill_now() { # PROGRAM...: kills the programs with SIGKILL to simulate a crash
     wait "$(pid_of "$program")" 2>/dev/null || true
   done
 }
-watch_programs() { # PROGRAM: reports every program that exits, because none is restarted; exits when PROGRAM does
-  local pid program status
-  while :; do
-    for pid in "${!running[@]}"; do
-      kill -0 "$pid" 2>/dev/null && continue
-      program=${running[pid]} status=0
-      wait "$pid" 2>/dev/null || status=$?
-      unset "running[$pid]"
-      echo "$name: $program exited with status $status. The end of its log:" >&2
-      tail -n 5 "$work/$program.log" >&2
-      [ "$program" != "$1" ] || exit "$status"
-      echo "$name: the other programs keep running without $program. Press Ctrl-C to stop." >&2
-    done
-    sleep 1
-  done
-}
 wait_for() { # DESCRIPTION SECONDS COMMAND...: retries the command until it succeeds, and exits on timeout
   local what=$1 deadline=$((SECONDS + $2))
   shift 2
@@ -206,25 +190,4 @@ max_inflight_messages 1000
 CONF
   start mosquitto mosquitto -c "$work/mosquitto.conf"
   wait_for 'Mosquitto' 20 log_contains mosquitto 'running$'
-}
-start_influxdb() { # DURATION DATABASE: starts InfluxDB and creates a database with this retention period
-  INFLUX=http://127.0.0.1:$(port INFLUX_PORT 8086) INFLUX_BACKUP=127.0.0.1:$(port INFLUX_BACKUP_PORT 8088)
-  export INFLUX INFLUX_BACKUP INFLUX_DATABASE=$2
-  cat >"$work/influxdb.conf" <<CONF
-reporting-disabled = true
-bind-address = "$INFLUX_BACKUP"
-[meta]
-  dir = "$work/influxdb/meta"
-[data]
-  dir = "$work/influxdb/data"
-  wal-dir = "$work/influxdb/wal"
-[http]
-  bind-address = "${INFLUX#http://}"
-  log-enabled = false
-CONF
-  start influxdb influxd run -config "$work/influxdb.conf"
-  wait_for 'InfluxDB' 30 log_contains influxdb 'Listening on HTTP'
-  LIBRARY=$library/influx.js node --input-type=module -e "
-    const { DATABASE, query } = await import((await import('node:url')).pathToFileURL(process.env.LIBRARY))
-    await query(\`create database \${DATABASE} with duration $1 shard duration 1d name kept\`)"
 }

@@ -7,7 +7,7 @@
 cache=${TEST_CACHE_DIR:-$HOME/.cache/samsa}
 # These flags make the JVM start faster and use less memory than the defaults, which suit long-running servers.
 JAVA=(java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
-# When has_java, maven_jars or maven_zip fails, it stores the reason in this variable.
+# When has_java or maven_jars fails, it stores the reason in this variable.
 why=
 
 has_java() { # VERSION [jdk]: succeeds if that Java version or a later one is installed; "jdk" also requires a compiler
@@ -40,15 +40,11 @@ skip_example() { # PART [REASON]: exits with status 77, which examples/verify.sh
   exit 77
 }
 
-# maven_jars and maven_zip set VARIABLE to a cache directory, which callers must not modify. They return an error if
-# Maven is not installed, and exit if Maven fails. WHAT and MEGABYTES are shown before the download starts.
+# maven_jars sets VARIABLE to a cache directory, which callers must not modify. It returns an error if
+# Maven is not installed, and exits if Maven fails. WHAT and MEGABYTES are shown before the download starts.
 maven_jars() { # VARIABLE WHAT MEGABYTES POM: downloads the POM's runtime dependencies
   from_maven "$1" "$2" "$3" "$name-$1-$(cksum <"$4" | cut -d ' ' -f 1)" \
     copy-dependencies -f "$4" -DincludeScope=runtime -Dmdep.prependGroupId=true
-}
-maven_zip() { # VARIABLE WHAT MEGABYTES GROUP:ARTIFACT:VERSION: downloads and unpacks a zip artifact
-  local artifact=${4#*:}
-  from_maven "$1" "$2" "$3" "${artifact//:/-}" unpack -Dartifact="$4:zip"
 }
 
 from_maven() { # VARIABLE WHAT MEGABYTES DIRECTORY GOAL OPTION...

@@ -116,7 +116,13 @@ export const ADD_ONS: readonly Stage[] = [
     covers: 'runs the large examples without their servers, and restarts their copies with data',
     command: tsx('test/e2e/package/example-systems.ts'),
     short: tsx('test/e2e/package/example-systems.ts reviews'),
-    sources: ['scripts/examples.mjs', 'examples/lib/', 'examples/reviews/', 'examples/crypto/'],
+    sources: [
+      'scripts/examples.mjs',
+      'examples/lib/',
+      'examples/reviews/',
+      'examples/crypto/',
+      'examples/vehicles/',
+    ],
     needs: ['root', 'chromium'],
   },
   {

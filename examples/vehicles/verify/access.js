@@ -1,6 +1,7 @@
 // Checks that the login server, the services and the broker allow authorized requests and reject all others.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
+import { iso31661 } from 'iso-3166'
 import {
   createRemoteJWKSet,
   decodeJwt,
@@ -10,17 +11,18 @@ import {
   SignJWT,
   UnsecuredJWT,
 } from 'jose'
-import kafkajs from 'kafkajs'
 import { check } from '../../lib/checks.js'
 import { samsa } from '../../lib/samsa.js'
-import { CLIENT_SECRET, clientToken, kafkaWith, readProperties } from '../shared/kafka.js'
-import { CARS } from '../world/driving.js'
-import { authorize, call, logIn, PAGE_CLIENT, redeem } from '../world/people.js'
+import { connectProducer } from '../../lib/service.ts'
+import { CLIENT_SECRET, clientToken, readClient } from '../src/clients.ts'
+import { kafkaOf } from '../src/kafka.ts'
+import { authorize, call, logIn, pageClient, redeem } from '../src/simulation/browser.ts'
+import { CARS } from '../src/simulation/driving.ts'
 import { checkNow, get, sorted } from './tools.js'
 
 const { PASSWORD, LOGIN_URL, CLIENTS_DIRECTORY, LOG_DIRECTORY, ISO_CODES } = process.env
 const statusOf = async (...request) => (await call(...request)).status
-const clientOf = (service) => readProperties(`${CLIENTS_DIRECTORY}/${service}.properties`)
+const clientOf = (service) => readClient(`${CLIENTS_DIRECTORY}/${service}.properties`)
 const person = (name, role, more) => ({ name, fullName: name, role, place: 'AT-9', password: PASSWORD, ...more })
 
 export async function checkLogin({ dan }) {
@@ -46,7 +48,7 @@ export async function checkLogin({ dan }) {
   )
   await checkNow('rejects a wrong password', (await authorize('olga', 'wrong')).status, 403)
   await checkNow('rejects an unknown user name', (await authorize('nobody', PASSWORD)).status, 403)
-  const elsewhere = { ...PAGE_CLIENT, redirect_uri: `${PAGE_CLIENT.redirect_uri}other` }
+  const elsewhere = { ...pageClient(), redirect_uri: `${pageClient().redirect_uri}other` }
   await checkNow('rejects an unknown redirect URI', (await authorize('olga', PASSWORD, elsewhere)).status, 400)
   const mixed = { ...clientOf('admin'), [CLIENT_SECRET]: clientOf('sink')[CLIENT_SECRET] }
   await checkNow(
@@ -128,23 +130,25 @@ export async function checkRoles(tokens) {
     [201, 409],
   )
 
-  const dora = await logIn('dora')
+  const dora = await logIn('dora', PASSWORD)
   await checkNow('an owner locks a driver', await statusOf(tokens.olga, 'PATCH /users/dora', { isActive: false }), 200)
   await check('the token of a locked user is rejected', () => statusOf(dora, 'GET /devices'), 403)
   await check('a locked user cannot log in', async () => (await authorize('dora', PASSWORD)).status, 403)
 }
 
 export async function checkPlaces({ dan }) {
-  const list = (part) => JSON.parse(readFileSync(`${ISO_CODES}/iso_${part}.json`, 'utf8'))[part]
+  const countries = ISO_CODES
+    ? JSON.parse(readFileSync(`${ISO_CODES}/iso_3166-1.json`, 'utf8'))['3166-1'].map(({ alpha_2: code }) => code)
+    : iso31661.map(({ alpha2 }) => alpha2)
   const codes = async (path) => sorted((await get(dan, path)).map(({ code }) => code))
-  await checkNow('lists all countries', await codes('/countries'), sorted(list('3166-1').map(({ alpha_2: code }) => code)))
+  await checkNow('lists all countries', await codes('/countries'), sorted(countries))
   await checkNow(
     "lists Austria's states",
     await codes('/countries/AT/states'),
     Array.from({ length: 9 }, (_, i) => `AT-${i + 1}`),
   )
   await checkNow('returns 404 for an unknown country', await statusOf(dan, 'GET /countries/A/states'), 404)
-  await checkNow('users.js gets the place name from places.js', (await get(dan, '/me')).place, 'Niederösterreich, Austria')
+  await checkNow('the user service gets the place name from the places service', (await get(dan, '/me')).place, 'Niederösterreich, Austria')
 }
 
 /** Reads one record with `samsa consume`, passing the token in a file. Returns 'read', 'empty' or the error. */
@@ -170,8 +174,7 @@ async function readWith(token, topic) {
 
 /** Writes one record with kafkajs. Returns 'written' or the error. */
 async function writeWith(token, topic) {
-  const producer = kafkaWith(() => token).producer({ createPartitioner: kafkajs.Partitioners.DefaultPartitioner })
-  await producer.connect()
+  const producer = await connectProducer(kafkaOf(readClient(), async () => token))
   const sending = producer.send({ topic, messages: [{ key: 'car-02', value: null }] })
   return sending
     .then(
@@ -196,6 +199,6 @@ export async function checkBroker(tokens) {
   ]
   for (const [who, act, topic, result] of ATTEMPTS) {
     const token = tokens[who] ?? (await clientToken(clientOf(who)))
-    await checkNow(`at the broker, ${who}: ${act.name} ${topic}`, await act(token, topic), result)
+    await checkNow(`at the broker, ${who}: ${act === readWith ? 'read' : 'write'} ${topic}`, await act(token, topic), result)
   }
 }

@@ -1,12 +1,10 @@
-// Tests the lifecycle of one device: unregistered, registered, given a lower speed limit, switched off the owner switches the device on again,
-// and sending malformed data.
+// Tests the lifecycle of one device: unregistered, registered, given a lower speed limit, switched off and on
+// again, and sending malformed data.
 import { check } from '../../lib/checks.js'
-import { query } from '../../lib/influx.js'
-import { toDegrees } from '../shared/city.js'
-import { DAY_S, encodeReading } from '../shared/obd.js'
-import { sendAtOnce } from '../world/fleet.js'
-import { call } from '../world/people.js'
-import { checkNow, get, readRecords } from './tools.js'
+import { toDegrees } from '../src/city.ts'
+import { DAY_S, encodeReading } from '../src/obd.ts'
+import { call } from '../src/simulation/browser.ts'
+import { checkNow, get, query, readRecords, sendAtOnce } from './tools.js'
 
 const CAR = 'car-51'
 

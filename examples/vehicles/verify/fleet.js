@@ -1,13 +1,14 @@
 // Sends five minutes of driving and 200 days of wear all at once. The services must detect every event that the
 // simulation injected, and nothing else.
-import { readFileSync } from 'node:fs'
+import { appendFileSync, readFileSync } from 'node:fs'
+import { connectAsync } from 'mqtt'
 import { check } from '../../lib/checks.js'
-import { query } from '../../lib/influx.js'
-import { DAY_S, encodeReading } from '../shared/obd.js'
-import { CARS, journey } from '../world/driving.js'
-import { sendAtOnce, sendPast } from '../world/fleet.js'
-import { past } from '../world/wear.js'
-import { checkNow, get, readRecords, sorted } from './tools.js'
+import { DAY_S, encodeReading } from '../src/obd.ts'
+import { CARS, journey } from '../src/simulation/driving.ts'
+import { checkupsOf, PAST_DAYS } from '../src/simulation/wear.ts'
+import { checkNow, get, query, readRecords, sendAtOnce, sorted } from './tools.js'
+
+const PHONES_LOG = `${process.env.LOG_DIRECTORY}/phones.log`
 
 const describe = (car, { kind, time }) => `${kind}: ${car} at ${time}`
 const kindsOf = (events) => sorted([...new Set(events.map((event) => event.split(':')[0]))])
@@ -94,8 +95,8 @@ function tripsOf(steps) {
 
 /** Checks the maintenance advice and the predictions. Returns the expected advice. */
 export async function checkHealth({ sam }, end) {
-  await sendPast(end)
-  const pasts = new Map(CARS.map((car) => [car, past(car, end)]))
+  const pasts = new Map(CARS.map((car) => [car, checkupsOf(car, end - (PAST_DAYS - 1) * DAY_S, PAST_DAYS)]))
+  await Promise.all(CARS.map((car) => sendAtOnce(car, 'checkup', pasts.get(car).map(({ checkup }) => checkup))))
   const latest = async () => (await get(sam, '/devices')).map(({ health }) => [health?.time, health?.oilLife])
   await check(
     'each device has its last checkup',
@@ -146,9 +147,17 @@ export async function checkHealth({ sam }, end) {
   return injected
 }
 
+/** Logs the notifications that the drivers' phones receive. */
+export async function subscribePhones() {
+  appendFileSync(PHONES_LOG, '')
+  const phones = await connectAsync(process.env.MQTT_URL, { clientId: 'phones' })
+  phones.on('message', (topic, payload) => appendFileSync(PHONES_LOG, `${topic} ${payload}\n`))
+  await phones.subscribeAsync('drivers/#', { qos: 1 })
+}
+
 export async function checkNotifications(events) {
   const onPhones = () => {
-    const lines = readFileSync(`${process.env.LOG_DIRECTORY}/phones.log`, 'utf8').split('\n').slice(0, -1)
+    const lines = readFileSync(PHONES_LOG, 'utf8').split('\n').slice(0, -1)
     const messages = lines.map((line) => /^drivers\/(\S+) (.*)/.exec(line))
     return sorted(messages.map(([, car, text]) => describe(car, JSON.parse(text))))
   }

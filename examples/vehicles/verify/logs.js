@@ -1,11 +1,11 @@
 // Checks that every log line of every program is in Kafka, and also in OpenSearch if it is running.
 import { readdirSync, readFileSync } from 'node:fs'
 import { check } from '../../lib/checks.js'
-import { CLIENT_SECRET, readProperties } from '../shared/kafka.js'
-import { call } from '../world/people.js'
+import { CLIENT_SECRET, readClient } from '../src/clients.ts'
+import { call } from '../src/simulation/browser.ts'
 import { checkNow, get, readRecords } from './tools.js'
 
-const { LOG_DIRECTORY, CLIENTS_DIRECTORY, PASSWORD, SEARCH_URL } = process.env
+const { LOG_DIRECTORY, CLIENTS_DIRECTORY, PASSWORD } = process.env
 
 function printed() {
   const files = readdirSync(LOG_DIRECTORY).filter((file) => file.endsWith('.log'))
@@ -17,7 +17,7 @@ function printed() {
   return Object.fromEntries(files.map((file) => [file.slice(0, -'.log'.length), linesOf(file).filter(Boolean)]))
 }
 
-export async function checkLogs({ sam, olga }) {
+export async function checkLogs({ sam, olga }, canSearch) {
   const before = Object.entries(printed())
   await checkNow('all programs have a log', before.length, (count) => count >= 18)
   const incomplete = async () => {
@@ -29,7 +29,7 @@ export async function checkLogs({ sam, olga }) {
   await check('every line is in the topic', incomplete, [])
 
   const secrets = readdirSync(CLIENTS_DIRECTORY).map(
-    (file) => readProperties(`${CLIENTS_DIRECTORY}/${file}`)[CLIENT_SECRET],
+    (file) => readClient(`${CLIENTS_DIRECTORY}/${file}`)[CLIENT_SECRET],
   )
   // Every token starts with "eyJhbGci", the Base64 encoding of the start of its header.
   const hasSecret = (line) => [PASSWORD, 'eyJhbGci', ...secrets].some((secret) => line.includes(secret))
@@ -38,7 +38,7 @@ export async function checkLogs({ sam, olga }) {
     before.flatMap(([, lines]) => lines).filter(hasSecret),
     [],
   )
-  if (!SEARCH_URL) return
+  if (!canSearch) return
 
   // The programs keep logging, so each indexed count must be between the earlier and the current line count.
   const wrongCounts = async () => {

@@ -9,7 +9,7 @@ import { RUNTIMES } from '../platforms/runtimes.ts'
 
 export const PROJECTS = ['smart-meter', 'activity', 'three-brokers']
 /** The projects that consist of several programs. example-systems.ts runs them. */
-export const SYSTEMS = ['reviews', 'crypto']
+export const SYSTEMS = ['reviews', 'crypto', 'vehicles']
 
 /** `home` is a project that has Samsa installed. */
 export async function runExamples(home: string): Promise<void> {

@@ -28,7 +28,7 @@ await writeFile(path.join(scratch, 'package.json'), '{ "private": true }\n')
 await npmInstall(scratch, packSamsa(scratch, { builds: true }))
 const samsa = [process.execPath, path.join(scratch, 'node_modules/samsa/bin/samsa')]
 const hidden = await withoutServers(scratch)
-const env = { XDG_CACHE_HOME: path.join(scratch, 'cache') }
+const env = { XDG_CACHE_HOME: path.join(scratch, 'cache'), NO_OPENSEARCH: '1' }
 
 for (const name of chosen) {
   const { story } = (await import(`./systems/${name}.ts`)) as { story: Story }

@@ -11,7 +11,9 @@ import { type Program, programOutput, startProgram } from '../../../support/prog
 const WAIT_MS = 240_000
 /** Debian's places, below /usr. */
 const SERVERS = ['lib/postgresql', 'sbin/mosquitto', 'bin/influxd', 'share/iso-codes']
-const PORTS = 'KAFKA CONSOLE PAGE REGISTRY API DATABASE GATEWAY EXCHANGES INFLUX INFLUX_BACKUP'
+const PORTS =
+  'KAFKA CONSOLE PAGE REGISTRY API DATABASE GATEWAY EXCHANGES INFLUX INFLUX_BACKUP ' +
+  'MQTT LOGIN USERS DEVICES PLACES'
 
 export interface Story {
   /** The lines with which the example says what it uses in place of a missing server. */
@@ -39,6 +41,7 @@ export class Run {
   readonly cwd: string
   /** Each variable that ends in _PORT has a free port. */
   readonly env: Record<string, string>
+  readonly #provoked: string[] = []
 
   private constructor(program: Program, cwd: string, env: Record<string, string>) {
     this.program = program
@@ -63,6 +66,11 @@ export class Run {
   /** Returns the first group of the pattern's match. */
   async printed(pattern: RegExp): Promise<string> {
     return (await this.program.line(pattern, WAIT_MS))[1]!
+  }
+
+  /** Waits for a warning that the story has caused on purpose. `interrupt` accepts it once. */
+  async warned(pattern: RegExp): Promise<void> {
+    this.#provoked.push((await this.program.line(pattern, WAIT_MS))[0])
   }
 
   output(): string {
@@ -96,7 +104,8 @@ export class Run {
   async interrupt(): Promise<void> {
     process.kill(this.program.pid, 'SIGINT')
     assert.equal(await this.program.ended, 130)
-    assert.doesNotMatch(this.output(), /WARN|ERROR|exited with|did not stop/)
+    const output = this.#provoked.reduce((text, line) => text.replace(line, ''), this.output())
+    assert.doesNotMatch(output, /WARN|ERROR|exited with|did not stop/)
     await eventually(() => assert.deepEqual(this.processes(), []))
   }
 

@@ -1,0 +1,67 @@
+// Shows the users as a tree, and a form for adding a user. The countries and states come from a service.
+import { field, form, input, make, option } from './elements.js'
+import { api } from './session.js'
+
+const byName = (a, b) => a.name.localeCompare(b.name)
+
+export async function peopleView({ me, show }) {
+  const users = (await api('GET', '/users')).toSorted(byName)
+
+  function branch({ name, fullName, role, place, isActive }) {
+    const facts = make(
+      'small',
+      {},
+      [name, role, place, !isActive && 'locked'].filter(Boolean).join(' · '),
+    )
+    const onclick = () => api('PATCH', `/users/${name}`, { isActive: !isActive }).then(show)
+    const lock =
+      me.rolesBelow.includes(role) && make('button', { onclick }, isActive ? 'Lock' : 'Unlock')
+    const below = users.filter(({ superior }) => superior === name)
+    return make(
+      'li',
+      {},
+      make('div', {}, make('span', {}, fullName, facts), lock),
+      make('ol', {}, below.map(branch)),
+    )
+  }
+  const tops = users.filter(({ superior }) => !users.some(({ name }) => name === superior))
+  const tree = make('ol', { className: 'people' }, tops.map(branch))
+  return me.rolesBelow.length === 0
+    ? [tree]
+    : [tree, make('h2', {}, 'Add a user'), await newUser(me, show)]
+}
+
+async function newUser(me, show) {
+  const options = async (path) =>
+    (await api('GET', path)).toSorted(byName).map(({ code, name }) => option(code, name))
+  const country = make('select', {}, await options('/countries'))
+  const state = make('select', { name: 'place' })
+  const loadStates = async () =>
+    state.replaceChildren(
+      option(country.value, 'none'),
+      ...(await options(`/countries/${country.value}/states`)),
+    )
+  country.addEventListener('change', loadStates)
+  country.value = 'AT'
+  await loadStates()
+  return form(
+    'Add',
+    (values) => api('POST', '/users', values).then(show),
+    field('User name', input('name')),
+    field('Full name', input('fullName')),
+    field(
+      'Password',
+      input('password', { type: 'password', minLength: 8, autocomplete: 'new-password' }),
+    ),
+    field(
+      'Role',
+      make(
+        'select',
+        { name: 'role' },
+        me.rolesBelow.map((role) => option(role)),
+      ),
+    ),
+    field('Country', country),
+    field('State', state),
+  )
+}

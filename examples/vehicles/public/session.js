@@ -1,0 +1,59 @@
+// The browser side of the login (authorization code flow with PKCE), and API requests that use the resulting token.
+export const settings = await (await fetch('settings.json')).json()
+const server = await (await fetch(`${settings.issuer}/.well-known/openid-configuration`)).json()
+const client = { client_id: 'page', redirect_uri: `${location.origin}/` }
+
+/** Discards the token and redirects to the login server. The promise never resolves, because the page unloads. */
+export async function redirectToLogin() {
+  const [verifier, state] = [crypto.randomUUID() + crypto.randomUUID(), crypto.randomUUID()]
+  sessionStorage.clear()
+  Object.assign(sessionStorage, { verifier, state, view: location.hash })
+  const hash = new Uint8Array(
+    await crypto.subtle.digest('SHA-256', new TextEncoder().encode(verifier)),
+  )
+  const challenge = btoa(String.fromCharCode(...hash))
+    .replaceAll('+', '-')
+    .replaceAll('/', '_')
+    .replaceAll('=', '')
+  const fields = {
+    ...client,
+    response_type: 'code',
+    scope: 'openid',
+    state,
+    code_challenge: challenge,
+    code_challenge_method: 'S256',
+  }
+  location.assign(`${server.authorization_endpoint}?${new URLSearchParams(fields)}`)
+  return new Promise(() => {})
+}
+
+const back = new URLSearchParams(location.search)
+if (back.has('code') && back.get('state') === sessionStorage.state) {
+  const fields = {
+    ...client,
+    grant_type: 'authorization_code',
+    code: back.get('code'),
+    code_verifier: sessionStorage.verifier,
+  }
+  const response = await fetch(server.token_endpoint, {
+    method: 'POST',
+    body: new URLSearchParams(fields),
+  })
+  if (response.ok) sessionStorage.token = (await response.json()).access_token
+  history.replaceState(null, '', `/${sessionStorage.view}`)
+}
+if (sessionStorage.token === undefined) await redirectToLogin()
+
+/** Calls a service. If the request fails, the promise rejects with the service's error message. */
+export async function api(method, path, body) {
+  const options = {
+    method,
+    headers: { authorization: `Bearer ${sessionStorage.token}` },
+    body: JSON.stringify(body),
+  }
+  const response = await fetch(`/api${path}`, options)
+  if (response.status === 401) return redirectToLogin()
+  const value = await response.json()
+  if (!response.ok) throw new Error(value.error)
+  return value
+}

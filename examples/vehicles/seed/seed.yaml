@@ -1,0 +1,22 @@
+# src/acls.ts says who may read and write each topic.
+topics:
+  # Events, which are deleted after a week.
+  obd: 3
+  obd-checkups: 3
+  refused: 3
+  unreadable: 3
+  readings: 3
+  checkups: 3
+  alerts: 3
+  advice: 3
+  notifications: 3
+  logs: 3
+  # Tables. Compaction keeps the latest record for each key.
+  users: { partitions: 3, config: { cleanup.policy: compact } }
+  passwords: { partitions: 3, config: { cleanup.policy: compact } }
+  places: { partitions: 3, config: { cleanup.policy: compact } }
+  devices: { partitions: 3, config: { cleanup.policy: compact } }
+  trips: { partitions: 3, config: { cleanup.policy: compact } }
+  alert-history: { partitions: 3, config: { cleanup.policy: compact } }
+  health: { partitions: 3, config: { cleanup.policy: compact } }
+  predictions: { partitions: 3, config: { cleanup.policy: compact } }

@@ -1,0 +1,74 @@
+// Compacted topics as the database of a service. A change is a record, and each service that needs
+// the data reads the topic into its own table.
+import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
+import type { Producer } from 'kafkajs'
+import { type ReadOnlyKeyValueStore, Serdes, StreamsBuilder } from 'samsa/streams'
+import type { Health } from './health.ts'
+import type { Trip } from './history.ts'
+import { jsonRecords, runAsService, sendJson } from './kafka.ts'
+import type { PasswordHash } from './login/password.ts'
+import type { Device } from './obd.ts'
+import type { Place } from './places.ts'
+import type { Prediction } from './prediction.ts'
+import type { User } from './roles.ts'
+import type { Alert } from './rules.ts'
+
+const VISIBLE_TIMEOUT_MS = 30_000
+
+/** The values of each compacted topic. */
+interface Rows {
+  users: User
+  passwords: PasswordHash
+  places: Place
+  devices: Device
+  trips: Trip
+  'alert-history': Alert
+  health: Health
+  predictions: Prediction
+}
+
+export type Table<Value> = ReadOnlyKeyValueStore<string, Value>
+export type Tables<Topic extends keyof Rows> = { [Each in Topic]: Table<Rows[Each]> }
+/** Writes rows to a table's topic, and resolves when the table shows them. Null deletes a row. */
+export type Save<Value> = (...rows: [string, Value | null][]) => Promise<void>
+
+/** Returns continuously updated tables, once they have all the records that exist now. */
+export async function openTables<Topic extends keyof Rows>(
+  ...topics: Topic[]
+): Promise<Tables<Topic>> {
+  const builder = new StreamsBuilder()
+  for (const topic of topics) builder.globalTable(topic, { ...jsonRecords(), as: topic })
+  const streams = await runAsService(builder.build())
+  const open = (topic: Topic) => streams.getKeyValueStore(topic, Serdes.string, Serdes.json())
+  return Object.fromEntries(topics.map((topic) => [topic, open(topic)])) as Tables<Topic>
+}
+
+/** A service waits for its own change before it responds, so that later requests see it. */
+export function saverOf<Value>(
+  producer: Producer,
+  topic: string,
+  table: Table<Value>,
+): Save<Value> {
+  return async (...rows) => {
+    await sendJson(producer, topic, rows)
+    const deadline = Date.now() + VISIBLE_TIMEOUT_MS
+    for (const [key, value] of rows) {
+      while (!isDeepStrictEqual(table.get(key), value)) {
+        if (Date.now() > deadline) {
+          throw new Error(`the change was written to ${topic}, but is not visible in the table yet`)
+        }
+        await sleep(10)
+      }
+    }
+  }
+}
+
+export function valuesOf<Value>(entries: Iterable<[string, Value]>): Value[] {
+  return Array.from(entries, ([, value]) => value)
+}
+
+/** Tables are sorted by key, and "~" sorts after every character that the keys here contain. */
+export function valuesWithPrefix<Value>(table: Table<Value>, prefix: string): Value[] {
+  return valuesOf(table.range(prefix, `${prefix}~`))
+}

@@ -1,0 +1,83 @@
+// Tests who may see and change which car. The tables come from the topology test driver.
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { Serdes, StreamsBuilder, TopologyTestDriver } from 'samsa/streams'
+import { DEVICE_TABLES, deviceRoutes, type DeviceTables } from '../src/devices.ts'
+import { jsonRecords } from '../src/kafka.ts'
+import type { Role, User } from '../src/roles.ts'
+import { deviceOf, readingAt } from './samples.ts'
+
+const sam = userOf('sam', 'support', 'ada')
+const olga = userOf('olga', 'owner', 'sam')
+const omar = userOf('omar', 'owner', 'sam')
+const dan = userOf('dan', 'driver', 'olga')
+
+function userOf(name: string, role: Role, superior: string): User {
+  return { name, fullName: name, role, superior, place: '', isActive: true }
+}
+
+/** Olga, Omar and Dan each have a car that is driving, and that has an alert. */
+function startService() {
+  const builder = new StreamsBuilder()
+  for (const topic of DEVICE_TABLES) builder.globalTable(topic, { ...jsonRecords(), as: topic })
+  const driver = new TopologyTestDriver(builder.build())
+  const write = (topic: string, key: string, value: unknown) =>
+    driver.createInputTopic(topic, Serdes.string, Serdes.json()).pipeInput(key, value)
+  const open = (topic: string) => driver.getKeyValueStore(topic, Serdes.string, Serdes.json())
+  const tables = Object.fromEntries(DEVICE_TABLES.map((topic) => [topic, open(topic)]))
+
+  const time = Math.floor(Date.now() / 1000)
+  const cars = [dan, olga, omar].map(({ name }) => deviceOf({ id: `${name}-car`, user: name }))
+  for (const user of [sam, olga, omar, dan]) write('users', user.name, user)
+  for (const car of cars) {
+    write('devices', car.id, car)
+    write('alert-history', `${car.id}/${time}/speeding`, { car: car.id, time })
+  }
+  const latest = new Map(cars.map(({ id }) => [id, readingAt(0, { time })]))
+  const routes = deviceRoutes(tables as DeviceTables, latest, async (...rows) => {
+    for (const [id, device] of rows) write('devices', id, device)
+  })
+  return { routes, latest }
+}
+
+function request(caller: User, id = '', body: Record<string, unknown> = {}) {
+  return { caller, id, body, query: new URLSearchParams() }
+}
+
+test('shows each user only their own cars and those of the users below them', () => {
+  const { routes } = startService()
+  const visible: [User, string[]][] = [
+    [sam, ['dan-car', 'olga-car', 'omar-car']],
+    [olga, ['dan-car', 'olga-car']],
+    [omar, ['omar-car']],
+    [dan, ['dan-car']],
+  ]
+  for (const [user, expected] of visible) {
+    const listed = routes['GET /devices'](request(user)).map(({ id }) => id)
+    const { cars, alerts } = routes['GET /map'](request(user))
+    const onMap = [cars, alerts].map((list) => list.map(({ car }) => car))
+    assert.deepEqual([listed, ...onMap], [expected, expected, expected])
+  }
+})
+
+test("treats another owner's car as if it did not exist", async () => {
+  const { routes } = startService()
+  const foreign = request(omar, 'olga-car', { isActive: false })
+  assert.throws(() => routes['GET /devices/:id/trips'](foreign), { status: 404 })
+  assert.throws(() => routes['GET /devices/:id/alerts'](foreign), { status: 404 })
+  await assert.rejects(routes['PATCH /devices/:id'](foreign), { status: 404 })
+})
+
+test("lets the owner set a driver's speed limit, but not the driver", async () => {
+  const { routes } = startService()
+  const change = routes['PATCH /devices/:id']
+  await change(request(olga, 'dan-car', { speedLimit: 30 }))
+  await assert.rejects(change(request(dan, 'dan-car', { speedLimit: 130 })), { status: 403 })
+  assert.equal(routes['GET /devices'](request(dan))[0]?.speedLimit, 30)
+})
+
+test('takes a car off the map after two minutes without a reading', () => {
+  const { routes, latest } = startService()
+  latest.set('dan-car', readingAt(0, { time: Date.now() / 1000 - 121 }))
+  assert.deepEqual(routes['GET /map'](request(dan)).cars, [])
+})
