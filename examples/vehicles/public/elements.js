@@ -5,7 +5,15 @@ export function make(tag, properties, ...children) {
   return element
 }
 
-export const clock = (ms) => make('time', {}, new Date(ms).toLocaleTimeString('en-GB'))
+/** Shows a time, with its date unless that is today. */
+export function clock(ms) {
+  const time = new Date(ms)
+  const day = { day: 'numeric', month: 'short' }
+  const isToday = time.toDateString() === new Date().toDateString()
+  const date = isToday ? '' : `${time.toLocaleDateString('en-GB', day)} `
+  return make('time', {}, date + time.toLocaleTimeString('en-GB'))
+}
+
 export const option = (value, text = value) => make('option', { value }, text)
 export const field = (label, control) => make('label', {}, label, control)
 export const input = (name, more) =>

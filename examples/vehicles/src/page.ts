@@ -26,6 +26,8 @@ const SERVICES = Object.entries({
   PLACES_URL: /^\/api\/(countries|places)\b/,
   SEARCH_URL: /^\/api\/logs\b/,
 })
+/** Node.js throws if some other headers, such as Trailer, do not fit the request. */
+const FORWARDED_HEADERS = ['authorization', 'content-type', 'content-length', 'transfer-encoding']
 const TYPES: Record<string, string> = {
   '.html': 'text/html',
   '.css': 'text/css',
@@ -66,9 +68,14 @@ export function createPageListener(notices: Notice[]): RequestListener {
 }
 
 function proxy(request: IncomingMessage, response: ServerResponse, service: string): void {
-  const { method, headers, url = '' } = request
+  const { method, url = '' } = request
+  const headers = Object.fromEntries(
+    Object.entries(request.headers).filter(([name]) => FORWARDED_HEADERS.includes(name)),
+  )
   const upstream = httpRequest(service, { method, headers, path: url.slice('/api'.length) })
   upstream.on('response', (reply) => {
+    // The browser has disconnected. In newer versions of Node.js, `pipeline` would throw.
+    if (response.destroyed) return void reply.resume()
     pipeline(reply, response.writeHead(reply.statusCode!, reply.headers), (error) => {
       if (error) log.warn(`a response from ${service} was interrupted: ${error.message}`)
     })

@@ -1,0 +1,60 @@
+// Tests that the page server outlasts unusual requests. An uncaught error would fail the test.
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import { type TestContext, test } from 'node:test'
+import { createPageListener } from '../src/page.ts'
+
+/** Starts the page, and a server in place of the user service. */
+async function startPage(t: TestContext) {
+  async function listen(server: Server): Promise<number> {
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    t.after(() => server.close().closeAllConnections())
+    return (server.address() as AddressInfo).port
+  }
+  const service = createServer()
+  process.env['USERS_URL'] = process.env['LOGIN_URL'] = `http://127.0.0.1:${await listen(service)}`
+  const page = createServer(createPageListener([]))
+  const port = await listen(page)
+  function send(headers = '') {
+    const socket = connect(port, '127.0.0.1')
+    socket.write(`GET /api/me HTTP/1.1\r\nHost: page\r\nConnection: close\r\n${headers}\r\n`)
+    return socket
+  }
+  return { service, page, send }
+}
+
+async function nextResponse(server: Server): Promise<ServerResponse> {
+  return (await once(server, 'request'))[1] as ServerResponse
+}
+
+test('forwards the token, but not a header that is invalid for the request', async (t) => {
+  const { service, send } = await startPage(t)
+  service.on('request', ({ headers }, response) => response.end(headers.authorization))
+  const response = await text(send('Authorization: Bearer abc\r\nTrailer: expires\r\n'))
+  assert.match(response, /^HTTP\/1.1 200 .*Bearer abc$/s)
+})
+
+test('keeps running if a browser disconnects before the service responds', async (t) => {
+  const { service, page, send } = await startPage(t)
+  const browser = send()
+  const [toBrowser, toPage] = await Promise.all([nextResponse(page), nextResponse(service)])
+  browser.destroy()
+  await once(toBrowser, 'close')
+  toPage.end('late')
+
+  service.on('request', (_request, response) => response.end('next'))
+  assert.match(await text(send()), /next$/)
+})
+
+test('shows the date of a trip or an alert from an earlier day', async () => {
+  const shown: string[] = []
+  const element = { append: (content: string) => shown.push(content) }
+  Object.assign(globalThis, { document: { createElement: () => element } })
+  const script = new URL('../public/elements.js', import.meta.url).href
+  const { clock } = (await import(script)) as { clock: (ms: number) => unknown }
+  clock(new Date(2020, 0, 15, 12).getTime())
+  assert.deepEqual(shown, ['15 Jan 12:00:00'])
+})
