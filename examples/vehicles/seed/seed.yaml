@@ -4,7 +4,8 @@ topics:
   obd: 3
   obd-checkups: 3
   refused: 3
-  unreadable: 3
+  # A dead letter adds headers to the message, and must fit even if that was as large as possible.
+  unreadable: { partitions: 3, config: { max.message.bytes: 2097152 } }
   readings: 3
   checkups: 3
   alerts: 3

@@ -83,7 +83,8 @@ function addRoute<Message extends { time: number }>(
       const reason = whyRefused(device, {
         ageS: arrival - message.time,
         maxAgeS,
-        isNew: message.time > (store.get(record.key) ?? 0),
+        // A record without a key has no device, and a store does not accept a null key.
+        isNew: device !== null && message.time > (store.get(record.key) ?? 0),
       })
       if (reason === null) store.put(record.key, message.time)
       context.forward({ ...record, value: { message, reason } })

@@ -55,3 +55,10 @@ test('refuses a reading with a wrong clock, and still admits the next one', () =
   assert.deepEqual(reasons(), ['timestamp out of range', 'timestamp out of range'])
   assert.deepEqual(admitted(), [0])
 })
+
+test('refuses a reading without a key', () => {
+  const { driver, reasons } = startIntake()
+  const input = driver.createInputTopic('obd', Serdes.string, Serdes.json())
+  input.pipeInput(null, encodeReading(readingAt(0)), START * 1000)
+  assert.deepEqual(reasons(), ['not registered'])
+})
