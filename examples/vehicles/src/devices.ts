@@ -3,9 +3,10 @@
 import { HttpError } from '../../lib/json-api.ts'
 import { isName, isText, NAME_FORMAT, type Routes, validate } from './api.ts'
 import { log } from './log.ts'
-import type { Device, Reading } from './obd.ts'
+import { DAY_S, type Device, type Reading } from './obd.ts'
 import { accuracyOf } from './prediction.ts'
 import { requireRole, sees, type User } from './roles.ts'
+import type { Alert } from './rules.ts'
 import { type Save, type Table, type Tables, valuesOf, valuesWithPrefix } from './tables.ts'
 
 /** The map shows a car for this long after its last reading. */
@@ -94,11 +95,18 @@ function mapOf(own: Device[], latest: ReadonlyMap<string, Reading>, tables: Devi
     const { time, speed, lat, lon } = reading
     return [{ car, time: time * 1000, speed, lat, lon }]
   })
-  const alerts = own
-    .flatMap((device) => historyOf(device, tables['alert-history']))
-    .toSorted((a, b) => b.time - a.time)
-    .slice(0, MAX_ALERTS_ON_MAP)
-  return { cars, alerts }
+  return { cars, alerts: latestAlertsOf(own, tables['alert-history']) }
+}
+
+/** The history only grows, and the map is polled every second, so it reads no more than it needs. */
+function latestAlertsOf(own: Device[], history: Table<Alert>): Alert[] {
+  const now = Math.floor(Date.now() / 1000)
+  let alerts: Alert[] = []
+  for (const since of [now - 3600, now - DAY_S, now - 30 * DAY_S, 0]) {
+    alerts = own.flatMap(({ id }) => valuesOf(history.range(`${id}/${since}`, `${id}/~`)))
+    if (alerts.length >= MAX_ALERTS_ON_MAP) break
+  }
+  return alerts.toSorted((a, b) => b.time - a.time).slice(0, MAX_ALERTS_ON_MAP)
 }
 
 function isSpeedLimit(value: unknown): value is number {

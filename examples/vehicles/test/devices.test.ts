@@ -37,7 +37,7 @@ function startService() {
   const routes = deviceRoutes(tables as DeviceTables, latest, async (...rows) => {
     for (const [id, device] of rows) write('devices', id, device)
   })
-  return { routes, latest }
+  return { routes, latest, write, time, alerts: tables['alert-history']! }
 }
 
 function request(caller: User, id = '', body: Record<string, unknown> = {}) {
@@ -80,4 +80,27 @@ test('takes a car off the map after two minutes without a reading', () => {
   const { routes, latest } = startService()
   latest.set('dan-car', readingAt(0, { time: Date.now() / 1000 - 121 }))
   assert.deepEqual(routes['GET /map'](request(dan)).cars, [])
+})
+
+test('finds the latest alerts for the map without reading the whole history', (t) => {
+  const { routes, write, time, alerts } = startService()
+  const addAlerts = (ages: number[]) => {
+    for (const age of ages) {
+      write('alert-history', `dan-car/${time - age}/speeding`, { car: 'dan-car', time: time - age })
+    }
+  }
+  const agesOnMap = () => routes['GET /map'](request(dan)).alerts.map((each) => time - each.time)
+  const weeks = Array.from({ length: 100 }, (_, i) => (i + 1) * 7 * 86_400)
+  addAlerts(weeks)
+  assert.deepEqual(agesOnMap(), [0, ...weeks.slice(0, 11)])
+
+  const seconds = Array.from({ length: 11 }, (_, i) => i + 1)
+  addAlerts(seconds)
+  const range = alerts.range.bind(alerts)
+  let rowsRead = 0
+  t.mock.method(alerts, 'range', (from: string, to: string) => {
+    rowsRead += [...range(from, to)].length
+    return range(from, to)
+  })
+  assert.deepEqual([agesOnMap(), rowsRead], [[0, ...seconds], 12])
 })
