@@ -1,6 +1,7 @@
 // Who may read and write which topic of seed/seed.yaml. The broker uses the token's `role` claim as
 // the principal. `admin` is a super user. Owners and drivers have no permissions on the broker.
-import kafkajs, { type AclEntry, type Kafka } from 'kafkajs'
+import { isDeepStrictEqual } from 'node:util'
+import kafkajs, { type AclEntry, type Admin, type Kafka } from 'kafkajs'
 
 interface Permissions {
   reads?: string[]
@@ -45,7 +46,7 @@ const { ALL, READ, WRITE } = kafkajs.AclOperationTypes
 const { GROUP, TOPIC, TRANSACTIONAL_ID } = kafkajs.AclResourceTypes
 const { LITERAL, PREFIXED } = kafkajs.ResourcePatternTypes
 
-/** Adds the missing ACLs. Creating an existing ACL has no effect. */
+/** Makes the broker's ACLs equal to those of this file. Creating an existing ACL has no effect. */
 export async function createAcls(kafka: Kafka, mqttUsers: string[]): Promise<void> {
   const acl = [
     ...Object.entries(SERVICES).flatMap(([role, permissions]) => [
@@ -66,7 +67,26 @@ export async function createAcls(kafka: Kafka, mqttUsers: string[]): Promise<voi
   const admin = kafka.admin()
   await admin.connect()
   await admin.createAcls({ acl })
+  const revoked = (await aclsOf(admin)).filter(
+    (old) => !acl.some((each) => isDeepStrictEqual(each, old)),
+  )
+  if (revoked.length > 0) await admin.deleteAcls({ filters: revoked })
+  for (const { principal, resourceName } of revoked) {
+    console.error(
+      `Deleted an ACL of ${principal} on ${resourceName}, which this run does not grant.`,
+    )
+  }
   await admin.disconnect()
+}
+
+async function aclsOf(admin: Admin): Promise<AclEntry[]> {
+  const { resources } = await admin.describeAcls({
+    resourceType: kafkajs.AclResourceTypes.ANY,
+    resourcePatternType: kafkajs.ResourcePatternTypes.ANY,
+    operation: kafkajs.AclOperationTypes.ANY,
+    permissionType: kafkajs.AclPermissionTypes.ANY,
+  })
+  return resources.flatMap(({ acls, ...resource }) => acls.map((acl) => ({ ...resource, ...acl })))
 }
 
 function topicAcls(role: string, { reads = [], writes = [] }: Permissions): AclEntry[] {
