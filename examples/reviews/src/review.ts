@@ -47,10 +47,11 @@ export interface Totals {
  */
 export function checkReview(fields: Record<string, unknown>): Review {
   const { id, course, account, stars, text, writtenAt } = fields
-  if (!isName(id) || !isName(course) || !isName(account)) {
-    throw new TypeError(
-      `"id", "course" and "account" must be strings of 1 to ${MAX_NAME_LENGTH} characters`,
-    )
+  if (!isName(id) || !isName(course)) {
+    throw new TypeError(`"id" and "course" must be strings of 1 to ${MAX_NAME_LENGTH} characters`)
+  }
+  if (!isText(account) || account === '') {
+    throw new TypeError(`"account" must be a string of 1 to ${MAX_TEXT_LENGTH} characters`)
   }
   if (!isInteger(stars, 1, 5)) throw new TypeError('"stars" must be an integer from 1 to 5')
   if (!isText(text)) {

@@ -29,7 +29,9 @@ export const story: Story = {
     if (number === 1) for (const file of ['schema.sql', 'review.avsc']) saveAsOnWindows(run, file)
     const url = await run.printed(/Open +(\S+)/)
     const { length: before } = await run.records('reviews-valid')
-    await eventually(async () => assert.ok((await pageState(url)).valid > before + 50))
+    await eventually(async () =>
+      assert.ok((await pageState(url)).valid > before + 50, 'no new reviews'),
+    )
 
     // The totals can be compared only while no review is on its way.
     const [simulation] = run.processes('reviewers.ts')
