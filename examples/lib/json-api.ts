@@ -6,6 +6,7 @@ import {
   type OutgoingHttpHeaders,
   type Server,
 } from 'node:http'
+import { withLocation } from './errors.ts'
 import { logWarning } from './service.ts'
 
 const MAX_BODY_LENGTH = 10_000
@@ -60,7 +61,7 @@ export async function serveJson(port: number, handle: JsonHandler): Promise<Serv
     const fail = (error: Error) => {
       if (error instanceof HttpError) respond(error.status, { error: error.message }, error.headers)
       else {
-        logWarning(`A ${request.method} request failed: ${error.message}`)
+        logWarning(`A ${request.method} request failed: ${withLocation(error)}`)
         respond(503, { error: `temporarily unavailable, try again: ${error.message}` })
       }
     }

@@ -10,6 +10,8 @@ const START_TIMEOUT_MS = 120_000
 const RUN_TIMEOUT_MS = 180_000
 const STOP_TIMEOUT_MS = 15_000
 const REPORTED_LINES = 12
+/** These lines of a stack trace would displace its error from the last lines. */
+const LIBRARY_FRAME = /^\s+at .*(node_modules|node:)/
 
 type Command = readonly [string, ...string[]]
 
@@ -109,7 +111,8 @@ function watchOutput(name: string, child: ChildProcess, { ready, show, logFile }
         let isShown = false
         createInterface(stream).on('line', (line) => {
           if (logFile !== undefined) appendFileSync(logFile, `${line}\n`)
-          if (recent.push(line) > REPORTED_LINES) recent.shift()
+          if (!LIBRARY_FRAME.test(line)) recent.push(line)
+          if (recent.length > REPORTED_LINES) recent.shift()
           if (ready.test(line)) resolve(undefined)
           // An indented line continues the message before it.
           const isIndented = line.startsWith(' ')

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Socket } from 'node:net'
 import { expect, onTestFinished, test } from 'vitest'
-import { runProgram } from '../../../examples/lib/programs.ts'
+import { runProgram, startProgram } from '../../../examples/lib/programs.ts'
 
 const PROGRAMS = new URL('../../../examples/lib/programs.ts', import.meta.url)
 
@@ -11,6 +11,17 @@ test('reports the standard error of a setup command that fails', async () => {
   const script = 'console.log("progress"); console.error("no space"); process.exitCode = 3'
   await expect(runProgram('setup', [process.execPath, '-e', script])).rejects.toThrow(
     /^setup exited with code 3\.\nno space$/,
+  )
+})
+
+test("a library's stack frames do not displace the error of a program that exits", async () => {
+  const frames = ['at load (/app/node_modules/tsx/index.js:1:2)', 'at run (node:internal/main:3:4)']
+  const stack = Array.from({ length: 20 }, (_, i) => `    ${frames[i % 2]}`)
+  const lines = ['fraud.ts:68: Unexpected "="', '    at judge (/app/src/fraud.ts:68:1)', ...stack]
+  const script = `console.error(${JSON.stringify(lines.join('\n'))}); process.exitCode = 1`
+  const start = startProgram('fraud', [process.execPath, '-e', script], { ready: /is running/ })
+  await expect(start).rejects.toThrow(
+    `fraud exited with code 1. Its last lines:\n  ${lines[0]}\n  ${lines[1]}`,
   )
 })
 
