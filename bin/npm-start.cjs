@@ -14,7 +14,8 @@ function setUpClone() {
   // The packed package is already built, and has no scripts/.
   if (!existsSync(script)) return
 
-  const { ppid, uptime } = process
+  const { ppid } = process
+  const uptime = process.uptime.bind(process)
   const startedAt = uptime()
   const { status } = spawnSync(process.execPath, [script], { stdio: 'inherit' })
   if (status !== 0) process.exit(status ?? 1)

@@ -208,6 +208,11 @@ function controllerOnlyMembership({ metadata }: MembershipOptions): Membership {
   }
 }
 
+/** A registration names the previous broker epoch only after a clean shutdown. */
+function followsCleanShutdown(request: { previousBrokerEpoch: number } | undefined): boolean {
+  return request !== undefined && request.previousBrokerEpoch >= 0
+}
+
 /**
  * Membership for a broker that sends heartbeats. `epoch` is the broker epoch if this process is
  * already registered.
@@ -240,8 +245,7 @@ function heartbeatMembership(options: MembershipOptions, epoch?: number): Member
     directories: () => metadata.self.directories(),
     heartbeatMs: config.get('broker.heartbeat.interval.ms'),
     registrationMs: config.get('initial.broker.registration.timeout.ms'),
-    expectsEarlySessionEnd:
-      config.get('samsa.shortcuts') && request !== undefined && request.previousBrokerEpoch >= 0,
+    expectsEarlySessionEnd: config.get('samsa.shortcuts') && followsCleanShutdown(request),
     isHealthy: () => !shouldYield(),
     replaced,
   })

@@ -41,13 +41,7 @@ export function startProcess(
     },
   )
   closeSync(output)
-  const started = `${child.pid ?? ''}\n${settingsFile(directory, id)}\n`
-  try {
-    writeFile(context.fs, pidFile(directory, id), Buffer.from(started))
-  } catch (error) {
-    // A node must start even on a full disk. The pid file is only needed to clean up a paused node.
-    if (shortageOf(error) !== 'space') throw error
-  }
+  writePidFile(context, directory, id, child.pid)
   const requester = new IpcClient((message) => {
     if (child.connected) child.send(message)
   })
@@ -87,6 +81,21 @@ export function startProcess(
       if (child.connected) child.disconnect()
       else signal('SIGTERM')
     },
+  }
+}
+
+function writePidFile(
+  context: CommandContext,
+  directory: string,
+  id: number,
+  pid: number | undefined,
+): void {
+  const started = `${pid ?? ''}\n${settingsFile(directory, id)}\n`
+  try {
+    writeFile(context.fs, pidFile(directory, id), Buffer.from(started))
+  } catch (error) {
+    // A node must start even on a full disk. The pid file is only needed to clean up a paused node.
+    if (shortageOf(error) !== 'space') throw error
   }
 }
 

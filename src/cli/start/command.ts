@@ -210,11 +210,7 @@ async function runBroker(
   const environment = { context, config, log, token }
   const ports = await OtherPorts.take({ ...environment, seeding }, parsed.options)
   const stopSignal = context.stopSignal()
-  let fail: (reason: 'failure') => void
-  const failure = new Promise<'failure'>((resolve) => {
-    fail = resolve
-  })
-  const failed = (): void => fail('failure')
+  const { failure, failed } = failureSignal()
   let given: string | undefined
   const givenUp = stopSignal.then((signal) => {
     given = signal
@@ -265,6 +261,15 @@ async function runBroker(
   // After a fatal failure, such as being unable to write the metadata log, exit with an error so
   // that a supervisor restarts the broker.
   return signal === 'failure' ? EXIT_FAILURE : 0
+}
+
+/** `failure` resolves when the broker calls `failed` to report a fatal failure. */
+function failureSignal(): { failure: Promise<'failure'>; failed: () => void } {
+  let fail: (reason: 'failure') => void
+  const failure = new Promise<'failure'>((resolve) => {
+    fail = resolve
+  })
+  return { failure, failed: () => fail('failure') }
 }
 
 function warnOfUnusedDirectory({ options }: StartArguments, log: Logger): void {
