@@ -18,7 +18,10 @@ export interface CheckedListener {
   readonly tls: ListenerTls | undefined
   readonly hasSasl: boolean
   readonly jaasFile: string | undefined
-  /** If false, settings that only Apache Kafka needs may be missing. */
+  /**
+   * If false, settings that only Apache Kafka needs, such as ssl.keystore.type, may be missing.
+   * They are checked only if the user has configured a controller listener.
+   */
   readonly isForKafka: boolean
   readonly read: ReadFile
   readonly find: (mechanism: ScramMechanism) => FindCredential

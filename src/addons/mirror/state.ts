@@ -28,7 +28,9 @@ export interface TopicState {
   currentAt?: (number | null)[]
   /**
    * For each partition, the offsets that the log had when the mirror stopped. An entry is outdated
-   * if `epochs` has another epoch, as after a crash or a run of an earlier release.
+   * if `epochs` has another epoch, as after a crash or a run of an earlier release. The mirror then
+   * warns of missing records only after local use, and does not move groups back over deleted local
+   * ones. With --max-size, it then notices only an emptied log.
    */
   ranges?: ({ epoch: number; start: number | undefined; end: number } | null)[]
 }

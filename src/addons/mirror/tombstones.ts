@@ -1,6 +1,9 @@
 // Decides whether the copy of a compacted partition may have missed a tombstone. The source keeps a
 // tombstone for at least delete.retention.ms. If a copy lags for longer and then finds records
 // removed by compaction, those records may have been tombstones for keys that the copy still has.
+//
+// The mirror uses the topic's current delete.retention.ms, or 0 if its user lacks the
+// DescribeConfigs permission.
 import type { BatchView } from '../../../protocol/records/batch.ts'
 
 /**

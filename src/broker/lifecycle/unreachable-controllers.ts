@@ -1,4 +1,7 @@
 // Finds the controllers that accept no connection, to explain why a node cannot join its cluster.
+//
+// Such a broker exits after initial.broker.registration.timeout.ms. It first finishes its current
+// attempt, which can take request.timeout.ms.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadlines } from '../../../base/deadlines.ts'

@@ -2,6 +2,9 @@
 // offsets, cleaner offsets and topic ids. The files are written together, either in the background
 // (one write serves all waiting callers) or synchronously if the caller cannot continue before they
 // are on disk. In Apache Kafka this is part of LogManager.
+//
+// They are written at the shortest of their configured intervals, 5 s by default. The interval
+// affects only how much of the log the broker rereads after a crash.
 import type { Clock } from '../../../base/clock.ts'
 import { inSlices } from '../../../base/slices.ts'
 import type { Uuid } from '../../../base/uuid.ts'

@@ -60,7 +60,10 @@ export type AcknowledgeCallback = (writeError: PersisterError | null) => void
 
 /** The delay before retrying a failed write of a change that cannot be rolled back. */
 const REWRITE_DELAY_MS = 1000
-/** How long a closed leader retries failed writes. */
+/**
+ * How long a closed leader retries failed writes, such as those for pending dead letters. The
+ * remaining work then waits for the group's next consumer.
+ */
 const MAX_CLOSING_MS = 300_000
 
 export class ShareLeader {

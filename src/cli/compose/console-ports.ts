@@ -1,4 +1,7 @@
 // Publishes the console of each broker on a free loopback port.
+//
+// If only a mounted file or a script secures all listeners, the console is still published, and the
+// broker logs why it is disabled.
 import { createHash } from 'node:crypto'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'

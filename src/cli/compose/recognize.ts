@@ -1,4 +1,7 @@
 // Decides which services are brokers, schema registries and REST proxies.
+//
+// A service named in --replace becomes a broker, unless its image or its bootstrap variable is that
+// of a registry or proxy.
 import { usageFailure } from '../../../base/start-failure.ts'
 import { FAMILIES, type Family, familyOf, partsOf, UNKNOWN_BROKER } from './families.ts'
 import {

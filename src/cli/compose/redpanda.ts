@@ -1,4 +1,6 @@
 // Converts Redpanda's listeners, and finds the rpk commands that need Redpanda itself.
+//
+// If several addresses are advertised and none is bound, each gets a listener on its own port.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../../storage/fs/fs.ts'

@@ -157,6 +157,7 @@ class VerifySummary {
 }
 
 const NOTICES: Partial<Record<FileFinding['code'], (partition: string) => string>> = {
+  // Apache Kafka's cleaner fails if it must keep only a part of such a batch.
   'legacy-offset-commit': () =>
     'Some transactional offset commits have sequence -1, as Samsa wrote up to 0.7.0.\n' +
     "They are intact, but Apache Kafka's log cleaner can fail on them. Before you\n" +
