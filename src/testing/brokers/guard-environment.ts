@@ -32,6 +32,10 @@ export function guardEnvironment(started: StartedCluster, log: Logger, client: s
 /**
  * Chooses among the listeners of the `config` option. If none has passwords and one admits anybody,
  * the ports stay plaintext and anonymous, which released test suites rely on.
+ *
+ * The first listener with PLAIN or SCRAM takes precedence, and the last resort is the first
+ * listener. The ports cannot check OAUTHBEARER tokens, so they reject every client if the chosen
+ * listener requires signed tokens.
  */
 function listenerIn(config: BrokerConfig): Listener {
   let open: Listener | undefined

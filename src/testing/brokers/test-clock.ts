@@ -47,6 +47,11 @@ export class TestClock {
    * Advances the broker's clock, for example by '7d', '90m' or 500 milliseconds. Resolves after
    * retention, compaction, and the expiry of committed offsets and transactions have run. The clock
    * never moves back, not even on `reset()`.
+   *
+   * Producers keep their own clocks, so every replica measures the age of a record and of a
+   * producer ID from the record's arrival. A transaction marker gets the timestamp of its records,
+   * and timestamps far in the future are accepted. The transactional ID of a running producer does
+   * not expire.
    */
   async advance(by: Duration, options: AdvanceOptions = {}): Promise<void> {
     const ms = milliseconds(by, 'advance')

@@ -1,4 +1,6 @@
 // Reads the keys and values of records from the logs. This happens only after a failure.
+//
+// Data with a schema in the fixture's registry is decoded. Other binary values are shown by size.
 import { isUtf8 } from 'node:buffer'
 import { plural } from '../../../base/number-text.ts'
 import { type DecodedRecord, decodeRecords } from '../../../protocol/records/index.ts'

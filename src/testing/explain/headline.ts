@@ -1,5 +1,9 @@
 // Chooses what to say first about a wait that timed out. A "stop" is a place at which the records
 // may have stopped. topic-stops.ts and group-stops.ts find the stops of the two kinds of waits.
+//
+// If the broker cannot choose, the message lists three stops, the most unusual first, and up to
+// three more of the kinds that are always listed: a consumer that retries, hangs or has left, and a
+// rejected write. For a share group, "finished" means accepted or archived.
 import { groupBy } from '../../../base/maps.ts'
 import type { NearMiss } from '../../addons/trace/events.ts'
 import type { Failure } from '../clients/journal.ts'

@@ -1,5 +1,10 @@
 // Follows keys from topic to topic. A key that has reached the awaited topic shows the way that the
 // others should have taken, without client IDs and without the wait's condition.
+//
+// After a changed or missing key, and for a key with several records, each consumer's last record
+// is followed instead, which misses a record that was lost before healthy ones. If a service has
+// several outputs, or a topic has several readers with default client IDs, the wrong branch may be
+// followed. A record that is dropped on purpose, or a bystander, can then be the only named place.
 import { groupBy } from '../../../base/maps.ts'
 import type { Write } from '../clients/journal.ts'
 import { keyText, recordsAt } from './content.ts'

@@ -99,6 +99,9 @@ export class Faults {
   /**
    * Activates a rule. If several rules match a request, the oldest one that its `nth` and `times`
    * allow to fire applies. Throws StartFailure if the rule is invalid.
+   *
+   * Each rule counts every matching request, even if an older rule fires. If an `error` rule names
+   * a topic, the other topics in the same request are processed normally.
    */
   add(rule: FaultRule): Fault {
     check(rule)

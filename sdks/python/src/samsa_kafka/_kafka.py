@@ -62,6 +62,10 @@ def start_kafka(
 ) -> "Kafka":
     """Returns a running in-memory broker. Use it in a `with` statement, or call `stop()`.
 
+    Each call gets a separate broker, but one with no options other than `topics` is reset and
+    reused after `stop()`. If the `with` block raises an exception, the broker's diagnostics are
+    added to it as a note, or printed on Python 3.10.
+
     Args:
         topics: The topics that exist after each reset, such as `["orders"]` or `{"orders": 3}`.
         seed: A seed folder, which is loaded now and after each reset.

@@ -8,7 +8,16 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
-/** A fixture that {@link SamsaKafka} started, for a test class or for a Spring context. */
+/**
+ * A fixture that {@link SamsaKafka} started, for a test class or for a Spring context.
+ *
+ * <p>If a class reuses a Spring context, the broker is reset before its {@code @BeforeAll} methods.
+ * The inherited methods of a context's first class count as the application's startup. {@code
+ * saveState()} in such a method includes the records of JUnit extensions that run after {@link
+ * SamsaKafka}. With keepStartupRecords or an earlier saved state, or if an extension creates a
+ * topic, the reset deletes those records first, so the method must send them itself. Partitions
+ * that an extension adds last as long as the context.
+ */
 class ManagedFixture implements AutoCloseable {
   private static final String STARTUP = "";
   private static final String KEPT_TOPIC = "\nIf a @BeforeAll method has caused this topic to be "

@@ -26,6 +26,9 @@ import org.junit.jupiter.api.extension.ExtendWith;
  * placeholders such as ${app.topic}.
  *
  * <p>Subclasses and nested classes inherit the annotation, and it works as a meta-annotation.
+ *
+ * <p>A nested class shares the broker of its enclosing class, unless it has its own annotation.
+ * Closing a Spring context frees its broker, and only the broker of `samsa run` is then reused.
  */
 @Documented
 @Inherited

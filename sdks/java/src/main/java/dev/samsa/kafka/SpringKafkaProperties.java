@@ -12,7 +12,12 @@ import org.springframework.core.env.ConfigurableEnvironment;
 import org.springframework.core.env.EnumerablePropertySource;
 import org.springframework.core.env.MapPropertySource;
 
-/** The properties that connect a Spring Boot application to a fixture. */
+/**
+ * The properties that connect a Spring Boot application to a fixture.
+ *
+ * <p>With TLS, they remove the trust store and SSL bundle from spring.kafka.*. The trust store of
+ * the application's own schema registry stays, unless the fixture has a registry too.
+ */
 final class SpringKafkaProperties {
   /** A client's own properties override the common ones, and could point to a real cluster. */
   private static final List<String> PREFIXES = List.of(

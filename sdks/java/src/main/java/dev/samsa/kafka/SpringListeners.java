@@ -20,6 +20,9 @@ import org.springframework.kafka.listener.MessageListenerContainer;
 /**
  * Waits for the listener containers of a Spring context, so that they miss no record of a test.
  * This class is loaded only if Spring for Apache Kafka is on the class path.
+ *
+ * <p>After 20 seconds without an assignment, or 20 more without reading, it logs a warning and lets
+ * the test run.
  */
 final class SpringListeners {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(5);
