@@ -4,6 +4,8 @@
 // A client that fetches each partition on its own connection gets a late response instead. Kafka
 // never leaves the only partition of a Fetch empty if it has a record (KIP-74), and kafka-go fails
 // on such a response.
+//
+// Turning the hazard off does not shorten the delay of such a response.
 import type { Connection } from '../../net/connection.ts'
 import { type Behavior, type HazardContext, MAX_TRACKED } from './behavior.ts'
 import type { OpenEvent } from './hazard-log.ts'

@@ -1,5 +1,8 @@
 // Makes Gradle run its test tasks again, and loads the JUnit Platform probe of the Java package.
 // Environment variables are not inputs of a task, so Gradle would report UP-TO-DATE or FROM-CACHE.
+//
+// `gradle` and `gradlew` get an init script. Any other command might start Gradle too, so the build
+// cache is turned off in GRADLE_OPTS.
 import path from 'node:path'
 import { gradleReportFolders, type JvmBuilds, pathsIn } from './jvm-builds.ts'
 import { type Launch, unlessFileError } from './launch.ts'

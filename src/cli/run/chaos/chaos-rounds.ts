@@ -1,4 +1,9 @@
 // Runs the rounds of `samsa run --chaos`: the calm round, and then each hazard that may fire.
+//
+// Only new failures are repeated. If a test that is repeated alone passes or fails in a worse way,
+// the whole command is repeated. With --strict, --accept or an accepted file, a failed test counts
+// even if the command exits with 0. The combined round of --chaos-quick omits 'redeliver' and
+// 'malformed', and passes a test that is accepted for any of its hazards.
 import { constants } from 'node:os'
 import { plural } from '../../../../base/number-text.ts'
 import { matcher } from '../../../testing/hazards/spared-readers.ts'

@@ -1,5 +1,9 @@
 // Decides which differences in the application's output are worth a warning. Many suites write
 // different records in each run, so a topic counts only if its calm output has been reproduced.
+//
+// If no round has reproduced it, the calm round runs once more. --chaos-basic and --chaos-quick
+// skip that repetition. They then report only copies of a record or key that the calm round wrote
+// once, and new records in a --may-repeat topic.
 import {
   compareOutput,
   isReproduced,

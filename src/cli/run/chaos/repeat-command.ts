@@ -55,6 +55,9 @@ export function repeatCommand(given: RunArguments, hazard: string): string {
 /**
  * Like `repeatCommand`, for PowerShell on Windows. Returns undefined on other platforms, and if the
  * line from `repeatCommand` works in PowerShell too.
+ *
+ * The line requires PowerShell 7.3 if an argument is empty, contains a double quote or ends with a
+ * backslash.
  */
 export function powerShellCommand(given: RunArguments, hazard: string): string | undefined {
   if (given.platform !== 'win32') return undefined

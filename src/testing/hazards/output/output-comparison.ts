@@ -1,4 +1,8 @@
 // Compares what clients wrote under a hazard with what they wrote in the calm round.
+//
+// Topic names, keys and the start of values are compared, with UUIDs, long numbers, hexadecimal IDs
+// and dates masked. These records do not count: those of the fixture and of spared clients, aborted
+// transactions, a producer's retries after 'lost-ack', and internal topics.
 import { groupBy } from '../../../../base/maps.ts'
 import { alignTopics, type Records } from './align-topics.ts'
 import type { RecordCount, TopicOutput } from './output-log.ts'

@@ -1,5 +1,8 @@
 // Decides whether a write is an application's output for an input. No request says so, and tests
 // often share the application's client ID, so most of these rules exclude the tests' own writes.
+//
+// A write without an input still looks like an output if it has the key of an uncommitted record,
+// or if its producer happens to write only while a record is uncommitted.
 import { maskedTopic } from '../../records/masking.ts'
 import { type HazardContext, MAX_TRACKED } from '../behavior.ts'
 import type { Commit } from '../commits.ts'

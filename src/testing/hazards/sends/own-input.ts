@@ -1,5 +1,9 @@
 // Finds the input of a write among the records that groups hold. No request names that input, but
 // an application often keeps its key, or gives its consumer and its producer the same name.
+//
+// A name matches apart from a number and words such as "producer" and "consumer", and default
+// client IDs do not count. If the group holds records with the write's keys, only those are its
+// input, together with any that have such a key in their value.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import { latin1 } from '../../records/fingerprint.ts'
 import type { ClusterView } from '../behavior.ts'

@@ -1,4 +1,7 @@
 // Finds the input of an asynchronous send, which may reach the broker after that input's commit.
+//
+// Such a send counts if its timestamp is earlier than the commit, or if it arrives while the
+// commit's response is being delayed.
 import { type ClusterView, MAX_TRACKED } from '../behavior.ts'
 import type { Commit } from '../commits.ts'
 import type { HeldRange } from '../held-records.ts'

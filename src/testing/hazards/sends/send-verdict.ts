@@ -1,5 +1,10 @@
 // Judges a rejected write. Each outcome needs a proof that holds for every group that may have made
 // the write. Without one, the outcome is 'undecided'.
+//
+// A chaos run rejects one write in each process that starts its own broker. Records are compared
+// without their IDs and dates, and binary and random outputs are only counted. Aborted writes do
+// not count. A consumer that replaces the writer's may belong to another test, so its writes do not
+// count either.
 import { maskedTopic } from '../../records/masking.ts'
 import type { HazardEvent } from '../hazard.ts'
 import type { Trial } from './comparison.ts'

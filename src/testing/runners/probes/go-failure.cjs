@@ -1,4 +1,6 @@
 // Finds the failure in the log of a failed Go test, in which t.Log and t.Error look alike.
+//
+// A failed subtest can hide the failure of a helper in its parent.
 'use strict'
 const { readFileSync } = require('node:fs')
 
