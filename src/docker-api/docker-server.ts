@@ -1,5 +1,7 @@
 // The HTTP transport of the Docker API, on a Unix domain socket, a named pipe or a loopback port:
 // size limits, the error format, Docker's framing of output, and the upgrade for an exec.
+//
+// On a loopback port, it rejects a request with an Origin header or a Host other than loopback.
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex, Readable, Writable } from 'node:stream'
 import { isError } from '../../base/built-in-types.ts'

@@ -1,6 +1,9 @@
 // Stands in for Ryuk, the container that cleans up after a Testcontainers session. Each process of
 // the session keeps a connection open and sends label filters, one per line. When all connections
 // have closed, the containers that match a filter are removed, and the reaper with them.
+//
+// A broker therefore stops 10 seconds after its session has ended, unless its container has stopped
+// or the command has exited before.
 import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Socket, SocketEvents } from '../net/network.ts'
 import type { Container, Service } from './container.ts'

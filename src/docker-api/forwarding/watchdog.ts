@@ -1,5 +1,9 @@
 // Starts the process of watchdog-program.ts, and sends it orders. Ryuk is not used, because
 // it needs an image and the engine's socket in a container, and removes by label instead of by ID.
+//
+// The watchdog cleans up after each chaos round, after Ctrl-C and after kill -9. It leaves images,
+// networks that are still in use, and anything that a container has created through the engine's
+// socket.
 import { spawn } from 'node:child_process'
 import process from 'node:process'
 import { createInterface } from 'node:readline'

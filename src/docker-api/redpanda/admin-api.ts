@@ -1,5 +1,7 @@
 // The two requests of Redpanda's Admin API that its Testcontainers modules send: a readiness check,
 // and the creation of a SASL user.
+//
+// Any other request gets status 501.
 import { placeholderProblem } from '../../config/placeholder.ts'
 import { jsonBodyOf, RestError, type RestHandler } from '../../net/rest/exchange.ts'
 import { USE_REAL_REDPANDA } from './start-command.ts'
