@@ -1,5 +1,9 @@
 // Derives a short name from a process. A command line may hold a password, so a name is only ever
 // that of an executable, an existing file or folder, or a Java main class.
+//
+// Processes with the same program, arguments and folder are one service, whatever their
+// environment. The process that started the broker is no service, and neither is a known port
+// forwarder such as ssh.
 import path from 'node:path'
 import { startOf } from '../../base/printable.ts'
 import type { Holder } from './programs.ts'

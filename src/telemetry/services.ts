@@ -1,5 +1,8 @@
 // A service is a local program with all its Kafka clients. The flow report lists the clients, and
 // the maps draw one node for each service.
+//
+// A producer joins the node of a group with its client ID only if they share a connection or a
+// service.
 import { groupBy } from '../../base/maps.ts'
 import type { FlowClient, FlowRead, FlowService, FlowTraffic } from './flow.ts'
 

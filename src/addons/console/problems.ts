@@ -1,4 +1,11 @@
 // Finds the problems that the Overview page lists, except for stalled groups (lag-monitor.ts).
+//
+// If the broker watches requests, the page lists the warnings of `samsa findings`. Otherwise it
+// lists broker faults, transactions that have been open for 30 seconds, permanent or lasting client
+// errors, and groups that have had lag in a partition for a minute without advancing. Groups and
+// transactions are left out while a broker is at fault. A missing topic is listed only while a
+// client keeps asking one broker for it. If a corrected client uses another broker, its error is
+// hidden only while it is connected.
 import type { DescribedTransaction } from '../../client/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Rejection } from '../../telemetry/report.ts'

@@ -1,5 +1,7 @@
 // Reads records for the console: a page from any position, one complete record, or a live stream.
 // Pages merge all partitions by timestamp.
+//
+// The records of each partition stay in offset order.
 import { maxOf, minOf } from '../../../base/arrays.ts'
 import {
   type Client,

@@ -1,6 +1,10 @@
 // Compiles search expressions, which use a safe subset of JavaScript. An expression can read only
 // the current record and evaluates to true or false. A missing field is undefined instead of an
 // error. Acorn parses the text, and each syntax node is compiled to a closure.
+//
+// A search counts the records that could not be parsed or had another type, and those for which
+// JavaScript would order null or digits differently. It also counts calculations with null, which
+// have no result, and matches with an invalid date such as 0000-00-00.
 import { type Node, parse } from 'acorn'
 import { isLongInteger, textOfExact } from '../../../base/exact-json.ts'
 import { formatCount } from '../../../base/number-text.ts'

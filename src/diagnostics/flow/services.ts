@@ -1,5 +1,7 @@
 // Asks which local service is behind each new connection. The lookups run later and in batches, so
 // no request waits for one.
+//
+// A connection that closes within one to four seconds is known only by its client ID.
 import type { Alarm, Clock } from '../../../base/clock.ts'
 import type { Socket } from '../../net/network.ts'
 import type { ServiceLookup } from '../../telemetry/services.ts'

@@ -3,6 +3,9 @@
 // content and different Subscription Identifiers. A message is skipped only if the same content has
 // just been accepted, and never because its subscription is old: a message that was queued before
 // a route changed has no other copy.
+//
+// Without identifiers, as in MQTT 3.1.1, every copy becomes a record. Mosquitto 2.0 sends only one
+// copy in that version, unless allow_duplicate_messages is set.
 import type { Clock } from '../../../../base/clock.ts'
 import { murmur2 } from '../../../client/partitioner.ts'
 import { headersOf } from '../headers.ts'

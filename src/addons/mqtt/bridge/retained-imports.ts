@@ -1,5 +1,7 @@
 // Warns if the retained messages of a new subscription may be in Kafka already. MQTT 5 does not say
 // whether a subscription is new, and live messages have the retain flag too, so none is dropped.
+//
+// There is no warning if a long queue delays the retained messages.
 import type { KafkaSideOptions } from '../kafka-side.ts'
 import { overlap } from '../protocol/topic-filter.ts'
 import { type AnyRoute, findRoutes, inboundRoutes, outboundRoutes } from '../routes.ts'

@@ -4,7 +4,7 @@
 import type { Publish } from '../protocol/publish.ts'
 import { matchTopic } from '../protocol/topic-filter.ts'
 
-/** The retained messages of further topics are written again. */
+/** Enough for about 150,000 topics. The retained messages of further topics are written again. */
 const MAX_REMEMBERED_BYTES = 16 * 1024 * 1024
 const ENTRY_BYTES = 64
 

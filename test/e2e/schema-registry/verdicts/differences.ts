@@ -1,5 +1,5 @@
 // Lists the schema changes whose compatibility Apicurio 2.3.1 and Samsa judge differently, with the
-// reasons. Samsa follows Confluent's rules. docs/add-ons/schema-registry.md summarizes this list.
+// reasons. Samsa follows Confluent's rules.
 export interface Difference {
   readonly type: string
   readonly changes: readonly string[]

@@ -1,5 +1,7 @@
 // Runs an import in chunks, because the file may not fit into memory. It tracks which records have
 // been written, so that an interrupted import can resume.
+//
+// A rejected record stops only its partition.
 import { timestampWarning } from '../../../record-files/fields.ts'
 import type { RecordDraft, WriteResult } from '../../contract.ts'
 import { type ImportSource, recordsIn } from './import-upload.ts'

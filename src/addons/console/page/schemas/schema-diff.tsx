@@ -1,4 +1,6 @@
 // Shows the difference between two versions of a subject, from the older to the newer one.
+//
+// The comparison ignores indentation, metadata and rules.
 import { useMemo, useState } from 'preact/hooks'
 import type { VersionInfo } from '../../contract.ts'
 import { plural } from '../format.ts'
