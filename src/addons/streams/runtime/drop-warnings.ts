@@ -1,5 +1,9 @@
 // Warns about input that gives no result, once for each cause. The warning about late records waits
 // for the end of a backlog, so that its count shows the size of the loss.
+//
+// That warning appears when the application has caught up, closes, or has been behind for another
+// eight seconds. Only the first record that a task reads from a topic is checked for a timestamp in
+// seconds.
 import { inspect } from 'node:util'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'

@@ -1,5 +1,11 @@
 // Warns if the inputs of a join have equal keys in different partitions, so that no task sees both.
 // Any partitioner is right if all sides use it, but repartition topics always use murmur2.
+//
+// The first 32 keys that each poll returns for a partition are checked, but not the rows that are
+// restored from a changelog. If neither side is repartitioned, the check must find the same key in
+// both topics, or recognize two different hashes among murmur2, CRC32 and FNV-1a, which takes 30
+// distinct keys of one topic and five of the other. Rows that are copied to every partition cause a
+// false warning unless the copies arrive in one poll.
 import { getOrCreate } from '../../../../base/maps.ts'
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import {

@@ -1,4 +1,6 @@
 // Warns if results carry event times that are older than the retention of their output topic.
+//
+// Only the first result of each batch is checked.
 import { timestampRetentionMs } from '../../../client/retention.ts'
 import { describeTime } from '../failure-policy.ts'
 import { remedyFor, type StateWarningsOptions } from './state-warnings.ts'

@@ -3,6 +3,11 @@
 // Most tasks are a group of their own. The tasks that write to the same repartition topic form one
 // group, because a task that ran ahead would close the downstream windows for all the others. They
 // take turns in timestamp order, fill the same buffers, and commit together.
+//
+// A task waits only for records that are known to exist, or for a partition that it has yet to
+// fetch. Once the upstream tasks have caught up, a record waits only for the input that they had at
+// that time, so steady traffic with older timestamps does not block it. A partition that is ahead
+// is paused when two polls of its records are queued, each of at most 1,000 records or about 1 MB.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Client, Consumer, RecordBuffer } from '../../../client/index.ts'

@@ -1,5 +1,12 @@
 // Warns about offsets that were reset or deleted under stores and repartition topics with data. The
 // evidence is a commit without a job's metadata, or state without a commit.
+//
+// The instance that starts first reports this, unless the topic only fills a table. Other changes
+// are then not detected. The same evidence is left by a crash before the first commit, by 0.3.0,
+// which committed as a tool does, and by 0.6.0 if only a punctuator had changed a store.
+// Offsets that were deleted for only some partitions, or only some sources of a store, are not
+// reported. For a store in or after a custom processor, which may punctuate, every input of its
+// task counts as a source. A reset of some partitions is reported if they have unread records.
 import { findGroup } from '../../../../client/admin.ts'
 import { findRecord } from '../evidence.ts'
 import { listOf } from '../waits.ts'
