@@ -1,6 +1,14 @@
 // Decides which errors need a change in the application. Kafka's retriable flag is not enough:
 // clients recover from many errors without it, and applications provoke others to find out whether
 // something exists. Any other failure is a problem while it lasts.
+//
+// A permanent error ends when it has not recurred for 30 seconds, and the same client ID has
+// succeeded with that API on a newer connection. After a missing ACL, the same connection counts
+// too, and after fencing, that of the successor. For a connection or a password, any request from
+// that host counts. An error that is a warning because it lasts, or for lack of SASL, ends 30
+// seconds after its last occurrence, and is not listed as resolved.
+// A request without the required SASL authentication warns at once. So does a TLS handshake on a
+// plaintext port, even from a port scanner.
 import { errorFacts, type ErrorName, errors } from '../../protocol/errors.ts'
 import type { ConnectionReport, RejectedRequest, Rejection } from './report.ts'
 import { isInternalClient } from './own-clients.ts'

@@ -1,5 +1,8 @@
 // Builds the one list of problems that all reports show: the broker's faults, findings, client
 // errors, missing and auto-created topics, and lost group members. It watches no requests itself.
+//
+// A broker-fault has the time of the report, and is never listed as resolved. A member whose
+// session ran out while the broker was suspended, as when a laptop sleeps, is only a notice.
 import type { Finding } from './finding.ts'
 import { ignoredBy } from './ignored.ts'
 import { failedLookup, missingSubscriptions, type TopicSources } from './missing-topics.ts'

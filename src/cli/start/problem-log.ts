@@ -1,5 +1,8 @@
 // Prints each problem once to the log of `samsa start`, and says when a warning has ended. A line
 // cannot be withdrawn, so a problem that later requests may disprove has to last a while.
+//
+// A problem that ends between two checks is not logged. If several members of a group hang, the
+// warning is repeated only for another partition or offset.
 import type { Clock } from '../../../base/clock.ts'
 import { isLogged, type Logger } from '../../../base/logger.ts'
 import {

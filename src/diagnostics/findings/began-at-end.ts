@@ -1,6 +1,8 @@
 // Detects a consumer that misses records because its group had no committed offset and it started
 // at the end. On the wire, OffsetFetch finds no offset, ListOffsets returns the end, and the first
 // Fetch starts there. A consumer that later receives a record probably wanted only new ones.
+//
+// Skipping seeded records is not reported.
 import { MAX_FINDINGS } from '../../telemetry/finding.ts'
 import type { Reader } from '../consumers/reader.ts'
 import type { Evidence } from './evidence.ts'

@@ -2,6 +2,8 @@
 // highest offset that any application has received in a response or has fetched from. It includes
 // high watermarks, because clients rightly skip transaction markers, aborted records and compacted
 // ranges.
+//
+// Commits in a transaction are checked too, but those of admin tools are not.
 import type { TrackedPartition } from '../consumers/partitions.ts'
 import type { Commit } from '../consumers/events.ts'
 import type { Reader } from '../consumers/reader.ts'

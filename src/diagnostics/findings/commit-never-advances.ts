@@ -2,6 +2,8 @@
 // reads on. Deliveries alone do not show this, because a correct consumer prefetches records and
 // may stop before its next commit. Repeated commits alone do not either, because a timer repeats
 // the position of a paused consumer. Any commit of another offset disproves it.
+//
+// The warning needs three such commits, while the consumer fetches at least three records further.
 import { setRecent } from '../../../base/maps.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import type { Commit } from '../consumers/events.ts'

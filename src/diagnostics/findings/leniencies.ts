@@ -1,5 +1,9 @@
 // Warns once about each kind of request that succeeds only because of Samsa's lenient defaults. It
 // needs no history of requests, so it also runs on brokers without a request observer.
+//
+// There is no future-timestamp warning with --like and a 3.x release, or for a topic that sets
+// message.timestamp.after.max.ms or uses LogAppendTime. A plain `samsa start` lists old-timestamp
+// as a notice, or as a warning for timestamps in 1970.
 import { type Clock, isoTime } from '../../../base/clock.ts'
 import { startOf } from '../../../base/printable.ts'
 import { BatchView } from '../../../protocol/records/index.ts'

@@ -1,4 +1,7 @@
 // Detects a topic that is only written and one that is only read, whose names differ by a typo.
+//
+// The fixture's reads and writes count. Those of the console do not, nor do reads by Samsa's
+// commands.
 import { pickEvicted, setRecent } from '../../../base/maps.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Finding } from '../../telemetry/finding.ts'

@@ -1,6 +1,10 @@
 // Detects a consumer that loses its group membership because it processes records for too long.
 // Only the Java client gives this as its reason for leaving, and only in the classic protocol. In
 // all other cases it is inferred from the timing.
+//
+// An inferred timeout is reported when the consumer contacts its coordinator again. If librdkafka
+// keeps fetching, only its commits stop before it leaves and rejoins. That guess ends when the
+// consumer disconnects, or does not recur within twice the time that it was busy.
 import type { Problem } from '../../telemetry/problem.ts'
 import type { ConsumerListener } from '../consumers/events.ts'
 import type { PendingJoin, Member } from '../consumers/members.ts'

@@ -2,6 +2,11 @@
 // differently. A producer counts as using a hash only while every sampled key agrees with it, which
 // tells hashing apart from explicit partitions and custom partitioners. The same samples show a
 // single producer that sends one key to several partitions.
+//
+// The first 200 sampled keys of each connection and topic are compared. Keys above 128 bytes and
+// compressed batches above 16 KiB are skipped. When a topic gains partitions, the connections that
+// were already producing to it are no longer sampled. Empty keys, Kafka Streams and topics that
+// gained partitions are exempt from key-in-several-partitions.
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, Codecs, RecordCursor, recordBytes } from '../../../protocol/records/index.ts'

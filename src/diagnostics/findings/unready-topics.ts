@@ -1,6 +1,9 @@
 // Recognizes the clients that fail on Apache Kafka if their own Metadata request creates a topic.
 // Apache Kafka responds with UNKNOWN_TOPIC_OR_PARTITION, and these clients do not ask again. None
 // of them sends a software name.
+//
+// kafkajs is recognized by its default assigner, and kafka-go by its default client ID. A cluster
+// can miss them, because each broker sees only some of the requests.
 import { subscribedTopics } from '../../../protocol/state/subscription.ts'
 import type { Connection } from '../../net/connection.ts'
 import { isKafkaGo } from '../../net/client-software.ts'

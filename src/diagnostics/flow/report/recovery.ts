@@ -1,5 +1,11 @@
 // Decides whether a recorded event, such as an error or a lost member, is still a problem. The
 // problems that are derived from the current state need no such rule.
+//
+// An event ends 15 minutes after its last occurrence, or earlier in these cases:
+// - too-slow and member-lost: the group has committed progress again, or has caught up.
+// - commit-beyond-fetched: the same, after a member has joined.
+// - client-error: the client has joined the group, the topic was created, or the producer writes to
+//   the topic again after a reconnect or after 10 seconds in which all its writes failed.
 import type { Finding } from '../../../telemetry/finding.ts'
 import { isFenced } from '../../../telemetry/permanent-errors.ts'
 import { type LostMember, RECENT_PROBLEM_MS } from '../../../telemetry/problem.ts'

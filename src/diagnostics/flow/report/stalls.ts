@@ -1,4 +1,6 @@
 // Finds the members of a group that have records to process, but make no progress.
+//
+// A consumer that never commits is reported only if it does not get past its first Fetch response.
 import type { Problem } from '../../../telemetry/problem.ts'
 import { type Backlog, backlogOf } from './backlog.ts'
 import { listIn } from './clients.ts'
