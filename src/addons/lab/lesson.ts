@@ -1,4 +1,7 @@
 // Parses lesson files. docs/reference/lesson-files.md describes the format for teachers.
+//
+// `do:`, `check:`, `ask:` and `answer:` may be capitalized, in bold or in a list. A code block is
+// indented by four spaces, or fenced with three backticks or tildes.
 import { isError } from '../../../base/built-in-types.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { findTerm, TERMS } from '../ui/terms.ts'

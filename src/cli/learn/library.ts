@@ -1,4 +1,7 @@
 // Loads the lessons for `samsa learn`. A teacher's own files are listed before the built-in ones.
+//
+// Without hashes, a translation of lesson 3 or 10 may have the eight or five steps of Samsa 0.4.0.
+// The three steps that moved to lesson 10 then come from the translation of lesson 3.
 import path from 'node:path'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { printable } from '../../../base/printable.ts'

@@ -1,4 +1,8 @@
 // Shows a running timeout. Only this component is rendered again in every frame.
+//
+// A paused follower shows broker.session.timeout.ms if that ends before replica.lag.time.max.ms. It
+// can leave the ISR earlier if it is killed or cut off, or later because the leader checks only
+// periodically.
 import { createContext } from 'preact'
 import { useContext } from 'preact/hooks'
 import { t } from '../language.ts'

@@ -1,4 +1,10 @@
 // Renders one replica's log: its name and role, and its records in lines and segments.
+//
+// Segments get a box once a log has rolled, or if its topic sets a segment size or time. A record
+// that retention or compaction has removed stays until the next step, or in the sandbox until the
+// next action. If records do not fit, these stay in view: the selected one, those that the lesson
+// names, and up to 32 that are marked as repeated, skipped or late. If a step acts on groups, only
+// their marks appear.
 import type { ComponentChildren } from 'preact'
 import { useContext } from 'preact/hooks'
 import { isAborted } from '../aborted.ts'
