@@ -1,9 +1,8 @@
-// Checks the structure of the manual: links and their anchors, the paths that messages print, the
-// index, and the size limits.
-import { existsSync, readFileSync } from 'node:fs'
+// Checks the structure of the manual: links and their anchors, the index, and the size limits.
 import path from 'node:path'
 import { expect, test } from 'vitest'
-import { listFiles, root } from './support/source-tree.ts'
+import { isPacked, read, resolves, withoutCode } from './support/pages.ts'
+import { listFiles } from './support/source-tree.ts'
 
 const GENERATED = /^docs\/(performance|reference\/(commands|compatibility|configuration))\.md$/
 /** The limits for one page. Code blocks do not count, so an example never displaces its text. */
@@ -12,8 +11,6 @@ const MAX_GUIDE_WORDS = 2500
 const MAX_PAGE_WORDS = 3500
 
 const files = listFiles()
-const read = (name: string) => readFileSync(path.join(root, name), 'utf8')
-const withoutCode = (text: string) => text.replaceAll(/^( *)(`{3,}).*?^\1\2$/gms, '')
 const pages = files.filter((name) => /^docs\/(guides|reference|add-ons|contributing)\//.test(name))
 
 /** Returns the targets of a page's relative links, as paths from the root with their anchors. */
@@ -23,24 +20,6 @@ function linksOf(name: string): string[] {
     const target = file === '' ? name : path.posix.join(path.posix.dirname(name), file!)
     return target.replace(/\/$/, '') + anchor
   })
-}
-
-/** Returns the anchors that GitHub gives to a page. */
-function anchorsOf(name: string): string[] {
-  const text = withoutCode(read(name))
-  const headings = [...text.matchAll(/^#+ (.*)/gm)].map(([, title]) =>
-    title!
-      .toLowerCase()
-      .replaceAll(/[^\p{L}\p{N} _-]/gu, '')
-      .replaceAll(' ', '-'),
-  )
-  return [...headings, ...[...text.matchAll(/<a id="([^"]+)"/g)].map(([, id]) => id!)]
-}
-
-function resolves(target: string): boolean {
-  const [name, anchor] = target.split('#') as [string, string?]
-  if (!existsSync(path.join(root, name))) return false
-  return anchor === undefined || !name.endsWith('.md') || anchorsOf(name).includes(anchor)
 }
 
 test('install commands name the tarball of this version, and add no Git dependency', () => {
@@ -59,9 +38,6 @@ test("the README's commands avoid the syntax that Windows PowerShell 5.1 rejects
 })
 
 test('Markdown links resolve, and links in packaged files stay inside the package', () => {
-  const { files: parts } = JSON.parse(read('package.json')) as { files: string[] }
-  const isPacked = (target: string) =>
-    parts.some((part) => `${target.split('#')[0]}/`.startsWith(`${part}/`))
   // The course links into the source, and tells its readers that these links need a clone.
   const mustStayInside = (name: string) => isPacked(name) && !name.startsWith('docs/course/')
   // So do Internals, for its scripts, and the README, for the source of each part.
@@ -80,17 +56,6 @@ test('Markdown links resolve, and links in packaged files stay inside the packag
         .map((target) => `${name} -> ${target}`),
     )
   expect(broken).toEqual([])
-})
-
-test('the source names only current pages', () => {
-  const outdated = files
-    .filter((name) => /^(base|bin|config|docker|protocol|src|storage)\//.test(name))
-    .flatMap((name) =>
-      [...read(name).matchAll(/(docs\/[\w/-]+\.md)(#[\w-]+)?/g)]
-        .filter(([target]) => !resolves(target))
-        .map(([target]) => `${name} -> ${target}`),
-    )
-  expect(outdated).toEqual([])
 })
 
 test('the index lists every page', () => {
