@@ -1,5 +1,4 @@
-// Compares each figure in the README with its source. test/grader/course.test.ts checks the length
-// of the minimal broker.
+// Compares each figure in the README with its source.
 import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { median } from '../bench/method/statistics.ts'
@@ -53,10 +52,12 @@ test('the machine and the versions are those that were measured', () => {
 })
 
 test('the numbers of lessons, exercises and clients are current', () => {
-  const clients = readFileSync('docs/reference/compatibility.md', 'utf8').match(/^\| [A-Z] \| /gm)!
+  // The table has a row for each tested version of a library.
+  const table = readFileSync('docs/reference/compatibility.md', 'utf8')
+  const libraries = new Set(table.match(/(?<=^\| [A-Z] \| ).+?(?= \d)/gm))
   expect(readme).toContain(`opens ${lessonFiles().length} lessons`)
   expect([/(\w+) \[exercises\]/.exec(readme)![1], EXERCISES.length]).toEqual(['Six', 6])
-  expect(readme).toContain(`tested with ${clients.length} clients`)
+  expect(readme).toContain(`tested with ${libraries.size} client libraries`)
 })
 
 test('the README has at most four markers', () => {
