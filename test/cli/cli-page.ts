@@ -7,6 +7,7 @@ import { COMMANDS } from '../../src/cli/commands.ts'
 import { ADMIN_PROPERTIES } from '../../src/cli/kafka-tools/options.ts'
 import { TOOLS } from '../../src/cli/kafka-tools/tools.ts'
 import { table } from '../config/configuration-page.ts'
+import { NOTES } from './cli-notes.ts'
 
 const CONNECTION_ROWS = markdownRows(
   optionRows({ options: CONNECTION_OPTIONS, name: '', summary: '', operands: [] }),
@@ -21,7 +22,8 @@ export async function cliPage(): Promise<string> {
           ? [KAFKA_TOOLS, await toolTable()]
           : referenceOf(await declaration())
       const guide = GUIDES[name]
-      return [`## samsa ${name}\n`, ...body, ...(guide === undefined ? [] : [`See ${guide}.\n`])]
+      const notes = NOTES[name]?.map((note) => `- ${note}\n`).join('')
+      return [`## samsa ${name}\n`, ...body, notes ?? [], guide ? `See ${guide}.\n` : []].flat()
     }),
   )
   const commands = table(['Command', 'Description'], overview)
@@ -152,7 +154,7 @@ const GUIDES: Readonly<Record<string, string>> = {
   produce: TERMINAL_GUIDE,
   consume: TERMINAL_GUIDE,
   groups: TERMINAL_GUIDE,
-  seed: '[Seed data](../guides/seeding.md#load-a-seed-into-a-running-cluster)',
+  seed: '[Seed data](../guides/seeding.md#change-a-seed)',
   export: '[Export a seed](../guides/seeding.md#export-a-seed)',
   example: 'the [list of examples](../../examples/README.md)',
   exercise: 'the [guide to the exercises](../guides/exercises.md)',
