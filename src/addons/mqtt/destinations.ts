@@ -1,5 +1,9 @@
 // Resolves an MQTT topic to its Kafka destinations. Results are cached, because devices publish to
 // few topics. Also extracts the record key and value from a payload.
+//
+// A bridge without the inbound route cannot recognize derived records. An ignored QoS 2 or expiry
+// of a derived record causes one warning.
+// Routes cannot write to mqtt-retained or to topics that start with `__`.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { COPY, hasExpiry, headerText, qosOf, TOPIC_HEADER, withoutDelivery } from './headers.ts'

@@ -1,6 +1,8 @@
 // Converts between Kafka record headers and MQTT message metadata: the topic, the QoS, the retain
 // flag and the MQTT 5 properties. Headers other than the reserved ones below correspond to user
 // properties.
+//
+// The records of a client that subscribes with No Local get the header mqtt.client-id.
 import { isUtf8 } from 'node:buffer'
 import type { RecordHeader } from '../../../protocol/records/index.ts'
 import { NO_PROPERTIES, type Properties } from './protocol/properties.ts'

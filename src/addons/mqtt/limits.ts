@@ -1,5 +1,10 @@
-// Size and count limits of the MQTT port and the bridge. docs/add-ons/mqtt.md describes what
-// happens when each limit is reached.
+// Size and count limits of the MQTT port and the bridge. docs/add-ons/mqtt.md lists the
+// limits that users commonly reach.
+//
+// A device that exceeds the limit for user properties, topic aliases or unread responses is
+// disconnected, and an oversized WebSocket handshake is rejected. If a queue in memory is full,
+// further messages stay in Kafka until there is room. A receiver's Receive Maximum lowers the limit
+// for unacknowledged messages, at which further messages wait.
 
 /** The room for a batch header, and for the key and headers that a route adds to a message. */
 const RECORD_OVERHEAD_BYTES = 1024

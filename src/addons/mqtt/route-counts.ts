@@ -1,4 +1,7 @@
 // Counts the records that enter and leave each route, so that the log shows where they stop.
+//
+// The log shows the last topic and key of each route with traffic. An outbound route also counts
+// `expired` records and, in MQTT 5, messages with `noSubscribers`.
 import { startOf } from '../../../base/printable.ts'
 import type { AnyRoute } from './routes.ts'
 

@@ -1,5 +1,7 @@
 // The registry's in-memory state and indexes, built from the records of `_schemas`. Only `apply`
 // and `forget` change it. The catalog does not parse schemas or validate requests.
+//
+// An ID is never reused, as long as all context names and their highest IDs fit in 512 KiB.
 import type { Change, StoredSchema } from './changes.ts'
 import type { Config, Level, Mode } from './config.ts'
 import { asUuid, type Content, guidOf, isSameContent, type Reference } from './content.ts'

@@ -1,6 +1,10 @@
 // Stores the registry's state in a Kafka topic. The elected leader writes to the topic, and the
 // other registries forward changes to it. A registry reads a change back from the topic before it
 // responds.
+//
+// A change waits up to 20 seconds for the leader or for Kafka, and then fails with one of the error
+// codes 50001 to 50004. An existing topic with several partitions or cleanup.policy=delete is
+// rejected.
 import { Backoff } from '../../../base/retry.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { ClientOptions } from '../../client/client.ts'

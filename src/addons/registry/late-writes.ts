@@ -2,6 +2,8 @@
 // from a former leader, or one that timed out, can arrive after later writes. Skipping that record
 // is not enough, because compaction keeps the last record of each key. The leader therefore
 // rewrites the correct value for the key.
+//
+// A late registration is ignored if its ID or version is taken.
 import { type Catalog, type Version, versionKey } from './catalog.ts'
 import type { Change, StoredSchema } from './changes.ts'
 import { isSameContent } from './content.ts'

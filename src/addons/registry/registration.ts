@@ -1,5 +1,8 @@
 // Registers schemas, looks them up in a subject, and checks their compatibility with earlier
 // versions. This file decides which records to write but does not write them.
+//
+// An import cannot replace a version that has a different ID, even if that version is soft-deleted.
+// Metadata and rules of more than 131,072 characters of JSON get error code 42209.
 import type { JsonObject } from '../../net/rest/exchange.ts'
 import { type Catalog, LATEST, type Version } from './catalog.ts'
 import type { Change } from './changes.ts'

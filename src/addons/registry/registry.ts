@@ -1,5 +1,7 @@
 // The schema registry, which connects the catalog, the REST routes and the store. It does not
 // depend on the HTTP server or on where the store keeps its records.
+//
+// A schema that was just registered can be fetched from every registry.
 import { RestError, type RestResponse, type RestRequest } from '../../net/rest/exchange.ts'
 import type { Catalog } from './catalog.ts'
 import type { SchemaProcessor } from './schema-jobs.ts'

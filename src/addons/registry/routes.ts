@@ -1,5 +1,22 @@
 // The routes and JSON responses of Confluent's Schema Registry REST API. A route that changes state
 // passes a decision function to `write`, which runs it on the leader, one change at a time.
+//
+// The query parameters, besides `offset` and `limit` for lists and `format` for schemas:
+// - /subjects: subjectPrefix, deleted, deletedOnly
+// - /subjects/S: normalize, deleted, permanent
+// - /subjects/S/versions: deleted, deletedOnly, deletedAsNegative, normalize, force
+// - /subjects/S/versions/V: deleted, referenceFormat, permanent. Its subpaths take only deleted.
+// - /subjects/S/metadata: key, value, deleted
+// - /schemas: subjectPrefix, deleted, latestOnly, ruleType, aliases. A response above 64 MB gets
+//   status 422, so the client has to page through the list.
+// - /schemas/ids/ID: subject, fetchMaxId, deleted
+// - /compatibility: verbose, normalize
+// - /config: defaultToGlobal
+// - /mode: defaultToGlobal, force, recursive
+// - /contexts: contextPrefix
+//
+// force=true registers a schema even if it is incompatible. With ACLs, it is ignored unless the
+// user has WRITE permission on `_schemas`. A request body above 4 MiB gets status 413.
 import {
   flagOf,
   json,

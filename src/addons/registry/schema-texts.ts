@@ -1,5 +1,8 @@
 // Prepares schemas from the catalog for parsing. It resolves references and caches formatted text,
 // so that a schema that clients request repeatedly is parsed only once.
+//
+// A schema gets error code 42201 if it has more than 1,000 direct and indirect references, or more
+// than 4 MB together with them. So does a Protobuf descriptor with too many elements.
 import { createHash } from 'node:crypto'
 import { startOf } from '../../../base/printable.ts'
 import { RestError } from '../../net/rest/exchange.ts'

@@ -1,6 +1,9 @@
 // A consumer instance: a Kafka consumer that is controlled through HTTP requests, which it handles
 // one at a time. Its positions advance only past records that were included in a response, so a
 // commit never skips records.
+//
+// One response has at most 4 MiB of keys and values or 10,000 records, and waits for up to 60
+// seconds. The next request returns the remaining records.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'

@@ -1,5 +1,7 @@
 // Handles keys and values that have a schema. It looks up or registers the schema that a request
 // specifies, and decodes records by their schema ID. The schema formats are loaded on first use.
+//
+// Both JSON styles of Protobuf omit the unset optional fields of proto2 and of Protobuf editions.
 import { createHash } from 'node:crypto'
 import type { Clock } from '../../../base/clock.ts'
 import type * as Formats from '../registry/bundled-formats.ts'

@@ -1,5 +1,8 @@
 // StreamsBuilder creates streams and tables from topics. `build` returns the topology that their
 // operators define.
+//
+// If a source has a `timestamp` extractor, TypeScript cannot infer the value type from
+// `Serdes.json(check)`. Write `Serdes.json<Reading>(check)` instead.
 import { invalid, isPattern, requireSerdes, requireSynchronous, topicNames } from './arguments.ts'
 import { GlobalKTable, globalSerde } from './dsl/global-k-table.ts'
 import { KStream } from './dsl/k-stream.ts'

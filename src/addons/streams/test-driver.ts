@@ -1,5 +1,8 @@
 // TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
+//
+// The driver warns only about unreadable global rows, and about names, headers and timestamps that
+// would stop an application.
 import { Warnings } from '../../../base/warnings.ts'
 import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { invalidTopicName } from '../../broker/controller/topic-name.ts'

@@ -42,6 +42,22 @@ test('the processor example drops records that it has seen within the last hour'
   ])
 })
 
+test('the window example counts the clicks on a page per minute', () => {
+  const builder = new streams.StreamsBuilder()
+  const code = examples.find((each) => each.includes('clicks-per-minute'))!
+  run(code, '', { builder })
+  const { string, json } = streams.Serdes
+  const driver = new streams.TopologyTestDriver(builder.build())
+  const input = driver.createInputTopic('clicks', string, string)
+  for (const time of [1000, 59_000, 61_000]) input.pipeInput('home', 'ann', time)
+  const output = driver.createOutputTopic('clicks-per-minute', string, json())
+  expect(output.readKeyValuesToList()).toEqual([
+    ['home', { start: 0, count: 1 }],
+    ['home', { start: 0, count: 2 }],
+    ['home', { start: 60_000, count: 1 }],
+  ])
+})
+
 test('the join examples match payments and customers', () => {
   const builder = new streams.StreamsBuilder()
   const json = { key: streams.Serdes.string, value: streams.Serdes.json() }

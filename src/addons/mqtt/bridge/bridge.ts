@@ -1,5 +1,9 @@
 // The bridge between an existing MQTT broker and any Kafka cluster. Connects the MQTT side to the
 // Kafka side and stops them in the right order.
+//
+// The bridge warns about a lost session, a second bridge with the same client ID, and records that
+// were deleted before it published them. It cannot detect a Kafka topic that was recreated while it
+// was stopped.
 import type { Address, Network } from '../../../net/network.ts'
 import { ConnectionLog } from './connection-log.ts'
 import { checkGroup, routesWithRecords } from './earlier-runs.ts'

@@ -1,4 +1,17 @@
 // Finds out from Kafka what earlier runs of the bridge have done. The bridge has no other state.
+//
+// The effects of a change between two runs:
+// - A new inbound filter, or the removal of a wider one, imports retained messages, also those of
+//   unchanged routes and of the bridge's own `retain` routes.
+// - A route that is added, reordered or edited within a subscribed filter silently skips retained
+//   messages, unless no Kafka topic of the widest filter has ever had a record.
+// - The records of a removed inbound route stay in Kafka.
+// - A new outbound route retains only the records that it publishes. The records of a removed one
+//   wait for it to return, and its retained messages stay.
+// - If Kafka loses its data, queued messages are written, and retained messages are imported again,
+//   which can repeat a message.
+// - If the MQTT broker loses its data, queued and retained messages are lost. Resetting the group's
+//   offsets publishes the retained records again.
 import { committedOffsetsAndMetadata } from '../../../client/group-offsets.ts'
 import { type Client, LATEST } from '../../../client/index.ts'
 import { topicOffsets } from '../../../client/topic-offsets.ts'

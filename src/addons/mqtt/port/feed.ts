@@ -1,6 +1,11 @@
 // The live feed from Kafka to the subscribers of the MQTT port. Reads the committed records of the
 // subscribed topics, offers each record to the subscribers once, and tracks the position in each
 // partition.
+//
+// If a route is removed between two runs, its retained messages stay, and its queued messages wait
+// for it to return. Unread records are skipped if a persistent session subscribes to their Kafka
+// topic in the meantime. A client that gets that topic through another route gets only that route's
+// messages, with a warning only if an inbound route was edited.
 import { pushAll, replaceRange } from '../../../../base/arrays.ts'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import { Backoff } from '../../../../base/retry.ts'

@@ -8,6 +8,9 @@
 // Some clients ignore a PUBREL for an identifier that they do not hold, and others, such as
 // rumqttc, close the connection. They look like a conforming client on a bad network, so reusing
 // the identifiers could lose messages. The session falls back to QoS 1 instead.
+//
+// QoS 2 uses 65516 to 65535. A client that ignores the PUBREL packets waits ten seconds for the
+// fallback.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { PacketLink } from '../protocol/packet-link.ts'
 import { REASONS } from '../protocol/reasons.ts'

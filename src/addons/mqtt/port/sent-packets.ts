@@ -1,5 +1,7 @@
 // Lets a reset receive the packets that clients have already sent. A test cannot wait for a QoS 0
 // message or a disconnect, because the server acknowledges neither.
+//
+// A reset waits for these packets for up to 60 ms on Linux, and 220 ms elsewhere.
 import type { Client } from '../../../client/index.ts'
 import type { Device } from './device.ts'
 

@@ -1,6 +1,9 @@
 // Manages all sessions of the MQTT port, by client ID. Creates and ends sessions and their
 // subscriptions, and saves persistent sessions so that they survive a restart. It does not handle
 // connections.
+//
+// Another user can replace a session only if it was created without authentication, or if its user
+// was deleted. A deleted user's session also expires after 10 to 20 minutes without a connection.
 import type { Clock } from '../../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../../base/deadlines.ts'
 import type { Feed } from './feed.ts'

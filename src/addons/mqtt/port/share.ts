@@ -1,6 +1,9 @@
 // A shared subscription ($share/NAME/FILTER). Each message goes to one member, round-robin among
 // the members that have room. Messages are queued here, not in the members' sessions. If a member
 // disconnects, its unacknowledged messages go to another member, unless they were sent with QoS 2.
+//
+// A QoS 2 message waits for its member, and is dropped with that member's session. A message that
+// only disconnected members may read blocks the others, so all members need the same permissions.
 import { type Delivery, Inbox, type OutgoingMessage, type PartitionOffsets } from './inbox.ts'
 import type { InboxMemory, Subscriber, Subscription } from './inbox.ts'
 import { lowerQos } from '../protocol/publish.ts'

@@ -1,5 +1,8 @@
 // Persists the state of one broker's MQTT port as JSON values in a compacted topic. The topic is
 // created when there is first something to save. This module does not interpret the values.
+//
+// While the topic has no leader, a new subscription is acknowledged after five seconds, and stored
+// when the leader returns.
 import type { Alarm } from '../../../../base/clock.ts'
 import { errors } from '../../../../protocol/errors.ts'
 import { asError } from '../../../client/errors.ts'

@@ -1,6 +1,8 @@
 // The result types and work limits shared by the compatibility checks of all formats. The limits
 // are needed because named types can produce far more pairs to compare than the schema length
 // suggests.
+//
+// Schemas that exceed a limit count as incompatible, with the reason COMPARISON_TOO_LARGE.
 
 export interface Incompatibility {
   /** Confluent's name for this kind of change, such as READER_FIELD_MISSING_DEFAULT_VALUE. */

@@ -1,4 +1,13 @@
 // The API v2 routes for consumer instances.
+//
+// Differences from Confluent's proxy:
+// - `GET records` returns a first record that is larger than max_bytes alone. It uses the
+//   instance's format if the Accept header names none, and rejects another schema format.
+// - Creating a consumer accepts any content type, and rejects requestWaitMs and responseMinBytes.
+// - A fetch.min.bytes that is too large gets error code 42204 instead of 40001.
+// A client must keep its connection open in both directions until `GET records` responds. After a
+// TCP half-close, the proxy cannot tell whether the client has exited, so it responds with status
+// 400 and consumes no records.
 import type { TopicPartition } from '../../../client/topic-partition.ts'
 import { HALF_CLOSED } from '../../../net/http-messages.ts'
 import {

@@ -1,5 +1,7 @@
 // The API v3 routes for ACLs. Both filters and the URL of a single ACL are expressed as query
 // parameters.
+//
+// DELETE rejects an unknown query parameter.
 import { startOf } from '../../../../base/printable.ts'
 import { DescribeAcls } from '../../../../protocol/api/29-describe-acls.ts'
 import { CreateAcls } from '../../../../protocol/api/30-create-acls.ts'

@@ -1,4 +1,6 @@
 // The API v3 routes for topics, partitions, replicas and reassignments.
+//
+// PATCH only adds partitions, unless validate_only is set. Its other fields must be unchanged.
 import { Backoff } from '../../../../base/retry.ts'
 import { Metadata } from '../../../../protocol/api/03-metadata.ts'
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'

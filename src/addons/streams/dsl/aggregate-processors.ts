@@ -1,6 +1,12 @@
 // The processors that implement count, reduce and aggregate for streams, windowed streams, sessions
 // and tables. Late records are dropped and counted. A result has the highest timestamp of the
 // records that contributed to it.
+//
+// Two results for windows differ from Kafka Streams 4.4:
+// - If a record updates a session that starts and ends at its timestamp, Kafka Streams omits the
+//   old value, so a regrouped table counts the session twice. Here it counts once.
+// - If the aggregate of the newest session or sliding window is null, Kafka Streams expires older
+//   windows. Here they are kept until a newer window has a value.
 import { isMissing } from '../callback-results.ts'
 import { messageOf, StreamsError } from '../errors.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'

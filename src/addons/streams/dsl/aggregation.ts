@@ -1,5 +1,9 @@
 // The kinds of stream aggregation: unwindowed, in time windows, in sliding windows and in sessions.
 // Each kind provides a state store, and a processor for every input stream.
+//
+// As in Kafka Streams, a session expires 1 ms before a record at its end is late. Such a record
+// starts a new session, and a regrouped table counts both. A retentionMs above the gap plus the
+// grace period prevents this.
 import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change, Windowed } from '../record.ts'

@@ -1,6 +1,8 @@
 // The processor that implements mapValuesAsync and foreachAsync. Calls for the same key run
 // sequentially. Calls for different keys run concurrently, up to a limit. The task forwards the
 // results in the order of the input records.
+//
+// The results equal those of mapValues, unless one store is used both before and after the call.
 import { binaryString } from '../../../../protocol/records/binary.ts'
 import { requireFunction } from '../arguments.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'

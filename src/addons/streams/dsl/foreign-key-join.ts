@@ -6,6 +6,8 @@
 // An inner join sends no response for some unmatched subscriptions, so a dropped response may have
 // been the only one that deletes the old result. In that case the subscribing task asks again
 // whether the foreign row exists.
+//
+// A dropped response counts as `late`.
 import type { OperatorSupplier } from '../processor.ts'
 import type { Change } from '../record.ts'
 import { packFields, type Serde, Serdes } from '../serdes.ts'

@@ -1,6 +1,8 @@
 // Implements stream-stream joins. Each side stores its records for the length of the join window,
 // and each new record is matched against the other side's store. In left and outer joins, an
 // unmatched record waits in a third store until its window closes.
+//
+// Closed windows are checked after every input record. Kafka Streams checks once per second.
 import { invalid, kindOf, requireSynchronous } from '../arguments.ts'
 import { isMissing } from '../callback-results.ts'
 import type { OperatorContext, OperatorSupplier } from '../processor.ts'

@@ -1,5 +1,13 @@
 // Implements suppress, which buffers the updates of a table and emits the latest update of each key
 // when its window closes or its time limit passes. Time is measured in stream time.
+//
+// As in Kafka Streams:
+// - untilWindowCloses emits two results for a session or sliding window that receives a record in
+//   the last millisecond of its grace period.
+// - A stream that is derived from a table can see that table's latest update through suppress, if
+//   the stream was added to the topology first.
+// Unlike in Kafka Streams, maxBytes limits the size of the keys and values in the buffer's
+// changelog, not an estimate of the memory used.
 import { invalid, kindOf } from '../arguments.ts'
 import { isStreamsError, StreamsError } from '../errors.ts'
 import type { OperatorSupplier } from '../processor.ts'

@@ -1,5 +1,13 @@
 // Connects the processors of tables to the record cache (record-cache.ts). A processor that has a
 // cache puts its updates there instead of forwarding them.
+//
+// Only tables with a store are cached. The exceptions are the input of suppress, both inputs of a
+// primary-key join with a named store, a windowed table that is joined, and any table before such a
+// windowed join or an asynchronous operator.
+// An emitted value is the one that the store's serde reads back. If a new row is deleted before it
+// leaves the cache, only its tombstone is emitted, or nothing with exactly_once_v2. The timestamps
+// of aggregates and table joins can differ from those without a cache. After KTable.groupBy, a
+// group that rows only passed through gets no result instead of a count of 0.
 import type { OperatorContext } from '../processor.ts'
 import type { RowUpdate, TableCache } from '../record-cache.ts'
 import type { Change, Window, Windowed } from '../record.ts'

@@ -1,5 +1,8 @@
 // The interface through which downstream processors look up rows of a table and request its old
 // values. A table needs no store unless something reads from it.
+//
+// If both tables of a join have an update in the record cache, Kafka Streams joins each update with
+// the other table's cached row. Here it is joined with the row that was last emitted.
 import type { OperatorContext } from '../processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder, ValueAndTimestamp } from '../state/state-store.ts'

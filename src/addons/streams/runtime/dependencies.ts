@@ -1,5 +1,9 @@
 // Determines which sub-topologies write the topics that other sub-topologies read. These are the
 // repartition topics, and any topic that the application both writes with `to` and reads.
+//
+// Timestamp order is kept across both kinds of topic: their writers take turns and commit together,
+// and a join waits until the backlog of such an input has reached the time of the other input's
+// next record.
 import type { SubTopology, Topology } from '../topology.ts'
 
 export interface Dependencies {

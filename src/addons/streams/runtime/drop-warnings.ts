@@ -4,6 +4,10 @@
 // That warning appears when the application has caught up, closes, or has been behind for another
 // eight seconds. Only the first record that a task reads from a topic is checked for a timestamp in
 // seconds.
+//
+// An application warns once for each topic or store about late, keyless, skipped or rejected
+// records, and about event times that are too old or seem to be in seconds. It also reports input
+// that was deleted before it was read.
 import { inspect } from 'node:util'
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'

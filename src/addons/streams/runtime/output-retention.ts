@@ -1,6 +1,8 @@
 // Warns if results carry event times that are older than the retention of their output topic.
 //
 // Only the first result of each batch is checked.
+//
+// There is no warning without the DescribeConfigs permission.
 import { timestampRetentionMs } from '../../../client/retention.ts'
 import { describeTime } from '../failure-policy.ts'
 import { remedyFor, type StateWarningsOptions } from './state-warnings.ts'

@@ -2,6 +2,9 @@
 // timestamp, size or validity. Only a result can be left out. Without a changelog record the state
 // would be wrong after a restore, and without a dead letter the input would be lost. Without an
 // update of a regrouped table, its aggregate would later subtract a row that it never added.
+//
+// A dead letter gets the current time after INVALID_TIMESTAMP, or if its timestamp would be more
+// than one hour ahead. An update of a regrouped table can hold a row's old and new value.
 import type { Clock } from '../../../../base/clock.ts'
 import type { Warnings } from '../../../../base/warnings.ts'
 import { errors } from '../../../../protocol/errors.ts'

@@ -2,6 +2,10 @@
 // with each store's position in its changelog. The state outlives its task, so a reopened task or a
 // promoted standby reads only the new changelog records. State with changes that may be missing
 // from the changelog is never saved or reused.
+//
+// With a state directory, an instance uses 32 MB for disk reads and 64 MB for write buffers.
+//
+// Each store partition can always buffer 4 MB, or 8 MB for windows and sessions.
 import { isError } from '../../../../base/built-in-types.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'

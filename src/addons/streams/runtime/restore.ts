@@ -1,4 +1,9 @@
 // Restores stores from their changelogs, and keeps global tables up to date.
+//
+// A store on disk is rebuilt, with a warning, if its changelog was recreated, emptied or truncated,
+// or if it is corrupt at startup. It is also rebuilt if it is more than a day behind, because
+// compaction may have removed tombstones. If its serde uses a schema registry, the startup is
+// slower, because the whole store is scanned for schema IDs.
 import { isError } from '../../../../base/built-in-types.ts'
 import { retry, type RetryOptions } from '../../../../base/retry.ts'
 import type { Codecs } from '../../../../protocol/records/index.ts'

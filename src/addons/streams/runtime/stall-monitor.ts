@@ -3,6 +3,10 @@
 // The runtime only declares what it is waiting for (waits.ts), and its retry loops report nothing.
 // Once a wait has lasted too long, this class asks the cluster for the cause (diagnosis.ts). It
 // warns once for each cause, and again when nothing waits because of it any more.
+//
+// An application can wait for the cluster, a topic, a leader, a rebalance, a restore, a schema
+// registry, an asynchronous call or an open transaction. There is no warning while new partitions
+// and topics wait to be found, for up to metadataMaxAgeMs.
 import type { Alarm, Clock } from '../../../../base/clock.ts'
 import { wasSuspended } from '../../../../base/suspension.ts'
 import type { Warnings } from '../../../../base/warnings.ts'

@@ -2,6 +2,8 @@
 // number that no running instance has locked. It contains a directory for each store partition, and
 // the file `member`. In a store's directory, the file `kind` records which kind of store wrote the
 // changelog.
+//
+// A task that moves to another instance loses its local state after ten minutes.
 import type { DirectoryLock, FileSystem } from '../../../../storage/fs/fs.ts'
 import { join } from '../../../../storage/fs/path.ts'
 import { readFile, removeFile, writeFile } from '../../../../storage/fs/whole-file.ts'

@@ -8,6 +8,8 @@
 // fetch. Once the upstream tasks have caught up, a record waits only for the input that they had at
 // that time, so steady traffic with older timestamps does not block it. A partition that is ahead
 // is paused when two polls of its records are queued, each of at most 1,000 records or about 1 MB.
+//
+// A batch ends when no more input is waiting, when its time is up, or at 4 MB of output.
 import { minOf } from '../../../../base/arrays.ts'
 import type { Clock } from '../../../../base/clock.ts'
 import type { Client, Consumer, RecordBuffer } from '../../../client/index.ts'

@@ -1,5 +1,7 @@
 // The interfaces that all state stores implement. A store keeps serialized entries and writes each
 // change to its changelog topic. After a restart, `restore` replays that topic.
+//
+// A store with a custom `build` function stays in memory, and is restored from its full changelog.
 import {
   type Binary,
   binaryString,

@@ -1,6 +1,8 @@
 // Converts Avro's logical types to and from readable JSON: decimals as exact numbers, dates and
 // times as ISO 8601, and UUIDs with dashes. A value that has no such form is represented by its
 // underlying type.
+//
+// A number in quotes is rejected if it looks like a date or a time, such as "20260131".
 import { dayText, instantText, parseDay, parseInstant, parseTime, timeText } from '../calendar.ts'
 import type { RecordCursor } from '../cursor.ts'
 import type { Datum } from '../datum.ts'

@@ -1,6 +1,8 @@
 // Finds the branch of an Avro union that a JSON value belongs to. A value is written unwrapped if
 // that is unambiguous. Otherwise it is wrapped in an object that names its branch, as in Avro's
 // standard JSON encoding.
+//
+// Among several number types, 5 selects int or long, and 5.0 selects double, or else float.
 import { type Datum, type JsonKind, kindOf, Members } from '../datum.ts'
 import { JsonNumber } from '../json.ts'
 import { decimalOf, timeFormOf } from './logical.ts'

@@ -1,5 +1,8 @@
 // Helpers for the content of a google.protobuf.Any whose type the schema neither defines nor
 // imports.
+//
+// An Any whose type is neither in the schema nor well known is printed as {"@type": "...", "value":
+// "BASE64"}. It cannot be written field by field.
 import { ByteReader } from '../bytes.ts'
 import { RecordCursor } from '../cursor.ts'
 import { datumOf, type Members } from '../datum.ts'

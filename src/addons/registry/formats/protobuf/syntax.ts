@@ -1,5 +1,7 @@
 // Parses a .proto file (proto2, proto3 or editions) into its declarations. Names are kept as
 // written, and link.ts resolves them.
+//
+// The keywords `local` and `export` of edition 2024 are stored but not enforced.
 import { Tokens } from './tokens.ts'
 
 export const MAX_FIELD_NUMBER = 536_870_911

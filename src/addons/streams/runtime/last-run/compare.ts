@@ -12,6 +12,9 @@
 //   topic still has them.
 // - A source topic that was recreated while the job was stopped shows only as stores without
 //   offsets.
+//
+// The comparison is skipped if the cluster cannot serve it within 30 seconds. Unread records of a
+// repartition topic are reported until they are processed or the topic is deleted.
 import { committedOffsetsAndMetadata } from '../../../../client/index.ts'
 import { inputsOf } from '../plan.ts'
 import type { Comparison } from './comparison.ts'
