@@ -1,5 +1,7 @@
 // Tells a wrong advertised.listeners from a broker that is down, and notices if it leads to
 // another cluster.
+//
+// The check cannot be silenced. It skips the kafka-*.sh scripts and brokers before Kafka 2.8.
 import type { Client } from './client.ts'
 import { formatAddress } from './printed-command.ts'
 

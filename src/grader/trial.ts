@@ -1,6 +1,9 @@
 // One check in progress. A scenario uses it to start and kill instances of the learner's program,
 // to intervene in their requests, and to wait for events. Verdicts follow from events alone, and
 // time limits only report a hang.
+//
+// An instance gets no control URL. When it is killed, the broker's clock advances until the
+// instance's session and transaction have expired.
 import { printable } from '../../base/printable.ts'
 import type { ArrivedRequest, Intervention } from '../broker/handlers/dispatch/interceptor.ts'
 import type { Connection } from '../net/connection.ts'

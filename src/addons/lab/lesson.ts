@@ -2,6 +2,8 @@
 //
 // `do:`, `check:`, `ask:` and `answer:` may be capitalized, in bold or in a list. A code block is
 // indented by four spaces, or fenced with three backticks or tildes.
+//
+// `samsa learn` warns about text that only resembles a setting or a line of a step.
 import { isError } from '../../../base/built-in-types.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { findTerm, TERMS } from '../ui/terms.ts'

@@ -1,4 +1,7 @@
 // The targets of a seek, as actions store them and as the page describes them.
+//
+// A seek waits for an assignment and for the end of the current poll. Checks see only the latest
+// seek in each partition.
 import type { Seek } from '../../simulation/clients/seek-result.ts'
 import { leadersLog } from './group-facts.ts'
 import { t } from './language.ts'

@@ -3,6 +3,10 @@
 //
 // A problem that ends between two checks is not logged. If several members of a group hang, the
 // warning is repeated only for another partition or offset.
+//
+// Beyond ten problems of a kind per minute, further ones are only counted. If a warning disappears
+// because a limit dropped its evidence, the terminal prints `No longer tracked`, and a JSON log
+// line has the field `untracked` in place of `resolved`.
 import type { Clock } from '../../../base/clock.ts'
 import { isLogged, type Logger } from '../../../base/logger.ts'
 import {

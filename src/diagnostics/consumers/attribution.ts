@@ -2,6 +2,10 @@
 // to their coordinator on another connection. So an assignment, an offset lookup or a commit is a
 // *claim* on a partition, and the next reader of a matching client takes it. Claims and readers
 // that cannot be told apart share a *pool*, until later requests split it.
+//
+// If groups with one client ID start to read a partition together, their findings name no group
+// until their offsets differ. With more than 32 such groups, the checks that need their fetches are
+// skipped.
 import { mayBeSameClient, type Peer } from './peer.ts'
 import type { Reader } from './reader.ts'
 

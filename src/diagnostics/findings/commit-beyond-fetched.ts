@@ -4,6 +4,8 @@
 // ranges.
 //
 // Commits in a transaction are checked too, but those of admin tools are not.
+//
+// A commit that skips offsets within the partition is not reported.
 import type { TrackedPartition } from '../consumers/partitions.ts'
 import type { Commit } from '../consumers/events.ts'
 import type { Reader } from '../consumers/reader.ts'

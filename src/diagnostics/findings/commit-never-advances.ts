@@ -4,6 +4,8 @@
 // the position of a paused consumer. Any commit of another offset disproves it.
 //
 // The warning needs three such commits, while the consumer fetches at least three records further.
+//
+// Clients that do not resend an unchanged offset, such as Sarama, are not detected.
 import { setRecent } from '../../../base/maps.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import type { Commit } from '../consumers/events.ts'

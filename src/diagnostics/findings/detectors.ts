@@ -1,6 +1,11 @@
 // Detects probable bugs in applications from their requests (docs/reference/findings.md). This file
 // routes the requests; each detector has its own file. All brokers of a cluster must share one
 // instance, because a consumer fetches from one broker and commits on another.
+//
+// The detectors track 10,000 partitions with 50,000 readers, 10,000 group members, 1,000 topic
+// names, 1,000 pairs of a group and a topic, and 200 pairs of a producer connection and a topic.
+// Old entries give way to new ones. Entries of open connections stay, so further ones are not
+// checked.
 import type { Clock } from '../../../base/clock.ts'
 import { awakeClock } from '../../../base/suspension.ts'
 import type { Fetch } from '../../../protocol/api/01-fetch.ts'

@@ -1,4 +1,7 @@
 // The state that all detectors share: the time, the findings so far, and the last disturbance.
+//
+// The checks for stuck-on-record, too-slow and commit-moved-back start over when a test interferes.
+// Findings use real time, so advancing the broker's clock has no other effect.
 import { pickEvicted } from '../../../base/maps.ts'
 import type { Clock } from '../../../base/clock.ts'
 import {

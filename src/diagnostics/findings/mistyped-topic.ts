@@ -2,6 +2,8 @@
 //
 // The fixture's reads and writes count. Those of the console do not, nor do reads by Samsa's
 // commands.
+//
+// Two topics that were both created explicitly are not reported.
 import { pickEvicted, setRecent } from '../../../base/maps.ts'
 import type { Clock } from '../../../base/clock.ts'
 import type { Finding } from '../../telemetry/finding.ts'

@@ -5,6 +5,8 @@
 // An inferred timeout is reported when the consumer contacts its coordinator again. If librdkafka
 // keeps fetching, only its commits stop before it leaves and rejoins. That guess ends when the
 // consumer disconnects, or does not recur within twice the time that it was busy.
+//
+// The guess about librdkafka is reported as a problem, but not as a finding.
 import type { Problem } from '../../telemetry/problem.ts'
 import type { ConsumerListener } from '../consumers/events.ts'
 import type { PendingJoin, Member } from '../consumers/members.ts'

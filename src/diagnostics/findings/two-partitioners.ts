@@ -7,6 +7,8 @@
 // compressed batches above 16 KiB are skipped. When a topic gains partitions, the connections that
 // were already producing to it are no longer sampled. Empty keys, Kafka Streams and topics that
 // gained partitions are exempt from key-in-several-partitions.
+//
+// Recognizing a hash function can take nine sampled keys.
 import { isUtf8 } from 'node:buffer'
 import type { Clock } from '../../../base/clock.ts'
 import { BatchView, Codecs, RecordCursor, recordBytes } from '../../../protocol/records/index.ts'

@@ -1,5 +1,8 @@
 // Copies the files of one node's partitions from its simulated disk into the `files` and `batches`
 // tables. It reads a directory again only after the node has changed something in it.
+//
+// The Disk panel reads the active segment's index from the broker's memory, whereas Apache Kafka
+// maps the .index file.
 import type { BatchView } from '../../../../protocol/records/batch.ts'
 import type { FaultyFileSystem, OperationKind } from '../../../../storage/fs/faulty-fs.ts'
 import type { FileSystem } from '../../../../storage/fs/fs.ts'

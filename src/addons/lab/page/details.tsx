@@ -1,4 +1,6 @@
 // The detail panels for a selected message or record.
+//
+// Drop message breaks the message's connection, because TCP would retransmit a lost packet.
 import { useEffect, useState } from 'preact/hooks'
 import { t, translated } from '../language.ts'
 import type { RecordRow } from '../tables.ts'

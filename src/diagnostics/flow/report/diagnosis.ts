@@ -1,5 +1,8 @@
 // The problems and statuses that the terminal, the commands and the console share. They are built
 // about once a second while clients are active, so this must not count lags, which reads the logs.
+//
+// During a broker fault and for 30 seconds after it, the affected clients are not reported as
+// stalled, stuck, slow or lost.
 import type { Diagnosis, Forgotten, Problem } from '../../../telemetry/problem.ts'
 import { problemsOfNode } from '../../findings/problems.ts'
 import { listIn } from './clients.ts'

@@ -1,4 +1,6 @@
 // Asks the coordinator for the members and offsets of all groups, in one form for all protocols.
+//
+// A topic that only groups beyond the limit of 300 have read counts as unread.
 import { errors } from '../../../../protocol/errors.ts'
 import { assignedTopics, subscribedTopics } from '../../../../protocol/state/subscription.ts'
 import type { GroupExchange, ListedGroup } from '../../../broker/coordinator/group/messages.ts'
