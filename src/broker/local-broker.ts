@@ -1,5 +1,8 @@
 // Starts a broker with the real network, clock and random numbers, and with either the real disk or
 // an in-memory file system.
+//
+// A producer can outlive a broker in memory, so such a broker starts its producer IDs at a random
+// number, except on port 0 or with samsa.profile=kafka.
 import { keepProcessAlive, systemClock } from '../../base/clock.ts'
 import { randomBelow, systemRandom } from '../../base/random.ts'
 import { nodeFileSystem } from '../../storage/fs/node-fs.ts'

@@ -1,5 +1,8 @@
 // The storage of brokers in memory, and its limit. All brokers of a process share one count,
 // because they share its memory. Simulations have their own file systems, which are not counted.
+//
+// The copy that saveState() keeps is not counted. The default limit cannot see a memory limit that
+// only a parent cgroup has, so users must then set samsa.memory.max.bytes.
 import { totalmem } from 'node:os'
 import type { Clock } from '../../base/clock.ts'
 import { size } from '../../base/number-text.ts'

@@ -3,6 +3,10 @@
 // not authorized to get a producer id. Retriable errors are retried until `isFatal`. Each partition
 // has at most one batch in flight, and records that arrive in the meantime form the next batch, so
 // batches grow with the load and stay in order.
+//
+// Before Apache Kafka 4.1, a batch for a deleted topic can reach a new topic of that name. It is
+// resent to the same partition, so that the broker can deduplicate it. A quota's throttle time does
+// not count toward the request timeout, and waits of five seconds or more are reported.
 import { pushAll } from '../../base/arrays.ts'
 import type { Alarm } from '../../base/clock.ts'
 import { append } from '../../base/maps.ts'

@@ -1,5 +1,8 @@
 // Keeps Produce requests small enough for brokers, which close the connection without an error code
 // when a request exceeds socket.request.max.bytes.
+//
+// A request has at most 1 MiB, or one larger batch. After ten such closes in a row, a record above
+// 512 KiB fails with MESSAGE_TOO_LARGE. Other batches are retried with a warning.
 import type { RecordParts } from '../../protocol/wire/part.ts'
 
 /** The default of max.request.size. */

@@ -1,6 +1,8 @@
 // Entries of log.dirs. Commas separate them and Kafka has no escape for one, so a directory whose
 // path contains a comma is written as `file:` followed by the path, with %2C for each comma and
 // %25 for each percent sign.
+//
+// `samsa cluster` writes this form itself. Apache Kafka does not understand it.
 
 const PREFIX = 'file:'
 

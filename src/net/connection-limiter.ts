@@ -3,6 +3,14 @@
 // disconnects, unless the wait queue is full. A client over the limit for its address is rejected.
 // Connections from other nodes do not wait for max.connections. The longest-idle client is
 // disconnected to make room for them.
+//
+// If two per-host limits match the same IP address, Apache Kafka uses the limit that was read last.
+// Samsa prefers a limit for the IP address to a limit for a hostname, and otherwise uses the lowest
+// limit.
+//
+// If a limit on the connection creation rate would delay a connection by more than 30 s, Apache
+// Kafka leaves the connection waiting in the operating system's backlog. Samsa rejects the
+// connection.
 import type { HostLimits, HostNames } from './host-names.ts'
 import type { CloseCause } from './close-cause.ts'
 

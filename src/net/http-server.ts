@@ -1,6 +1,10 @@
 // An HTTP server that limits the number of connections and the time allowed for a request. Node's
 // own limits apply only after listen(), and some of these servers never call it. For example, a
 // console inside a broker receives connections that the broker has accepted.
+//
+// The ports of the console, metrics, control API and lab each allow 1024 connections. A further one
+// replaces the connection that has been idle the longest, or is closed if none is idle. The server
+// waits 30 s for each part of a request, and 5 min for the whole body.
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { Alarm, Clock } from '../../base/clock.ts'

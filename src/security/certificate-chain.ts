@@ -1,4 +1,7 @@
 // Builds certificate chains, and describes them in messages. Only OpenSSL decides what is trusted.
+//
+// If a certificate has the same subject as its CA, and no key identifiers, Apache Kafka accepts the
+// certificate. Samsa rejects it, and names the cause.
 import { X509Certificate } from 'node:crypto'
 import { parsedTime } from '../../base/clock.ts'
 import { nameOf } from './certificate-strength.ts'

@@ -1,6 +1,10 @@
 // Validates new keystores and truststores before they replace the current ones on a running node
 // (KIP-226). Apache Kafka runs trial handshakes. This file compares the certificates instead, so
 // that it can respond synchronously and name the certificate that is wrong.
+//
+// If a new key store contains other entries in addition to the private key, Apache Kafka rejects
+// the store because it treats the extra entries as a change of name. Samsa compares only the
+// private key's certificate with the previous certificate.
 import { X509Certificate } from 'node:crypto'
 import { parsedTime } from '../../base/clock.ts'
 import { defaultCaCertificates } from '../net/tls-context.ts'

@@ -1,5 +1,10 @@
 // Derives the principal from a client certificate: its distinguished name in Java's format (RFC
 // 2253), mapped by ssl.principal.mapping.rules (KIP-371).
+//
+// The rules use Java's regular expressions, without the flags x, U and c, Unicode blocks, \G, \N,
+// \R, \X and unbounded lookbehinds. A client is rejected if matching takes 300,000 steps, or about
+// 200 repetitions of a group. Apache Kafka continues until the match finishes. A client metrics
+// subscription whose match is aborted in this way does not apply to the client.
 import { type Groups, JavaPattern, MatchTooCostly, PatternError } from '../../base/java-pattern.ts'
 import { usageFailure } from '../../base/start-failure.ts'
 import { identifier, parseValue, elementAt, type Value } from './asn1.ts'

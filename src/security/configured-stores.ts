@@ -1,5 +1,8 @@
 // Loads the keystore and truststore from the `ssl.*` configuration keys, which brokers and clients
 // share. Error messages are meant for users and contain no secrets.
+//
+// PEM text in a key can be on one line, or continued with backslashes. A trust store needs no key
+// password.
 import { createHash } from 'node:crypto'
 import { codeOf } from '../../storage/fs/fs-error.ts'
 import type { FileSystem } from '../../storage/fs/fs.ts'

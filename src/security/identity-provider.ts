@@ -1,4 +1,12 @@
 // Reads keys (JWKS) and tokens from the URLs of an OAuth identity provider.
+//
+// If the JWKS URL fails with Kafka's settings, but works with Node's fetch, for example because of
+// its CAs or its proxy, Apache Kafka fails to start. Samsa loads the keys, and logs a warning if a
+// truststore or another TLS option is set.
+//
+// A private CA can be named in the login module's trust store options (its key store options work
+// too), in KAFKA_OPTS as -Djavax.net.ssl.trustStore and -Djavax.net.ssl.trustStorePassword, or in
+// NODE_EXTRA_CA_CERTS.
 import type { Logger } from '../../base/logger.ts'
 import type { WebAccess } from '../net/network.ts'
 import { type CallResponse, callRest, type RestCall } from '../net/rest/call.ts'

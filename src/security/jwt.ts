@@ -1,5 +1,9 @@
 // JSON Web Tokens for OAUTHBEARER: parsing, the claim rules that all tokens share, and unsecured
 // tokens for development (RFC 7515, appendix A.5). signed-jwt.ts validates signed tokens.
+//
+// Unsecured tokens differ from Apache Kafka 4.3.1 in three ways. Samsa rejects a null or boolean
+// subject and trims spaces, whereas Kafka uses the text as the principal. Samsa accepts a numeric
+// scope and "iat": null. It also splits a scope string at spaces, which Kafka reads as one scope.
 import type { Settings } from './identity-provider.ts'
 
 export type Claims = Readonly<Record<string, unknown>>

@@ -1,5 +1,8 @@
 // Finds TLS and SASL settings that Samsa accepts, but Apache Kafka does not. The rules are those of
 // Kafka's DefaultSslEngineFactory and JaasContext. No message contains a secret.
+//
+// Two causes of a failure in Apache Kafka are not checked: the host name in the node's own
+// certificate, and whether Java can read a PKCS12 trust store that keytool did not write.
 import { X509Certificate } from 'node:crypto'
 import type { ListenerValue } from '../config/listener-values.ts'
 import { handshakeError, ownCertificate } from './certificate-change.ts'

@@ -2,6 +2,10 @@
 // state, runs the mechanism's exchange and records the principal. The order of requests matches
 // Apache Kafka's SaslServerAuthenticator. A client can re-authenticate before its session expires
 // (KIP-368).
+//
+// If a client sends an unexpected request larger than 8 KiB in the middle of SASL authentication,
+// Apache Kafka returns ILLEGAL_SASL_STATE and closes the connection. Samsa closes the connection
+// without a response.
 import type { Clock } from '../../base/clock.ts'
 import { printable, startOf } from '../../base/printable.ts'
 import { SaslHandshake } from '../../protocol/api/17-sasl-handshake.ts'

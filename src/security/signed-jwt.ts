@@ -1,5 +1,9 @@
 // Validates signed OAUTHBEARER tokens against the keys of a JWKS. jose verifies the signature and
 // the header; this file selects the keys and checks the claims by Apache Kafka's rules.
+//
+// Unlike Apache Kafka 4.3.1 with jose4j 0.9.6, Samsa accepts an empty or repeated scope, a negative
+// iat, and an aud entry, iss or jti that is not a string, if the expected audience and issuer
+// match.
 import { createPublicKey, type KeyObject } from 'node:crypto'
 import { checkExpiry, type Claims, InvalidToken, parseJwt, textClaim, timeClaim } from './jwt.ts'
 import type { ValidToken } from './jwt.ts'

@@ -1,6 +1,9 @@
 // Reads keystores and truststores in PEM, PKCS12 and JKS format, detected from their content. All
 // are converted to PEM, because Node cannot read JKS, PKCS12 stores without a key, or keytool's
 // legacy encryption schemes.
+//
+// If a key store has several private keys, Apache Kafka chooses a key that suits the peer. Samsa
+// presents the first. A broker logs a warning, and a rejected command names the certificate.
 import { textOf } from '../../base/file-text.ts'
 import { isJks, readJks } from './jks.ts'
 import { readPkcs12 } from './pkcs12.ts'

@@ -1,6 +1,10 @@
 // Gets a client's OAUTHBEARER tokens, either from a token endpoint with the client credentials
 // grant (RFC 6749, section 4.4) or from a file that another program updates. The configuration keys
 // are those of Java's clients.
+//
+// Clients also read sasl.oauthbearer.header.urlencode, and the login module's options clientId,
+// clientSecret, scope and ssl.*. A file: URL is reread at each authentication. Nodes use the same
+// settings between each other, except header.urlencode, with or without the listener's prefix.
 import type { Clock } from '../../base/clock.ts'
 import { LoginRejected, LoginInterrupted } from '../net/session.ts'
 import type { ClientTls } from '../net/tls-network.ts'

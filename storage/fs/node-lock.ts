@@ -9,6 +9,10 @@
 // file, it must take the kernel lock too.
 //
 // On Linux, Samsa detects a running Apache Kafka broker, but Apache Kafka does not detect Samsa.
+//
+// If the lock cannot be tested for a reason other than a denied connection, Samsa warns and opens
+// the directory. On macOS, a socket in a path of over 76 bytes needs permission to write to /tmp.
+// Samsa 0.5.0 and earlier ignore the lock file of a broker in a sandbox.
 import {
   type BigIntStats,
   closeSync,

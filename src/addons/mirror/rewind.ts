@@ -1,5 +1,7 @@
 // Moves local consumer groups back before the mirror replaces the end of a log. They would
 // otherwise skip the source's records at the offsets that they have already passed.
+//
+// Share groups and groups with active members are not moved, and only get a warning.
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'

@@ -2,6 +2,9 @@
 // read-only. Metadata never creates a topic, and Fetch opens no session. Committed offsets are
 // requested from the broker that lists the group, because FindCoordinator would create
 // __consumer_offsets.
+//
+// The mirror sends only ApiVersions, Metadata, DescribeConfigs, ListOffsets, Fetch, ListGroups and
+// OffsetFetch requests to the source.
 import type { Uuid } from '../../../base/uuid.ts'
 import { ListOffsets } from '../../../protocol/api/02-list-offsets.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'

@@ -4,6 +4,10 @@
 //
 // The mirror uses the topic's current delete.retention.ms, or 0 if its user lacks the
 // DescribeConfigs permission.
+//
+// A mirror that may have missed a tombstone warns and copies the partition again. If copying itself
+// takes longer than delete.retention.ms, it only warns. It does not notice a setting that was
+// lowered and raised while it was stopped. The remedy is then a new --data-dir.
 import type { BatchView } from '../../../protocol/records/batch.ts'
 
 /**

@@ -9,6 +9,13 @@
 //   not wait (see `#isReady`). Otherwise it has whatever is available after maxWaitMs.
 // - The response refers to the records without copying them into one buffer. Messages are never
 //   converted to another format.
+//
+// If one of several topics of a waiting Fetch is deleted, Apache Kafka responds at once. Samsa
+// keeps waiting, so the fixture's reset adds no error. Below version 13, the Fetch then reads a
+// recreated topic from the old offset.
+//
+// If a consumer waits at a follower that becomes the leader, Apache Kafka keeps waiting. Samsa
+// responds at once.
 import type { Deadline } from '../../../base/deadlines.ts'
 import { Fetch } from '../../../protocol/api/01-fetch.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -3,6 +3,10 @@
 // share one checkpoint write. The response also waits for every live replica to advance, because
 // otherwise the next leader would serve the records again. Segments below the new offsets are
 // deleted later.
+//
+// If a DeleteRecords request arrives while the replica is slowly being moved to another log
+// directory, Apache Kafka waits for the copy in the new directory, and can time out. Samsa applies
+// the new log start offset to the copy before the copy replaces the original log.
 import type { Deadline } from '../../../base/deadlines.ts'
 import { DeleteRecords } from '../../../protocol/api/21-delete-records.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -1,4 +1,6 @@
 // UpdateRaftVoter: a voter of the metadata quorum reports its current listeners (KIP-853).
+//
+// A voter whose address has changed reports the new address itself when it starts.
 import { UpdateRaftVoter } from '../../../protocol/api/82-update-raft-voter.ts'
 import { errors } from '../../../protocol/errors.ts'
 import type { RequestOf, ResponseDraft } from '../../../protocol/schema/message.ts'

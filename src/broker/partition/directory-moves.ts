@@ -3,6 +3,12 @@
 // reports the new directory to the controller, and the copy replaces the log only after the
 // metadata names that directory. So whichever directory fails, the metadata never names one that
 // holds no data of the partition.
+//
+// The broker pauses for about ten fsyncs at the end of a move. After a restart, the move starts
+// again. If the target fills up or fails, the partition stays in its source directory. If the
+// broker and the target both fail at the end, no records are lost, but a last in-sync replica needs
+// an unclean leader election. If the source directory is missing at a restart, the replica cannot
+// lead, and the log says how to continue. Apache Kafka uses the incomplete copy.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import type { Uuid } from '../../../base/uuid.ts'

@@ -4,6 +4,12 @@
 // after log.cleaner.backoff.ms. A log that fails to compact keeps serving and is retried with
 // exponential backoff. The compaction itself is in storage/cleaner. Apache Kafka's counterpart has
 // the same name.
+//
+// Unlike Apache Kafka's cleaner, this one compacts one log at a time, ignores log.cleaner.threads
+// and merges at most 100 segments into one. A failed compaction is retried after 15 seconds, and
+// the delay doubles up to one hour, whereas Apache Kafka skips the log until a restart. A compacted
+// segment's modification time is that of the compaction and not of the original segment, which
+// affects only records without a timestamp.
 import { assert } from '../../../base/assert.ts'
 import { isError } from '../../../base/built-in-types.ts'
 import type { Clock } from '../../../base/clock.ts'

@@ -1,6 +1,10 @@
 // The log directories of a broker (log.dirs, KIP-112 and KIP-858). Tracks which directory holds or
 // will hold each partition, and which directories have failed. With a single directory there is
 // nothing to look up or track.
+//
+// Replacing a directory's meta.properties under a running broker counts as removing the directory.
+// If only a partition's directory or segment is deleted, writes to it succeed until the broker next
+// opens a file there.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Uuid } from '../../../base/uuid.ts'
 import { META_PROPERTIES } from '../../../storage/directory/identity.ts'

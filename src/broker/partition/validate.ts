@@ -1,6 +1,15 @@
 // Validates one batch before the leader appends it, with Apache Kafka's checks in the same order:
 // the framing, the header, and then each record. Validation changes neither the batch nor the log.
 // Uncompressed records are scanned in place, and compressed records one block at a time.
+//
+// If the records of a compressed batch do not have consecutive offset deltas, and the topic keeps
+// the producer's codec, Apache Kafka returns UNKNOWN_SERVER_ERROR. Samsa renumbers the records in
+// their order.
+//
+// Apache Kafka returns INVALID_RECORD or UNKNOWN_SERVER_ERROR for an lz4 batch with linked blocks,
+// several frames, an empty stored block, a reserved header bit, or a block that ends with fewer
+// than five literals. Samsa decodes and checks all records, but a consumer may fail on the batch,
+// as kcat does on several frames. Only linked blocks cause a warning.
 import { accelerator, SEEN } from '../../../base/accelerator.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {

@@ -3,6 +3,10 @@
 // acknowledge them together, but it gets single records if it asks for an exact limit (KIP-1206).
 // Records that have failed many times are delivered in ever smaller groups, and alone on the last
 // attempt, so that one bad record does not use up the delivery attempts of its neighbours.
+//
+// If a member in record_limit mode acquires part of a batch, that part is the unit of redelivery.
+// Apache Kafka uses the whole batch, both to fill a response and to halve the deliveries of records
+// that keep failing.
 import type { InFlightRecords, DeliveryRange, Run } from './in-flight.ts'
 
 /** The offset range of a record batch in the log. */

@@ -1,6 +1,14 @@
 // Runs one share partition on its leader. It reads the stored state, persists each change, expires
 // record locks, and sends rejected or undeliverable records to the dead letter topic. It does not
 // read the log. `share-partition.ts` decides which state changes are allowed.
+//
+// Until a partition's first record is delivered, share.auto.offset.reset applies again whenever its
+// leader changes or the last consumer disconnects. Resubscribing on the same connection keeps the
+// position.
+//
+// If a start offset is set beyond the end of the log, Samsa delivers the records that arrive after
+// the next fetch, and reports the set offset until the group passes it. Apache Kafka delivers
+// nothing below it.
 import type { Clock } from '../../../base/clock.ts'
 import type { Deadline, Deadlines } from '../../../base/deadlines.ts'
 import { errors } from '../../../protocol/errors.ts'

@@ -2,6 +2,16 @@
 // which member has acquired each record and until when, how often the record was delivered, and
 // whether it is acknowledged or archived. It has no I/O and no clock. The caller
 // (`share-leader.ts`) persists each StateChange and reports the result.
+//
+// Samsa persists three changes that Apache Kafka 4.3 can lose at a leader change. If writing a
+// record that was archived after its lock expired fails, Samsa retries every second. If the
+// acknowledgement of a final delivery is rejected after the lock has expired, Samsa also sends the
+// record to the dead letter topic. If the group skips an aborted transaction at the end of the log,
+// Apache Kafka's lag still includes its records.
+//
+// If DeleteRecords removes acquired records, Samsa advances the start offset and ignores
+// acknowledgements below it. Apache Kafka can keep the start offset at the new log start after
+// later records are acknowledged, and returns INVALID_RECORD_STATE if those are acknowledged again.
 import { assert } from '../../../base/assert.ts'
 import { errors } from '../../../protocol/errors.ts'
 import {

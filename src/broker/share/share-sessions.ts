@@ -1,6 +1,10 @@
 // A share session remembers which partitions a share group member fetches from this broker, so that
 // the member only has to list them once (KIP-932). A session ends when its connection closes, and
 // the member's acquired records are then released.
+//
+// When a member closes its session, another member's next fetch can already get the released
+// records. Apache Kafka responds before the release is stored, so it can deliver newer records
+// first.
 import type { Uuid } from '../../../base/uuid.ts'
 import { errors } from '../../../protocol/errors.ts'
 

@@ -1,6 +1,9 @@
 // Runs one Samsa node of `samsa cluster` as a child process, with a log file and a pid file. A
 // killed launcher leaves paused nodes behind, and the next launcher uses the pid files to stop
 // them.
+//
+// On macOS, users must delete node*.pid in a copy of a running cluster's directory. A start in the
+// copy could otherwise stop the original nodes.
 import { spawn } from 'node:child_process'
 import { closeSync, existsSync, fstatSync, openSync, readSync, realpathSync } from 'node:fs'
 import path from 'node:path'

@@ -1,5 +1,8 @@
 // Carries the listener of `samsa start --secure` over to the nodes of a cluster, with its port,
 // certificate and password, so that its clients need no change.
+//
+// Each node that is added later gets a secure listener on all interfaces, at its client port plus
+// 200. A cluster does not renew the certificate when the machine's addresses change.
 import path from 'node:path'
 import type { FileSystem } from '../../../storage/fs/fs.ts'
 import { join } from '../../../storage/fs/path.ts'

@@ -1,4 +1,8 @@
 // Checks that the replaced services can start, before Compose removes their old containers.
+//
+// Problems that a script could still correct, and programs that the image lacks, cause warnings. A
+// health check that needs such a program or ZooKeeper, or calls curl on a broker, is replaced by
+// the image's own.
 import { wrapText } from '../../../base/wrap.ts'
 import { configuredVoters } from '../../broker/lifecycle/cluster.ts'
 import type { BrokerConfig } from '../../config/load.ts'

@@ -2,6 +2,8 @@
 //
 // If only a mounted file or a script secures all listeners, the console is still published, and the
 // broker logs why it is disabled.
+//
+// The port is from 21000 to 26098, and depends on the project's name.
 import { createHash } from 'node:crypto'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { SECURITY_PROTOCOLS } from '../../config/listeners.ts'

@@ -1,4 +1,10 @@
 // Sets the configuration that the old Kafka image implied: its release, defaults and listeners.
+//
+// The override also removes `platform`, and a `user` name other than root. A registry or REST proxy
+// that knows only ZooKeeper gets the brokers' addresses. KAFKA_ADVERTISED_HOST_NAME and
+// KAFKA_ADVERTISED_PORT become a listener for every image but Redpanda's. An invalid
+// KAFKA_CREATE_TOPICS is emptied for the images that ignore it. families.ts has each image's
+// defaults.
 import { topicsInEnvironment } from '../../addons/seed/topic-option.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { findImage, likeOf } from '../../docker-api/images.ts'

@@ -1,4 +1,7 @@
 // Finds the old broker's data, and warns if it can be lost or changed.
+//
+// The check does not follow volumes_from. If a command sets both log.dirs and metadata.log.dir,
+// only the last is checked.
 import path from 'node:path'
 import {
   expandedCommandLineOf,

@@ -1,4 +1,8 @@
 // Generates the folder's bin/. Every script calls bin/samsa, which loads this installation.
+//
+// The .bat stop scripts take no options, and end all of the folder's brokers or ZooKeeper
+// replacements without a clean shutdown. connect-*.sh and zookeeper-shell.sh only print an
+// alternative and exit with 127, unless the user has put the real scripts there.
 import path from 'node:path'
 import { LAYOUT_VARIABLE } from '../../config/kafka-layout.ts'
 import { TOOLS } from '../kafka-tools/tools.ts'

@@ -1,6 +1,10 @@
 // Implements kafka-console-consumer, which prints records as lines. Like Apache Kafka's tool, it
 // joins a consumer group, and generates a group id if none is given. With --partition it reads
 // without a group.
+//
+// Unlike Apache Kafka's, it keeps the deprecation warnings for --consumer.config and
+// --consumer-property out of the record output, and prints a null key or value as null.literal with
+// every deserializer.
 import type { ConsumedRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { printUntrusted } from '../shared/untrusted-output.ts'

@@ -1,5 +1,8 @@
 // Implements kafka-console-producer, which sends each line of standard input as a record. Its
 // options match Apache Kafka's tool.
+//
+// After SIGTERM, the producer waits at most two seconds for acknowledgements. A second signal ends
+// it at once. Unlike Apache Kafka's, it sends bytes that are not valid UTF-8 unchanged.
 import { COMPRESSION_TYPES, type CompressionType } from '../../../protocol/records/index.ts'
 import { Producer, type ProducerRecord } from '../../client/index.ts'
 import { deliver, type ProduceResult } from '../../client/produce.ts'

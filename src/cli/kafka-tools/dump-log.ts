@@ -1,5 +1,10 @@
 // Implements kafka-dump-log, which prints the files that `samsa log dump` reads in the format of
 // Apache Kafka's DumpLogSegments.
+//
+// Unlike Apache Kafka's tool, this one prints problems after each file, and reports damaged indexes
+// and snapshots in other words. --index-sanity-check compares every entry with the segment. The
+// records of a batch with a wrong checksum are not printed, and messages from before Kafka 0.11
+// count as invalid bytes.
 import { resolve } from 'node:path'
 import { type BatchView, COMPRESSION_TYPES } from '../../../protocol/records/batch.ts'
 import { Codecs } from '../../../protocol/records/compression/codecs.ts'

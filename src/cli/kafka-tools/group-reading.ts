@@ -1,5 +1,8 @@
 // Consumes records for the console consumer and the consumer performance test, configured by the
 // Java consumer's properties.
+//
+// In a group, the console consumer and kafka-consumer-perf-test.sh commit all assigned partitions
+// at startup, every three seconds and on exit, and reconnect after a broker's restart.
 import { randomUuid } from '../../../base/uuid.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import type { GroupMemberOptions } from '../../client/group-member.ts'

@@ -1,6 +1,10 @@
 // Parses a line of kafka-console-producer input into a record, like Apache Kafka's
 // LineMessageReader. A line consists of headers, key and value, with separators between them. Keys
 // and values are passed on as raw bytes.
+//
+// headers.separator is a Java regular expression, as in Apache Kafka. Samsa treats it as literal
+// text if it is a single character such as |, is not a valid expression, or matches the empty
+// string.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
 import type { OutgoingRecord } from '../../client/index.ts'
 import { ToolError } from './options.ts'

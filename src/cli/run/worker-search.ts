@@ -1,5 +1,9 @@
 // Limits the time for which `samsa run` holds a connection while lsof looks for its test worker,
 // and reports each problem once. One instance serves all rounds of a run.
+//
+// The limit is 4 seconds at first, and then 15. Shared workers are reported without failing
+// --strict. lsof and ps are taken from /usr/sbin and /bin. Other commands and the fixture do not
+// report a failed search.
 import type { Connection, Program, Programs } from '../../platform/programs.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'

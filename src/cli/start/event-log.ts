@@ -1,4 +1,7 @@
 // Prints the broker's events to the log of `samsa start`, and limits repeats.
+//
+// A node prints no events for the changes that it replays from its logs. Group events do not wait
+// for replication, so a new coordinator can report a member's removal again.
 import { isLogged } from '../../../base/logger.ts'
 import { isInternalTopic } from '../../broker/handlers/metadata/internal-topics.ts'
 import type { BrokerEvent } from '../../telemetry/broker-event.ts'

@@ -2,6 +2,15 @@
 // Kafka, the broker rejects changes to other brokers' configuration, and keystores or truststores
 // that it cannot use. It changes its own logger and forwards the remaining resources to the
 // controller. The response lists all results in request order.
+//
+// Samsa returns INVALID_REQUEST, and Apache Kafka success, if a request sets a store to its current
+// path although the file is invalid, gives a controller listener a trust store that rejects its own
+// certificate, or sends a controller an invalid store for itself.
+//
+// An unauthorized client with an invalid store gets CLUSTER_AUTHORIZATION_FAILED instead of Apache
+// Kafka's INVALID_REQUEST, because a broker validates the file first only if it has no authorizer.
+// If such a broker is not the active controller and the request has other resources too, its
+// INVALID_REQUEST lacks the explanation that Apache Kafka gives.
 import { errors } from '../../../../protocol/errors.ts'
 import { validateBrokerConfigs } from '../../../config/dynamic.ts'
 import { brokerKey, withoutListenerPrefix } from '../../../config/keys/index.ts'

@@ -8,6 +8,14 @@
 // because only the controller knows an ACL as soon as CreateAcls completes. This file checks
 // permissions on the cluster. Permissions on individual resources are checked in
 // `src/broker/controller/`.
+//
+// The active controller checks changes to topics, configurations, ACLs, users, quotas and voters
+// against the client's principal, also if it creates a topic automatically or for a streams group.
+// Only dead letter topics and the coordinators' topics, such as __consumer_offsets, are created
+// with the broker's permissions.
+//
+// A standby controller that receives an administrative change directly closes the connection.
+// Apache Kafka returns NOT_CONTROLLER.
 import { CreateTopics } from '../../../../protocol/api/19-create-topics.ts'
 import { METADATA_TOPIC } from '../../../../protocol/codes.ts'
 import { errors } from '../../../../protocol/errors.ts'

@@ -1,5 +1,9 @@
 // Limits the API versions and features on client listeners to those of a default broker of an
 // Apache Kafka release (samsa.like). The stored feature levels do not change.
+//
+// A request for a newer API or version closes the connection. A newer ApiVersions request gets
+// UNSUPPORTED_VERSION instead, as does an API that the release advertises but disables, such as
+// ConsumerGroupHeartbeat in 3.7 to 3.9.
 import { isRemovedVersion } from '../../../../protocol/removed-versions.ts'
 import type { Api } from '../../../../protocol/schema/message.ts'
 import type { KafkaRelease } from '../../../config/kafka-releases.ts'

@@ -3,6 +3,9 @@
 // this node's address is the one that the client connected to, or localhost for a client on the
 // container's host (samsa.container.host). In a container, a dynamic value of advertised.listeners
 // overrides this node's address.
+//
+// If the cluster has no live broker, Apache Kafka lists no brokers in Metadata and DescribeCluster.
+// Samsa lists the responding node.
 import { alteredAddress } from '../../../config/altered-address.ts'
 import type { EndpointImage } from '../../controller/image.ts'
 import { javaAddress } from '../../../net/java-address.ts'

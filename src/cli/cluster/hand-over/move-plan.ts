@@ -1,5 +1,8 @@
 // `samsa cluster hand-over --plan` writes the files for migrating a running cluster to other
 // machines. It does not change the cluster.
+//
+// The new nodes have IDs from 101. One, three or five of them become voters, with controller ports
+// at their client port plus 100. Partitions move in steps of at most 50 partitions or 1 GB.
 import path from 'node:path'
 import { posixWord } from '../../../../base/shell-words.ts'
 import { readMetaProperties } from '../../../../storage/directory/identity.ts'

@@ -2,6 +2,9 @@
 // member id and starts a rebalance if necessary. The checks run in the same order as in Apache
 // Kafka. See KIP-345 (static members), KIP-394 (member id required, v4) and KIP-814 (skip
 // assignment, v9).
+//
+// If a member joins while its previous JoinGroup is waiting, the previous request gets
+// REBALANCE_IN_PROGRESS. Apache Kafka never responds to it.
 import { randomUUID } from './member-id.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { NEW_MEMBER_JOIN_TIMEOUT_MS } from '../limits.ts'

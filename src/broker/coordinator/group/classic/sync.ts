@@ -1,6 +1,9 @@
 // Handles SyncGroup for a classic group (API 14, versions 0-5). The leader sends the assignment,
 // and each member receives its own part. The generation is written to the log when the leader's
 // request arrives. See KIP-559 (v5).
+//
+// If a member is removed while its SyncGroup is waiting, the request gets UNKNOWN_MEMBER_ID. Apache
+// Kafka never responds to it.
 import { assert } from '../../../../../base/assert.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, SyncGroupRequest, SyncGroupResponse, Token } from '../messages.ts'

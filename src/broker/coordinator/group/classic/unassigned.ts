@@ -2,6 +2,9 @@
 // a cooperative rebalance does this on purpose (KIP-429) and relies on the previous owner to
 // rejoin. If that member is replaced instead, the coordinator has to start the next rebalance
 // itself.
+//
+// Apache Kafka leaves such partitions unconsumed until another member joins or leaves. Samsa does
+// not rebalance either if the assignor stores custom user data in the assignments.
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'
 import { assignmentIn } from '../consumer/embedded-protocol.ts'
 import type { ClusterView } from '../cluster-view.ts'

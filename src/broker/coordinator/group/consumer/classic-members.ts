@@ -1,6 +1,10 @@
 // Serves members that use the classic protocol inside a consumer group, during a migration between
 // the two protocols. The broker acts as their group leader, and a member's epoch serves as its
 // generation. A member that must revoke partitions, or can receive new ones, is told to rejoin.
+//
+// If partitions are added to a topic and the next heartbeat is a classic member's, Samsa computes
+// the assignment and returns REBALANCE_IN_PROGRESS. Apache Kafka returns no error until a join or a
+// consumer protocol heartbeat computes the assignment.
 import { randomUuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'

@@ -5,6 +5,13 @@
 // them knows that it is the leader, which has to watch the topic metadata. The record names no
 // leader, so that the next coordinator can see that the rebalance is still due. Apache Kafka reads
 // this record like any other.
+//
+// Apache Kafka can leave partitions unconsumed until another member joins or leaves in three cases,
+// in which Samsa rebalances. First, the last member with the consumer protocol leaves, and the
+// coordinator restarts or moves before the classic members have rebalanced. Second, with
+// group.consumer.migration.policy=upgrade, only classic members remain, and then a member leaves or
+// partitions are added. Third, the last member with the consumer protocol is static, and rejoins
+// with the classic protocol.
 import { addMember, createGroup, restoreGroup, selectProtocol } from '../classic/classic-group.ts'
 import { prepareRebalance } from '../classic/rebalance.ts'
 import { renewSession } from '../classic/session.ts'

@@ -1,6 +1,9 @@
 // Upgrades a classic group to a consumer group when a member joins with the consumer protocol. The
 // existing members keep their partitions and continue to use the classic protocol (see
 // classic-members.ts) until they restart.
+//
+// If a group is upgraded during a rebalance, a static member that replaces its previous instance
+// ends the rebalance early in Apache Kafka. Samsa continues the rebalance.
 import type { Uuid } from '../../../../../base/uuid.ts'
 import { errors } from '../../../../../protocol/errors.ts'
 import { MalformedFrame } from '../../../../../protocol/wire/reader.ts'

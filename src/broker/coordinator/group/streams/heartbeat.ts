@@ -1,6 +1,10 @@
 // Handles StreamsGroupHeartbeat (API 88, versions 0-1). A member uses it to join with its topology,
 // to report its tasks and to receive its assignment. The steps run in the same order as in Apache
 // Kafka 4.4. See KIP-1071 and KIP-1331.
+//
+// If a member reports other tasks than it was assigned, Samsa sends its current tasks again, even
+// while a new assignment is pending, as after a change of streams.num.standby.replicas. Apache
+// Kafka sends only the new assignment.
 import { errors } from '../../../../../protocol/errors.ts'
 import type { Caller, StreamsHeartbeatResult, StreamsHeartbeatRequest } from '../messages.ts'
 import { runOrRollBack } from '../modern/attempt.ts'
