@@ -1,5 +1,8 @@
 // Loads the chunks of the command line or the test fixture as they are required, with the code that
 // V8 compiled in earlier runs, and saves the compiled code for the next run (docs/decisions/0006).
+//
+// The fixture does not use the cache in Jest, in Vitest's vmThreads and vmForks pools, in a bundle,
+// or on Bun and Deno.
 'use strict'
 const {
   accessSync,

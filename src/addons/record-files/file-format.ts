@@ -1,4 +1,6 @@
 // Detects the encoding of a record file, and whether it is JSON Lines, a JSON array or CSV.
+//
+// The name in keyField or timestampField is case-sensitive only if several fields match it.
 import { type CsvHead, csvHeadIn } from './csv.ts'
 import { ImportFormatError } from './fields.ts'
 

@@ -1,4 +1,6 @@
 // Handles the header rows in the middle of CSV files that were concatenated.
+//
+// A repeated header is skipped, and may change the order of the columns.
 import type { Cell, Row } from './csv-rows.ts'
 import { listOfNames, type Warn, warningOnce } from './entry.ts'
 import { formatErrorAt, ImportFormatError } from './fields.ts'

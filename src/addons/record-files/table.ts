@@ -1,4 +1,8 @@
 // Reads a CSV or TSV table in which each row becomes a JSON object.
+//
+// An unnamed column is called column1, column2 and so on, by its position. Empty rows are skipped,
+// and a row with too few cells is rejected. Numbers keep their digits. Unless the header line is
+// given, a title above the header is skipped with a warning.
 import { type Cell, CsvRows, isEmptyCell, trimmedCell } from './csv-rows.ts'
 import {
   type Entry,

@@ -1,4 +1,6 @@
 // Creates the users and ACLs of a seed.
+//
+// An existing user keeps its passwords, but a missing SCRAM mechanism gets the seed's password.
 import type { Logger } from '../../../base/logger.ts'
 import { printable } from '../../../base/printable.ts'
 import type { Random } from '../../../base/random.ts'

@@ -1,4 +1,7 @@
 // Formats exported records as JSON Lines, with the fields of `samsa consume --json`.
+//
+// A record with a schema is written as encoded data if JSON would lose a part of it. A schema ID in
+// a header moves to the start of the key or value.
 import type { ConsumedRecord } from '../../client/consume.ts'
 import { type DecodedField, formatRecordJson } from '../../client/record-json.ts'
 import { SCHEMA_HEADERS, schemaHeader, schemaKeyOf } from '../registry/serde/wire.ts'

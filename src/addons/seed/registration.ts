@@ -1,4 +1,6 @@
 // Registers the schemas of a seed with a registry.
+//
+// A schema that equals an earlier version of its subject does not become the latest version again.
 import { isError } from '../../../base/built-in-types.ts'
 import type { Logger } from '../../../base/logger.ts'
 import { StartFailure } from '../../../base/start-failure.ts'

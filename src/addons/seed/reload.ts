@@ -1,4 +1,6 @@
 // Replaces the existing topics of a seed.
+//
+// Nothing is deleted until a check has shown that the cluster accepts the new topics.
 import { Backoff } from '../../../base/retry.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
 import { OPERATIONS } from '../../../protocol/acls.ts'

@@ -1,4 +1,5 @@
 // Parses the topics that are declared with --topic or in KAFKA_CREATE_TOPICS.
+// If a seed declares the same topic, the seed's declaration applies.
 import type { SeedTopic } from './seed.ts'
 import { invalidTopicName } from '../../broker/controller/topic-name.ts'
 import type { Environment } from '../../config/environment.ts'

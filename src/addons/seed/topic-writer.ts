@@ -7,6 +7,9 @@
 // 3. The producer ID is derived from the topic ID and the fingerprint, and a record's sequence
 //    number is its index in the partition. The broker therefore drops a batch that is retried or
 //    that two nodes both send, and the seed's records can be distinguished from all others.
+//
+// Interrupted seeding may be unable to resume if the seed has changed, or if other clients wrote
+// records that were then deleted. The remaining records are then skipped with a warning.
 import { createHash } from 'node:crypto'
 import type { Logger } from '../../../base/logger.ts'
 import { errors } from '../../../protocol/errors.ts'

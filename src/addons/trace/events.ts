@@ -5,8 +5,9 @@ import { startOf } from '../../../base/printable.ts'
 /** A trace keeps its latest events, up to this number and up to MAX_TRACE_BYTES. */
 export const MAX_EVENTS = 100_000
 export const MAX_TRACE_BYTES = 32 * 1024 * 1024
-/** Applies to each key, value and header value. */
+/** Applies to each key, value and header value. Truncated data is not decoded with a schema. */
 export const MAX_PAYLOAD_BYTES = 16 * 1024
+/** A trace omits a record's further headers. */
 export const MAX_HEADERS = 32
 export const MAX_TEXT_LENGTH = 4000
 

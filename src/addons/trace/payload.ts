@@ -8,6 +8,7 @@ import { truncateText, MAX_PAYLOAD_BYTES, type Payload } from './events.ts'
 // oxlint-disable-next-line no-control-regex
 const CONTROL_CHARACTER = /[\u0000-\u0008\u000E-\u001F]/
 const PLAIN_ASCII = /^[ -~]*$/
+/** Binary data is shown up to this length. */
 const MAX_HEX_BYTES = 1024
 
 export function shownPayload(payload: Payload | null): ShownPayload | null {

@@ -1,5 +1,8 @@
 // `samsa embed` runs an in-memory broker as the child process of a test in any language. The parent
 // holds the child's standard input, which the operating system closes even if the parent is killed.
+//
+// The printed line also has schemaRegistryUrl and mqttUrl if the registry and the MQTT port are
+// enabled.
 import { Clusters } from '../../testing/control-port/clusters.ts'
 import { openControlPort } from '../../testing/control-port/control-port.ts'
 import { startOnGivenPort } from '../../testing/setup/start-brokers.ts'

@@ -1,5 +1,8 @@
 // `samsa run -- COMMAND` runs a command with an in-memory broker that lives as long as the command.
 // With --chaos, it runs the command again for each hazard.
+//
+// On SIGTERM, it ends the command and its leftover processes, except daemons that have their own
+// session.
 import process from 'node:process'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { PasswordMask } from '../../testing/trace/password-mask.ts'

@@ -1,5 +1,7 @@
 // Keeps the command's requests to the schema registry and the control port away from an HTTP proxy,
 // which could not reach this machine's loopback address.
+//
+// If a proxy variable is set, NO_PROXY and no_proxy are extended with localhost,127.0.0.1.
 import type { Environment } from '../../config/environment.ts'
 
 const LOOPBACK = ['localhost', '127.0.0.1']

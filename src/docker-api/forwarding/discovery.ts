@@ -1,4 +1,7 @@
 // Finds the user's Docker or Podman in the places where the Testcontainers libraries look for it.
+//
+// The order is DOCKER_HOST, docker.host in ~/.testcontainers.properties, the Docker context, and
+// the usual socket paths.
 import { createHash } from 'node:crypto'
 import path from 'node:path'
 import type { Clock } from '../../../base/clock.ts'

@@ -1,5 +1,7 @@
 // A real container that holds a served container's place in the engine's networks. It passes
 // connections over its standard streams, so it needs no published port, mount or route to the host.
+//
+// A relay carries at most 512 connections (see tunnel.ts).
 import type { Clock } from '../../../base/clock.ts'
 import { RestError } from '../../net/rest/exchange.ts'
 import type { Container, NetworkPresence } from '../container.ts'

@@ -1,6 +1,9 @@
 // The control port, which offers TestKafka over HTTP to tests in any language. It rejects requests
 // from web pages: a page in a local browser can send requests to localhost, but its headers reveal
 // its origin.
+//
+// A TCP half-close counts as a disconnect, so it cancels a /wait or ?follow=true request. A request
+// body has the nesting limit of json-nesting.ts.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
 import { isError, tagOf } from '../../../base/built-in-types.ts'

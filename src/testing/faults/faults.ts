@@ -44,6 +44,10 @@ export interface FaultRule {
   readonly api: ApiName
   readonly topic?: string
   readonly partition?: number
+  /**
+   * A Fetch request names no group, so this also matches another group's consumer that has the same
+   * client ID and reads the same partition.
+   */
   readonly group?: string
   readonly clientId?: string
   /** Affects only the nth matching request, counted from 1. */

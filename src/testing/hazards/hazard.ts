@@ -64,7 +64,8 @@ export interface HazardRule extends HazardOptions {
  * - gaps, tombstones and duplicates: `'delivered'`. For gaps also `'shifted'`, if a client looks up
  *   an end offset that includes a marker.
  * - failed-send: `'undecided'`, then `'resent'`, `'dead-lettered'`, `'stopped'` or `'lost'`.
- * - malformed: `'not-committed'`, then `'got-past'`, or `'undecided'` if commits cannot tell.
+ * - malformed: `'not-committed'`, then `'got-past'` once the next record is committed. In between,
+ *   or without a group, it is `'undecided'`, because commits cannot tell.
  */
 export type HazardOutcome =
   | 'never-came-back'

@@ -2,6 +2,8 @@
 // each group and topic gets a trial in every test. A test often ends before its record comes back,
 // and the next test's input then arrives together with that record. The schedule therefore goes by
 // the time at which each batch was written.
+//
+// On an overloaded machine, the schedule can miss a test of Jest, Vitest or Go.
 import { type HazardContext, MAX_TRACKED } from './behavior.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'

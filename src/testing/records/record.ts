@@ -1,4 +1,6 @@
 // The records that tests read and produce, with keys and values as strings or as bytes.
+//
+// `produce` sends an ArrayBuffer as bytes, a Map as a JSON object and a Set as a JSON array.
 import { isMap, tagOf } from '../../../base/built-in-types.ts'
 import { parseExact } from '../../../base/exact-json.ts'
 import type { ConsumedRecord } from '../../client/consume.ts'

@@ -40,6 +40,10 @@ export async function untilFetched({ instruments }: StartedCluster, client: Clie
   await until(haveFetched, { timeoutMs: FETCH_TIMEOUT_MS })
 }
 
+/**
+ * Saved records get consecutive offsets, and the metadata of commits is not saved. Share groups
+ * receive the saved records again after each reset.
+ */
 export async function saveState(started: StartedCluster, client: Client): Promise<SavedState> {
   const open = (await listTransactions(client, 'open')).find(
     (one) => one.transactionState === 'Ongoing',

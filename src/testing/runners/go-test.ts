@@ -1,6 +1,9 @@
 // The probe for `go test`: a wrapper around each test binary, set with -exec in GOFLAGS. Only verbose
 // output shows when a test starts. If the user has not asked for it, the wrapper turns it on and
 // converts it back to the quiet form. -json in GOFLAGS would also change `go list` and `go env`.
+//
+// As a result, testing.Verbose() is true in the tests. -count=1 in GOFLAGS turns off the test
+// cache.
 import path from 'node:path'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { type Launch, unlessFileError } from './launch.ts'

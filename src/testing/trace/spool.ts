@@ -13,6 +13,7 @@ import type { TraceRecorder } from './recorder.ts'
 
 /** A killed process loses the events since the last write. */
 const WRITE_INTERVAL_MS = 250
+/** The limit on the events that `samsa run --trace` keeps for each cluster and round. */
 export const MAX_SPOOL_BYTES = 256 * 1024 * 1024
 
 export interface SpoolLine {

@@ -1,5 +1,7 @@
 // Timeouts and polling for the fixture's waits. A wait keeps the process alive, because its test is
 // still running.
+//
+// A wait continues while the fixture's only broker is stopped.
 import { keepAliveAlarm } from '../../../base/clock.ts'
 
 /**

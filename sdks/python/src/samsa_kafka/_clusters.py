@@ -33,7 +33,8 @@ MAX_FAILURE_LENGTH = 4000
 MAX_COUNTERS = 1000
 
 # Holds the URL of a control port while a fixture uses its first cluster. Child processes inherit
-# it, so that their start_kafka does not reset that cluster.
+# it, so that their start_kafka does not reset that cluster, but gets an additional one. A child
+# that runs pytest does reset it.
 FIRST_IN_USE = "SAMSA_FIRST_CLUSTER_IN_USE"
 
 

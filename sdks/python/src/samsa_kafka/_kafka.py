@@ -353,7 +353,8 @@ class Kafka:
     def save_state(self) -> None:
         """Saves the topics, records, offsets, schemas, users, ACLs, quotas and configuration.
 
-        Every reset returns to them, until this fixture stops or its pytest scope ends.
+        Every reset returns to them, until this fixture stops or its pytest scope ends. The users,
+        ACLs and configuration stay after that, unless an older saved state replaces them.
         """
         self._lease.save_state()
 

@@ -1,4 +1,8 @@
 // Generates values of an Avro type, in the JSON form that the Avro encoder reads.
+//
+// A schema that is a list of types generates any of the types that no later type contains. The
+// time, decimal, UUID, enum, JSON and XML types of Kafka Connect and Debezium get values of their
+// type.
 import { avroDecoder } from '../formats/avro/decoder.ts'
 import { avroEncoder } from '../formats/avro/encoder.ts'
 import {

@@ -1,4 +1,6 @@
 // Applies the hints that Kafka Connect Datagen reads from the `arg.properties` of an Avro type.
+//
+// An `iteration` advances once per record. One notice lists the hints that are not supported.
 import { JavaPattern } from '../../../../base/java-pattern.ts'
 import { PatternError } from '../../../../base/java-pattern-syntax.ts'
 import { avroEncoder } from '../formats/avro/encoder.ts'

@@ -10,6 +10,7 @@ const USUAL_VALUES = 300
 /** The most values that are tried for one optional field, and for all of them. */
 const MAX_VALUES_PER_OPTION = 2000
 const MAX_OPTIONAL_VALUES = 10_000
+/** The most values that a schema may require in one record, which is about 1 MB of text. */
 const MAX_VALUES = 50_000
 const MAX_DEPTH = 48
 /** Long strings and bytes count as one value per this many characters. */

@@ -1,4 +1,8 @@
 // Infers from a field's name what kind of value is plausible. The schema always takes precedence.
+//
+// A `name` suits its record, such as a customer or a product. Inside an array or a map, a field
+// named `key` gets a word instead of an ID. An integer ID increases with each record, but if a JSON
+// Schema rejects that integer, the ID is random and can repeat.
 
 /** The words that are recognized before "id" or "time" in a name without a separator. */
 const ENTITIES = 'user|order|item|customer|product|session|event|account|device|region|page|store'

@@ -1,5 +1,8 @@
 // Generates records from Avro, Protobuf and JSON schemas, for `samsa produce`, seeds and the
 // console. A record depends only on the options, its index and its time.
+//
+// `samsa produce` stops if a required field cannot be generated or if the broker rejects a record.
+// The records that it has already sent stay in the topic.
 import { quoted } from '../formats/errors.ts'
 import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'

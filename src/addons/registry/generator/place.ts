@@ -1,4 +1,9 @@
 // The position of a value in a generated record, and the values that the user has fixed there.
+//
+// A path has no array indexes, and cannot continue inside a Protobuf Struct, Any or Timestamp. All
+// paths must name a Protobuf field the same way: by its declared name or by its JSON name. An
+// unknown name is an error, except in a JSON Schema object that has conditions or declares no
+// properties, which accepts any valid name.
 import { InvalidRecord, quoted, truncateText } from '../formats/errors.ts'
 import type { Json } from '../formats/json.ts'
 import { type Hint, hintOf, nameHintOf } from './hints.ts'

@@ -1,4 +1,6 @@
 // Finds the entries of the accepted file that no longer apply.
+//
+// Samsa lists these entries, but never removes them.
 import type { ProbedResult } from '../with-probes.ts'
 import type { AcceptedEntry } from './accepted-file.ts'
 import type { PlannedRound } from './chaos-options.ts'

@@ -59,7 +59,10 @@ export interface Baseline {
 
 /** Shells report a process that a signal has killed with this code plus the signal's number. */
 export const EXIT_SIGNAL = 128
-/** Runners and build tools exit with 1 after a failed test, and make exits with 2. */
+/**
+ * Runners and build tools exit with 1 after a failed test, and make exits with 2. A higher exit
+ * code that nothing explains cannot be accepted.
+ */
 const MAX_EXIT_OF_FAILED_TESTS = 2
 
 const CONTINUE_AFTER_FAILURES =

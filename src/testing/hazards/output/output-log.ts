@@ -32,6 +32,7 @@ export interface TopicOutput {
   readonly records: Readonly<Record<string, Readonly<RecordCount>>> | null
 }
 
+/** Output warnings do not compare the topics and records beyond these limits. */
 export const MAX_TOPICS = 1000
 export const MAX_DISTINCT_RECORDS = 10_000
 const MAX_DISTINCT_RECORDS_PER_TOPIC = 2000

@@ -4,6 +4,10 @@
 // Each repeated input opens a window, in which every output since the input's first delivery may be
 // repeated once. The window closes when the group commits the input, because a later test may
 // write an identical record.
+//
+// A copy stays visible if it differs in more than IDs and dates, and may stay visible if it is
+// written after its input's commit. If a hidden copy is the last record, the reader can be left
+// with lag.
 import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 import { type Behavior, type ClusterView, MAX_TRACKED, type ResponseChange } from '../behavior.ts'
 import { type Commit, Commits, onTransactionEnd } from '../commits.ts'

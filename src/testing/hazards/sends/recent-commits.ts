@@ -8,6 +8,7 @@ import type { HeldRange } from '../held-records.ts'
 
 /** A consumer that waits for this response cannot start other work meanwhile. */
 export const COMMIT_DELAY_MS = 100
+/** Only a group's first commits on each topic are delayed, in the calm round too. */
 const DELAYED_COMMITS_PER_TOPIC = 3
 const MAX_RECENT_COMMITS = 100
 

@@ -1,4 +1,7 @@
 // Starts the SendRecordings of one cluster, and passes the clients' requests on to them.
+//
+// A single test cannot tell a retry from an equal record that the application would have written
+// anyway. A chaos run therefore compares with an undisturbed execution.
 import type { DecodedRecord } from '../../../../protocol/records/index.ts'
 import type { ArrivedRequest } from '../../../broker/handlers/dispatch/interceptor.ts'
 import { latin1 } from '../../records/fingerprint.ts'

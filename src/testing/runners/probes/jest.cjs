@@ -1,5 +1,7 @@
 // The probe for Jest: a reporter that is added to the resolved configuration. On the command line,
 // it would replace the reporters in the user's configuration file.
+//
+// Jest 23 reports no test names.
 'use strict'
 const { hideFromChildren, log, now, relative } = require('./log.cjs')
 const {

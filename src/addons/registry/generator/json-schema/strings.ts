@@ -1,4 +1,7 @@
 // Builds a candidate string for a JSON Schema.
+//
+// A `pattern` in the form of a date or a time, such as ^\d\d:\d\d$, gets the record's time in that
+// form if the pattern allows it. A date must start with the year.
 import { bytesFor, instantFor, LETTERS, textFor } from '../scalars.ts'
 import type { Attempt } from './attempt.ts'
 import { lengthBounds } from './constraints.ts'

@@ -256,7 +256,8 @@ public final class TestKafka implements AutoCloseable {
 
   /**
    * Saves the topics, records, offsets, schemas, users, ACLs, quotas and configuration. Every reset
-   * returns to them, until this fixture is closed with its test class or Spring context.
+   * returns to them, until this fixture is closed with its test class or Spring context. The users,
+   * ACLs and configuration also stay for a later class that reuses the broker.
    */
   public void saveState() {
     hasSavedState = true;
