@@ -1,4 +1,5 @@
 // Copies dead letters to the topic that they came from, without the headers of their failure.
+// A copy keeps the key, value, timestamp and the application's own headers.
 import type { OutgoingRecord, PlacedRecord } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import { deadLetterOf, MAX_SENT_BACK, originalHeaders } from './dead-letter.ts'

@@ -1,5 +1,6 @@
 // Describes the subjects of a schema registry for the Schemas page. Schemas are not parsed, so the
-// page also shows schemas that Samsa cannot decode records with.
+// page also shows schemas that Samsa cannot decode records with. The page works with any
+// Confluent-compatible registry, and never changes it.
 import {
   contextPrefixOf,
   inContextOf,

@@ -99,6 +99,7 @@ function* imageEvents(
     }
   }
   for (const { type, name: topic } of delta.configs) {
+    // Only the configuration of topics is printed.
     if (type !== RESOURCE_TOPIC || !image.topicsByName.has(topic)) continue
     const before = previous.config(type, topic)
     const after = image.config(type, topic)

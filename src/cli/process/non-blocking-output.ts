@@ -1,9 +1,14 @@
 // Writes to standard output or standard error without blocking. Node's own streams block the whole
 // process while a terminal is paused, or while nobody reads a pseudo-terminal.
 //
-// A paused terminal can still block the process under Bun and Deno, and so can an unread pipe that
-// another process makes blocking. At exit, Samsa waits one to two seconds for a stalled reader. A
-// failed start, `samsa run`, `samsa mirror` and `samsa cluster start --json` wait until SIGTERM.
+// On Windows, and on another user's terminal, a second Node process writes to the terminal.
+//
+// A paused terminal can still block the process under Bun and Deno. So can an unread pipe that
+// another process shares and makes blocking, unless it is a real pipe on Linux. Node's `spawn`
+// creates sockets instead.
+//
+// At exit, Samsa waits one to two seconds for a stalled reader. A failed start, `samsa run`,
+// `samsa mirror` and `samsa cluster start --json` wait until SIGTERM.
 import { type ChildProcess, spawn } from 'node:child_process'
 import { constants, fstatSync, openSync } from 'node:fs'
 import { Socket } from 'node:net'

@@ -373,6 +373,7 @@ export class RemoteBroker {
     if (link.version === 5) link.useMqtt5(properties)
     this.#hasIds = link.version === 5 && properties.subscriptionIdsAvailable !== 0
     if (!this.#hasSubscribed) this.#isSessionInherited = sessionPresent
+    // A reconnect writes the retained messages to Kafka again only if the whole session was lost.
     if (!sessionPresent) {
       if (this.#hasSubscribed ? this.#isSessionSubscribed : hasRun) this.#options.log.sessionLost()
       this.#isSessionSubscribed = false
