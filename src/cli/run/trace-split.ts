@@ -12,7 +12,7 @@ import { MAX_SPOOL_BYTES, type SpoolLine } from '../../testing/trace/spool.ts'
 
 export interface TestTimeline extends TimelineSource {
   readonly notices: readonly string[]
-  /** Whether the brokers of other tests may be among its clusters. */
+  /** Whether the brokers of other tests may be among its clusters. If so, no cause is named. */
   readonly mayBeForeign: boolean
 }
 

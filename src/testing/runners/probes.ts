@@ -1,6 +1,7 @@
 // Finds out which tests a command runs, without a change to the user's project. A probe is a small
 // program that a test runner loads because of an environment variable, and that logs the start and
 // end of each test. All probes are installed, because the runner may be behind `make` or `npm test`.
+// A probe changes neither the tests of the calm round nor the user's reporters.
 import path from 'node:path'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import type { Environment } from '../../config/environment.ts'
