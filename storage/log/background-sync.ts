@@ -77,7 +77,7 @@ export interface SlotRequest {
 
 /**
  * Limits how many files are fsynced at the same time. Each fsync occupies a thread of the pool,
- * which reads of old records also need (docs/reference/durability.md).
+ * which reads of old records also need.
  */
 export class SyncSlots {
   readonly #maxSlots: number
