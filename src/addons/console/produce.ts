@@ -1,4 +1,6 @@
 // Writes the records that a user produces, resends, imports or copies.
+//
+// All records are serialized first, so none is written if one of them cannot be serialized.
 import { consume, type Client, type OutgoingRecord } from '../../client/index.ts'
 import type { ClusterSession } from './cluster-session.ts'
 import type { CopyLine, ProducedTo, ProduceRequest, RecordDraft, WriteResult } from './contract.ts'

@@ -3,6 +3,10 @@
 // suggests.
 //
 // Schemas that exceed a limit count as incompatible, with the reason COMPARISON_TOO_LARGE.
+//
+// The checks follow Confluent's rules. Apicurio's registry rejects more Protobuf changes, but
+// accepts a changed package, a field that moves into an existing `oneof`, and a removed Avro enum
+// symbol.
 
 export interface Incompatibility {
   /** Confluent's name for this kind of change, such as READER_FIELD_MISSING_DEFAULT_VALUE. */
