@@ -8,7 +8,7 @@ import path from 'node:path'
 
 /** `npm ci` deletes node_modules, so it always builds. */
 const RECORD = 'node_modules/.cache/samsa-build.json'
-const SOURCES = [
+const OWN_SOURCES = [
   'base',
   'bin/chunk-file.cjs',
   'docs/course',
@@ -22,6 +22,9 @@ const SOURCES = [
   'package-lock.json',
   'tsconfig.json',
   'tsconfig.build.json',
+]
+const SOURCES = [
+  ...OWN_SOURCES,
   'node_modules/@types/node/package.json',
   'node_modules/esbuild/package.json',
   'node_modules/typescript/package.json',
@@ -34,6 +37,23 @@ export function isUpToDate(root) {
     return sources === digestOf(root, SOURCES) && results === digestOf(root, paths)
   } catch {
     // The record is missing or truncated, or another process is replacing the files.
+    return false
+  }
+}
+
+/**
+ * Returns whether dist/ exists, and no record shows that it is from other sources. Unlike
+ * `isUpToDate`, this does not need the packages of the build.
+ * @param {string} root
+ */
+export function hasUsableBuild(root) {
+  if (!existsSync(path.join(root, 'dist', 'cli.cjs'))) return false
+  if (!wasBuilt(root)) return true
+  try {
+    const { ownSources } = JSON.parse(readFileSync(path.join(root, RECORD), 'utf8'))
+    return ownSources === digestOf(root, OWN_SOURCES, '')
+  } catch {
+    // The record is truncated, or another process is replacing the files.
     return false
   }
 }
@@ -54,17 +74,19 @@ export function startRecord(root) {
   const file = path.join(root, RECORD)
   if (wasBuilt(root)) writeFileSync(file, '{}')
   const sources = digestOf(root, SOURCES)
+  const ownSources = digestOf(root, OWN_SOURCES, '')
   return (inputs) => {
     const others = inputs.filter((input) => !SOURCES.includes(input.split('/')[0]))
     const paths = ['dist', ...new Set(others)]
     mkdirSync(path.dirname(file), { recursive: true })
-    writeFileSync(file, JSON.stringify({ sources, paths, results: digestOf(root, paths) }))
+    const results = digestOf(root, paths)
+    writeFileSync(file, JSON.stringify({ sources, ownSources, paths, results }))
   }
 }
 
 /** Hashes the names and contents of files and folders. A missing path adds nothing. */
-function digestOf(root, paths) {
-  const hash = createHash('sha256').update(`${process.version}\0`)
+function digestOf(root, paths, nodeVersion = process.version) {
+  const hash = createHash('sha256').update(`${nodeVersion}\0`)
   const add = (name) => {
     const file = path.join(root, name)
     const stats = statSync(file, { throwIfNoEntry: false })

@@ -29,6 +29,18 @@ export function whyInstall(root) {
   return undefined
 }
 
+/**
+ * Returns whether node_modules has the runtime packages and no development package, as after
+ * `npm prune --omit=dev`.
+ * @param {string} root
+ */
+export function isPruned(root) {
+  const packages = lockedPackages(root)
+  const isRight = ({ dev, optional, version, installed }) =>
+    installed === undefined ? dev || optional : !dev && installed === version
+  return packages.every(isRight) && hasFinished(root, packages)
+}
+
 /** Returns the entries of the lock file, each with its name and its installed version. */
 function lockedPackages(root) {
   const file = path.join(root, 'package-lock.json')

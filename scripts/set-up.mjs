@@ -9,9 +9,9 @@ import { constants } from 'node:os'
 import path from 'node:path'
 import { fileURLToPath } from 'node:url'
 import vm from 'node:vm'
-import { isUpToDate, wasBuilt } from './build-record.mjs'
+import { hasUsableBuild, isUpToDate, wasBuilt } from './build-record.mjs'
 import { exitOnHelp } from './help.mjs'
-import { whyInstall } from './installed-packages.mjs'
+import { isPruned, whyInstall } from './installed-packages.mjs'
 import { lockHolder, lockUntilExit } from './set-up-lock.mjs'
 
 const INSTALL = [
@@ -30,7 +30,8 @@ const REPEAT_SIGNAL_MS = 500
 exitOnHelp(import.meta.url)
 
 const root = path.dirname(path.dirname(fileURLToPath(import.meta.url)))
-const isBuilt = process.argv.includes('--for-tests') ? wasBuilt : isUpToDate
+const isForTests = process.argv.includes('--for-tests')
+const isBuilt = isForTests ? wasBuilt : isUpToDate
 
 try {
   await setUp()
@@ -45,7 +46,7 @@ async function setUp() {
     throw new Error(`Samsa needs Node 20.19 or newer, and this is Node ${process.versions.node}.`)
   }
   // A clone that is ready needs no lock, and so may be read-only.
-  if (whyInstall(root) === undefined && isBuilt(root) && lockHolder(root) === undefined) return
+  if (isReady() && lockHolder(root) === undefined) return
 
   await lockUntilExit(root, (pid) => {
     console.error(`samsa: waiting for process ${pid}, which is setting up this clone`)
@@ -59,6 +60,12 @@ async function setUp() {
     console.error('samsa: building dist/, because it is missing or out of date')
     await run('The build', spawnInClone(process.execPath, ['scripts/build.mjs']))
   }
+}
+
+function isReady() {
+  if (whyInstall(root) === undefined) return isBuilt(root)
+  // A container image or an offline machine often has a build without the packages that made it.
+  return !isForTests && isPruned(root) && hasUsableBuild(root)
 }
 
 /** Starts the npm that runs this script, or else the one on the PATH. */

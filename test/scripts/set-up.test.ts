@@ -183,6 +183,35 @@ describe('the installed packages', () => {
   })
 })
 
+describe('a built clone after npm prune --omit=dev', () => {
+  beforeEach(async () => {
+    await npm('start').result
+    steps()
+    remove('node_modules/tool/package.json')
+  })
+
+  test('starts without an installation', async () => {
+    expect(await npm('start').result).toEqual({ exitCode: 0, out: "old [ 'start' ]\n", error: '' })
+    expect(steps()).toEqual([])
+  })
+
+  test('starts if dist/ was copied without the record of its build', async () => {
+    remove('node_modules/.cache')
+    expect(await npm('start').result).toMatchObject({ exitCode: 0, error: '' })
+  })
+
+  test.each([
+    ['after an edit', 'start', () => write('src/main.js', '')],
+    ['without dist/', 'start', () => remove('dist')],
+    ['without a runtime package', 'start', () => remove('node_modules/tool/node_modules')],
+    ['for the tests', 'test', () => {}],
+  ])('is set up again %s', async (_, script, change) => {
+    change()
+    await npm(script).result
+    expect(steps()).toEqual(['install', 'build'])
+  })
+})
+
 describe('npm start', () => {
   test('sets up a fresh clone, passes on its arguments, and is silent the next time', async () => {
     const out = "old [ 'start', '--set', 'a=b c' ]\n"
