@@ -61,12 +61,12 @@ export function summaryPageOf(
   pictures: readonly Picture[],
   { spring, tasks = {}, testFiles }: OtherResults = {},
 ): string {
-  const { apacheKafka, cores, cpu, isVirtual } = results.machine
+  const { apacheKafka, cores, isVirtual } = results.machine
   const all = SECTIONS.flatMap((one) => measuredIn(one, results))
   const parts = [
     '# Performance',
     `[\`npm run bench\`](../bench/README.md) ran Samsa and Apache Kafka ${apacheKafka} in turns, with their clients, on ${cores} ${isVirtual ? 'virtual ' : ''}cores
-(${cpu}). The [detailed results](${DETAILS}) have more measurements, and describe the method.`,
+(${processorsOf(all, results).join(' or ')}). The [detailed results](${DETAILS}) have more measurements, and describe the method.`,
     `${LEGEND}\n${VERSIONS}`,
     ...startup(all, results, pictures),
     ...testFileSummary(testFiles),
@@ -78,6 +78,15 @@ export function summaryPageOf(
     ...apacheAhead(all, results),
   ]
   return `${parts.join('\n\n')}\n`
+}
+
+/** Returns the processors that this page's workloads ran on. A later run may have used another. */
+function processorsOf(all: readonly Measured[], results: Results): string[] {
+  const shown = [
+    ...all.filter((one) => one.workload.name === 'start' || isPortable(one)),
+    ...selected(all, [...RESETS, ...MEMORY, ...PRODUCING]),
+  ]
+  return [...new Set(shown.map(({ workload }) => (workload.later ?? results).machine.cpu))]
 }
 
 function startup(

@@ -87,6 +87,7 @@ test('newer workload results replace older ones, and the page shows their machin
   expect(page).toContain('| Machine for `start` | Other, 2 cores |')
   expect(page).toContain('| start (ms) | 90.0')
   expect(page).not.toContain('| 100')
+  expect(summaryPageOf(withLater(old, part), [])).toContain('cores\n(Other).')
 })
 
 test('the summary opens with a start, a test file and a reset, followed by other tasks', () => {
