@@ -1,7 +1,8 @@
 // Static data: the countries and states of ISO 3166, stored in the compacted topic `places`.
-import { readFileSync } from 'node:fs'
+import { existsSync, readFileSync } from 'node:fs'
 import path from 'node:path'
 import { iso31661, iso31662 } from 'iso-3166'
+import { HOMEBREW } from '../../lib/installed.ts'
 import { HttpError } from '../../lib/json-api.ts'
 import type { Routes } from './api.ts'
 import { type Table, valuesWithPrefix } from './tables.ts'
@@ -9,6 +10,17 @@ import { type Table, valuesWithPrefix } from './tables.ts'
 export interface Place {
   code: string
   name: string
+}
+
+/** Returns the folder that the user has chosen, or else that of an installed iso-codes, if any. */
+export function findIsoCodes(
+  chosen = process.env['ISO_CODES'],
+  exists: (file: string) => boolean = existsSync,
+): string | undefined {
+  if (chosen) return chosen
+  return ['/usr', ...HOMEBREW]
+    .map((prefix) => `${prefix}/share/iso-codes/json`)
+    .find((folder) => exists(`${folder}/iso_3166-2.json`))
 }
 
 /** Returns the places by key, from the JSON files of iso-codes in `folder` or from the package. */
