@@ -88,7 +88,7 @@ export class Workspace {
     return readFileSync(file, 'utf8')
   }
 
-  /** Starts a server that other programs depend on, so the example exits with it. */
+  /** Starts a server. If it exits, the other programs keep running, but --verify fails. */
   startServer(
     name: string,
     command: readonly [string, ...string[]],
@@ -96,14 +96,20 @@ export class Workspace {
   ): Promise<Program> {
     return startProgram(name, command, {
       logFile: this.logFile(name),
-      isEssential: true,
+      isEssential: this.isVerifying,
       ...options,
     })
   }
 
-  /** Starts a `samsa` command that is stopped cleanly. */
+  /** Starts a `samsa` command as a server that is stopped cleanly. */
   startSamsa(name: string, args: readonly string[], ready: RegExp): Promise<Program> {
-    return startSamsa(args, { name, ready, logFile: this.logFile(name), stopSignal: 'SIGTERM' })
+    return startSamsa(args, {
+      name,
+      ready,
+      logFile: this.logFile(name),
+      stopSignal: 'SIGTERM',
+      isEssential: this.isVerifying,
+    })
   }
 
   /** Starts a broker that stores its data in the folder. `args` follow `samsa start`. */
