@@ -14,13 +14,8 @@ export const TOPICS = {
 
 export const DAY_MS = 86_400_000
 const MAX_TEXT_LENGTH = 5000
-/**
- * The course and the ID form a primary key, which PostgreSQL limits to about 2,700 bytes. A review
- * that the database rejects would stop the sink at every start.
- */
-const MAX_NAME_LENGTH = 400
-/** The end of the year 9999. */
-const MAX_TIMESTAMP = 253_402_300_799_999
+/** The latest time that a Date can hold. PostgreSQL can store it too. */
+const MAX_TIMESTAMP = 8.64e15
 
 export interface Review {
   id: string
@@ -47,11 +42,10 @@ export interface Totals {
  */
 export function checkReview(fields: Record<string, unknown>): Review {
   const { id, course, account, stars, text, writtenAt } = fields
-  if (!isName(id) || !isName(course)) {
-    throw new TypeError(`"id" and "course" must be strings of 1 to ${MAX_NAME_LENGTH} characters`)
-  }
-  if (!isText(account) || account === '') {
-    throw new TypeError(`"account" must be a string of 1 to ${MAX_TEXT_LENGTH} characters`)
+  if (!isName(id) || !isName(course) || !isName(account)) {
+    throw new TypeError(
+      `"id", "course" and "account" must be strings of 1 to ${MAX_TEXT_LENGTH} characters`,
+    )
   }
   if (!isInteger(stars, 1, 5)) throw new TypeError('"stars" must be an integer from 1 to 5')
   if (!isText(text)) {
@@ -83,7 +77,7 @@ function isText(value: unknown): value is string {
 }
 
 function isName(value: unknown): value is string {
-  return isText(value) && value !== '' && value.length <= MAX_NAME_LENGTH
+  return isText(value) && value !== ''
 }
 
 function isInteger(value: unknown, min: number, max: number): value is number {

@@ -41,10 +41,16 @@ test('rejects six stars, and stores nothing', async (t) => {
   assert.deepEqual(await kafka.records(TOPICS.reviews), [])
 })
 
-test('rejects a course or an ID that is too long for the primary key', async (t) => {
+test('accepts a course or an ID of 5,000 characters', async (t) => {
   const post = await startApi(t)
   for (const field of ['course', 'id']) {
-    assert.equal((await post({ ...REVIEW, [field]: 'x'.repeat(401) })).status, 400)
+    assert.equal((await post({ ...REVIEW, [field]: 'x'.repeat(5000) })).status, 201)
+    assert.equal((await post({ ...REVIEW, [field]: 'x'.repeat(5001) })).status, 400)
   }
-  assert.deepEqual(await kafka.records(TOPICS.reviews), [])
+})
+
+test('accepts every timestamp that a Date can hold', async (t) => {
+  const post = await startApi(t)
+  assert.equal((await post({ ...REVIEW, writtenAt: 8.64e15 })).status, 201)
+  assert.equal((await post({ ...REVIEW, writtenAt: 8.64e15 + 1 })).status, 400)
 })

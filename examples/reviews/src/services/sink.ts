@@ -52,9 +52,11 @@ async function upsert(table: string, row: Row): Promise<void> {
   const columns = Object.keys(row)
   const placeholders = columns.map((_column, i) => `$${i + 1}`)
   const changes = columns.map((column) => `${column} = excluded.${column}`)
+  // The key must match the table's unique index in schema.sql.
+  const key = 'id' in row ? 'md5(course), md5(id)' : 'md5(course)'
   await database.query(
     `insert into ${table} (${columns.join()}) values (${placeholders.join()})
-     on conflict on constraint ${table}_pkey do update set ${changes.join()}`,
+     on conflict (${key}) do update set ${changes.join()}`,
     Object.values(row),
   )
 }
