@@ -12,6 +12,16 @@ import {
 const CODE = /\.(ts|js|sh)$/
 /** A project that has run in place keeps its topics and passwords here. */
 const DATA_FOLDER = 'data'
+/** Replaces the example's own run.sh, which works only inside Samsa. */
+const RUN_SCRIPT = `#!/usr/bin/env bash
+# Runs the project, and first installs its dependencies if they are missing.
+#   run.sh            The same as npm start
+#   run.sh --verify   The same as npm run verify
+set -e
+cd "$(dirname "$0")"
+node --import tsx -e '' 2>/dev/null || npm install --include=dev >&2
+exec node --disable-warning=TimeoutNegativeWarning --import tsx src/main.ts "$@"
+`
 
 /** Returns the files of the project. `root` is the folder of Samsa's package. */
 export function projectFiles(root: string, example: Example): Files {
@@ -20,6 +30,7 @@ export function projectFiles(root: string, example: Example): Files {
   const files = readFiles(folder, copiedNames(folder, example))
   addLibrary(files, readFiles(path.join(root, 'examples', 'lib')))
   if (example.script !== undefined) files.set('package.json', manifestOf(example, files, samsa))
+  else if (isVerifiable(folder)) files.set('run.sh', Buffer.from(RUN_SCRIPT))
   rewrite(files, /^README\.md$/, (text) => movedReadme(text, example))
   files.set('.gitignore', Buffer.from(`node_modules/\n/${DATA_FOLDER}/\n`))
   dependOnSamsa(files, root)
@@ -30,9 +41,12 @@ function copiedNames(folder: string, { script }: Example): string[] {
   const names = readdirSync(folder)
   if (script !== undefined) return names
   // Without `npm run verify`, the checks in verify/ are Samsa's own, and need run.sh.
-  const isVerifiable = readFileSync(path.join(folder, 'package.json'), 'utf8').includes('"verify":')
-  const omitted = ['run.sh', DATA_FOLDER, ...(isVerifiable ? [] : ['verify'])]
+  const omitted = ['run.sh', DATA_FOLDER, ...(isVerifiable(folder) ? [] : ['verify'])]
   return names.filter((name) => !omitted.includes(name))
+}
+
+function isVerifiable(folder: string): boolean {
+  return readFileSync(path.join(folder, 'package.json'), 'utf8').includes('"verify":')
 }
 
 /** Adds the library files that the code names, and those that they name in turn. */
