@@ -33,6 +33,12 @@ export interface Page {
   folder: URL
   /** Returns the data that the page shows. */
   state(): unknown
+  /** The route that sends `state`. Default: /events. */
+  stateRoute?: string
+  /** Further event streams by route. Each function returns the data to send. */
+  streams?: Record<string, () => unknown>
+  /** Accepts any Host and Origin, as a proxy sends them. Only for a page that changes nothing. */
+  allowsAnyHost?: boolean
   /** Handles the application's own routes, and returns undefined for all others. */
   handle(request: WebRequest): Promise<WebResponse | undefined>
 }
@@ -63,11 +69,16 @@ export async function servePage(page: Page): Promise<string> {
     return { status: 200, body: await readFile(file), headers: { 'content-type': type } }
   }
 
+  const streams = new Map(Object.entries(page.streams ?? {}))
+  streams.set(page.stateRoute ?? '/events', () => page.state())
+
   const server = createServer((request, response) => {
     const send = ({ status, body, headers }: WebResponse) =>
       response.writeHead(status, { 'content-type': 'text/plain', ...headers }).end(body)
-    if (!isFromOwnPage(request)) send({ status: 403, body: 'Open this page on localhost.' })
-    else if (request.url === '/events') sendUpdates(page, response)
+    const isAllowed = page.allowsAnyHost || isFromOwnPage(request)
+    const getState = streams.get(request.url ?? '')
+    if (!isAllowed) send({ status: 403, body: 'Open this page on localhost.' })
+    else if (getState) sendUpdates(getState, response)
     else route(request).then(send, (error: Error) => send({ status: 503, body: error.message }))
   })
   const port = await choosePort('PAGE_PORT', 8080)
@@ -80,11 +91,11 @@ function isFromOwnPage({ headers: { host = '', origin } }: IncomingMessage): boo
   return /^(localhost|127\.0\.0\.1)(:\d+)?$/.test(host) && (!origin || origin === `http://${host}`)
 }
 
-function sendUpdates(page: Page, response: ServerResponse): void {
+function sendUpdates(getState: () => unknown, response: ServerResponse): void {
   response.writeHead(200, { 'content-type': 'text/event-stream', 'cache-control': 'no-store' })
   let sent = ''
   const update = () => {
-    const state = JSON.stringify(page.state())
+    const state = JSON.stringify(getState())
     // A slow browser skips updates, so they cannot pile up in memory.
     if (state === sent || response.writableNeedDrain) return
     response.write(`data: ${state}\n\n`)

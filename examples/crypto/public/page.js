@@ -1,12 +1,14 @@
 // Draws a row for each pair, with its best prices, its prediction and a chart.
 import { create, fill, onState } from '../../lib/live.js'
 
-onState(({ notice = '', pairs }) => {
+onState(render, '/page/events')
+
+function render({ notice = '', pairs }) {
   fill(document, { notice })
   document.querySelector('#notice').hidden = notice === ''
   document.querySelector('#waiting').hidden = pairs.length > 0
   document.querySelector('#pairs').replaceChildren(...pairs.map(createRow))
-})
+}
 
 function createRow(quote) {
   const { pair, exchanges, low, lowExchange, high, highExchange, predicted } = quote

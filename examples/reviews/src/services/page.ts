@@ -25,6 +25,7 @@ let problem: string | undefined
 await servePage({
   folder: new URL('../../public/', import.meta.url),
   state: () => ({ ...state, mapUrl, databaseName, problem }),
+  allowsAnyHost: true,
   handle: async () => undefined,
 })
 console.log('The page is running')
