@@ -5,12 +5,11 @@
 // One response has at most 4 MiB of keys and values or 10,000 records, and waits for up to 60
 // seconds. The next request returns the remaining records.
 import { JavaPattern, MatchTooCostly, PatternError } from '../../../base/java-pattern.ts'
-import { errors } from '../../../protocol/errors.ts'
 import type { Codecs } from '../../../protocol/records/index.ts'
 import type { Client } from '../../client/client.ts'
 import { type ConsumedRecord, type StartingPoint, startingOffsets } from '../../client/consume.ts'
 import { Consumer } from '../../client/consumer.ts'
-import { asError, hasCode } from '../../client/errors.ts'
+import { asError } from '../../client/errors.ts'
 import type { PolledPartition } from '../../client/fetcher.ts'
 import { formatTopicPartition, type TopicPartition } from '../../client/topic-partition.ts'
 import { schemaHeader } from '../registry/serde/wire.ts'
@@ -53,6 +52,8 @@ const AUTO_COMMIT_MS = 5000
 const METADATA_MS = 10_000
 /** The time allowed for the final commit and for leaving the group. */
 const CLOSE_MS = 5000
+/** How long a poll or a close waits for the offsets of pending seeks. */
+const LOOKUP_MS = 2000
 const WRONG_STATE = 40903
 
 interface SeekTarget extends TopicPartition {
@@ -88,10 +89,10 @@ export class Instance {
   /** A record that could not be decoded in a poll that returned other records. */
   #unreported: BlockingRecord | undefined
   /**
-   * The partitions that have returned nothing since a seek to the beginning. Records can be deleted
-   * after the seek has looked up its offset, and auto.offset.reset must not skip the others.
+   * The seeks to the beginning or to a time since the last poll, by partition name. Their offsets
+   * change if records are written or deleted, so a commit and the next poll look them up again.
    */
-  readonly #atBeginning = new Set<string>()
+  readonly #pendingSeeks = new Map<string, SeekTarget>()
   #isClosed = false
 
   constructor(
@@ -117,10 +118,7 @@ export class Instance {
       fetchMaxBytes: FETCH_BYTES,
       metadataMaxAgeMs: METADATA_MS,
       createsTopics: true,
-      reset: (partition) => {
-        if (this.#atBeginning.has(formatTopicPartition(partition))) return 'earliest'
-        return reset === 'none' ? undefined : reset
-      },
+      reset: () => (reset === 'none' ? undefined : reset),
       autoCommitIntervalMs: autoCommit ? AUTO_COMMIT_MS : undefined,
     })
   }
@@ -188,18 +186,20 @@ export class Instance {
       .filter(subscription.fits)
   }
 
-  unsubscribe(): Promise<void> {
+  async unsubscribe(): Promise<void> {
+    if (this.settings.autoCommit) await this.resolveSeeks()
     this.#subscription = { kind: 'none' }
-    this.#atBeginning.clear()
+    this.#pendingSeeks.clear()
     return this.consumer.unsubscribe()
   }
 
   async assign(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return this.unsubscribe()
     this.#checkSubscriptionKind('assigned')
-    this.consumer.assign([
-      ...new Map(partitions.map((one) => [formatTopicPartition(one), one])).values(),
-    ])
+    const byName = new Map(partitions.map((one) => [formatTopicPartition(one), one]))
+    this.consumer.assign([...byName.values()])
+    for (const name of this.#pendingSeeks.keys())
+      if (!byName.has(name)) this.#pendingSeeks.delete(name)
     this.#subscription = { kind: 'assigned' }
   }
 
@@ -214,27 +214,36 @@ export class Instance {
       reject(WRONG_STATE, `The partition ${other} is not assigned to this instance. ${hint}`)
     }
     const offsets: (number | undefined)[] = []
-    for (const target of targets) offsets.push(await this.#offsetOf(target))
+    // Look up the end offsets now, so that records produced after this request are consumed.
+    for (const target of targets)
+      offsets.push(target.to === 'latest' ? await this.#offsetOf(target) : undefined)
     for (const [i, target] of targets.entries()) {
-      this.consumer.seek(target, offsets[i] ?? target.to)
-      if (target.to === 'earliest') this.#atBeginning.add(formatTopicPartition(target))
-      else this.#atBeginning.delete(formatTopicPartition(target))
+      const name = formatTopicPartition(target)
+      const to = offsets[i] ?? target.to
+      this.consumer.seek(target, to)
+      if (typeof to === 'number') this.#pendingSeeks.delete(name)
+      else this.#pendingSeeks.set(name, target)
+      if (this.#unreported && formatTopicPartition(this.#unreported.partition) === name)
+        this.#unreported = undefined
     }
   }
 
   /**
-   * Looks up the offset now, so that a commit before the next poll includes it, and a seek to the
-   * end skips no later record. Returns undefined if the next poll has to look it up.
+   * Looks up the offsets of the pending seeks, so that a commit includes them. Never rejects: after
+   * an error or a timeout, a poll repeats the lookup and reports a lasting error.
    */
+  async resolveSeeks(timeoutMs = this.#client.requestTimeoutMs): Promise<void> {
+    const targets = [...this.#pendingSeeks.values()]
+    if (targets.length === 0) return
+    const offsets: (number | undefined)[] = []
+    const lookups = targets.map(async (target, i) => (offsets[i] = await this.#offsetOf(target)))
+    await this.#waitFor(Promise.allSettled(lookups), timeoutMs)
+    for (const [i, target] of targets.entries()) this.consumer.seek(target, offsets[i] ?? target.to)
+  }
+
   async #offsetOf({ topic, partition, to }: SeekTarget): Promise<number | undefined> {
     if (typeof to === 'number') return to
-    try {
-      return (await startingOffsets(this.#client, topic, [partition], { from: to })).get(partition)
-    } catch (error) {
-      // The topic may be created later.
-      if (to !== 'latest' && hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)) return undefined
-      throw error
-    }
+    return (await startingOffsets(this.#client, topic, [partition], { from: to })).get(partition)
   }
 
   /** Polls for records and returns them as the text of a JSON array. */
@@ -258,6 +267,9 @@ export class Instance {
     const { signal } = interruption
     if (gone?.aborted === true) interruption.abort()
     gone?.addEventListener('abort', () => interruption.abort())
+    // A poll commits the positions if the group is rebalancing.
+    await this.resolveSeeks(Math.min(timeoutMs, LOOKUP_MS))
+    this.#pendingSeeks.clear()
     await this.#throwIfStillBlocked()
     const { clock } = this.#client
     const deadline = clock.monotonic() + timeoutMs
@@ -278,18 +290,27 @@ export class Instance {
   async close(): Promise<void> {
     this.#isClosed = true
     this.#interruption?.abort()
+    // A call in progress may still need to seek back to undelivered records before the final
+    // commit.
+    const closing = this.#calls.then(async () => {
+      if (this.settings.autoCommit) await this.resolveSeeks(LOOKUP_MS)
+      await this.consumer.close()
+    })
+    await this.#waitFor(closing, CLOSE_MS)
+    await this.#client.close()
+  }
+
+  /** Resolves when `work` has settled, or after the timeout. */
+  #waitFor(work: Promise<unknown>, timeoutMs: number): Promise<void> {
     const { clock } = this.#client
-    await new Promise<void>((resolve) => {
-      const alarm = clock.at(clock.monotonic() + CLOSE_MS, resolve)
+    return new Promise((resolve) => {
+      const alarm = clock.at(clock.monotonic() + timeoutMs, resolve)
       const done = (): void => {
         alarm.cancel()
         resolve()
       }
-      // A call in progress may still need to seek back to undelivered records before the final
-      // commit.
-      this.#calls.then(() => this.consumer.close()).then(done, done)
+      work.then(done, done)
     })
-    await this.#client.close()
   }
 
   /**
@@ -303,7 +324,6 @@ export class Instance {
     let restError: Error | undefined
     let blocked: BlockingRecord | undefined
     for (const part of polled) {
-      this.#atBeginning.delete(formatTopicPartition(part))
       for (const record of part.records) {
         const text =
           length < MAX_RESPONSE_LENGTH ? await this.#textOf(part, record).catch(asError) : undefined

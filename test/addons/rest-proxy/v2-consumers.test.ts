@@ -207,6 +207,54 @@ describe('subscriptions and assignments', () => {
     }
   })
 
+  test.each(['POST %/offsets', 'DELETE %/subscription', 'DELETE %', 'GET %/records'])(
+    'a seek succeeds while Kafka is unreachable, and %s looks up its offset',
+    async (ending) => {
+      const { sendRequest, send, committed, revokedPasswords } = await start()
+      await send('t', 0, 'a')
+      const user = { authorization: `Basic ${base64('ann:secret')}` }
+      const { base_uri: url } = await sendRequest('POST /consumers/g', { format: 'json' }, user)
+      const post = (path, body) => sendRequest(`POST ${url}/${path}`, body, user)
+      await post('assignments', { partitions: [T0] })
+      revokedPasswords.add('secret')
+      expect(await post('positions/beginning', { partitions: [T0] })).toBe(204)
+      revokedPasswords.clear()
+      const response = await sendRequest(ending.replace('%', url), undefined, user)
+      const isPoll = ending.startsWith('GET')
+      expect(isPoll ? response[0].offset : await committed()).toBe(0)
+    },
+  )
+
+  test('a seek to a future time skips earlier records until the next poll, even after a commit', async () => {
+    const { sendRequest, read, instance, committed } = await start()
+    const write = (second) => {
+      const value = { type: 'JSON', data: second }
+      const timestamp = `2001-01-01T00:00:0${second}Z`
+      return sendRequest('POST ~/topics/t/records', { partition_id: 0, value, timestamp })
+    }
+    await write(1)
+    const url = await instance()
+    await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+    await sendRequest(`POST ${url}/positions`, at(5))
+    await write(2)
+    await sendRequest(`POST ${url}/offsets`)
+    expect(await committed()).toBe(2)
+    await write(3)
+    await write(6)
+    expect([await read(url), await read(url)]).toEqual([[6], []])
+  })
+
+  test('forgets a seek when its partition is no longer assigned', async () => {
+    const { sendRequest, send, read, instance } = await start()
+    await send('t', 0, 'a')
+    const url = await instance({ 'auto.offset.reset': 'latest' })
+    await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+    await sendRequest(`POST ${url}/positions/beginning`, { partitions: [T0] })
+    await sendRequest(`POST ${url}/assignments`, { partitions: [{ ...T0, partition: 1 }] })
+    await sendRequest(`POST ${url}/assignments`, { partitions: [T0] })
+    expect(await read(url)).toEqual([])
+  })
+
   test('seeks to the beginning of a topic that does not exist yet', async () => {
     const { sendRequest, send, read, instance } = await start()
     const url = await instance({ 'auto.offset.reset': 'latest' })

@@ -153,14 +153,15 @@ function seek(instance: Instance, body: Fields): Promise<void> {
  * Commits offsets. The request gives the offset of the last processed record, and Kafka stores that
  * offset plus one. Without offsets, the current positions are committed.
  */
-async function commit({ consumer }: Instance, request: ConsumerRequest): Promise<ServedResponse> {
+async function commit(instance: Instance, request: ConsumerRequest): Promise<ServedResponse> {
   const given = Fields.ofAny(request.body)?.only('offsets').objects('offsets')
   const offsets = given?.map((entry) => ({
     ...partitionIn(entry),
     offset: entry.requireInteger('offset', -1, MAX_OFFSET) + 1,
     metadata: entry.text('metadata') ?? '',
   }))
-  await consumer.commit(offsets && checkListSize(offsets))
+  if (offsets === undefined) await instance.resolveSeeks()
+  await instance.consumer.commit(offsets && checkListSize(offsets))
   return json([])
 }
 
