@@ -81,6 +81,8 @@ export function hasInstructions(file: string): boolean {
 
 const SETTINGS = new Set(['topic', 'broker', 'producer', 'seed', 'begin', 'show'])
 const STEP_DIRECTIVES = new Set(['do', 'check', 'ask', 'answer', 'shows'])
+/** Matches a line that may continue a wrapped formula, such as “+ b” or “- 1”. */
+const FORMULA_TERM = /^ *(?:\+|[-*] +\d)/
 
 type Draft = {
   -readonly [Field in keyof Step]: Step[Field] extends readonly string[] ? string[] : Step[Field]
@@ -181,15 +183,21 @@ class LessonReader {
     } else paragraphs.push(withLine(paragraphs.pop()!, text.trim()))
   }
 
-  /** Advises at the second item, because a single one may be a wrapped formula, such as “+ 1”. */
+  /** Advises at the second item, because a single one may be a wrapped line of prose. */
   #adviceForList(line: Line): string | undefined {
-    const paragraph = this.#steps.at(-1)?.text.at(-1)
+    const paragraphs = this.#steps.at(-1)?.text
+    const paragraph = paragraphs?.at(-1)
     const isInList = paragraph !== undefined && LIST_ITEM.test(paragraph)
-    if (isInList || isCode(line) || !LIST_ITEM.test(line.text)) {
+    const isItem = !isCode(line) && LIST_ITEM.test(line.text) && !FORMULA_TERM.test(line.text)
+    if (isInList || !isItem) {
       if (/^\S/.test(line.text)) this.#joinedItems = 0
       return undefined
     }
     if (++this.#joinedItems !== 2) return undefined
+    const text = paragraphs?.join('\n') ?? this.#about
+    const before = text.slice(0, text.lastIndexOf(line.text.trim()))
+    const isInComment = before.lastIndexOf('<!--') > before.lastIndexOf('-->')
+    if (isInComment) return undefined
     return paragraph === undefined
       ? 'Lists are supported only in a step, not in the description.'
       : 'To start a list, put an empty line before its first item.'

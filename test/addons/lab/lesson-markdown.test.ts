@@ -174,6 +174,20 @@ test('does not take wrapped formulas for a list', () => {
   expect(read(`${text}\n\nIt is x\n+ 1.`, text).warnings).toEqual([])
 })
 
+test.each([
+  'The total is 3\n+ 1\n+ 2',
+  'The total is a\n+ b\n+ c',
+  'The rest is 9\n- 1\n- 2 in all.',
+  'Text\n\n<!--\n- a\n- b\n-->',
+  '<!-- To do\n\nLater\n1. a\n2. b -->',
+])('does not warn of a list in %j', (text) => {
+  expect(read(text, text).warnings).toEqual([])
+})
+
+test('warns of a list after a comment', () => {
+  expect(read('<!-- a -->\nNotice\n- a\n- b').warnings).toHaveLength(1)
+})
+
 test('no released lesson gets a warning', () => {
   const files = readdirSync('test/release', { recursive: true, encoding: 'utf8' }).filter((file) =>
     /lessons.[^/\\]+\.md$/.test(file),
