@@ -87,8 +87,8 @@ function unusedVolumeWarnings(
     // A broker that was only removed needs no warning, but one that was renamed starts empty.
     if (node === undefined ? !isAllNew : node.dataVolume === dataVolume) return []
     return (
-      `No broker uses the volume ${project.name}_${dataVolume} any more, in which ${name} has ` +
-      `kept its data so far. ${EXPORT_ADVICE}`
+      `${conditionOf(project)}, the data of ${name} is in the volume ` +
+      `${project.name}_${dataVolume}, which no broker uses any more. ${EXPORT_ADVICE}`
     )
   })
 }
@@ -118,11 +118,16 @@ function conflictWarnings(
     .flatMap((name) => stored.get(name)!.volumes)
     .map((volume) => `${project.name}_${volume}`)
   return [
-    `${names.join(', ')} cannot start on data from the previous override, because ` +
+    `${conditionOf(project)}, ${names.join(', ')} cannot start on the stored data, because ` +
       `${[...new Set(conflicts.values())].join(', and ')}. ${EXPORT_ADVICE} Then remove the ` +
       "containers with 'down --remove-orphans', and delete the data with " +
       `'docker volume rm ${volumes.join(' ')}'.`,
   ]
+}
+
+/** An override does not name its project, so the previous one may have served another (`-p`). */
+function conditionOf(project: Project): string {
+  return `If the project ${project.name} has run with the previous override`
 }
 
 /** Returns the change that the broker would reject, as a clause. */

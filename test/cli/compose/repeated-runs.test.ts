@@ -65,7 +65,9 @@ test('names the volumes to remove if a voter is gone', async () => {
   const run = changingProject()
   await run(numbered(1, 2, 3))
   const { advice } = await run(numbered(1))
-  expect(advice).toMatch(/^k1 cannot start .* from 1, 2, 3 to 1\. .*'samsa export'/)
+  expect(advice).toMatch(
+    /^If the project shop has run with the previous override, k1 cannot start .* from 1, 2, 3 to 1\. .*'samsa export'/,
+  )
   expect(advice).toContain("rm shop_samsa-k1-data shop_samsa-k2-data shop_samsa-k3-data'")
 })
 
@@ -81,7 +83,9 @@ test('a broker keeps its volume if its data directory moves', async () => {
 test('says that a renamed broker leaves its volume behind', async () => {
   const run = changingProject()
   await run({ kafka: KAFKA })
-  expect((await run({ events: KAFKA })).advice).toContain('uses the volume shop_samsa-kafka-data')
+  expect((await run({ events: KAFKA })).advice).toMatch(
+    /^If the project shop has run .* volume shop_samsa-kafka-data, which no broker uses/,
+  )
 })
 
 test('a second run changes nothing in a cluster that the user has configured', async () => {
