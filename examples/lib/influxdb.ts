@@ -41,7 +41,6 @@ bind-address = "${backupAddress}"
   )
   await workspace.startServer('influxdb', [influxd, 'run', '-config', config], {
     ready: /Listening on HTTP/,
-    isEssential: false,
   })
   const url = `http://${address}`
   Object.assign(process.env, {
