@@ -9,7 +9,7 @@ const INSTALL = `With Node.js 20.19 or newer, add Samsa to your project. It is n
 
 \`\`\`sh
 npm pack --quiet --allow-git=all git+https://HOST/OWNER/samsa.git
-npm install --save-dev ./samsa-0.8.0.tgz
+npm install --save-dev ./samsa-0.9.0.tgz
 npx samsa start   # start a broker on localhost:9092
 \`\`\``
 
