@@ -46,9 +46,9 @@ test('the machine and the versions are those that were measured', () => {
   )!
   expect(runs.map(({ commit }) => commit.version)).toEqual([version, version, ofSpring])
   expect(spring.versions.apacheKafka).toBe(results.machine.apacheKafka)
-  expect(readme).toContain('on two 2 GHz cores')
+  expect(readme).toContain('on two AMD EPYC cores')
   for (const { machine } of runs)
-    expect(machine).toMatchObject({ cores: 2, cpu: expect.stringContaining('2.00GHz') })
+    expect(machine).toMatchObject({ cores: 2, cpu: expect.stringContaining('AMD EPYC') })
 })
 
 test('the numbers of lessons, exercises and clients are current', () => {

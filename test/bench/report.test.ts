@@ -348,3 +348,8 @@ function apacheAhead(page: string): string {
 function sectionOf(page: string, title: string): string {
   return page.split(`## ${title}\n`)[1]!.split('\n## ')[0]!
 }
+
+test('the published summary describes one version', () => {
+  const versions = readFileSync('docs/performance.md', 'utf8').match(/Samsa \d+\.\d+\.\d+/g)
+  expect(new Set(versions).size).toBe(1)
+})
