@@ -15,6 +15,22 @@ export function closestMatch(text: string, known: Iterable<string>): string | un
   return best
 }
 
+/**
+ * A stricter `closestMatch` for commands and options, where an unknown word is more often another
+ * tool's name than a typo. It allows one slip, or two in a long word.
+ */
+export function likelyTypo(text: string, known: readonly string[]): string | undefined {
+  if (text.length < 3) return undefined
+  const swaps = Array.from(text.slice(1), (next, i) => {
+    return text.slice(0, i) + next + text[i] + text.slice(i + 2)
+  })
+  const near = known.find((name) => swaps.includes(name))
+  if (near !== undefined) return near
+  const closest = closestMatch(text, known)
+  const isNear = closest !== undefined && editDistance(text, closest) <= (text.length < 8 ? 1 : 2)
+  return isNear ? closest : undefined
+}
+
 /** Returns the Levenshtein distance: the number of characters to insert, delete or replace. */
 function editDistance(from: string, to: string): number {
   let previous = Array.from({ length: to.length + 1 }, (_, i) => i)

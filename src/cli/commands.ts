@@ -9,8 +9,8 @@ import { errorText } from './shared/error-text.ts'
 import { copiedConfigHint, withProgramName } from './shared/hints.ts'
 import { withServerLog } from './start/server-log.ts'
 import { LAYOUT_VARIABLE } from '../config/kafka-layout.ts'
-import { closestMatch } from '../../base/nearest.ts'
-import { StartFailure, usageFailure } from '../../base/start-failure.ts'
+import { likelyTypo } from '../../base/nearest.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../base/start-failure.ts'
 import { withRunDefaults } from './shared/enclosing-run.ts'
 import { nameAndVersion } from './shared/version.ts'
 
@@ -293,12 +293,23 @@ export async function runCommand(
     const { log } = withServerLog({ ...context, log: context.error })
     const isTutorial = words[0] === 'start' && context.environment[LAYOUT_VARIABLE]
     const hint = isTutorial ? copiedConfigHint(error) : ''
-    log(errorText(context, error.message) + hint)
+    log((await correctionFor(context, words, error)) ?? errorText(context, error.message) + hint)
     if (codeOf(error.cause) === 'EADDRINUSE') {
       log(await (await import('./shared/port-holder.ts')).portHolderLine(context, error))
     }
     return error.exitCode
   }
+}
+
+async function correctionFor(
+  context: CommandContext,
+  words: readonly string[],
+  error: StartFailure,
+): Promise<string | undefined> {
+  // `consume -f LAYOUT` fails like any invalid topic name, without the exit code of a usage error.
+  if (error.exitCode === EXIT_FAILURE && words[0] !== 'consume') return undefined
+  const { correctedError } = await import('./spellings/correction.ts')
+  return correctedError(context, COMMANDS, words, error)
 }
 
 async function dispatch(context: CommandContext, words: readonly string[]): Promise<number> {
@@ -344,13 +355,15 @@ async function wantsHelp(command: Command, words: readonly string[]): Promise<bo
 function commandNamed(name: string): Command {
   const command = COMMANDS.find((one) => one.name === name)
   if (command) return command
-  const near = closestMatch(
+  const near = likelyTypo(
     name,
     COMMANDS.map((one) => one.name),
   )
   const hint =
     near === undefined ? "Run 'samsa --help' for a list of commands." : `Did you mean ${near}?`
-  throw usageFailure(`Unknown command '${name}'. ${hint}`)
+  // The value of an option may be a password.
+  const shown = /^(-[^-]|--[^=]*)/.exec(name)?.[0] ?? name
+  throw usageFailure(`Unknown command '${shown}'. ${hint}`)
 }
 
 async function help(context: CommandContext, name: string): Promise<number> {

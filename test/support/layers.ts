@@ -313,6 +313,7 @@ export const COMMAND_IMPORTS = [
   'kafka-tools -> log',
   'mirror -> start',
   'run -> kafka-tools',
+  'spellings -> kafka-tools',
   'start -> background',
 ]
 

@@ -1,7 +1,7 @@
 // `samsa cluster` runs several nodes on this machine. One terminal runs the launcher. From another,
 // the user can watch, kill and pause nodes, or hand them over to Apache Kafka.
 import { KAFKA_VERSION } from '../../../base/kafka-version.ts'
-import { closestMatch } from '../../../base/nearest.ts'
+import { likelyTypo } from '../../../base/nearest.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
@@ -188,7 +188,7 @@ export async function cluster(
 function checkOperands(action: string, nodes: readonly string[]): void {
   const all = [...CLUSTER_ACTIONS, ...CLUSTER_OR_NODE_ACTIONS, ...NODE_ACTIONS]
   if (!all.includes(action)) {
-    const near = closestMatch(action, all)
+    const near = likelyTypo(action, all)
     const hint =
       near === undefined ? `Expected one of: ${all.join(', ')}.` : `Did you mean ${near}?`
     throw usageFailure(`Unknown action '${action}' for samsa cluster. ${hint}`)

@@ -20,6 +20,7 @@ import { DeferredStop } from './deferred-stop.ts'
 import { fileRecords } from './file-input.ts'
 import { FORMAT_OPTIONS, formOf } from './form-options.ts'
 import { GENERATE_OPTIONS, generationOf } from './generate-options.ts'
+import { checkKey, warnOfKeyAsSeparator, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { warnOfOldTimestamps } from './old-timestamps.ts'
@@ -32,6 +33,7 @@ export const produceDeclaration = {
   operands: ['TOPIC'],
   options: {
     ...CONNECTION_OPTIONS,
+    key: { type: 'string', value: 'TEXT', doc: 'Give every record this key' },
     'key-separator': {
       type: 'string',
       short: 'k',
@@ -83,6 +85,7 @@ export const produceDeclaration = {
   },
   examples: [
     'echo hello | samsa produce greetings',
+    'echo paid | samsa produce orders --key ann',
     'samsa produce orders -k : < orders.txt',
     'samsa produce customers --format table --key-field id < customers.csv',
     'samsa consume orders --from-beginning --committed --json |\n    samsa produce copy --json',
@@ -104,10 +107,12 @@ export async function produce(context: CommandContext, words: readonly string[])
   if (json && separator !== undefined) {
     throw usageFailure('Cannot use --key-separator with --json. Put the key in the "key" field.')
   }
+  checkKey(options)
+  warnOfKeyAsSeparator(context, separator)
   const generation = generationOf(context, options)
   const form = generation ? undefined : formOf(options)
   const readsLines = (generation ?? form) === undefined
-  const applyOptions = recordOptions(options)
+  const placeRecord = recordOptions(options)
   const sending = {
     acks: acksOf(options.acks),
     compression: compressionOf(options.compression),
@@ -123,6 +128,7 @@ export async function produce(context: CommandContext, words: readonly string[])
     options['bootstrap-server'],
     async (client: Client) => {
       const writers = await schemaWriters(context, options, topic)
+      const applyOptions = withFixedKey(placeRecord, options.key, writers)
       // The limit applies after compression.
       const lookUpSizeLimit = async () =>
         sending.compression === 'none' ? sizeLimitOf(client, topic) : Infinity
@@ -204,7 +210,8 @@ function compressionOf(text: string | undefined): CompressionType {
 function unexpectedArgument(options: Options, topic: string, argument: string): Error {
   const bootstrap = bootstrapOf(options['bootstrap-server'])
   const target = { bootstrap, commandConfig: options['command-config'] }
-  const command = printedCommand(target, 'produce', topic)
+  const key = options.key === undefined ? [] : [`--key=${options.key}`]
+  const command = printedCommand(target, 'produce', topic, ...key)
   const word = shellWord(argument)
   // A word with a file name extension or a path separator is probably a file.
   const isFile = /\.[a-z]+$|[\\/]/i.test(argument) && !/[\s{]/.test(argument)

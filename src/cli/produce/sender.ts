@@ -221,7 +221,7 @@ export class Sender {
       )
     }
     if (hasCode(error, errors.INVALID_RECORD) && /compacted/i.test(error.message)) {
-      return '. A compacted topic needs keys. Set them with --key-field or --key-separator.'
+      return '. A compacted topic needs keys. Set them with --key, --key-field or --key-separator.'
     }
     if (isRecordError(error)) return ''
     if (!this.#hasOwnPartitions || !hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION))

@@ -2,7 +2,7 @@
 // node:util. The same declarations generate the help text and docs/reference/commands.md.
 import { parseArgs } from 'node:util'
 import { TERMINAL_COLUMNS, wrapText } from '../../../base/wrap.ts'
-import { closestMatch } from '../../../base/nearest.ts'
+import { likelyTypo } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 
 export { wrapText }
@@ -104,9 +104,10 @@ function takeOption(
 ): void {
   if (!Object.hasOwn(options, token.name)) {
     const names = Object.keys(options)
-    const near =
-      names.find((name) => name.endsWith(`-${token.name}`) && !name.startsWith('no-')) ??
-      closestMatch(token.name, names)
+    const longer = names.filter(
+      (name) => name.endsWith(`-${token.name}`) && !name.startsWith('no-'),
+    )
+    const near = longer.length === 1 ? longer[0] : likelyTypo(token.name, names)
     const hint =
       near === undefined ? `Run 'samsa ${command} --help' for usage.` : `Did you mean --${near}?`
     throw usageFailure(`Unknown option ${token.rawName} for samsa ${command}. ${hint}`)

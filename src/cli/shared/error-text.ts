@@ -23,10 +23,10 @@ const WORD = new RegExp(
 const VERBATIM_LINE = /^\s|[/\\]/
 
 /** On a terminal, a line of prose that would not fit is wrapped at words. */
-export function errorText(context: CommandContext, message: string): string {
+export function errorText(context: CommandContext, message: string, prefix = 'samsa: '): string {
   const { program, isErrorTerminal } = context
   const columns = isErrorTerminal === true ? screenSize(context).columns || Infinity : Infinity
-  const lines = `samsa: ${printableLines(message)}`.split('\n').flatMap((line) => {
+  const lines = `${prefix}${printableLines(message)}`.split('\n').flatMap((line) => {
     const whole = withProgramName(line, program)
     if (whole.length <= columns || VERBATIM_LINE.test(line)) return whole
     const words = Array.from(line.matchAll(WORD), ([word]) => withProgramName(word, program))

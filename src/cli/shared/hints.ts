@@ -28,7 +28,10 @@ const COMMANDS =
   'start|status|logs|stop|cluster|run|embed|ready|topics|produce|consume|groups|transactions|' +
   'export|schema-registry|rest-proxy|console|learn|completion|mqtt|mirror|config|protocol|log|' +
   'kafka|storage|seed|example|exercise|findings|flow|compose|kafka-home'
-const COMMAND = new RegExp(`(?<![\\w/.-])(?:npx )?samsa(?= (?:${COMMANDS}|--help)\\b)`, 'g')
+const COMMAND = new RegExp(
+  `(?<![\\w/.-])(?:npx )?samsa(?= (?:${COMMANDS}|--help|--version)\\b)`,
+  'g',
+)
 
 /** Returns a hint if the error says that the replication factor exceeds the number of brokers. */
 export function replicationFactorHint(rejection: string): string | undefined {

@@ -306,10 +306,11 @@ export function encodedLine(
       // Drop the parser's "line 1", because the caller prints the real input line number.
       const why = error.message.replace(' at line 1, column ', ' at column ')
       if (line.key === null) return new Error(why)
-      const advice = isTruncatedJson(Buffer.from(line.key).toString())
-        ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that ` +
-          'does not occur in the key.'
-        : ''
+      const advice =
+        separator !== undefined && isTruncatedJson(Buffer.from(line.key).toString())
+          ? ` The key ends at the first ${JSON.stringify(separator)}. Choose a separator that ` +
+            'does not occur in the key.'
+          : ''
       return new Error(`The ${part} does not match its schema. ${why}${advice}`)
     }
   }

@@ -1,0 +1,51 @@
+// `samsa produce --key` gives every record the same key.
+import { usageFailure } from '../../../base/start-failure.ts'
+import type { ProducerRecord } from '../../client/index.ts'
+import type { CommandContext } from '../shared/context.ts'
+import { WORD_SEPARATOR } from '../shared/key-separator.ts'
+import { notice } from '../shared/notice.ts'
+import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
+
+const KEY_SOURCES = ['key-separator', 'json', 'key-field', 'generate'] as const
+
+type Options = Readonly<
+  Record<(typeof KEY_SOURCES)[number], unknown> & Record<'key' | 'format', string | undefined>
+>
+type Change = (record: ProducerRecord) => ProducerRecord
+
+/** Throws StartFailure if --key is given beside another source of keys. */
+export function checkKey(options: Options): void {
+  if (options.key === undefined) return
+  const other = KEY_SOURCES.find((name) => (options[name] ?? false) !== false)
+  if (other !== undefined) {
+    throw usageFailure(`Cannot use --key with --${other}, which also sets the keys.`)
+  }
+  const { format = 'lines' } = options
+  if (!['lines', 'values', 'table', 'avro'].includes(format)) {
+    throw usageFailure(`Cannot use --key with --format ${format}, whose records have their keys.`)
+  }
+}
+
+/** In kcat, rpk and kafkactl, -k takes the key. */
+export function warnOfKeyAsSeparator(context: CommandContext, separator = ''): void {
+  if (!WORD_SEPARATOR.test(separator)) return
+  context.error(
+    notice(
+      `The key separator is '${separator}', so each line is split there. To give every record ` +
+        'this key, pass --key instead of -k.',
+    ),
+  )
+}
+
+/** Extends `change` to set the key, which is encoded if keys have a schema. Throws StartFailure. */
+export function withFixedKey(
+  change: Change,
+  text: string | undefined,
+  writers: SchemaWriters | undefined,
+): Change {
+  if (text === undefined) return change
+  const plain = { timestamp: 0, key: Buffer.from(text), value: null }
+  const encoded = (writers && encodedLine(plain, writers, undefined)) ?? plain
+  if ('message' in encoded) throw usageFailure(`Invalid value for --key. ${encoded.message}`)
+  return (record) => ({ ...change(record), key: encoded.key })
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest'
+import { writeFile } from '../../../storage/fs/whole-file.ts'
+import { rejection, Terminal } from '../spellings/terminal.ts'
+
+test('--key gives every record the key, and leaves its value whole', async () => {
+  const terminal = await Terminal.open()
+  const { error } = await terminal.run('produce a --key ann', 'ann:1\n2\n')
+  expect(error).toBe('2 records sent to a\n')
+  await terminal.run('produce a --key bob --format values', '[3]')
+  expect((await terminal.run('consume a --from-beginning -k =')).out).toBe(
+    'ann=ann:1\nann=2\nbob=3\n',
+  )
+})
+
+test('--key is encoded with the key schema', async () => {
+  const terminal = await Terminal.open()
+  writeFile(terminal.fs, '/key.avsc', Buffer.from('"int"'))
+  expect((await terminal.run('produce a --key x --key-schema /key.avsc', 'v\n')).code).toBe(2)
+  await terminal.run('produce a --key 1 --key-schema /key.avsc', 'v\n')
+  expect((await terminal.run('consume a --from-beginning -k =')).out).toBe('\u0002=v\n')
+})
+
+test.each(['-k :', '--json', '--format table --key-field id', '--format kcat', '--generate 1'])(
+  '--key is rejected beside %s',
+  async (other) => {
+    const { code, error } = await rejection(`produce a --key ann ${other}`)
+    expect([code, error]).toEqual([2, expect.stringContaining('Cannot use --key with')])
+  },
+)
+
+test('only a separator with a letter or a digit causes the warning that names --key', async () => {
+  const terminal = await Terminal.open()
+  const warns = async (separator: string) => {
+    const { code, error } = await terminal.run(`produce a -k '${separator}'`, `a${separator}\tb\n`)
+    expect(code).toBe(0)
+    return /--key\s/.test(error)
+  }
+  for (const separator of ['alice', '7', 'ä', 'user-1']) expect(await warns(separator)).toBe(true)
+  for (const separator of [':', '=>', ' ', 'tab', '\\t']) expect(await warns(separator)).toBe(false)
+})
