@@ -8,6 +8,7 @@ import {
   failedJestTest,
   HOOK_TIMEOUT_MS,
   jestState,
+  stopLateInJest,
   warnOfConcurrentTests,
 } from './setup/fixture.ts'
 
@@ -27,9 +28,6 @@ interface JestGlobals {
  * Provides a Kafka broker for the tests of this file or describe block. The broker starts before
  * the first test and, by default, is reset before each one. Use the result only inside tests and
  * hooks.
- *
- * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
- * the broker should stop last.
  *
  * @example
  * ```js
@@ -53,7 +51,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
         'own hooks.',
     )
   }
-  const { kafka, endTest } = connectHooks(
+  const { kafka, stop, endTest } = connectHooks(
     {
       first: (run) => beforeAll(run, HOOK_TIMEOUT_MS),
       each: (run) => beforeEach(run, HOOK_TIMEOUT_MS),
@@ -61,9 +59,13 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
     },
     options,
   )
-  // Jest runs no beforeEach hooks for concurrent tests.
   const block = jestState()?.currentDescribeBlock
+  const stopHook = (): Promise<void> => stop.afterAllHooks()
+  // Only jest-circus has a block. Its predecessor would run this hook before the fixture's own.
+  if (block !== undefined) afterAll(stopHook, HOOK_TIMEOUT_MS)
   beforeAll(async () => {
+    stopLateInJest(stop, block, stopHook)
+    // Jest runs no beforeEach hooks for concurrent tests.
     if (block !== undefined && hasConcurrentTests(block)) warnOfConcurrentTests(kafka, options)
   })
   const finish = afterTest(kafka, options.trace)

@@ -1,4 +1,5 @@
 // Public entry of samsa/testing/node, for Node's own test runner.
+import { executionAsyncResource } from 'node:async_hooks'
 import path from 'node:path'
 import process from 'node:process'
 import { after, afterEach, before, beforeEach } from 'node:test'
@@ -9,6 +10,7 @@ import {
   connectHooks,
   failedWith,
   RunningTests,
+  stopLateInNode,
   warnOfConcurrentTests,
 } from './setup/fixture.ts'
 
@@ -19,8 +21,8 @@ export type { UseKafkaOptions } from './index.ts'
  * the first test and by default is reset before each one. Use the result only inside tests and
  * hooks. Subtests share the records of their parent.
  *
- * Call this after you have registered any hooks that disconnect clients. Hooks run in order, and
- * the broker should stop last.
+ * Node runs the `before` hooks at the top level of a file at the same time, so begin such a hook
+ * with `await kafka.start()`.
  *
  * @example
  * ```js
@@ -45,10 +47,13 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
       const isRunning = () => !ended.has(context) && !(context.signal?.aborted ?? true)
       return tests.start(context, { fullName: (context as TestOutcome).fullName, isRunning }, reset)
     })
-  const { kafka, endTest } = connectHooks(
+  const { kafka, stop, endTest } = connectHooks(
     { first: before, each: beforeEachTest, last: after },
     options,
   )
+  // Node's hooks are asynchronous resources. Bun and Deno have their own implementations.
+  if (!('bun' in process.versions || 'deno' in process.versions))
+    before(() => stopLateInNode(stop, executionAsyncResource()))
   const finish = afterTest(kafka, options.trace)
   afterEach(async (context) => {
     ended.add(context)

@@ -1,14 +1,17 @@
 // Public entry of samsa/testing/vitest.
-import { afterAll, afterEach, beforeAll, beforeEach } from 'vitest'
+import * as vitest from 'vitest'
 import type { TestKafka, UseKafkaOptions } from './index.ts'
+import type { BlockStop } from './setup/block-stop.ts'
 import {
   afterTest,
   connectHooks,
   failedWith,
   HOOK_TIMEOUT_MS,
   RunningTests,
+  stopLateInOlderVitest,
   warnOfConcurrentTests,
 } from './setup/fixture.ts'
+import type { VitestHooks } from './setup/late-stops.ts'
 
 export type { UseKafkaOptions } from './index.ts'
 
@@ -32,6 +35,7 @@ export type { UseKafkaOptions } from './index.ts'
  * ```
  */
 export function useKafka(options: UseKafkaOptions = {}): TestKafka {
+  const { afterAll, afterEach, beforeAll, beforeEach } = vitest
   const tests = new RunningTests(() => warnOfConcurrentTests(kafka, options))
   const beforeEachTest = (reset: () => Promise<void>): void =>
     beforeEach(({ task }) => {
@@ -39,10 +43,12 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
       const isRunning = () => task.result?.duration === undefined && task.result?.state !== 'skip'
       return tests.start(task, { isRunning }, reset)
     })
-  const { kafka, endTest } = connectHooks(
+  const { kafka, stop, endTest } = connectHooks(
     { first: beforeAll, each: beforeEachTest, last: afterAll },
     options,
+    { isExitForced: true },
   )
+  stopLate(stop)
   const finish = afterTest(kafka, options.trace)
   afterEach(async ({ task }) => {
     const error = task.result?.state === 'fail' ? task.result.errors?.at(-1) : undefined
@@ -54,6 +60,28 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
     await endTest(task.result?.state === 'pass', tests.isAlone(task), hasFailed)
   }, HOOK_TIMEOUT_MS)
   return kafka
+}
+
+/** Vitest 4.1 added aroundAll, and deprecated this entry. A bundler must not try to resolve it. */
+const OLDER_SUITE_API = 'vitest/suite'
+
+interface OlderSuiteApi {
+  readonly getHooks?: (suite: unknown) => VitestHooks | undefined
+}
+
+function stopLate(stop: BlockStop): void {
+  const { aroundAll }: Partial<typeof vitest> = vitest
+  if (aroundAll === undefined) {
+    vitest.beforeAll(async (suite) => {
+      const api: OlderSuiteApi = await import(/* @vite-ignore */ OLDER_SUITE_API).catch(() => ({}))
+      stopLateInOlderVitest(stop, api.getHooks?.(suite))
+    })
+    return
+  }
+  aroundAll(async (runSuite) => {
+    stop.defer()
+    await runSuite().finally(() => stop.afterAllHooks())
+  }, HOOK_TIMEOUT_MS)
 }
 
 interface Task {

@@ -1,6 +1,7 @@
 // The fixed ports of a fixture, which come from `port`, `schemaRegistryPort`, `mqttPort` and the
 // `listeners` key. Only one cluster can have them.
 import { codeOf } from '../../../storage/fs/fs-error.ts'
+import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { FIRST_OUTSIDE_PORT } from '../../net/inside-network.ts'
 import type { Network } from '../../net/network.ts'
@@ -80,6 +81,23 @@ export async function withPortFallback<Options extends SeededKafkaOptions & Brok
     warn(`Ignoring port ${port}, and listening on a free port. ${reason}`)
     return result
   }
+}
+
+export function hasFixedPort(options: SeededKafkaOptions): boolean {
+  const { port, schemaRegistryPort, mqttPort, config } = options
+  const ports = [port, schemaRegistryPort, mqttPort, ...clientListenerPorts(config ?? {})]
+  return ports.some((one) => Number(one) > 0)
+}
+
+/** Adds the likeliest reason why the port of a test's fixture is taken. */
+export function withParallelFilesHint(error: unknown): unknown {
+  if (!(error instanceof StartFailure) || codeOf(error.cause) !== 'EADDRINUSE') return error
+  return rewrapFailure(
+    error,
+    `${error.message} If test files that run in parallel use this port, give each its own port, ` +
+      'or run them one at a time: --no-file-parallelism in Vitest, --runInBand in Jest, or ' +
+      '--test-concurrency=1 in node:test.',
+  )
 }
 
 /** Throws StartFailure unless the port is 0, or the first of `count` usable ports. */

@@ -58,6 +58,7 @@ export interface CircusNode {
   readonly concurrent?: boolean
   readonly mode?: string
   readonly children?: readonly CircusNode[]
+  readonly hooks?: readonly { readonly type: string; readonly fn: unknown }[]
 }
 
 interface CircusState {

@@ -9,5 +9,6 @@
 export { failedJestTest, failedWith, jestState } from '../runners/failed-tests.ts'
 export { afterTest } from './after-test.ts'
 export { connectHooks, HOOK_TIMEOUT_MS, kafkaInHooks } from './hooks.ts'
+export { stopLateInJest, stopLateInNode, stopLateInOlderVitest } from './late-stops.ts'
 export { RunningTests, warnOfConcurrentTests } from './running-tests.ts'
 export { createKafka, startKafka, stopListeners } from './start-kafka.ts'

@@ -1,13 +1,16 @@
 // Connects the fixture to the hooks of any test runner. The broker starts before the first test of
-// a file or describe block, is reset before each test, and stops after the last one. Files that run
-// in parallel have separate brokers.
+// a file or describe block, is reset before each test, and stops after the block's other hooks.
+// Files that run in parallel have separate brokers.
 import { checkFields, rejectValue } from '../arguments/arguments.ts'
+import { hasFixedPort } from '../brokers/fixed-ports.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import { createKafka, OPTION_NAMES } from './start-kafka.ts'
 import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import { failedWith } from '../runners/failed-tests.ts'
 import { afterTest } from './after-test.ts'
+import { BlockStop } from './block-stop.ts'
+import { type MochaHook, stopLateInMocha } from './late-stops.ts'
 
 /** A reset may restart brokers and wait for the application, which outlasts default timeouts. */
 export const HOOK_TIMEOUT_MS = 60_000
@@ -58,6 +61,7 @@ export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestK
 
 interface HookedKafka {
   readonly kafka: TestKafka
+  readonly stop: BlockStop
   /**
    * Ends a test. Its faults and outages stay if `isLast` is false, because another test runs.
    * `hasFailed` is called after the test's remaining hooks.
@@ -66,7 +70,11 @@ interface HookedKafka {
 }
 
 /** Like `kafkaInHooks`, for a runner that reports the end of each test. */
-export function connectHooks(hooks: Hooks, options: UseKafkaOptions): HookedKafka {
+export function connectHooks(
+  hooks: Hooks,
+  options: UseKafkaOptions,
+  { isExitForced = false } = {},
+): HookedKafka {
   checkFields('hooks for kafkaInHooks', hooks, ['first', 'each', 'last'])
   for (const name of ['first', 'each', 'last'] as const) {
     const hook = hooks[name]
@@ -78,6 +86,7 @@ export function connectHooks(hooks: Hooks, options: UseKafkaOptions): HookedKafk
   for (const [name, value] of Object.entries({ reset, assumeFinished }))
     if (typeof value !== 'boolean') rejectValue(`${name} option`, value, 'true or false')
   const kafka = createKafka(rest)
+  const stop = new BlockStop(kafka, { hasFixedPort: hasFixedPort(rest), isExitForced })
   /** Undefined until a test has ended since the last reset. */
   let haveAllPassed: boolean | undefined
   let hasFailedLate = (): boolean => false
@@ -97,10 +106,13 @@ export function connectHooks(hooks: Hooks, options: UseKafkaOptions): HookedKafk
     await finish(test.err && failedWith(test.title, test.err))
     await endTest(test.state === 'passed', true, () => false)
   }
+  const lastHook = withMochaTimeout(() => finishTest().finally(() => stop.inOwnHook()))
   hooks.first(
     withMochaTimeout((context) => {
       // Hooks has no afterEach, but Mocha passes the suite in `this`.
-      context?.test?.parent?.afterEach?.(withMochaTimeout(finishTest))
+      const suite = context?.test?.parent
+      suite?.afterEach?.(withMochaTimeout(finishTest))
+      stopLateInMocha(stop, suite?.getHooks?.('afterAll') ?? [], lastHook)
       return kafka.start()
     }),
   )
@@ -113,8 +125,8 @@ export function connectHooks(hooks: Hooks, options: UseKafkaOptions): HookedKafk
       if (reset) await kafka.reset({ finished })
     }),
   )
-  hooks.last(withMochaTimeout(() => finishTest().finally(() => kafka.stop())))
-  return { kafka, endTest }
+  hooks.last(lastHook)
+  return { kafka, stop, endTest }
 }
 
 function withMochaTimeout(run: (context?: MochaContext) => Promise<void>): () => Promise<void> {
@@ -128,8 +140,13 @@ function withMochaTimeout(run: (context?: MochaContext) => Promise<void>): () =>
 
 interface MochaContext {
   readonly currentTest?: MochaTest
-  readonly test?: { readonly parent?: { afterEach?(run: () => Promise<void>): void } }
+  readonly test?: { readonly parent?: MochaSuite }
   timeout?(ms?: number): number
+}
+
+interface MochaSuite {
+  afterEach?(run: () => Promise<void>): void
+  getHooks?(type: 'afterAll'): readonly MochaHook[] | undefined
 }
 
 interface MochaTest {

@@ -5,7 +5,7 @@ import { checkedOptions, replaceFlagsWithOptions } from '../../config/start-opti
 import { checkUsers } from '../brokers/access.ts'
 import { checkTopics } from '../arguments/arguments.ts'
 import { enclosingRound, RoundMember } from './enclosing-round.ts'
-import { checkPorts } from '../brokers/fixed-ports.ts'
+import { checkPorts, withParallelFilesHint } from '../brokers/fixed-ports.ts'
 import { type StandingHazards, standingHazardsIn } from '../hazards/run/standing-hazards.ts'
 import { TestKafka } from '../kafka.ts'
 import { startBrokers } from './start-brokers.ts'
@@ -82,7 +82,9 @@ export async function startKafka(options: SeededKafkaOptions = {}): Promise<Test
  * ```
  */
 export function createKafka(options: SeededKafkaOptions = {}): TestKafka {
-  return createKafkaOn(startBrokers, options)
+  const start = (checked: SeededKafkaOptions): Promise<object> =>
+    startBrokers(checked).catch((error: unknown) => Promise.reject(withParallelFilesHint(error)))
+  return createKafkaOn(start, options)
 }
 
 /**

@@ -3,7 +3,7 @@
 // project, and that the suites in examples/testing pass in each language.
 //
 // Usage: `npx tsx test/e2e/installed-fixture/main.ts [PART...]`, where PART is brokers, pasted, service, tokens,
-// sandbox, traces, timeouts, examples, pytest, go, surefire or runners. Run `npm run build` first.
+// sandbox, traces, timeouts, hooks, examples, pytest, go, surefire or runners. Run `npm run build` first.
 import assert from 'node:assert/strict'
 import {
   cpSync,
@@ -17,10 +17,12 @@ import {
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { programOutput } from '../../support/program.ts'
+import { checkHookOrders } from './hook-order.ts'
 import { checkResets } from './resets.ts'
 import { checkTimeouts } from './timeouts.ts'
 import { checkTraces } from './traces.ts'
 import { workers } from './workers.ts'
+import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { packSamsa } from '../package/pack.ts'
 
 const PARTS: typeof workers = {
@@ -31,6 +33,7 @@ const PARTS: typeof workers = {
   sandbox,
   traces,
   timeouts,
+  hooks,
   examples,
   ...workers,
 }
@@ -197,10 +200,22 @@ async function timeouts(): Promise<void> {
   checkResets(home, step)
 }
 
-/**
- * Converts a Vitest file to CommonJS with Jest's globals. Jest runs `afterAll` hooks from top to
- * bottom, so the file's own hook is moved before `useKafka`.
- */
+/** Tests the order of hooks in older and in current runners, whose internals the fixture uses. */
+async function hooks(): Promise<void> {
+  const canDownload = process.platform === 'linux' && process.arch === 'x64'
+  const newestNodes = canDownload ? [path.join(downloadNode(NEWEST_MAJOR), 'node')] : []
+  const projects = [
+    { name: 'older', runners: ['vitest@3', 'jest@29', 'mocha@10'], nodes: [process.execPath] },
+    { name: 'current', runners: ['vitest@4', 'jest@30', 'mocha@12'], nodes: newestNodes },
+  ]
+  for (const { name, runners, nodes } of projects) {
+    const home = path.join(scratch, `hooks-${name}`)
+    await installed(home, [...runners, 'kafkajs@2'])
+    await checkHookOrders(home, nodes, step)
+  }
+}
+
+/** Converts a Vitest file to CommonJS with Jest's globals. */
 function forJest(code: string): string {
   return code
     .replace(/^import .* from 'vitest'\n/m, '')
@@ -208,7 +223,6 @@ function forJest(code: string): string {
     .replaceAll(/^import (\{.*\}) from ('.*')/gm, 'const $1 = require($2)')
     .replaceAll(/^export async function (\w+)/gm, 'exports.$1 = async function')
     .replaceAll('vi.', 'jest.')
-    .replace(/^(const kafka = .*?)(^afterAll.*?\n)/ms, '$2$1')
 }
 
 async function examples(): Promise<void> {

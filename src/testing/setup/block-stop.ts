@@ -1,0 +1,102 @@
+// Stops the fixture at the end of the file or describe block that calls `useKafka`. The block's
+// other afterAll hooks may still need the broker, so the stop follows them if the runner can
+// guarantee it (see late-stops.ts). Otherwise the broker stops in the fixture's own afterAll hook.
+import { pause } from '../../../base/clock.ts'
+import { joinShortened } from '../../../base/number-text.ts'
+import { printable } from '../../../base/printable.ts'
+import type { LiveClients } from '../clients/live-clients.ts'
+import { fixtureOf } from '../fixture/fixture.ts'
+import type { TestKafka } from '../kafka.ts'
+
+/** The broker learns of a closed connection a moment after the client has closed it. */
+const CLOSE_MS = 50
+/** A hook may have sent a signal to the consumer's process without waiting for its exit. */
+const EXIT_MS = 500
+const POLL_MS = 10
+const MAX_NAMED_CONSUMERS = 5
+
+const NOT_STARTED =
+  'Call useKafka() or kafkaInHooks() at the top of a file or describe block, above the hooks ' +
+  'that use the fixture and not inside one. Use the fixture only inside tests and hooks.'
+const STOPPED =
+  'It stopped with the block or hook that called useKafka() or kafkaInHooks(). Move that call to ' +
+  'the top of a file or describe block that contains all uses of the fixture.'
+const STOPPED_IN_OWN_HOOK =
+  'It stopped in its own afterAll hook. If a later hook needs it, move that hook above the call ' +
+  'of useKafka() or kafkaInHooks(), or below it in Vitest.'
+
+interface BlockStopOptions {
+  readonly hasFixedPort: boolean
+  /** Whether the runner ends the test's process even if a client keeps it busy. */
+  readonly isExitForced: boolean
+}
+
+export class BlockStop {
+  readonly #kafka: TestKafka
+  readonly #options: BlockStopOptions
+  #isDeferred = false
+
+  constructor(kafka: TestKafka, options: BlockStopOptions) {
+    this.#kafka = kafka
+    this.#options = options
+    fixtureOf(kafka).cluster.whyNotRunning = NOT_STARTED
+  }
+
+  /** Promises that `afterAllHooks` will be called, even if a hook fails. */
+  defer(): void {
+    this.#isDeferred = true
+  }
+
+  async inOwnHook(): Promise<void> {
+    if (!this.#isDeferred || (await this.#hasIdleFixedPort())) await this.#stop(STOPPED_IN_OWN_HOOK)
+  }
+
+  /** `reason` explains the stop to a later use of the fixture. */
+  afterAllHooks(reason = STOPPED): Promise<void> {
+    return this.#stop(reason)
+  }
+
+  /** A later hook may want to listen on a fixed port, so only a client delays its release. */
+  async #hasIdleFixedPort(): Promise<boolean> {
+    if (!this.#options.hasFixedPort || this.#runningConsumers().length > 0) return false
+    return becomesTrue(() => this.#clients()?.hasConnections !== true, CLOSE_MS)
+  }
+
+  async #stop(reason: string): Promise<void> {
+    const { cluster } = fixtureOf(this.#kafka)
+    if (!this.#options.isExitForced) await this.#warnOfRunningConsumers()
+    if (cluster.started !== undefined) cluster.whyNotRunning = reason
+    await this.#kafka.stop()
+  }
+
+  /** kafkajs restarts a consumer for ever once its broker has gone. */
+  async #warnOfRunningConsumers(): Promise<void> {
+    if (await becomesTrue(() => this.#runningConsumers().length === 0, EXIT_MS)) return
+    const consumers = printable(joinShortened(this.#runningConsumers(), MAX_NAMED_CONSUMERS))
+    const place = this.#isDeferred
+      ? 'of the block that starts the broker'
+      : "that runs before the fixture's own"
+    fixtureOf(this.#kafka).warnOnce(
+      `The broker is stopping, but a consumer is still running: ${consumers}. This may keep the ` +
+        `test runner from exiting. Await its disconnect in an afterAll or after hook ${place}.`,
+    )
+  }
+
+  #runningConsumers(): string[] {
+    const members = this.#clients()?.members() ?? []
+    const running = members.filter(({ peer }) => peer.isOpen && !peer.isTool)
+    return [...new Set(running.map(({ peer, group }) => `client ${peer.name} in group ${group}`))]
+  }
+
+  #clients(): LiveClients | undefined {
+    return fixtureOf(this.#kafka).cluster.started?.instruments.traffic.clients
+  }
+}
+
+async function becomesTrue(condition: () => boolean, timeoutMs: number): Promise<boolean> {
+  for (let waitedMs = 0; !condition(); waitedMs += POLL_MS) {
+    if (waitedMs >= timeoutMs) return false
+    await pause(POLL_MS)
+  }
+  return true
+}

@@ -1,0 +1,104 @@
+// Checks in each runner that the broker stops after the hooks of its block and before the next
+// block, wherever a hook is and however it ends.
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import path from 'node:path'
+import { freePorts } from '../../support/port.ts'
+import { localEnvironment } from '../../support/subprocess.ts'
+import {
+  allHookCases,
+  checkHookOrder,
+  type HookCase,
+  hookCase,
+  type RunnerTraits,
+} from '../../testing/runners/hook-order.ts'
+import { MOCHA } from './timeouts.ts'
+import { RUNNERS } from './traces.ts'
+
+interface Runner extends RunnerTraits {
+  /** Defines `useKafka`, and the runner's functions in `api`. */
+  readonly head: string
+  readonly file: string
+  readonly words: readonly string[]
+}
+
+const IMPORT = `import hookOrder from './hook-order.cjs'`
+const REQUIRE = `const hookOrder = require('./hook-order.cjs')`
+const IN_ORDER = { later: ['below', 'between'], warns: true } as const
+
+const NODE: Runner = {
+  ...RUNNERS.node,
+  ...IN_ORDER,
+  // With --test, the runner would prefix the lines.
+  words: [],
+  head: `${RUNNERS.node.head}\n${IMPORT}\nimport { after } from 'node:test'
+    const api = { describe, it: test, after: (run, timeout) => after(run, { timeout }) }`,
+}
+const JEST: Runner = {
+  ...RUNNERS.jest,
+  ...IN_ORDER,
+  head: `${RUNNERS.jest.head}\n${REQUIRE}\nconst api = { describe, it, after: afterAll }`,
+}
+
+function mocha(...flags: string[]): Runner {
+  const head = `${MOCHA.head}\n${REQUIRE}
+    const api = { describe, it, after: (run, ms) => after(function () { this.timeout(ms); return run() }) }`
+  return { ...MOCHA, ...IN_ORDER, head, words: [...MOCHA.words, ...flags] }
+}
+
+function vitest(sequence: 'stack' | 'list'): Runner {
+  const head = `${RUNNERS.vitest.head}\n${IMPORT}\nimport { afterAll, beforeAll } from 'vitest'
+    const api = { describe, it: test, before: beforeAll, after: afterAll }`
+  const words = [...RUNNERS.vitest.words, `--sequence.hooks=${sequence}`]
+  const later = sequence === 'stack' ? (['above'] as const) : IN_ORDER.later
+  return { ...RUNNERS.vitest, head, words, later: [...later, 'returned'], warns: false }
+}
+
+/** `home` is a project with Samsa, kafkajs and the runners. `nodes` are the binaries for node:test. */
+export async function checkHookOrders(
+  home: string,
+  nodes: readonly string[],
+  step: (text: string) => void,
+): Promise<void> {
+  copyFileSync('test/testing/runners/hook-order.cjs', path.join(home, 'hook-order.cjs'))
+  const port = await freePorts(1)
+  const versionOf = (name: string): string =>
+    JSON.parse(readFileSync(path.join(home, 'node_modules', name, 'package.json'), 'utf8')).version
+  const cases = allHookCases(['above', 'below', 'between'], port)
+  const check = (name: string, runner: Runner, more: HookCase[] = [], node = process.execPath) => {
+    run(home, node, runner, [...cases, ...more])
+    for (const position of ['above', 'below'] as const) {
+      run(home, node, runner, [hookCase(position, 'passes', 'disconnected')])
+      run(home, node, runner, [hookCase(position, 'throws', 'left')])
+    }
+    step(`the broker stops after the hooks of its block in ${name}`)
+  }
+  for (const node of nodes) check(`node:test of ${node}`, NODE, [], node)
+  check(`Jest ${versionOf('jest')}`, JEST)
+  check(`Mocha ${versionOf('mocha')}`, mocha())
+  check(`Mocha ${versionOf('mocha')} with --parallel`, mocha('--parallel', '--jobs=2'))
+  const hasAroundAll = versionOf('vitest').localeCompare('4.1', 'en', { numeric: true }) >= 0
+  const returned = hasAroundAll ? allHookCases(['returned'], port) : []
+  for (const sequence of ['stack', 'list'] as const)
+    check(`Vitest ${versionOf('vitest')} (${sequence})`, vitest(sequence), returned)
+}
+
+/** A single case is declared at the top level of the file. */
+function run(home: string, node: string, runner: Runner, cases: readonly HookCase[]): void {
+  const topLevel = cases.length === 1 ? 'describe: (_, body) => body()' : ''
+  const call = `hookOrder({ ...api, useKafka, ${topLevel} }, ${JSON.stringify(cases)})`
+  writeFileSync(path.join(home, runner.file), `${runner.head}\n${call}`)
+  const { status, error, stdout, stderr } = spawnSync(node, [...runner.words, runner.file], {
+    cwd: home,
+    env: localEnvironment(),
+    encoding: 'utf8',
+    timeout: 300_000,
+  })
+  const output = stdout + stderr
+  assert.equal(error, undefined, `The runner did not exit:\n${output}`)
+  checkHookOrder(output, cases, runner)
+  // Node.js 26 exits with 0 if a top-level after hook throws, so this checks the report instead.
+  if (cases.some(({ outcome }) => outcome === 'throws')) assert.match(output, /on purpose/)
+  else assert.equal(status, 0, output)
+}

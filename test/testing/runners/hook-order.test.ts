@@ -1,0 +1,97 @@
+// The order of hooks in node:test and Vitest, and the advice for hooks in the wrong place. The
+// fixture-api stage of `npm run verify` runs every case in every runner.
+import { spawnSync } from 'node:child_process'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { kafkaInHooks, startKafka } from '../../../src/testing/index.ts'
+import { useKafka } from '../../../src/testing/vitest.ts'
+import { freePorts } from '../../support/port.ts'
+import { packageEntry } from '../../support/samsa-process.ts'
+import { checkHookOrder, hookCase } from './hook-order.ts'
+
+function runInNode(body: string) {
+  const { entry, options } = packageEntry('samsa/testing/node', './src/testing/node.ts')
+  const program = `import { after, before, describe, it } from 'node:test'
+    import hookOrder from './test/testing/runners/hook-order.cjs'
+    import { useKafka } from '${entry}'
+    ${body}`
+  const words = [...options, '--input-type=module', '--test-reporter=tap', '-e', program]
+  const { status, stdout, stderr } = spawnSync(process.execPath, words, {
+    encoding: 'utf8',
+    env: { ...process.env, NODE_NO_WARNINGS: undefined },
+    timeout: 100_000,
+  })
+  return { status, output: stdout + stderr }
+}
+
+test('node:test stops the broker after the hooks of its block, even if one fails', async () => {
+  const port = await freePorts(1)
+  const cases = [
+    hookCase('below', 'passes', 'left'),
+    hookCase('below', 'passes', 'disconnected', port),
+    hookCase('below', 'throws', 'left', port),
+    hookCase('above', 'hangs', 'none', port),
+    hookCase('below', 'passes', 'none', port),
+  ]
+  const { status, output } = runInNode(`const limited = (run, timeout) => after(run, { timeout })
+    hookOrder({ describe, it, after: limited, useKafka }, ${JSON.stringify(cases)})`)
+  checkHookOrder(output, cases, { later: ['below'], warns: true })
+  expect(output).toContain('Await its disconnect in an afterAll or after hook of the block')
+  expect(status).toBe(1)
+})
+
+test('a top-level before hook of node:test is told to await the start, which works', () => {
+  const { status, output } = runInNode(`const kafka = useKafka({ topics: { orders: 1 } })
+    before(() => kafka.records('orders').catch(({ message }) => console.log(message)))
+    before(async () => {
+      await kafka.start()
+      await kafka.records('orders')
+    })
+    after(() => kafka.records('orders'))
+    it('runs', () => kafka.produce('orders', 'a'))`)
+  expect(output).toContain('begin it with `await kafka.start()`')
+  expect(status, output).toBe(0)
+})
+
+test('explains that node:test ends a file after an awaited test', () => {
+  const { output } = runInNode(`const kafka = useKafka()
+    const ended = new Promise((resolve) => after(() => void setImmediate(resolve)))
+    await it('first', () => {})
+    await ended
+    await it('second', () => kafka.produce('orders', 'a'))`)
+  expect(output).toContain('Do not await test()')
+})
+
+describe('Vitest', () => {
+  const seen: string[] = []
+  const read = (hook: string) => kafka.records('orders').then(() => void seen.push(hook))
+  let kafka: ReturnType<typeof useKafka>
+
+  describe('in a block', () => {
+    afterAll(() => read('above'))
+    kafka = useKafka({ topics: { orders: 1 } })
+    beforeAll(() => () => read('returned'))
+    test('starts the broker', () => read('test'))
+  })
+
+  test('stops the broker after the hooks of the block', () => {
+    expect(seen).toEqual(['test', 'above', 'returned'])
+    expect(() => kafka.bootstrapServers).toThrow('It stopped with the block')
+  })
+})
+
+test("stops in the fixture's own hook in an unknown runner, and explains calls outside", async () => {
+  const hooks: (() => Promise<void>)[] = []
+  const add = (run: () => Promise<void>): void => void hooks.push(run)
+  const kafka = kafkaInHooks({ first: add, each: add, last: add })
+  expect(() => kafka.bootstrapServers).toThrow(
+    'above the hooks that use the fixture and not inside',
+  )
+  for (const hook of hooks) await hook()
+  expect(() => kafka.bootstrapServers).toThrow('move that hook above the call')
+})
+
+test('a port that is taken may belong to a parallel test file', async () => {
+  const port = await freePorts(1)
+  await using _first = await startKafka({ port })
+  await expect(startKafka({ port })).rejects.toThrow(/is taken.* test files that run in parallel/)
+})
