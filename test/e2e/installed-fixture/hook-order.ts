@@ -62,7 +62,7 @@ export async function checkHookOrders(
   step: (text: string) => void,
 ): Promise<void> {
   copyFileSync('test/testing/runners/hook-order.cjs', path.join(home, 'hook-order.cjs'))
-  const port = await freePorts(1)
+  const port = await freePorts(2)
   const versionOf = (name: string): string =>
     JSON.parse(readFileSync(path.join(home, 'node_modules', name, 'package.json'), 'utf8')).version
   const cases = allHookCases(['above', 'below', 'between'], port)

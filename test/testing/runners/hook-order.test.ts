@@ -27,10 +27,10 @@ test('node:test stops the broker after the hooks of its block, even if one fails
   const port = await freePorts(1)
   const cases = [
     hookCase('below', 'passes', 'left'),
-    hookCase('below', 'passes', 'disconnected', port),
-    hookCase('below', 'throws', 'left', port),
     hookCase('above', 'hangs', 'none', port),
     hookCase('below', 'passes', 'none', port),
+    hookCase('below', 'passes', 'disconnected', port),
+    hookCase('below', 'throws', 'left', port),
   ]
   const { status, output } = runInNode(`const limited = (run, timeout) => after(run, { timeout })
     hookOrder({ describe, it, after: limited, useKafka }, ${JSON.stringify(cases)})`)

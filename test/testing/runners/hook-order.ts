@@ -21,7 +21,10 @@ export function hookCase(
   return { name, position, outcome, client, port }
 }
 
-/** Returns every case. Half of them share `fixedPort`, so each must free it for the next. */
+/**
+ * Returns every case. Half of them have a fixed port, which each must free for the next. Those
+ * without a client use `fixedPort + 1`, because a consumer that was left running may reconnect.
+ */
 export function allHookCases(positions: readonly HookCase['position'][], fixedPort: number) {
   return positions.flatMap((position) =>
     [0, fixedPort].flatMap((port) => [
@@ -29,7 +32,7 @@ export function allHookCases(positions: readonly HookCase['position'][], fixedPo
       hookCase(position, 'throws', 'disconnected', port),
       hookCase(position, 'stops', 'disconnected', port),
       ...(['passes', 'throws', 'hangs'] as const).flatMap((outcome) => [
-        hookCase(position, outcome, 'none', port),
+        hookCase(position, outcome, 'none', port && port + 1),
         hookCase(position, outcome, 'left', port),
       ]),
     ]),
@@ -52,7 +55,7 @@ export function checkHookOrder(output: string, cases: readonly HookCase[], runne
       ...(cases.length > 1 ? ['the port is closed'] : []),
     ].map((fact) => `${name}: ${fact}`)
     const facts = lines.filter((line) => line.startsWith(`${name}: `))
-    assert.deepEqual(facts, expected, `Expected ${expected.join(', ')} in:\n${output}`)
+    assert.deepEqual(facts, expected, `Unexpected facts:\n${facts.join('\n')}\n\n${output}`)
     const warnings = lines.filter((line) => line.includes(`kafkajs in group ${name}. `))
     const count = runner.warns && client === 'left' ? 1 : 0
     assert.equal(warnings.length, count, `Expected ${count} warnings for ${name} in:\n${output}`)
