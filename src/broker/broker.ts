@@ -63,6 +63,7 @@ export type BrokerInternals = Pick<
   | 'groups'
   | 'id'
   | 'metadata'
+  | 'notices'
   | 'partitions'
   | 'quorum'
   | 'retention'

@@ -274,7 +274,7 @@ def test_the_set_up_of_a_class_never_skips_the_wait(project: Project) -> None:
     assert WAITED in run(project, tests, "samsa_assume_finished = true")
 
 
-def test_a_failure_names_the_fixtures_that_ran_before_the_reset(project: Project) -> None:
+def test_a_failure_explains_a_fixture_that_ran_before_the_reset(project: Project) -> None:
     tests = """
         import pytest
 
@@ -284,8 +284,8 @@ def test_a_failure_names_the_fixtures_that_ran_before_the_reset(project: Project
         def test_deleted(tmp_path, order, kafka): kafka.wait_for("orders", timeout=0)
         def test_other_cause(tmp_path, kafka, order): assert False
     """
-    output = run(project, tests, code=1)
-    assert output.count("these fixtures had run") == output.count("had run: order.") == 1
+    output = run(project, tests, code=1).partition("short test summary")[0]
+    assert output.count("Possible cause") == output.count("has the parameter kafka.") == 1
 
 
 @pytest.mark.parametrize("saves", [False, True])

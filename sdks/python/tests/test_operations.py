@@ -49,6 +49,7 @@ def use_everything(kafka: Kafka) -> None:
     kafka.move_leader("orders", 0, to=1)
     kafka.stop_broker(1)
     kafka.restart_broker(1)
+    kafka._lease.cluster.start_test()
 
 
 def test_the_package_calls_every_operation(
@@ -71,13 +72,12 @@ def test_the_package_calls_every_operation(
     monkeypatch.setattr(Connection, "send", record)
     monkeypatch.setenv("SAMSA_CONTROL_URL", control_url)
     monkeypatch.setattr(_clusters, "_pool", None)
-    monkeypatch.setattr("atexit.register", (exit_handlers := list[Any]()).append)
+    monkeypatch.setattr(_clusters, "_unclosed", [])
     with start_kafka(trace=tmp_path) as traced:
         assert traced.save_trace().parent == tmp_path.resolve()
     with start_kafka(topics=["orders"]) as kafka, start_kafka():
         use_everything(kafka)
-    for handler in exit_handlers:
-        handler()
+    _clusters.close_pools()
 
     def is_called(operation: str) -> bool:
         return any(re.fullmatch(re.sub(r"\{\w+\}", "[^/]+", operation), call) for call in calls)

@@ -235,7 +235,7 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
             kafka_module.produce("status", "up")
 
         def test_deleted(application, kafka):
-            with pytest.raises(WaitTimeout, match=r"declare_current_topics\\(keep_records=True"):
+            with pytest.raises(WaitTimeout, match=r"1 record in status.*save_state\\(\\)"):
                 kafka.wait_for("status", timeout=0)
         """,
     )
@@ -253,7 +253,7 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
             with pytest.raises(WaitTimeout) as timeout:
                 kafka.wait_for("status", timeout=0)
             kafka.produce("status", "from a test")
-            assert "A reset deleted" not in str(timeout.value)
+            assert "the set-up" not in str(timeout.value)
         """,
     )
     assert "5 passed" in project.run(*PYTEST)

@@ -47,6 +47,7 @@ export class Registry {
   readonly #store: Store
   readonly #processor: SchemaProcessor
   readonly #routeContext: RouteContext
+  #misses = 0
 
   /**
    * `version` is the Samsa version that the registry reports. `like` is the value of samsa.like.
@@ -76,6 +77,24 @@ export class Registry {
 
   /** Handles one REST request. Rejects with RestError. */
   async serve(request: RestRequest): Promise<RestResponse> {
+    try {
+      return await this.#route(request)
+    } catch (error) {
+      if (error instanceof RestError && error.status === 404) this.#misses++
+      throw error
+    }
+  }
+
+  subjects(): string[] {
+    return this.#store.catalog.subjects()
+  }
+
+  /** Returns the number of requests that have failed with status 404. */
+  misses(): number {
+    return this.#misses
+  }
+
+  async #route(request: RestRequest): Promise<RestResponse> {
     await this.#store.loaded()
     try {
       return await routeRequest(this.#routeContext, request)

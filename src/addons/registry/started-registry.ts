@@ -10,7 +10,17 @@ export interface SavedCatalog {
   readonly restore: () => Promise<void>
 }
 
-export interface StartedRegistry {
+/** The methods with which a test fixture resets the registry and explains a failed test. */
+interface CatalogControls {
+  /** Clears the registry's catalog. Call it after the topics have been deleted. */
+  reset(): void
+  save(): Promise<SavedCatalog>
+  subjects(): readonly string[]
+  /** Returns the number of requests that have failed with status 404. */
+  misses(): number
+}
+
+export interface StartedRegistry extends CatalogControls {
   readonly url: string
   readonly port: number
   /** Handles a request from this process, without HTTP or authentication. */
@@ -20,8 +30,14 @@ export interface StartedRegistry {
    * over or an in-process connection from the REST proxy.
    */
   accept(socket: Socket): SocketEvents
-  /** Clears the registry's catalog. Call it after the topics have been deleted. */
-  reset(): void
-  save(): Promise<SavedCatalog>
   stop(): Promise<void>
+}
+
+export function catalogControlsOf(registry: CatalogControls): CatalogControls {
+  return {
+    reset: () => registry.reset(),
+    save: () => registry.save(),
+    subjects: () => registry.subjects(),
+    misses: () => registry.misses(),
+  }
 }

@@ -42,6 +42,8 @@ export interface FixtureControls extends Inspected {
    * `redeliver` hazard calls `submit` to remove a member just before its commit is handled.
    */
   readonly groups: Pick<Node['groups'], 'restoreOffset' | 'submit'>
+  /** A client that needs a topic again after a reset has deleted it deserves no warning. */
+  readonly notices: Pick<Node['notices'], 'forgetDeletedTopics'>
   /** Hazards append batches and markers directly before or after a client's batch. */
   readonly partitions: Pick<Node['partitions'], 'get' | 'localReplica' | 'opened'>
   /** Hazards wake the waiting fetches after such an append. */

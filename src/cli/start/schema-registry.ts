@@ -7,7 +7,7 @@ import type { Address } from '../../net/network.ts'
 import type { RestGuard } from '../../net/rest/port.ts'
 import { PasswordLogin } from '../../security/password-login.ts'
 import type { Registry } from '../../addons/registry/registry.ts'
-import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import { catalogControlsOf, type StartedRegistry } from '../../addons/registry/started-registry.ts'
 import {
   guardingListener,
   registryGuard,
@@ -93,8 +93,7 @@ export async function takeRegistryPort(
       const serve = started.serve.bind(started)
       port.serve(environment.seeding?.afterSchemas(serve) ?? serve)
       const accept = port.accept.bind(port)
-      const save = started.save.bind(started)
-      return { url, port: bound.port, serve, accept, reset: () => started.reset(), save, stop }
+      return { url, port: bound.port, serve, accept, stop, ...catalogControlsOf(started) }
     },
     async openForConsole() {
       if (listener.protocol === 'PLAINTEXT') return undefined

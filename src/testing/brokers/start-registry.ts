@@ -1,6 +1,6 @@
 // Starts an in-memory schema registry for a test, with the same users, ACLs and certificate as its
 // brokers.
-import type { StartedRegistry } from '../../addons/registry/started-registry.ts'
+import { catalogControlsOf, type StartedRegistry } from '../../addons/registry/started-registry.ts'
 import { tcpNetwork } from '../../net/tcp-network.ts'
 import type { Network } from '../../net/network.ts'
 import { examine } from '../../addons/registry/bundled-formats.ts'
@@ -48,8 +48,7 @@ export async function startRegistry(
     port: number,
     serve: (request) => registry.serve(request),
     accept: (socket) => port.accept(socket),
-    reset: () => registry.reset(),
-    save: () => registry.save(),
+    ...catalogControlsOf(registry),
     stop: async () => {
       await port.close()
       await registry.close()

@@ -1,9 +1,18 @@
-// The control port's routes that end a test, reset the broker and save the state for resets.
+// The control port's routes that start and end a test, reset the broker and save its state.
 import { rejectValue } from '../arguments/arguments.ts'
 import type { ResetOptions } from '../arguments/reset-options.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
-import { type Phase, PHASES } from '../reset/kept-records.ts'
+import { RUNNERS } from '../reset/runner-terms.ts'
+import { PHASES, type ResetPlace } from '../reset/test-history.ts'
 import { object, owner, type Route } from './route.ts'
+
+const NEXT_STEPS = ['test', 'set-up'] as const
+
+const runner = {
+  type: 'string',
+  enum: RUNNERS,
+  description: 'The test runner whose hook sends the request. Advice uses its terms',
+}
 
 export const resetRoutes: readonly Route[] = [
   {
@@ -24,6 +33,16 @@ export const resetRoutes: readonly Route[] = [
   },
   {
     method: 'POST',
+    path: '/start-test',
+    summary: 'Note the start of a test that no reset precedes, for the report of its failure',
+    body: object({ runner }, ['runner']),
+    run: (kafka, { body }) =>
+      fixtureOf(kafka).startTest(
+        choiceIn(body, 'runner', RUNNERS) ?? rejectValue('runner', undefined, oneOf(RUNNERS)),
+      ),
+  },
+  {
+    method: 'POST',
     path: '/end-test',
     summary: "End a test's faults, hazards and outages. Their counts stay readable until a reset",
     run: async (kafka) => void (await fixtureOf(kafka).endTest()),
@@ -39,19 +58,44 @@ export const resetRoutes: readonly Route[] = [
         type: 'string',
         enum: PHASES,
         description:
-          'What ran before. A timeout mentions only deleted records of the startup. After a ' +
-          'suite, the saved state is discarded',
+          'What ran before. A failed test is told what a reset has deleted of the startup. ' +
+          'After a suite, the saved state is discarded',
       },
       finished: { type: 'boolean', description: 'Whether the application has no work left' },
+      runner: {
+        ...runner,
+        description: `${runner.description}. The set-up is what has run since POST /end-test`,
+      },
+      before: {
+        type: 'string',
+        enum: NEXT_STEPS,
+        description: 'What the runner starts after the reset (default: test)',
+      },
     }),
     run: (kafka, { body }) =>
-      fixtureOf(kafka).reset(phaseIn(body), body as ResetOptions | undefined),
+      fixtureOf(kafka).reset(placeIn(body), body as ResetOptions | undefined),
   },
 ]
 
-/** A reset accepts any body, and ignores everything but this field and `finished`. */
-function phaseIn(body: unknown): Phase | undefined {
-  if (typeof body !== 'object' || body === null || !('after' in body)) return undefined
-  const phase = PHASES.find((each) => each === body.after)
-  return phase ?? rejectValue('after', body.after, `one of ${PHASES.join(', ')}`)
+/** A reset accepts any body, and ignores everything but these fields and `finished`. */
+function placeIn(body: unknown): ResetPlace {
+  return {
+    after: choiceIn(body, 'after', PHASES),
+    runner: choiceIn(body, 'runner', RUNNERS),
+    before: choiceIn(body, 'before', NEXT_STEPS),
+  }
+}
+
+function choiceIn<Choice extends string>(
+  body: unknown,
+  field: string,
+  choices: readonly Choice[],
+): Choice | undefined {
+  if (typeof body !== 'object' || body === null || !(field in body)) return undefined
+  const value = (body as Readonly<Record<string, unknown>>)[field]
+  return choices.find((each) => each === value) ?? rejectValue(field, value, oneOf(choices))
+}
+
+function oneOf(choices: readonly string[]): string {
+  return `one of ${choices.join(', ')}`
 }

@@ -5,6 +5,7 @@ import { printable } from '../../../base/printable.ts'
 import { MAX_JOURNAL_EVENTS } from '../clients/journal.ts'
 import { absentService, type Goal, stopsOf } from './headline.ts'
 import { type Links, linksOf } from './links.ts'
+import { consumerStop } from './read-stops.ts'
 import { readingsOf } from './reading.ts'
 import { isIdle, Survey, type SurveySource } from './survey.ts'
 import { capitalized, sinceText, type Stop } from './wording.ts'
@@ -14,6 +15,7 @@ const MAX_LINK_LINES = 10
 const MAX_FACT_LINES = 5
 /** Keeps the memory and the time of an explanation small, whatever the size of the batches. */
 const MAX_FOLLOWED_RECORDS = 200_000
+const UNPROVEN_ERROR = /^(UNKNOWN_TOPIC_|no response$)/
 const SEVERAL_STOPS = 'The broker cannot tell which of these matters:'
 
 export interface Explanation {
@@ -66,6 +68,17 @@ export function recordFacts(source: SurveySource, since = -Infinity): string[] {
     return { label, lines: [lines.join('; ')] }
   })
   return [`Kafka records ${sinceText(source.journal)}:`, ...table(links, MAX_FACT_LINES)]
+}
+
+/**
+ * Whether a consumer keeps failing on a record, or the last write to a topic was rejected. A write
+ * to a missing topic does not count, because a reset may have deleted that topic.
+ */
+export function hasProvenCause(survey: Survey): boolean {
+  if (isTooLong(survey)) return false
+  const errors = Array.from(survey.writes.values(), (writes) => writes.at(-1)!.error)
+  if (errors.some((error) => error !== undefined && !UNPROVEN_ERROR.test(error))) return true
+  return readingsOf(survey).some((reading) => consumerStop(survey, reading)?.rank === 'broken')
 }
 
 /** A record counts once for each consumer that reads it. */

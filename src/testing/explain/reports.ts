@@ -3,14 +3,16 @@
 import { printableLines } from '../../../base/printable.ts'
 import type { Finding } from '../../telemetry/finding.ts'
 import { imageOf, runningInternals } from '../brokers/started.ts'
+import type { TestHistory } from '../reset/test-history.ts'
 import type { SchemaDecoder } from '../schemas/schema-decoder.ts'
 import type { FixtureTrace, TracedCluster } from '../trace/fixture-trace.ts'
 import { recentRecords } from '../trace/recent-records.ts'
 import { activityReport, findingsReport, NO_REQUESTS } from '../waits/timeout-report.ts'
-import { type Explanation, explainWait, recordFacts } from './explanation.ts'
+import { type Explanation, explainWait, hasProvenCause, recordFacts } from './explanation.ts'
+import { likeliestGuess } from './guesses.ts'
 import type { Goal } from './headline.ts'
-import type { SurveySource } from './survey.ts'
-import { capitalized } from './wording.ts'
+import { Survey, type SurveySource } from './survey.ts'
+import { capitalized, type Stop } from './wording.ts'
 
 const MAX_WARNINGS = 3
 
@@ -21,8 +23,7 @@ interface Fixture {
   readonly findings: () => readonly Finding[]
   /** Names the clients that the last reset stopped waiting for, or is empty. */
   readonly resetWarning: () => string
-  /** Says that a reset has deleted the topic's records, or is empty. */
-  readonly deletedRecords: (topic: string) => string
+  readonly history: () => TestHistory
 }
 
 export class FailureReports {
@@ -34,26 +35,22 @@ export class FailureReports {
 
   /** Puts the explanation after the first line of `message`, which programs may match. */
   async timeout(message: string, goal: Goal, ofFilter?: () => Goal): Promise<string> {
-    const { cluster, trace, resetWarning, deletedRecords } = this.#fixture
-    const { traffic } = cluster().instruments
+    const { trace, resetWarning } = this.#fixture
     const [first = '', ...rest] = message.split('\n')
     const { stops, headline, links } = await this.#explain(goal, ofFilter)
     const [stop] = stops
     const isClear = stop?.rank === 'broken'
     const silence = this.#silence(!isClear && stop?.record?.topic !== (goal.topic ?? ''))
     if (stop !== undefined) trace.explained([...headline, silence], stop.record, isClear)
-    const hints = [
-      goal.topic && deletedRecords(goal.topic),
-      stop?.rank === 'unusual' ? '' : resetWarning(),
-      traffic.readers.hint,
-    ]
+    const warning = stop?.rank === 'unusual' ? '' : resetWarning()
     return linesOf(
       this.#outage() + first,
       ...headline,
       silence,
       ...links,
       ...rest,
-      ...(isClear ? [] : hints),
+      isClear ? '' : warning,
+      isClear && !isMissingTopic(stop) ? '' : this.#guess(true),
       this.#evidence(),
     )
   }
@@ -65,27 +62,37 @@ export class FailureReports {
     return linesOf(this.#outage(), facts, this.#silence(true), warning, this.#evidence())
   }
 
-  /** Returns '' unless a record was written after the journal's time `since`. */
+  /** Lists the records that were written after the journal's time `since`, and adds a guess. */
   facts(since?: number): string {
-    return this.#isDown() ? '' : recordFacts(this.#source(), since).join('\n')
+    if (this.#isDown()) return ''
+    return linesOf(...recordFacts(this.#source(), since), this.#guess(false))
   }
 
   /** Returns the recent activity of the clients and the broker, below a topic's records. */
-  diagnostics(topic?: string, records?: string): string {
-    const { cluster, findings, resetWarning, deletedRecords } = this.#fixture
+  diagnostics(records?: string): string {
+    const { cluster, findings, resetWarning } = this.#fixture
     const { traffic, lines } = cluster().instruments
     return linesOf(
       this.#outage(),
       records,
-      topic && deletedRecords(topic),
       this.facts(),
       resetWarning(),
-      traffic.readers.hint,
       findingsReport(findings()),
       traffic.hazards.recentEvents(),
       recentRecords(traffic.tracer?.recorder),
       activityReport(traffic.requests, lines),
     )
+  }
+
+  #guess(isTimeout: boolean): string {
+    if (this.#isDown()) return ''
+    const started = this.#fixture.cluster()
+    const history = this.#fixture.history()
+    const survey = new Survey(this.#source())
+    const guess =
+      started.instruments.traffic.readers.hint ||
+      likeliestGuess({ started, history, survey, isTimeout })
+    return guess === '' || hasProvenCause(survey) ? '' : guess
   }
 
   /** Never throws, which would hide the timeout. */
@@ -160,4 +167,9 @@ export class FailureReports {
 
 function linesOf(...parts: readonly (string | undefined)[]): string {
   return printableLines(parts.flatMap((part) => part?.trimEnd() || []).join('\n'))
+}
+
+/** Whether a write has failed because its topic does not exist, perhaps since a reset. */
+function isMissingTopic({ failure }: Stop): boolean {
+  return failure?.error?.startsWith('UNKNOWN_TOPIC_') === true
 }

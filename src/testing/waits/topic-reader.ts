@@ -16,6 +16,7 @@ interface ReaderSource {
   readonly codecs: Codecs
   /** Converts a batch to the fixture's records, which can decode themselves with their schemas. */
   withSchemas(topic: string, batch: readonly ConsumedRecord[]): Promise<KafkaRecord[]>
+  onRead(topic: string): void
   /** Returns the fixture's shared client. */
   client(): Client
   /** Creates another client, which the caller must close. */
@@ -36,6 +37,7 @@ export class TopicReader {
   /** Returns the committed records, sorted by partition and offset. */
   async records(topic: string): Promise<KafkaRecord[]> {
     const client = this.#source.client()
+    this.#source.onRead(topic)
     client.invalidateTopic(topic)
     const found: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true }
@@ -61,6 +63,7 @@ export class TopicReader {
     // Use a separate connection, because a waiting Fetch would block later requests on the shared
     // one.
     const client = this.#source.connect()
+    this.#source.onRead(topic)
     const deadline = new WaitDeadline(limits)
     deadline.onExpired(() => void client.close())
     try {
@@ -92,6 +95,7 @@ export class TopicReader {
     const seen: KafkaRecord[] = []
     const options = { codecs: this.#source.codecs, committed: true, follow: true }
     for await (const batch of consume(client, topic, options)) {
+      this.#source.onRead(topic)
       for (const record of await this.#source.withSchemas(topic, batch)) {
         seen.push(record)
         if (matches(record, seen)) return record

@@ -7,7 +7,7 @@ import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
 
-const HINT = /A reset deleted earlier records of this topic\..*keepRecords: true/
+const HINT = /a reset deleted 1 record in status that the set-up had written\..*saveState\(\)/
 
 async function started(options = {}) {
   const kafka = await startKafka(options)
@@ -59,7 +59,7 @@ test('a timeout says that a reset deleted records of the topic', async () => {
   await producer.connect()
   await producer.send({ topic: 'status', messages: [{ value: 'up' }] })
   await producer.disconnect()
-  expect(await timeoutOf(kafka, 'status')).not.toMatch(HINT)
+  expect(await kafka.diagnostics()).not.toMatch(HINT)
   await kafka.reset()
   expect(await timeoutOf(kafka, 'other')).not.toMatch(HINT)
   await kafka.produce('status', 'from the first test')

@@ -53,10 +53,12 @@ test.each([
   const fault = kafka.faults.add({ api: 'Fetch', then: 'hang' })
   await stepUntil(() => fault.fired > 0)
   await kafka.produce('orders', 'a')
-  await fixtureOf(kafka).reset(after)
-  const note = /group billing had not received.*saveState\(\)/
+  await fixtureOf(kafka).reset({ after })
+  const note = /1 record in orders that the set-up had written.*saveState\(\)/
   expect(note.test(await kafka.diagnostics())).toBe(isReported)
   await kafka.reset()
+  await kafka.produce('orders', 'b')
+  await kafka.waitForNoLag('billing', PATIENT)
   expect(await kafka.diagnostics()).not.toMatch(note)
 })
 

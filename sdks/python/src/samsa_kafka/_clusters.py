@@ -37,6 +37,8 @@ MAX_COUNTERS = 1000
 # that runs pytest does reset it.
 FIRST_IN_USE = "SAMSA_FIRST_CLUSTER_IN_USE"
 
+Step = Literal["test", "set-up"]
+
 
 class Cluster:
     def __init__(self, port: ControlPort, path: str, options: Fields) -> None:
@@ -60,6 +62,11 @@ class Cluster:
         """Updates the Fault and Hazard objects, before the broker forgets their counts."""
         with contextlib.suppress(SamsaError):
             self.counters = deque((read for read in list(self.counters) if read()), MAX_COUNTERS)
+
+    def start_test(self) -> None:
+        """Notes a test that no reset precedes. Only the report of its failure depends on that."""
+        with contextlib.suppress(SamsaError):
+            self.call("POST", "/start-test", {"runner": "pytest"})
 
     def end_test(self) -> None:
         """Ends faults, hazards and outages. If that fails, the next reset reports the cause."""
@@ -147,12 +154,15 @@ class Lease:
         self.topics = {**self.topics, **current}
         self.keeps_records |= keep_records
 
-    def reset(self, is_finished: bool) -> None:
+    def reset(self, is_finished: bool, before: Step | None = None) -> None:
+        """`before` is what pytest runs next, unless the user's own code has called the reset."""
         cluster = self._open_cluster()
         cluster.declare()
         cluster.update_tracing()
         cluster.read_counts()
-        body = {"after": cluster.phase, "finished": is_finished}
+        body: dict[str, object] = {"after": cluster.phase, "finished": is_finished}
+        if before is not None:
+            body |= {"runner": "pytest", "before": before}
         call_while_loops_run(lambda: self.send("POST", "/reset", body))
         cluster.phase = "test"
         self.pool.print_warnings()
@@ -236,13 +246,17 @@ class Pool:
         self._others: list[Cluster] = []
         self._name_prefix = f"python-{self._pid}-{os.urandom(4).hex()}-"
         self._started = 0
-        atexit.register(self._close)
+        _unclosed.append(self)
+        if self._pid != _IMPORTING_PID:
+            # multiprocessing discards the exit handlers that a forked child has inherited.
+            atexit.register(close_pools)
 
     def __getstate__(self) -> dict[str, object]:
         """Lets multiprocessing pickle a fixture. As after a fork, the copy owns no cluster."""
         return {**self.__dict__, "process": None, "_pid": None}
 
-    def open(self, options: Options, is_shared: bool, finished: Container[Cluster]) -> Lease:
+    def open(self, options: Options, before: Step | None, finished: Container[Cluster]) -> Lease:
+        is_shared = before is not None
         wanted = {} if self._url and _is_served_by_run(options.cluster) else options.cluster
         cluster = self._find(wanted, is_shared) or self._start(options.cluster)
         lease = Lease(self, cluster, options, is_shared)
@@ -253,7 +267,7 @@ class Pool:
             os.environ[FIRST_IN_USE] = self._url
             self._has_claimed_first = True
         try:
-            lease.reset(cluster in finished)
+            lease.reset(cluster in finished, before)
         except BaseException:
             self.release(lease)
             raise
@@ -357,7 +371,7 @@ class Pool:
         if self._is_running():
             self._first.call("DELETE", cluster.path)
 
-    def _close(self) -> None:
+    def close(self) -> None:
         if self._pid != os.getpid():
             return
         if self.process is not None:
@@ -411,20 +425,32 @@ def _user_names(options: Fields) -> list[str]:
 
 _lock = threading.Lock()
 _pool: Pool | None = None
+_unclosed: list[Pool] = []
+_IMPORTING_PID = os.getpid()
 
 
-def open_lease(options: Options, *, is_shared: bool, finished: Container[Cluster] = ()) -> Lease:
-    """Returns a lease on a cluster that has been reset and has the options' topics."""
+def open_lease(
+    options: Options, *, before: Step | None = None, finished: Container[Cluster] = ()
+) -> Lease:
+    """Returns a lease on a cluster that has been reset and has the options' topics.
+
+    Only pytest's fixtures pass `before`, and only they share their clusters.
+    """
     global _pool
     with _lock:
         if _pool is None or _pool.needs_restart():
             _pool = Pool()
-        return _pool.open(options, is_shared, finished)
+        return _pool.open(options, before, finished)
 
 
 def release_lease(lease: Lease) -> None:
     with _lock:
         lease.pool.release(lease)
+
+
+def close_pools() -> None:
+    while _unclosed:
+        _unclosed.pop().close()
 
 
 def printed_warnings() -> list[str]:

@@ -19,10 +19,14 @@ __tracebackhide__ = True
 RESPONSE_TIMEOUT_SECONDS = 60
 MAX_IDLE_CONNECTIONS = 4
 PYTHON_CALLS = {
-    "declareCurrentTopics({ keepRecords: true })": "declare_current_topics(keep_records=True)",
+    "declareCurrentTopics()": "declare_current_topics()",
     "saveState()": "save_state()",
     "waitForNoLag()": "wait_for_no_lag()",
 }
+BLOCKED_LOOP = (
+    "This call blocked the asyncio event loop while it waited. If your application runs in that "
+    "loop, wait in a thread: await asyncio.to_thread(kafka.wait_for, ...)."
+)
 
 Fields = Mapping[str, object]
 
@@ -181,7 +185,7 @@ def _error_of(status: int, data: bytes) -> SamsaError:
             f"The control port responded with status {status} and {data[:200]!r}. Check that "
             "SAMSA_CONTROL_URL is the URL of Samsa's control port."
         )
-    return WaitTimeout(_timeout_message(message)) if status == 408 else SamsaError(message)
+    return _timeout_of(message) if status == 408 else SamsaError(message)
 
 
 def with_python_names(message: str) -> str:
@@ -191,14 +195,13 @@ def with_python_names(message: str) -> str:
     return message
 
 
-def _timeout_message(message: str) -> str:
+def _timeout_of(message: str) -> WaitTimeout:
     message = with_python_names(message)
     if not is_in_event_loop():
-        return message
-    return (
-        f"{message}\nThis call blocked the asyncio event loop while it waited. If your application "
-        "runs in that loop, wait in a thread: await asyncio.to_thread(kafka.wait_for, ...)."
-    )
+        return WaitTimeout(message)
+    timeout = WaitTimeout(f"{message}\n{BLOCKED_LOOP}")
+    timeout._has_blocked_loop = True
+    return timeout
 
 
 def is_in_event_loop() -> bool:

@@ -14,3 +14,4 @@ class WaitTimeout(SamsaError, AssertionError):
     """
 
     __module__ = "samsa_kafka"
+    _has_blocked_loop = False

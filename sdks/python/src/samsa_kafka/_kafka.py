@@ -96,7 +96,7 @@ def start_kafka(
         "mqtt_port": mqtt_port,
         "trace": trace,
     }
-    return Kafka(open_lease(parse_options(given, Path()), is_shared=False))
+    return Kafka(open_lease(parse_options(given, Path())))
 
 
 class Kafka:

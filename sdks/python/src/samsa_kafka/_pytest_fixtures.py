@@ -8,9 +8,9 @@ from typing import Any
 
 import pytest
 
-from ._clusters import Cluster, Lease, open_lease, printed_warnings, release_lease
-from ._errors import SamsaError
-from ._event_loops import shared_loops
+from ._clusters import Cluster, Lease, Step, open_lease, printed_warnings, release_lease
+from ._control import BLOCKED_LOOP
+from ._errors import SamsaError, WaitTimeout
 from ._kafka import Kafka
 from ._options import Options, parse_options
 
@@ -46,10 +46,10 @@ class Fixtures:
         self._reported_warnings: set[str] = set()
         # The clusters whose next reset does not have to wait for the application.
         self._finished: set[Cluster] = set()
-        # The fixtures that depend on a wider broker fixture, directly or not.
-        self._dependents = {"kafka_class", "kafka_module", "kafka_session"}
-        # The current test's own fixtures that were set up before `kafka`.
-        self._before_reset: list[str] = []
+        # Whether one of the current test's own fixtures was set up before `kafka`.
+        self._has_earlier_fixture = False
+        # The clusters that know that the current test has started without a reset.
+        self._started: set[Cluster] = set()
 
     def provide(self, request: pytest.FixtureRequest) -> Iterator[Kafka]:
         name = str(request.fixturename)
@@ -57,11 +57,12 @@ class Fixtures:
         # The closest marker comes first, and takes precedence.
         for marker in reversed(list(request.node.iter_markers("samsa"))):
             options = options.overridden_by(_marker_options(marker, request.node.path.parent))
-        lease = open_lease(options, is_shared=True, finished=self._finished)
+        before: Step = "test" if name == "kafka" else "set-up"
+        lease = open_lease(options, before=before, finished=self._finished)
         self._open[name] = self._used[name] = lease
         if name == "kafka":
             self._finished.add(lease.cluster)
-            if not self._before_reset:
+            if not self._has_earlier_fixture:
                 request.node.addfinalizer(self._end_test)
         try:
             yield Kafka(lease)
@@ -74,33 +75,41 @@ class Fixtures:
     def pytest_runtest_setup(self, item: pytest.Item) -> None:
         names = getattr(item, "fixturenames", ())
         self._used = {name: lease for name, lease in self._open.items() if name in names}
-        self._before_reset = []
+        self._has_earlier_fixture = False
+        self._started.clear()
 
     @pytest.hookimpl(tryfirst=True)
     def pytest_fixture_setup(self, fixturedef: Any, request: pytest.FixtureRequest) -> None:
-        name = fixturedef.argname
-        if self._dependents.intersection(fixturedef.argnames):
-            self._dependents.add(name)
         if not isinstance(request.node, pytest.Item):
             # The set-up and the teardown of a wider fixture may give the application new work.
             self._finished.clear()
             request.addfinalizer(self._finished.clear)
-        elif name != "kafka" and "kafka" not in self._used:
-            if not self._before_reset:
+        elif fixturedef.argname != "kafka" and "kafka" not in self._used:
+            self._start_without_reset(request.node)
+            if not self._has_earlier_fixture:
                 # The first finalizer runs last, but before those of wider fixtures.
                 request.node.addfinalizer(self._end_test)
-            self._before_reset.append(name)
+            self._has_earlier_fixture = True
+
+    def _start_without_reset(self, item: pytest.Item) -> None:
+        if "kafka" in self._used or "kafka" in getattr(item, "fixturenames", ()):
+            return
+        for cluster in {lease.cluster for lease in self._used.values()} - self._started:
+            self._started.add(cluster)
+            cluster.start_test()
 
     def _end_test(self) -> None:
         if "kafka" in self._used:
             self._used["kafka"].cluster.end_test()
+            self._used["kafka"].pool.print_warnings()
 
     def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
         if not report.passed:
             self._finished.clear()
 
     @pytest.hookimpl(tryfirst=True)
-    def pytest_runtest_call(self) -> None:
+    def pytest_runtest_call(self, item: pytest.Item) -> None:
+        self._start_without_reset(item)
         for lease in self._used.values():
             lease.cluster.phase = "test"
 
@@ -117,8 +126,10 @@ class Fixtures:
         error = None if call.excinfo is None else call.excinfo.value
         title = item.nodeid if call.when == "call" else f"{item.nodeid} ({call.when})"
         traces = self._save_traces(title, error, item.path)
-        advice = [self._order_advice(), _loop_advice(error)]
-        text = "\n".join(filter(None, [*advice, self._describe(error), *traces]))
+        if isinstance(error, WaitTimeout) and error._has_blocked_loop:
+            # pytest shows the failure only at the end, but aiokafka can hang in the teardown.
+            print(f"\n[samsa] {item.nodeid} failed. {BLOCKED_LOOP}", file=sys.stderr, flush=True)
+        text = "\n".join(filter(None, [self._describe(error), *traces]))
         if not text:
             return
         if hasattr(report.longrepr, "addsection"):
@@ -126,15 +137,6 @@ class Fixtures:
             report.longrepr.addsection("Samsa diagnostics", text)
         else:
             report.sections.append(("Samsa diagnostics", text))
-
-    def _order_advice(self) -> str:
-        names = ", ".join(name for name in self._before_reset if name in self._dependents)
-        if not names or "kafka" not in self._used:
-            return ""
-        return (
-            f"The kafka fixture reset the broker after these fixtures had run: {names}.\n"
-            "If one of them creates records or topics, add kafka to its parameters."
-        )
 
     def _report_warnings(self, item: pytest.Item) -> None:
         """Adds to pytest's summary, because the output of a test that passes is hidden."""
@@ -166,15 +168,6 @@ class Fixtures:
         ]
         parts += [f"{name}:\n{lease.failure_report(None)}" for name, lease in by_cluster.values()]
         return "\n\n".join(parts)
-
-
-def _loop_advice(error: BaseException | None) -> str:
-    if not shared_loops or not isinstance(error, SamsaError) or "A reset deleted" not in str(error):
-        return ""
-    return (
-        "A reset runs the event loop before it deletes records. If a background task has sent "
-        "them, call save_state() at the end of the fixture that starts the task."
-    )
 
 
 def _assumes_finished(item: pytest.Item) -> bool:

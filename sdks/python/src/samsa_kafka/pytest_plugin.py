@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 import sys
 import threading
 from collections.abc import Generator, Iterator
@@ -13,6 +14,11 @@ if TYPE_CHECKING:
     from ._kafka import Kafka
 
 __tracebackhide__ = True
+
+_SCOPE_MISMATCH = re.compile(
+    r"ScopeMismatch: .*? scoped fixture '?(?P<fixture>kafka(_class|_module)?)'? "
+    r"with a '?(?P<scope>\w+)'? scoped"
+)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -45,6 +51,32 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, Any,
         from ._event_loops import shared_loops
 
         shared_loops[loop] = threading.current_thread()
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_makereport(
+    item: pytest.Item, call: pytest.CallInfo[None]
+) -> Generator[None, Any, None]:
+    """Adds the right fixture to pytest's ScopeMismatch, which has no exception class of its own."""
+    report = (yield).get_result()
+    if call.excinfo is None or not isinstance(call.excinfo.value, pytest.fail.Exception):
+        return
+    mismatch = _SCOPE_MISMATCH.match(str(call.excinfo.value))
+    if mismatch is None or not _is_own_fixture(item, mismatch["fixture"]):
+        return
+    scope = "session" if mismatch["scope"] == "package" else mismatch["scope"]
+    name = mismatch["fixture"]
+    advice = f"In a {mismatch['scope']}-scoped fixture, use kafka_{scope} instead of {name}."
+    if hasattr(report.longrepr, "addsection"):
+        report.longrepr.addsection("Samsa diagnostics", advice)
+    else:
+        report.sections.append(("Samsa diagnostics", advice))
+
+
+def _is_own_fixture(item: pytest.Item, name: str) -> bool:
+    """A project's own fixture of the same name hides this plugin's."""
+    definitions = getattr(getattr(item, "_fixtureinfo", None), "name2fixturedefs", {}).get(name)
+    return definitions[-1].func.__module__ == __name__ if definitions else False
 
 
 @pytest.fixture

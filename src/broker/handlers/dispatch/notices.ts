@@ -48,6 +48,10 @@ export class Notices {
     this.#deletedAt.delete(oldest!)
   }
 
+  forgetDeletedTopics(): void {
+    this.#deletedAt.clear()
+  }
+
   /** Warns if a Metadata request recreates a topic that was just deleted, which surprises users. */
   warnIfRecreated(topic: string, clientId: string | null): void {
     const at = this.#deletedAt.get(topic)

@@ -11,6 +11,7 @@ import java.net.URI;
 import java.net.URLEncoder;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
@@ -76,6 +77,11 @@ final class ControlPort {
   /** Updates the Fault and Hazard objects, before the broker forgets their counts. */
   void readCounts() {
     cleanUp(() -> counters.removeIf(refresh -> !refresh.getAsBoolean()));
+  }
+
+  /** Notes a test that no reset precedes. Only the report of its failure depends on that. */
+  void startTest(String runner) {
+    cleanUp(() -> post("/start-test", Map.of("runner", runner)));
   }
 
   /** Ends faults, hazards and outages. */

@@ -19,6 +19,7 @@ import java.util.function.UnaryOperator;
  * that an extension adds last as long as the context.
  */
 class ManagedFixture implements AutoCloseable {
+  private static final String RUNNER = "junit";
   private static final String STARTUP = "";
   private static final String KEPT_TOPIC = "\nIf a @BeforeAll method has caused this topic to be "
       + "created, it lasts as long as the Spring context or test class. Call createTopic there.";
@@ -123,7 +124,10 @@ class ManagedFixture implements AutoCloseable {
       recordSetUp();
     }
     if (resets) {
-      kafka.resetCluster(assumesFinished && hasPassed.getAsBoolean());
+      boolean isFinished = assumesFinished && hasPassed.getAsBoolean();
+      kafka.resetCluster(Map.of("runner", RUNNER, "finished", isFinished));
+    } else if (!kafka.isClosed()) {
+      kafka.control().startTest(RUNNER);
     }
   }
 

@@ -270,17 +270,18 @@ public final class TestKafka implements AutoCloseable {
    * requests are removed. Clients stay connected, and their consumers receive every later record.
    */
   public void reset() {
-    resetCluster(false);
+    resetCluster(Map.of("finished", false));
   }
 
   /** Like {@link #reset()}, without the wait for the application, which must have no work left. */
   public void resetFinished() {
-    resetCluster(true);
+    resetCluster(Map.of("finished", true));
   }
 
-  void resetCluster(boolean isFinished) {
+  /** The fields are those of POST /reset. */
+  void resetCluster(Map<String, Object> fields) {
     control.readCounts();
-    control.post("/reset", Map.of("finished", isFinished));
+    control.post("/reset", fields);
   }
 
   boolean hasSavedState() {

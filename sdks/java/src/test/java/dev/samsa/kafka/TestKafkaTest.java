@@ -406,6 +406,15 @@ class TestKafkaTest {
   }
 
   @Test
+  void reportsTheRecordsOfEarlierTestsIfNoResetRuns() {
+    kafka.control().startTest("junit");
+    kafka.produce("orders", "earlier");
+    kafka.control().startTest("junit");
+    assertEquals(1, kafka.records("orders").size());
+    Checks.assertContains("1 record in orders from earlier tests", kafka.diagnostics());
+  }
+
+  @Test
   void savesATraceOnlyIfTracingIsOn(@TempDir Path folder) throws IOException {
     assertThrows(SamsaException.class, () -> kafka.saveTrace("off"));
     try (TestKafka traced = builder().topic("orders").trace(folder).start()) {

@@ -1,0 +1,150 @@
+"""Tests that people write from habit, in projects that run in child processes."""
+
+import pytest
+
+from support import PYTEST, SAMSA, Project
+
+SET_UP = """
+    import pytest
+
+    @pytest.fixture(scope="module", autouse=True)
+    def set_up(kafka_module):
+        kafka_module.create_topic("orders", 3)
+        kafka_module.produce("prices", "tea")
+        kafka_module.faults.add("Produce", error="NOT_ENOUGH_REPLICAS"){remove}
+        {keep}
+
+    def test_reads(kafka):
+        assert kafka.wait_for("prices", timeout=0).value == "tea"
+
+    def test_writes_last(kafka):
+        kafka.produce("orders", "a")
+"""
+
+
+@pytest.mark.parametrize("prefix", [[], [SAMSA, "run", "--"]], ids=["alone", "in samsa run"])
+def test_a_reset_that_undoes_the_set_up_says_so(project: Project, prefix: list[str]) -> None:
+    project.write("test_a.py", SET_UP.format(remove="", keep=""))
+    output = project.run(*prefix, *PYTEST, "--show-capture=no", "--tb=short", "-rN", code=1)
+    words = " ".join(output.split())
+    assert "1 failed, 1 passed" in words
+    assert words.count("created topic orders with 3 partitions") == 1
+    assert "call declare_current_topics() at the end of the fixture that creates it" in words
+    assert "or in a function-scoped fixture that has the parameter kafka. If only" in words
+    assert "Possible cause: a reset deleted 1 record in prices" in words
+    assert "beforeEach" not in words
+
+
+def test_the_advice_about_the_set_up_works(project: Project) -> None:
+    project.write("test_a.py", SET_UP.format(remove=".remove()", keep="kafka_module.save_state()"))
+    assert "2 passed in" in project.run(*PYTEST)
+
+
+def test_a_fixture_without_the_parameter_kafka_is_set_up(project: Project) -> None:
+    source = """
+        import pytest
+
+        @pytest.fixture
+        def prices(kafka_module{parameter}):
+            kafka_module.produce("prices", "tea")
+
+        def test_first(kafka_module, kafka):
+            pass
+
+        def test_reads(prices, kafka):
+            assert kafka.wait_for("prices", timeout=0)
+    """
+    project.write("test_a.py", source.format(parameter=""))
+    assert "fixture that has the parameter kafka" in project.run(*PYTEST, code=1)
+    project.write("test_a.py", source.format(parameter=", kafka"))
+    assert "2 passed in" in project.run(*PYTEST)
+
+
+def test_a_failed_test_is_told_that_only_kafka_resets(project: Project) -> None:
+    source = """
+        import unittest, pytest
+
+        @pytest.fixture(scope="class")
+        def broker(request, kafka_module):
+            request.cls.kafka = kafka_module
+
+        {fix}
+
+        @pytest.mark.usefixtures("broker")
+        class Orders(unittest.TestCase):
+            def test_a(self):
+                self.kafka.produce("orders", "a")
+                assert self.kafka.wait_for("orders").value == "a"
+
+            def test_b(self):
+                self.kafka.produce("orders", "b")
+                assert self.kafka.wait_for("orders").value == "b"
+    """
+    project.write("test_a.py", source.format(fix=""))
+    output = project.run(*PYTEST, code=1)
+    assert "saw 1 record in orders from earlier tests, because only the kafka fixture" in output
+    assert "1 failed, 1 passed in" in output
+    fix = "reset = pytest.fixture(autouse=True)(lambda kafka: None)"
+    project.write("test_a.py", source.format(fix=fix))
+    assert "2 passed in" in project.run(*PYTEST)
+
+
+def test_a_scope_mismatch_names_the_right_fixture(project: Project) -> None:
+    source = """
+        import pytest
+
+        @pytest.fixture(scope="module")
+        def service({name}):
+            pass
+
+        def test_a(service):
+            pass
+    """
+    project.write("test_a.py", source.format(name="kafka"))
+    assert "use kafka_module instead of kafka." in project.run(*PYTEST, code=1)
+    project.write("conftest.py", "import pytest\n\n@pytest.fixture\ndef kafka(): pass")
+    assert "kafka_module" not in project.run(*PYTEST, code=1)
+    project.write("test_a.py", source.format(name="kafka_module"))
+    assert "1 passed in" in project.run(*PYTEST)
+
+
+def test_advice_about_the_event_loop_precedes_a_teardown_that_hangs(project: Project) -> None:
+    project.write(
+        "test_a.py",
+        """
+        import asyncio, os, pytest
+
+        @pytest.fixture
+        def service(kafka):
+            yield
+            os._exit(7)
+
+        def test_a(kafka, service):
+            async def wait():
+                kafka.wait_for("orders", timeout=0)
+
+            asyncio.run(wait())
+        """,
+    )
+    assert "await asyncio.to_thread(kafka.wait_for" in project.run(*PYTEST, code=7)
+
+
+def test_the_broker_stops_after_the_exit_handlers_of_the_application(project: Project) -> None:
+    project.write(
+        "test_a.py",
+        """
+        import atexit, socket
+
+        addresses = []
+
+        @atexit.register
+        def close():
+            host, port = addresses[0].split(":")
+            socket.create_connection((host, int(port))).close()
+            print("The broker is still running.")
+
+        def test_a(kafka):
+            addresses.append(kafka.bootstrap_servers)
+        """,
+    )
+    assert "The broker is still running." in project.run(*PYTEST)

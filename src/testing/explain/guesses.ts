@@ -1,0 +1,72 @@
+// Chooses the likeliest guess about what the set-up or an earlier test has done to a failed test.
+import { plural } from '../../../base/number-text.ts'
+import { printable } from '../../../base/printable.ts'
+import type { StartedCluster } from '../brokers/started.ts'
+import type { Write } from '../clients/journal.ts'
+import type { TestHistory } from '../reset/test-history.ts'
+import { lateOutput } from './late-output.ts'
+import { Removed } from './removed.ts'
+import type { Survey } from './survey.ts'
+import { names } from './wording.ts'
+
+export interface GuessSource {
+  readonly started: StartedCluster
+  readonly history: TestHistory
+  readonly survey: Survey
+  /** Whether a wait has timed out, which additional records hardly explain. */
+  readonly isTimeout: boolean
+}
+
+/** Returns one line, or '' if nothing suggests such a cause. */
+export function likeliestGuess(source: GuessSource): string {
+  const { started, history, survey, isTimeout } = source
+  if (survey.journal.isFull) return ''
+  const removed = new Removed(started, history)
+  const guess =
+    removed.fromSetUp() ??
+    leftOverConsumer(source) ??
+    lateOutput(survey, history.unfinished) ??
+    removed.fromLastTest() ??
+    (isTimeout ? undefined : sharedRecords(source))
+  return guess === undefined ? '' : printable(`Possible cause: ${guess}`)
+}
+
+/** Finds a consumer of an earlier test in a group that this test's consumer has joined. */
+function leftOverConsumer({ started, history }: GuessSource): string | undefined {
+  const { clients, requests } = started.instruments.traffic
+  const joined = requests.all().flatMap(({ api, body }) => {
+    const isNew = api === 'JoinGroup' ? body['memberId'] === '' : body['memberEpoch'] === 0
+    return isNew ? body['groupId'] : []
+  })
+  const member = clients
+    .members()
+    .find(({ memberId, group }) => history.leftOverMembers.has(memberId) && joined.includes(group))
+  if (member === undefined) return undefined
+  return (
+    `an earlier test has left client ${member.peer.name} running in group ${member.group}, where ` +
+    `it takes records from this test's consumer. Close it in ${history.terms.teardown}, which ` +
+    'also runs after a failed test.'
+  )
+}
+
+/** Finds the records of earlier tests that this test has read, because no reset has run. */
+function sharedRecords({ history, survey }: GuessSource): string | undefined {
+  const { firstTestStartedAt, testStartedAt, reads, terms } = history
+  const deliveries = survey.journal.deliveries.filter(({ at }) => at >= testStartedAt)
+  const isSeen = ({ topic, partition, offset }: Write): boolean =>
+    reads.has(topic) ||
+    deliveries.some(({ reader, from, to }) => {
+      const isThere = reader.partition.topic === topic && reader.partition.index === partition
+      return isThere && from <= offset && offset < to
+    })
+  const found = [...survey.writes].flatMap(([topic, writes]) => {
+    const earlier = writes.filter(
+      ({ at, error }) => error === undefined && at >= firstTestStartedAt && at < testStartedAt,
+    )
+    if (earlier.length === 0 || !isSeen(earlier.at(-1)!)) return []
+    const count = earlier.reduce((sum, write) => sum + write.count, 0)
+    return `${plural(count, 'record')} in ${topic}`
+  })
+  if (found.length === 0) return undefined
+  return `this test saw ${names(found)} from earlier tests, because ${terms.noReset}.`
+}

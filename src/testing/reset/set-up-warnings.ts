@@ -1,0 +1,81 @@
+// The two ways in which a reset can make a test pass on something other than what its set-up wrote.
+import { plural } from '../../../base/number-text.ts'
+import type { TopicLayout } from '../../broker/controller/restore.ts'
+import { runningInternals, type StartedCluster } from '../brokers/started.ts'
+import type { TestInterceptor } from '../interceptor/interceptor.ts'
+import { layoutsOf } from './declared-topics.ts'
+import type { RunnerTerms } from './runner-terms.ts'
+
+const CLEANUP_POLICY = 'cleanup.policy'
+
+type LostTopics = ReadonlyMap<string, { readonly lost: TopicLayout }>
+
+export interface ReturnedTopic {
+  readonly name: string
+  readonly before: TopicLayout
+  readonly now: TopicLayout
+}
+
+/** Returns the fault rules and hazards of the tests, with their names in a sentence. */
+export function rulesOf({
+  faults,
+  hazards,
+}: TestInterceptor): Map<{ readonly fired: number }, string> {
+  return new Map<{ readonly fired: number }, string>([
+    ...faults.list().map((one) => [one, `fault rule for ${one.rule.api}`] as const),
+    ...hazards.list().map((one) => [one, `hazard ${one.kind}`] as const),
+  ])
+}
+
+export function unusedRuleWarnings(
+  traffic: TestInterceptor,
+  ofEndedTest: ReadonlySet<object>,
+  { afterReset }: RunnerTerms,
+): string[] {
+  return [...rulesOf(traffic)]
+    .filter(([rule]) => rule.fired === 0 && !ofEndedTest.has(rule))
+    .map(
+      ([, name]) =>
+        `The ${name} never fired: it was added outside a test, and the reset before the test ` +
+        `removed it. Add it in the test, or in ${afterReset}. If only the set-up needs it, call ` +
+        'its remove() method there.',
+    )
+}
+
+/** Returns the set-up's topics that the broker has created automatically since the last reset. */
+export function returnedTopics(started: StartedCluster, lostTopics: LostTopics): ReturnedTopic[] {
+  const { createdTopics, isFull } = started.instruments.traffic.journal
+  const image = runningInternals(started)[0]?.metadata.image()
+  if (image === undefined || isFull) return []
+  const names = [...lostTopics.keys()].filter((name) => !createdTopics.has(name))
+  return Array.from(layoutsOf(image, names), ([name, now]) => {
+    return { name, now, before: lostTopics.get(name)!.lost }
+  })
+}
+
+export function changedTopicWarnings(
+  started: StartedCluster,
+  lostTopics: LostTopics,
+  { keepTopic }: RunnerTerms,
+): string[] {
+  if (lostTopics.size === 0) return []
+  const [broker] = runningInternals(started)
+  const defaultPolicy = broker?.configLayers().broker.get('log.cleanup.policy').join() ?? ''
+  const policyOf = ({ config }: TopicLayout): string =>
+    `${CLEANUP_POLICY}=${sortedList(config.get(CLEANUP_POLICY) ?? defaultPolicy)}`
+  const countOf = ({ replicas }: TopicLayout): string => plural(replicas.length, 'partition')
+  return returnedTopics(started, lostTopics).flatMap(({ name, before, now }) => {
+    const changed = [countOf, policyOf].filter((textOf) => textOf(before) !== textOf(now))
+    if (changed.length === 0) return []
+    const [was, is] = [before, now].map((one) => changed.map((textOf) => textOf(one)).join(' and '))
+    return (
+      `The set-up created topic ${name} with ${was}, but a test used it with ${is}: the reset ` +
+      `before the test deleted it, and the broker created it again automatically. To keep it, ` +
+      `${keepTopic}.`
+    )
+  })
+}
+
+function sortedList(text: string): string {
+  return [...new Set(text.split(',').map((one) => one.trim()))].toSorted().join()
+}
