@@ -58,6 +58,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
       last: (run) => afterAll(run, HOOK_TIMEOUT_MS),
     },
     options,
+    'jest',
   )
   const block = jestState()?.currentDescribeBlock
   const stopHook = (): Promise<void> => stop.afterAllHooks()

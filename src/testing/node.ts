@@ -50,6 +50,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { kafka, stop, endTest } = connectHooks(
     { first: before, each: beforeEachTest, last: after },
     options,
+    'node:test',
   )
   // Node's hooks are asynchronous resources. Bun and Deno have their own implementations.
   if (!('bun' in process.versions || 'deno' in process.versions))

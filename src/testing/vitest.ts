@@ -46,7 +46,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   const { kafka, stop, endTest } = connectHooks(
     { first: beforeAll, each: beforeEachTest, last: afterAll },
     options,
-    { isExitForced: true },
+    'vitest',
   )
   stopLate(stop)
   const finish = afterTest(kafka, options.trace)

@@ -80,8 +80,8 @@ export class Removed {
 
   #isMissed(topic: string, { lost, afterTests }: Loss<AddedRecords>): boolean {
     const { written, read, fetched } = this.#uses
-    // Records that were read may only have warmed up the application.
-    if (!lost.isUnread) return written.size === 0 && read.has(topic)
+    // Such records may only have warmed up the application.
+    if (!lost.isUnread || lost.isOutput) return written.size === 0 && read.has(topic)
     if (!read.has(topic) && !fetched.has(topic)) return false
     if (!written.has(topic) || this.#history.tests === afterTests + 1) return true
     // A later test that has records of its own hardly needs a startup event of the application.

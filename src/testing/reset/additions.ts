@@ -12,6 +12,8 @@ export interface AddedRecords {
   readonly count: number
   /** Whether neither a consumer nor the fixture has received the last of them. */
   readonly isUnread: boolean
+  /** Whether the last of them may be the application's response to other added records. */
+  readonly isOutput: boolean
   /** Whether the fixture, and so the author of the test, has written the last of them. */
   readonly isOwn: boolean
 }
@@ -74,6 +76,7 @@ function recordsIn(
   journal: Journal,
   reads: ReadonlyMap<string, number>,
 ): Map<string, AddedRecords> {
+  if (writes.length === 0) return new Map()
   const found = new Map<string, { count: number; last: Write }>()
   for (const write of writes)
     found.set(write.topic, {
@@ -81,7 +84,7 @@ function recordsIn(
       last: write,
     })
   const reached = new Map<string, number>()
-  for (const { reader, to } of found.size === 0 ? [] : journal.deliveries) {
+  for (const { reader, to } of journal.deliveries) {
     const { topic, index: partition } = reader.partition
     const key = formatTopicPartition({ topic, partition })
     reached.set(key, Math.max(to, reached.get(key) ?? 0))
@@ -90,10 +93,12 @@ function recordsIn(
     (reads.get(write.topic) ?? -Infinity) >= write.at ||
     (reached.get(formatTopicPartition(write)) ?? 0) > write.offset ||
     journal.mqttTopics.has(write.topic)
+  const firstDeliveryAt = journal.deliveries.find(({ at }) => at >= writes[0]!.at)?.at ?? Infinity
   return new Map(
-    Array.from(found, ([topic, { count, last }]) => [
-      topic,
-      { count, isUnread: !isRead(last), isOwn: last.clientId === FIXTURE_CLIENT_ID },
-    ]),
+    Array.from(found, ([topic, { count, last }]) => {
+      const isOwn = last.clientId === FIXTURE_CLIENT_ID
+      const isOutput = !isOwn && last.at > firstDeliveryAt
+      return [topic, { count, isUnread: !isRead(last), isOwn, isOutput }]
+    }),
   )
 }

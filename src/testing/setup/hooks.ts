@@ -5,6 +5,7 @@ import { checkFields, rejectValue } from '../arguments/arguments.ts'
 import { hasFixedPort } from '../brokers/fixed-ports.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
+import type { Runner } from '../reset/runner-terms.ts'
 import { createKafka, OPTION_NAMES } from './start-kafka.ts'
 import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import { failedWith } from '../runners/failed-tests.ts'
@@ -56,7 +57,7 @@ export interface Hooks {
  * ```
  */
 export function kafkaInHooks(hooks: Hooks, options: UseKafkaOptions = {}): TestKafka {
-  return connectHooks(hooks, options).kafka
+  return connectHooks(hooks, options, 'mocha').kafka
 }
 
 interface HookedKafka {
@@ -70,11 +71,7 @@ interface HookedKafka {
 }
 
 /** Like `kafkaInHooks`, for a runner that reports the end of each test. */
-export function connectHooks(
-  hooks: Hooks,
-  options: UseKafkaOptions,
-  { isExitForced = false } = {},
-): HookedKafka {
+export function connectHooks(hooks: Hooks, options: UseKafkaOptions, runner: Runner): HookedKafka {
   checkFields('hooks for kafkaInHooks', hooks, ['first', 'each', 'last'])
   for (const name of ['first', 'each', 'last'] as const) {
     const hook = hooks[name]
@@ -86,6 +83,7 @@ export function connectHooks(
   for (const [name, value] of Object.entries({ reset, assumeFinished }))
     if (typeof value !== 'boolean') rejectValue(`${name} option`, value, 'true or false')
   const kafka = createKafka(rest)
+  const isExitForced = runner === 'vitest'
   const stop = new BlockStop(kafka, { hasFixedPort: hasFixedPort(rest), isExitForced })
   /** Undefined until a test has ended since the last reset. */
   let haveAllPassed: boolean | undefined
@@ -122,7 +120,8 @@ export function connectHooks(
       running = context?.currentTest
       const finished = assumeFinished && haveAllPassed
       haveAllPassed = undefined
-      if (reset) await kafka.reset({ finished })
+      if (reset) await fixtureOf(kafka).asHookOf(runner, () => kafka.reset({ finished }))
+      else fixtureOf(kafka).startTest(runner)
     }),
   )
   hooks.last(lastHook)

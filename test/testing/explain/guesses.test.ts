@@ -52,6 +52,16 @@ test('does not blame a warm-up record for the failure of a test with its own inp
   expect(guesses).toEqual([])
 })
 
+test('blames the output of a warm-up only if the test has no input', async () => {
+  const { kafka, run, send, consume } = await suite(TOPICS)
+  await consume('billing', { work: () => send('invoices') })
+  await kafka.produce('orders', 'warm-up')
+  await kafka.waitForNoLag('billing', PATIENT)
+  const read = () => kafka.records('invoices')
+  expect(await run(() => kafka.produce('other', 'a').then(read))).toEqual([])
+  expect(await run(read)).toEqual(only(/1 record in invoices/))
+})
+
 test('names a topic of the set-up that is missing or has lost its settings', async () => {
   const { kafka, run, createTopic, connected, send } = await suite()
   await createTopic('orders', 1, { 'retention.ms': '9000000' })

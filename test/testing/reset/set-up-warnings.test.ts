@@ -1,7 +1,9 @@
 // Tests the two warnings about a set-up that a reset undoes, their advice, and their silence.
-import { expect, test } from 'vitest'
+import { beforeAll, describe, expect, test, vi } from 'vitest'
+import { silentLogger } from '../../../base/logger.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { RUNNERS } from '../../../src/testing/reset/runner-terms.ts'
+import { useKafka } from '../../../src/testing/vitest.ts'
 import { suite } from './runner-hooks.ts'
 
 const RULE = { api: 'Produce', times: 1, then: { error: 'NOT_ENOUGH_REPLICAS' } } as const
@@ -156,4 +158,17 @@ test.each(RUNNERS)('nothing that only the tests of %s do causes a warning', asyn
   }
   await kafka.stop()
   expect(warnings).toEqual([])
+})
+
+describe('useKafka', () => {
+  const warnings: string[] = []
+  const log = { ...silentLogger, error: (line: string) => void warnings.push(line) }
+  const kafka = useKafka({ log })
+  const reset = vi.spyOn(kafka, 'reset')
+  beforeAll(() => void kafka.faults.add(RULE))
+
+  test("warns in its runner's terms, and still calls a wrapped reset()", () => {
+    expect(warnings).toEqual([expect.stringContaining('beforeEach hook below useKafka()')])
+    expect(reset).toHaveBeenCalledOnce()
+  })
 })
