@@ -1,5 +1,5 @@
 // Tests the two warnings about a set-up that a reset undoes, their advice, and their silence.
-import { beforeAll, describe, expect, test, vi } from 'vitest'
+import { beforeAll, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
 import { RUNNERS } from '../../../src/testing/reset/runner-terms.ts'
@@ -164,11 +164,13 @@ describe('useKafka', () => {
   const warnings: string[] = []
   const log = { ...silentLogger, error: (line: string) => void warnings.push(line) }
   const kafka = useKafka({ log })
-  const reset = vi.spyOn(kafka, 'reset')
+  let resets = 0
+  const reset = kafka.reset.bind(kafka)
+  kafka.reset = () => reset().then(() => void resets++)
   beforeAll(() => void kafka.faults.add(RULE))
 
   test("warns in its runner's terms, and still calls a wrapped reset()", () => {
     expect(warnings).toEqual([expect.stringContaining('beforeEach hook below useKafka()')])
-    expect(reset).toHaveBeenCalledOnce()
+    expect(resets).toBe(1)
   })
 })
