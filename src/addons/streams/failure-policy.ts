@@ -58,8 +58,9 @@ const DECODE_FAILURES: Readonly<Record<DecodeStep, readonly [problem: string, re
 
 export function unreadableError(raw: RawRecord, cause: unknown, step: DecodeStep): StreamsError {
   const [problem, remedy] = DECODE_FAILURES[step]
+  const reason = messageOf(cause).replace(/\.$/, '')
   const hint = (step === 'extractor' && tombstoneHint(raw)) || `. ${remedy}`
-  const what = `${describeRecord(raw)} cannot be read: ${problem}: ${messageOf(cause)}${hint}`
+  const what = `${describeRecord(raw)} cannot be read: ${problem}: ${reason}${hint}`
   return new StreamsError('UNREADABLE_RECORD', what, cause)
 }
 

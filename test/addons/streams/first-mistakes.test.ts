@@ -4,6 +4,10 @@ import { Serdes, StreamsBuilder } from '../../../src/addons/streams/index.ts'
 import { text } from './stage.ts'
 import { virtualStage } from './virtual-stage.ts'
 
+function rejectWithSentence(): never {
+  throw new Error('Not Avro.')
+}
+
 const copying = (topics) => (builder) => builder.stream(topics, text).to('out')
 
 describe('a second topology with the same applicationId', () => {
@@ -57,6 +61,10 @@ test.each([
   [/timestamp extractor.*undefined/, { timestamp: (_key, value) => value.typo.time }],
   [/the key serde failed: expected 8 bytes.*unreadableRecords/, { key: Serdes.long }],
   [/the value serde failed: .*JSON.*unreadableRecords/, { value: Serdes.json() }],
+  [
+    /failed: Not Avro\. Check/,
+    { value: { serialize: Buffer.from, deserialize: rejectWithSentence } },
+  ],
 ])('an unreadable record fails with %s', async (expected, options) => {
   const { send, run, messages } = await virtualStage({ in: 1 })
   await send('in', ['a'])
