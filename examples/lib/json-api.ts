@@ -7,6 +7,7 @@ import {
   type Server,
 } from 'node:http'
 import { withLocation } from './errors.ts'
+import { FOREIGN_ORIGIN, isForeignAction } from './origin.ts'
 import { logWarning } from './service.ts'
 
 const MAX_BODY_LENGTH = 10_000
@@ -51,7 +52,10 @@ export function checked<In, Out>(check: (value: In) => Out, value: In): Out {
   }
 }
 
-/** Any error other than an HttpError is logged, and tells the client to try again. */
+/**
+ * Rejects the changes that another website asks for. Any error other than an HttpError is logged,
+ * and tells the client to try again.
+ */
 export async function serveJson(port: number, handle: JsonHandler): Promise<Server> {
   const server = createServer((request, response) => {
     const respond = (status: number, body: unknown, headers?: OutgoingHttpHeaders) =>
@@ -65,6 +69,7 @@ export async function serveJson(port: number, handle: JsonHandler): Promise<Serv
         respond(503, { error: `temporarily unavailable, try again: ${error.message}` })
       }
     }
+    if (isForeignAction(request)) return fail(new HttpError(403, FOREIGN_ORIGIN))
     Promise.resolve(request)
       .then(handle)
       .then(([status, body]) => respond(status, body))

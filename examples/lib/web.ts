@@ -5,6 +5,8 @@ import { readdirSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import path from 'node:path'
+import { proxyToApi } from './api-proxy.ts'
+import { hasForeignOrigin, isForeignAction, isLocalHost } from './origin.ts'
 import { choosePort } from './ports.ts'
 
 const UPDATE_INTERVAL_MS = 250
@@ -37,8 +39,10 @@ export interface Page {
   stateRoute?: string
   /** Further event streams by route. Each function returns the data to send. */
   streams?: Record<string, () => unknown>
-  /** Accepts any Host and Origin, as a proxy sends them. Only for a page that changes nothing. */
+  /** Lets any Host and Origin read the page, as a proxy sends them. */
   allowsAnyHost?: boolean
+  /** The URL of the service that receives the requests below /api. */
+  api?: string
   /** Handles the application's own routes, and returns undefined for all others. */
   handle(request: WebRequest): Promise<WebResponse | undefined>
 }
@@ -48,6 +52,7 @@ export async function servePage(page: Page): Promise<string> {
   const files = new Map([
     ['/', new URL('index.html', page.folder)],
     ['/lib/live.js', new URL('./live.js', import.meta.url)],
+    ['/lib/actions.js', new URL('./actions.js', import.meta.url)],
     ['/lib/theme.css', new URL('./theme.css', import.meta.url)],
   ])
   for (const name of readdirSync(page.folder)) files.set(`/${name}`, new URL(name, page.folder))
@@ -75,9 +80,10 @@ export async function servePage(page: Page): Promise<string> {
   const server = createServer((request, response) => {
     const send = ({ status, body, headers }: WebResponse) =>
       response.writeHead(status, { 'content-type': 'text/plain', ...headers }).end(body)
-    const isAllowed = page.allowsAnyHost || isFromOwnPage(request)
+    const isAllowed = page.allowsAnyHost ? !isForeignAction(request) : isFromOwnPage(request)
     const getState = streams.get(request.url ?? '')
     if (!isAllowed) send({ status: 403, body: 'Open this page on localhost.' })
+    else if (page.api && request.url?.startsWith('/api/')) proxyToApi(request, response, page.api)
     else if (getState) sendUpdates(getState, response)
     else route(request).then(send, (error: Error) => send({ status: 503, body: error.message }))
   })
@@ -86,9 +92,8 @@ export async function servePage(page: Page): Promise<string> {
   return `http://localhost:${port}`
 }
 
-/** Any website can make a browser send requests to localhost. */
-function isFromOwnPage({ headers: { host = '', origin } }: IncomingMessage): boolean {
-  return /^(localhost|127\.0\.0\.1)(:\d+)?$/.test(host) && (!origin || origin === `http://${host}`)
+function isFromOwnPage(request: IncomingMessage): boolean {
+  return isLocalHost(request.headers.host) && !hasForeignOrigin(request)
 }
 
 function sendUpdates(getState: () => unknown, response: ServerResponse): void {

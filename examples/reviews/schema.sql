@@ -2,7 +2,7 @@
 -- The unique indexes contain hashes, because PostgreSQL limits an index row to about 2,700 bytes.
 create table reviews (
   id text not null, course text not null, account text not null, stars int not null, body text not null,
-  written_at timestamptz not null
+  written_at timestamptz not null, arrival bigint generated always as identity unique
 );
 create unique index on reviews (md5(course), md5(id));
 create table frauds (like reviews including all, reason text not null);

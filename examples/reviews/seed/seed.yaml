@@ -20,3 +20,4 @@ topics:
     partitions: 3
     config:
       cleanup.policy: compact
+  reviews-unreadable: 1

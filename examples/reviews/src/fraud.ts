@@ -10,6 +10,7 @@ import {
   type Topology,
 } from 'samsa/streams'
 import { type Review, TOPICS } from './review.ts'
+import { reviewsByCourse } from './reviews-by-course.ts'
 import { type WordCounts, WordModel } from './words.ts'
 
 const LINK = /https?:\/\/|www\./i
@@ -31,8 +32,7 @@ const wordStore = keyValueStoreBuilder('words', { key, value: Serdes.json<WordCo
 
 export function buildFraudFilter(input: Serde<Review>, output: Serde<Review>): Topology {
   const builder = new StreamsBuilder()
-  const { fraud, valid } = builder
-    .stream(TOPICS.reviews, { key, value: input })
+  const { fraud, valid } = reviewsByCourse(builder, TOPICS.reviews, input)
     .process(dropRepeats, { key, value: input, stores: [seenStore] })
     .process(judge, { key, value: Serdes.json<JudgedReview>(), stores: [textStore, wordStore] })
     .split()

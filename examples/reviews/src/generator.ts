@@ -13,18 +13,21 @@ const COURSES = [
 const PARTS = [
   ['Clear', 'Slow', 'Deep', 'Short', 'Funny', 'Dry'],
   ['examples', 'slides', 'exercises', 'videos', 'explanations'],
+  // The model takes a word for advertising if no honest review has it.
+  ['from this course'],
   [
     'helped me at work',
     'need an update',
     'are worth the price',
     'could be louder',
     'made me start over',
+    'taught me a lot as a whole',
   ],
 ]
 const OFFERS = [
-  'Download this whole course cheaper',
-  'Cheaper coupon: download this whole course',
-  'This whole course, cheaper, as a download',
+  'Discount coupon: download this whole course cheaper',
+  'Cheaper: download this whole course, discount coupon',
+  'This whole course, cheaper: discount coupon, download',
 ]
 /** After this many advertisements for a course, the spammers omit the link. */
 const ADS_WITH_LINK = 2

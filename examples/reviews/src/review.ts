@@ -1,6 +1,7 @@
 // The contract between the services: the structure of a review, and the topics that it passes
-// through. The key of every record is the course.
-import { schemaSerde, type Serde } from 'samsa/streams'
+// through. The services key every record by its course.
+import { schemaSerde, type Serde, Serdes } from 'samsa/streams'
+import { fieldsOf } from '../../lib/dead-letters.ts'
 import { readTextFile } from '../../lib/text-file.ts'
 
 export const TOPICS = {
@@ -55,6 +56,30 @@ export function checkReview(fields: Record<string, unknown>): Review {
     throw new TypeError('"writtenAt" must be a timestamp in milliseconds')
   }
   return { id, course, account, stars, text, writtenAt }
+}
+
+export function checkFraud(value: unknown): FraudulentReview {
+  const { reason, ...fields } = fieldsOf(value)
+  if (!isName(reason)) throw new TypeError('"reason" must be a string')
+  return { ...checkReview(fields), reason }
+}
+
+export function checkTotals(value: unknown): Totals {
+  const { reviews, stars } = fieldsOf(value)
+  if (!isInteger(reviews, 0, 2 ** 48) || !isInteger(stars, reviews, 5 * reviews)) {
+    throw new TypeError('expected a number of "reviews", and 1 to 5 "stars" for each')
+  }
+  return { reviews, stars }
+}
+
+/** Reads the key of a course's totals. */
+export const courseSerde: Serde<string> = {
+  serialize: (course) => Serdes.string.serialize(course),
+  deserialize(bytes) {
+    const course = Serdes.string.deserialize(bytes)
+    if (!isName(course)) throw new TypeError('the key must be the name of a course')
+    return course
+  },
 }
 
 export const SCHEMA = readTextFile(new URL('../review.avsc', import.meta.url))

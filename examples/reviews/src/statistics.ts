@@ -9,6 +9,7 @@ import {
   type Topology,
 } from 'samsa/streams'
 import { DAY_MS, type Review, TOPICS, type Totals } from './review.ts'
+import { reviewsByCourse } from './reviews-by-course.ts'
 
 /** The length of the recent period, including today. The total of every day is kept in any case. */
 export const DAYS = 90
@@ -23,7 +24,7 @@ const recentStore = keyValueStoreBuilder('recent', serdes)
 
 export function buildStatistics(input: Serde<Review>, days = DAYS): Topology {
   const builder = new StreamsBuilder()
-  const valid = builder.stream(TOPICS.valid, { key: Serdes.string, value: input })
+  const valid = reviewsByCourse(builder, TOPICS.valid, input)
   valid
     .groupByKey()
     .aggregate(

@@ -1,11 +1,15 @@
 // Starts the broker, the database and the five services. The services get the addresses of the
 // servers from environment variables.
 import { fileURLToPath } from 'node:url'
+import { createClient } from '../../lib/client.ts'
+import { DEAD_LETTER_CONFIG } from '../../lib/dead-letters.ts'
 import type { Program } from '../../lib/programs.ts'
+import { configureTopics } from '../../lib/topic-configs.ts'
 import type { Workspace } from '../../lib/workspace.ts'
 import { prepareTables } from './database/tables.ts'
 import { findPostgreSql, INSTALL_POSTGRESQL, startPostgreSql } from './database/postgresql.ts'
 import { startPglite } from './database/pglite.ts'
+import { TOPICS } from './review.ts'
 
 const SEED = fileURLToPath(new URL('../seed', import.meta.url))
 /** Each is a program in src/services. */
@@ -30,6 +34,8 @@ export async function startSystem(workspace: Workspace) {
       `--seed=${SEED}`,
     ])
   const [databaseName, broker] = await Promise.all([startDatabase(workspace), startBroker()])
+  const kafka = createClient(addresses.bootstrapServers, { clientId: 'launcher' })
+  await configureTopics(kafka, { [TOPICS.unreadable]: DEAD_LETTER_CONFIG })
 
   Object.assign(process.env, {
     KAFKA: addresses.bootstrapServers,

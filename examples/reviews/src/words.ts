@@ -10,6 +10,8 @@ export interface WordCounts {
 
 /** The empty word is counted once for every review, so its entry holds the totals. */
 const EVERY_REVIEW = ''
+/** The most that one word counts for, so that no word or two can flag a review alone. */
+const MAX_LOG_ODDS = 2
 
 export class WordModel {
   readonly #store: KeyValueStore<string, WordCounts>
@@ -40,7 +42,7 @@ export class WordModel {
       const share = ads / all.ads / (ads / all.ads + others / all.others)
       // A rare word is weak evidence, so its probability is smoothed towards 0.5.
       const probability = (0.5 + seen * share) / (1 + seen)
-      logOdds += Math.log(probability / (1 - probability))
+      logOdds += Math.min(Math.log(probability / (1 - probability)), MAX_LOG_ODDS)
     }
     return 1 / (1 + Math.exp(-logOdds))
   }

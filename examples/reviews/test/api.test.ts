@@ -20,7 +20,8 @@ async function startApi(t: TestContext) {
   const server = await serveJson(0, createApi(producer, avro))
   t.after(() => Promise.all([producer.disconnect(), server[Symbol.asyncDispose]()]))
   const url = `http://localhost:${(server.address() as AddressInfo).port}/reviews`
-  return (review: object) => fetch(url, { method: 'POST', body: JSON.stringify(review) })
+  return (review: object, headers = {}) =>
+    fetch(url, { method: 'POST', headers, body: JSON.stringify(review) })
 }
 
 test('stores a review under its course before it responds', async (t) => {
@@ -53,4 +54,12 @@ test('accepts every timestamp that a Date can hold', async (t) => {
   const post = await startApi(t)
   assert.equal((await post({ ...REVIEW, writtenAt: 8.64e15 })).status, 201)
   assert.equal((await post({ ...REVIEW, writtenAt: 8.64e15 + 1 })).status, 400)
+})
+
+test('rejects a review that another website sends', async (t) => {
+  const post = await startApi(t)
+  for (const origin of ['https://example.com', 'http://localhost:1', 'null']) {
+    assert.equal((await post(REVIEW, { origin })).status, 403)
+  }
+  assert.deepEqual(await kafka.records(TOPICS.reviews), [])
 })

@@ -53,10 +53,21 @@ test('forwards a review only once if its sender retries', () => {
   assert.deepEqual(filter(review, review), { valid: ['retried'], frauds: {} })
 })
 
+test('accepts everyday words, however many advertisements have used them', () => {
+  const texts = ['I learned a lot from this course.', 'A good example.', 'Worth the download.']
+  for (const count of [50, 300, 3000]) {
+    const earlier = generate(count, 1, ['Kafka']).map(({ review }) => review)
+    const { valid } = filter(...earlier, ...texts.map((text) => reviewOf({ id: text, text })))
+    assert.deepEqual(valid.slice(-texts.length), texts)
+  }
+})
+
 test('learns to find advertisements without a link', () => {
-  const generated = generate(500, 1)
-  const { frauds } = filter(...generated.map(({ review }) => review))
-  const expected = generated.filter(({ isFraud }) => isFraud).map(({ review }) => review.id)
-  assert.deepEqual(Object.keys(frauds), expected)
-  assert.ok(Object.values(frauds).includes('reads like an ad'))
+  for (let seed = 1; seed <= 20; seed++) {
+    const generated = generate(500, seed)
+    const { frauds } = filter(...generated.map(({ review }) => review))
+    const expected = generated.filter(({ isFraud }) => isFraud).map(({ review }) => review.id)
+    assert.deepEqual(Object.keys(frauds), expected)
+    assert.ok(Object.values(frauds).includes('reads like an ad'))
+  }
 })

@@ -1,5 +1,5 @@
 // Tests the web server of the examples' pages.
-import { get, type Server } from 'node:http'
+import { request as send, type Server } from 'node:http'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { type Page, servePage } from '../../../examples/lib/web.ts'
 import { stablePort } from '../../support/port.ts'
@@ -15,8 +15,11 @@ vi.mock('node:http', async (importOriginal) => {
   return { ...http, createServer }
 })
 
-/** Returns the statuses of a request for another host, and of one from another origin. */
-async function foreignStatuses(options: Partial<Page>): Promise<(number | undefined)[]> {
+/** Returns the statuses of requests for another host, from another origin, and with both. */
+async function foreignStatuses(
+  options: Partial<Page>,
+  method = 'GET',
+): Promise<(number | undefined)[]> {
   const port = await stablePort()
   vi.stubEnv('PAGE_PORT', String(port))
   const folder = new URL('../../../examples/crypto/public/', import.meta.url)
@@ -24,16 +27,23 @@ async function foreignStatuses(options: Partial<Page>): Promise<(number | undefi
   onTestFinished(() => void servers.pop()?.close())
   const statusOf = (headers: Record<string, string>) =>
     new Promise<number | undefined>((resolve, reject) => {
-      const request = { host: '127.0.0.1', port, headers, agent: false }
-      get(request, (response) => resolve(response.resume().statusCode)).on('error', reject)
+      const request = { host: '127.0.0.1', port, method, headers, agent: false }
+      send(request, (response) => resolve(response.resume().statusCode))
+        .on('error', reject)
+        .end()
     })
-  return [await statusOf({ host: 'devbox' }), await statusOf({ origin: 'http://devbox' })]
+  const [host, origin] = ['devbox', 'http://devbox']
+  return Promise.all([statusOf({ host }), statusOf({ origin }), statusOf({ host, origin })])
 }
 
 test('rejects another host or origin by default', async () => {
-  expect(await foreignStatuses({})).toEqual([403, 403])
+  expect(await foreignStatuses({})).toEqual([403, 403, 403])
 })
 
 test('serves a page that allows any host through a proxy', async () => {
-  expect(await foreignStatuses({ allowsAnyHost: true })).toEqual([200, 200])
+  expect(await foreignStatuses({ allowsAnyHost: true })).toEqual([200, 200, 200])
+})
+
+test('accepts an action on such a page only without a foreign origin', async () => {
+  expect(await foreignStatuses({ allowsAnyHost: true }, 'POST')).toEqual([200, 403, 403])
 })

@@ -1,5 +1,6 @@
 // Runs the large examples from the tarball, on a machine that seems to lack their servers. A copy of
-// each is then killed and started again with its data, and once more with the servers.
+// each is then killed and started again with its data, once more with the servers, and then with
+// junk in its topics.
 //
 //   npx tsx test/e2e/package/example-systems.ts [NAME...]   saves pictures in logs/example-systems
 //
@@ -14,6 +15,7 @@ import { startBrowser, Visitor } from '../web-pages/visitor.ts'
 import { npmInstall, SYSTEMS } from './example-checks.ts'
 import { inspectPage } from './inspect-page.ts'
 import { packSamsa } from './pack.ts'
+import { sendJunkEverywhere } from './systems/junk.ts'
 import { Run, type Story, withoutServers } from './systems/run.ts'
 
 const LOGS = path.resolve('logs/example-systems')
@@ -82,6 +84,15 @@ async function restartCopy(name: string, story: Story): Promise<void> {
   await story.use(third, 3)
   await third.interrupt()
   ok(`the copy of ${name} continues with the real servers`)
+
+  const fourth = await start([])
+  const topics = await sendJunkEverywhere(story.client?.(fourth) ?? fourth.client())
+  await story.use(fourth, 4)
+  await fourth.interrupt({ allowsWarnings: true })
+  const fifth = await start([])
+  await story.use(fifth, 5)
+  await fifth.interrupt({ allowsWarnings: true })
+  ok(`junk in all ${topics} topics stops no service of ${name}, nor its next start`)
 }
 
 function ok(title: string): void {

@@ -4,6 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pageState } from '../../../../examples/lib/checks.js'
 import { seededRandom } from '../../../../examples/lib/random.ts'
+import { isJunk } from './junk.ts'
 import { eventually, type Run, type Story } from './run.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
@@ -28,7 +29,7 @@ export const story: Story = {
     await post(run, { id: longestName(1), course: longestName(2) })
     if (number === 1) for (const file of ['schema.sql', 'review.avsc']) saveAsOnWindows(run, file)
     const url = await run.printed(/Open +(\S+)/)
-    const { length: before } = await run.records('reviews-valid')
+    const { valid: before } = await pageState(url)
     await eventually(async () =>
       assert.ok((await pageState(url)).valid > before + 50, 'no new reviews'),
     )
@@ -38,8 +39,8 @@ export const story: Story = {
     process.kill(simulation!, 'SIGSTOP')
     await eventually(async () => {
       const { valid, frauds, courses } = await pageState(url)
-      assert.equal(valid, (await run.records('reviews-valid')).length)
-      assert.equal(frauds, (await run.records('reviews-fraud')).length)
+      assert.equal(valid, await countReviews(run, 'reviews-valid'))
+      assert.equal(frauds, await countReviews(run, 'reviews-fraud'))
       assert.equal(
         valid,
         courses.reduce((sum, { reviews }) => sum + reviews, 0),
@@ -48,6 +49,10 @@ export const story: Story = {
     })
     process.kill(simulation!, 'SIGCONT')
   },
+}
+
+async function countReviews(run: Run, topic: string): Promise<number> {
+  return (await run.records(topic)).filter((record) => !isJunk(record)).length
 }
 
 /** Returns 400 characters of three bytes each, which PostgreSQL cannot compress. */

@@ -4,7 +4,9 @@ import { randomUUID } from 'node:crypto'
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import path from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Kafka } from 'kafkajs'
 import type { Page } from 'playwright-core'
+import { createClient } from '../../../../examples/lib/client.ts'
 import { stablePort } from '../../../support/port.ts'
 import { type Program, programOutput, startProgram } from '../../../support/program.ts'
 
@@ -21,7 +23,9 @@ export interface Story {
   /** Uses the page without the servers. `inspect` checks a view, and saves its pictures. */
   visit(page: Page, run: Run, inspect: (view: string) => Promise<void>): Promise<void>
   /** Changes the data of a copy, and checks it against the topics and the earlier runs. */
-  use(run: Run, number: 1 | 2 | 3): Promise<void>
+  use(run: Run, number: number): Promise<void>
+  /** Returns a client that may write to every topic, if the broker requires a login. */
+  client?(run: Run): Kafka
 }
 
 /** Returns the start of a command line that runs in a mount namespace without the servers. */
@@ -77,6 +81,10 @@ export class Run {
     return readFileSync(this.program.logFile, 'utf8')
   }
 
+  client(): Kafka {
+    return createClient(`localhost:${this.env['KAFKA_PORT']}`, { clientId: 'test' })
+  }
+
   /** Returns the committed records of a topic, as `samsa consume --json` prints them. */
   async records(topic: string, ...options: string[]) {
     const words = ['consume', topic, '--from-beginning', '--committed', '--json', ...options]
@@ -101,11 +109,12 @@ export class Run {
   }
 
   /** Stops the run as Ctrl-C does. A healthy run has printed no warning by then. */
-  async interrupt(): Promise<void> {
+  async interrupt({ allowsWarnings = false } = {}): Promise<void> {
     process.kill(this.program.pid, 'SIGINT')
     assert.equal(await this.program.ended, 130)
     const output = this.#provoked.reduce((text, line) => text.replace(line, ''), this.output())
-    assert.doesNotMatch(output, /WARN|ERROR|exited with|did not stop/)
+    assert.doesNotMatch(output, /exited with|did not stop/)
+    if (!allowsWarnings) assert.doesNotMatch(output, /WARN|ERROR/)
     await eventually(() => assert.deepEqual(this.processes(), []))
   }
 

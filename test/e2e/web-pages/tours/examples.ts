@@ -57,6 +57,18 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     assert.equal(response.status, 201)
     await shows(page.getByRole('main'), /[1-9]\d* valid reviews.* Brewing 3\.00 1 review 3\.00 1 /)
     await shows(page.getByRole('main'), /[1-9]\d* flagged as fraud \S.* · /)
+
+    const write = async (stars: string, text: string) => {
+      await page.getByLabel('Course').fill('Brewing')
+      await page.getByRole('radio', { name: stars }).check()
+      await page.getByRole('textbox', { name: 'Review' }).fill(text)
+      await page.getByRole('button', { name: 'Post review' }).click()
+    }
+    await write('5 stars', 'I learned a lot from this course.')
+    await shows(page.locator('.trail'), /^reviews Stored .* reviews-valid .* 4\.00 from 2 reviews/)
+    await shows(page.locator('#courses'), /Brewing 4\.00 2 reviews/)
+    await write('1 star', 'Better at www.example.com')
+    await shows(page.locator('.trail'), /^reviews Stored .* reviews-fraud Flagged: advertises/)
   }),
 
   'smart-meter': liveTour('smart-meter', async (page) => {
