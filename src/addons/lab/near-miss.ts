@@ -31,9 +31,25 @@ export function nearMiss(lesson: Lesson, step: Step, view: View): NearMiss | und
   return undefined
 }
 
-/** Returns the first value that these `do:` lines write and that has not been written yet. */
-export function suggestedValue(does: readonly string[], view: View): string | undefined {
-  const written = new Set([...view.writes.values()].map(({ value }) => value))
+const KEY_CHECK = /^"(.+)" has (?:the key (\S+)|no key)$/
+
+/**
+ * Returns the first value that these `do:` lines write and that has not been written yet. A write
+ * does not count if `checks` require another key for its value.
+ */
+export function suggestedValue(
+  does: readonly string[],
+  view: View,
+  checks: readonly string[] = [],
+): string | undefined {
+  const keyChecks = checks.map((check) => KEY_CHECK.exec(check)).filter((found) => found !== null)
+  const keys = new Map<string | null, string | null>(
+    keyChecks.map(([, value = '', key = null]) => [value, key]),
+  )
+  const counted = [...view.writes.values()].filter(
+    ({ value, key }) => !keys.has(value) || keys.get(value) === key,
+  )
+  const written = new Set(counted.map(({ value }) => value))
   const writes = does.flatMap((line) => WRITTEN.exec(line)?.[0] ?? [])
   return quotedIn(writes).find((value) => !written.has(value))
 }

@@ -34,6 +34,19 @@ test('the producer suggests the next value of the step that has not been written
   expect(suggestedValue(does, view)).toBeUndefined()
 })
 
+test.each([
+  ['"tea" has the key anna', null, 'anna'],
+  ['"tea" has no key', 'anna', null],
+])('the producer suggests a value again until %s', (check, wrong, right) => {
+  const view = { ...emptyView(), writes: new Map() }
+  const { writes } = view
+  writes.set(1, { value: 'tea', key: wrong })
+  expect(suggestedValue(['write "tea"'], view, [check])).toBe('tea')
+  expect(suggestedValue(['write "tea"'], view, ['"tea" is acknowledged'])).toBeUndefined()
+  writes.set(2, { value: 'tea', key: right })
+  expect(suggestedValue(['write "tea"'], view, [check])).toBeUndefined()
+})
+
 test('a JSON value keeps its quotes in a check and in the suggestion', () => {
   const json = '{"title":"Up","cast":{"lead": "Ed", "dog": "Dug"}}'
   expect.soft(checkText(`"${json}" has the key up`)).toBe(`“${json}” has the key up`)

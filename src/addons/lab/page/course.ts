@@ -16,6 +16,7 @@ import {
   removeUrlOptions,
   NO_LESSON,
   sharedRunInUrl,
+  showLessonInUrl,
   simulationInUrl,
   type UrlOptions,
 } from './page-address.ts'
@@ -183,7 +184,7 @@ export class Course {
 
   go(step: number): void {
     if (this.#named === undefined || step === this.step) return
-    removeUrlOptions('#')
+    this.#updateUrl(this.index)
     if (this.isDone) this.reached = Math.max(this.reached, step)
     if (this.hasPaused) this.#player.isPlaying = true
     this.#enter(step)
@@ -312,9 +313,15 @@ export class Course {
     return Math.min(step, (this.library.lessons[index]?.steps.length ?? 1) - 1)
   }
 
+  /** Call this before `index` becomes the current lesson. */
+  #updateUrl(index: number): void {
+    if (this.#isEmbedded) return removeUrlOptions('#')
+    const isOtherLesson = this.openings > 0 && index !== this.index
+    showLessonInUrl(this.library.lessons[index]?.name ?? '', isOtherLesson)
+  }
+
   #jump(index: number, step: number, done: number): void {
-    if (this.#isEmbedded) removeUrlOptions('#')
-    else removeUrlOptions('lesson', 'step', '#')
+    this.#updateUrl(index)
     const steps = this.library.lessons[index]?.steps.slice(0, done) ?? []
     this.#enter(step)
     this.reached = done

@@ -37,8 +37,8 @@ async function open(library: Library, root: HTMLElement): Promise<void> {
   render(<Page player={player} course={course} isEmbedded={urlOptions.form === 'embed'} />, root)
   listenToKeys(player, course)
   followScreenSize()
-  // Reload when a shared link is pasted into the address bar of an open lab.
-  addEventListener('hashchange', () => location.reload())
+  // Reload after Back or Forward, and when a shared link is pasted into the address bar.
+  addEventListener('popstate', () => location.reload())
   player.start()
 }
 

@@ -27,11 +27,25 @@ export function readUrlOptions(): UrlOptions {
 }
 
 /** Removes parameters from the URL, so that a reload does not undo a later choice. */
-export function removeUrlOptions(...names: readonly ('lesson' | 'step' | 'lang' | '#')[]): void {
+export function removeUrlOptions(...names: readonly ('lang' | '#')[]): void {
   const address = new URL(location.href)
   for (const name of names) address.searchParams.delete(name)
   if (names.includes('#')) address.hash = ''
   if (address.href !== location.href) history.replaceState(null, '', address)
+}
+
+/**
+ * Makes the URL name the lesson, without a step or a shared run, so that a reload opens the saved
+ * step. `isNewPage` adds an entry to the browser's history.
+ */
+export function showLessonInUrl(name: string, isNewPage: boolean): void {
+  const address = new URL(location.href)
+  address.searchParams.set('lesson', name || NO_LESSON)
+  address.searchParams.delete('step')
+  address.hash = ''
+  if (address.href === location.href) return
+  if (isNewPage) history.pushState(null, '', address)
+  else history.replaceState(null, '', address)
 }
 
 /** Returns the options of the `npm run sim` run that the URL requests, if any. */

@@ -5,6 +5,7 @@ import { t } from '../language.ts'
 import { valuesIn } from '../near-miss.ts'
 import { ComparisonView } from './comparison-view.tsx'
 import { StepInstructions } from './consumer-form.tsx'
+import { StepChecks } from './writer.tsx'
 import type { Course } from './course.ts'
 import { MessageView, RecordView } from './details.tsx'
 import { Glossary } from './glossary.tsx'
@@ -77,9 +78,11 @@ export function Page({ player, course, isEmbedded }: PageProps & { readonly isEm
       <main>
         {steps}
         <StepInstructions.Provider value={lesson?.steps[step]?.does}>
-          <ShownConcepts.Provider value={course.concepts}>
-            <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
-          </ShownConcepts.Provider>
+          <StepChecks.Provider value={lesson?.steps[step]?.checks}>
+            <ShownConcepts.Provider value={course.concepts}>
+              <Clusters key={`${course.openings} ${language}`} {...{ player, course, glossary }} />
+            </ShownConcepts.Provider>
+          </StepChecks.Provider>
         </StepInstructions.Provider>
       </main>
       <Timeline player={player} course={course} />

@@ -143,6 +143,8 @@ function FreshCluster({ course }: Pick<BarProps, 'course'>) {
   )
 }
 
+const LOCAL_HOSTS = ['localhost', '127.0.0.1', '[::1]']
+
 function Share({ course }: Pick<BarProps, 'course'>) {
   const [shared, setShared] = useState<string>()
   const share = (): void => {
@@ -156,14 +158,21 @@ function Share({ course }: Pick<BarProps, 'course'>) {
     )
   }
   return (
-    <button
-      type="button"
-      class="button"
-      data-act="share"
-      onClick={share}
-      onBlur={() => setShared(undefined)}
-    >
-      {shared ?? t`Share this moment`}
-    </button>
+    <span class="popover share">
+      <button
+        type="button"
+        class="button"
+        data-act="share"
+        onClick={share}
+        onBlur={() => setShared(undefined)}
+      >
+        {shared ?? t`Share this moment`}
+      </button>
+      {shared !== undefined && LOCAL_HOSTS.includes(location.hostname) && (
+        <span class="panel end" role="status">
+          {t`The link points to this computer. To open it, the recipient must run “samsa learn”.`}
+        </span>
+      )}
+    </span>
   )
 }

@@ -1,4 +1,5 @@
 // The producer's form, and the status of its latest records.
+import { createContext } from 'preact'
 import { useContext, useEffect, useRef, useState } from 'preact/hooks'
 import { shortened } from '../../../../base/printable.ts'
 import type { Action } from '../acts.ts'
@@ -22,6 +23,9 @@ type Write = Extract<Action, { readonly do: 'write' }>
 const EMPTY = { key: '', value: '', acks: 'all', topic: '', transaction: '', deletes: false }
 type Draft = typeof EMPTY
 
+/** The `check:` lines of the current step. */
+export const StepChecks = createContext<readonly string[] | undefined>(undefined)
+
 interface WriterProps {
   readonly view: View
   readonly act: (act: Action) => void
@@ -38,7 +42,9 @@ export function Writer({ view, act }: WriterProps) {
   const change = (what: Partial<Draft>): void => setDraft((now) => ({ ...now, ...what }))
   const ownWrites = useShownAcks(view, (acks) => change({ acks }))
   const does = useContext(StepInstructions) ?? []
-  const example = suggestedValue(does, view) ?? EXAMPLES[view.writes.size % EXAMPLES.length]!
+  const checks = useContext(StepChecks)
+  const example =
+    suggestedValue(does, view, checks) ?? EXAMPLES[view.writes.size % EXAMPLES.length]!
   const topics = topicsOf(view)
   const transactions = openTransactions(view)
   const write = (event: Event): void => {

@@ -39,6 +39,12 @@ async function followLesson(visitor: Visitor): Promise<void> {
 
   await page.selectOption('[name="lesson"]', { index: 2 })
   await page.getByRole('heading', { name: 'Consumer groups' }).waitFor()
+  assert.equal(new URL(page.url()).search, '?lesson=03-groups')
+  await page.goBack()
+  await page.locator('.lesson[data-step="2"]').waitFor()
+  assert.equal(await page.inputValue('[name="lesson"]'), '0')
+  await page.goForward()
+  await page.getByRole('heading', { name: 'Consumer groups' }).waitFor()
   await ready(page)
 }
 
@@ -91,6 +97,7 @@ async function useMenus(visitor: Visitor): Promise<void> {
   await page.keyboard.press('Escape')
   await visitor.button('Share this moment')
   assert.notEqual(new URL(page.url()).hash, '')
+  await shows(page.locator('.share [role="status"]'), /samsa learn/)
 }
 
 /** The menu, the saved choice and the address each outrank the browser's language. */
