@@ -1,5 +1,6 @@
 // `samsa exercise` lists the exercises, writes their starter projects and checks solutions.
-import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
+import { rewrapFailure } from '../../../base/failure-kind.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { checkActionOptions } from '../shared/action-options.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { splitCommand } from '../shared/child-command.ts'
@@ -13,7 +14,7 @@ import { type Stage, STAGES } from '../../grader/course/stages.ts'
 import { wrapIndented, reportText, scoreText } from '../../grader/report.ts'
 import { COURSE, courseOptions, rejectCourseOptions } from './course-options.ts'
 import { launch } from './launcher.ts'
-import { writeBrokerStarter, writeStarter } from './starter.ts'
+import { starterFolderAdvice, writeBrokerStarter, writeStarter } from './starter.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 30
 const STAGE_TIMEOUT_SECONDS = 10
@@ -152,11 +153,15 @@ export async function exercise(context: CommandContext, words: readonly string[]
   else {
     const chosen = exerciseNamed(name)
     const { language, dir } = options
-    if ('stage' in chosen)
-      writeBrokerStarter(context, chosen, { language, folder: dir ?? 'my-broker' })
-    else writeStarter(context, chosen, { language, folder: dir ?? chosen.name })
+    const starter = { language, folder: dir ?? starterFolderOf(chosen) }
+    if ('stage' in chosen) writeBrokerStarter(context, chosen, starter)
+    else writeStarter(context, chosen, starter)
   }
   return 0
+}
+
+function starterFolderOf(chosen: Target): string {
+  return 'topics' in chosen ? chosen.name : 'my-broker'
 }
 
 function targetNamed(name: string | undefined): Target {
@@ -225,9 +230,15 @@ async function check(
   const stages = 'stage' in chosen ? [chosen] : STAGES
   const course = courseOptions(stages, options, context.random)
   context.error(`Checking ${chosen.name}: ${chosen.title}\n`)
-  const report = await ('topics' in chosen
-    ? checkExercise(context, chosen, settings)
-    : checkStages(context, chosen.name, stages, { ...settings, ...course }))
+  const elsewhere = starterFolderAdvice(context, starterFolderOf(chosen), command)
+  const checking =
+    'topics' in chosen
+      ? checkExercise(context, chosen, settings)
+      : checkStages(context, chosen.name, stages, { ...settings, ...course })
+  const report = await checking.catch((error: unknown) => {
+    const isUnstarted = error instanceof StartFailure && error.message.startsWith('Cannot run ')
+    throw isUnstarted && elsewhere ? rewrapFailure(error, `${error.message}\n${elsewhere}`) : error
+  })
   if (report === undefined) return EXIT_INTERRUPTED
   // On a closed pipe, `out` exits with 0, which a script would take for a pass.
   const write = report.passed ? context.out : context.log
@@ -235,5 +246,6 @@ async function check(
   else if (chosen === COURSE || (report.passed && course.scenario)) write(scoreText(report))
   else if (report.passed) write(withProgramName(reportText(report), context.program))
   else write(reportText(report))
+  if (report.reason === 'crashed' && elsewhere) context.error(`${elsewhere}\n`)
   return report.passed ? 0 : EXIT_FAILURE
 }

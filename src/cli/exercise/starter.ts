@@ -1,6 +1,7 @@
 // `samsa exercise start` writes the task and a starter project. It never replaces a file.
 import path from 'node:path'
 import { usageFailure } from '../../../base/start-failure.ts'
+import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { type CommandContext, readText } from '../shared/context.ts'
 import { builtFiles } from '../shared/built-files.ts'
 import { shellWord, withProgramName } from '../shared/hints.ts'
@@ -110,6 +111,28 @@ export function writeBrokerStarter(
         : 'For a starter project, add --language typescript or python.\n') +
       `Read course/README.md and course/${stage.chapter}, then run:\n\n${commandsIn(folder, commands)}`,
   )
+}
+
+/** Returns advice if the starter is in `folder`, but the command looks for its program here. */
+export function starterFolderAdvice(
+  { fs }: CommandContext,
+  folder: string,
+  command: readonly string[],
+): string | undefined {
+  const hasStarter = (place: string): boolean =>
+    ['TASK.md', 'course/README.md'].some((file) => exists(fs, `${place}/${file}`))
+  if (hasStarter('.') || !hasStarter(folder)) return undefined
+  if (command.some((word) => word.includes(folder))) return undefined
+  return `This folder has no starter. Run 'cd ${folder}', and repeat the check there.`
+}
+
+function exists(fs: CommandContext['fs'], file: string): boolean {
+  try {
+    return fs.stat(file) !== undefined
+  } catch (error) {
+    if (codeOf(error) === '') throw error
+    return false
+  }
 }
 
 function unknownLanguage(language: string, expected: string): Error {

@@ -110,6 +110,24 @@ describe('samsa exercise check', () => {
     return samsa([...words, '--', process.execPath, '-e', script], more)
   }
 
+  test('names the folder of the starter if the program fails in its parent', async () => {
+    const run = async (files: string[], ...command: string[]) => {
+      const { fs, addFile } = fakeContext()
+      for (const file of files) addFile(file, '')
+      const timeline = path.join(temporaryFolder(), 'timeline.html')
+      const stat = (file: string) => fs.stat(path.posix.join('/', file))
+      const more = { fs: Object.assign(nodeFileSystem(), { stat }), environment: process.env }
+      const words = ['check', 'ordered-events', '--timeline', timeline, '--', ...command]
+      return (await samsa(words, more)).error.includes("Run 'cd ordered-events'")
+    }
+    const starter = '/ordered-events/TASK.md'
+    expect(await run([starter], './missing/python', 'main.py')).toBe(true)
+    expect(await run([starter], process.execPath, 'missing.js')).toBe(true)
+    expect(await run([starter], process.execPath, 'ordered-events/missing.js')).toBe(false)
+    expect(await run([starter, '/TASK.md'], './missing/python')).toBe(false)
+    expect(await run([], './missing/python')).toBe(false)
+  })
+
   test('reports a crash with its output, and passes no control URL', async () => {
     const script = 'console.error("url:", process.env.SAMSA_CONTROL_URL); process.exitCode = 3'
     const environment = { ...process.env, SAMSA_CONTROL_URL: 'http://127.0.0.1:1' }
