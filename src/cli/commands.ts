@@ -306,8 +306,9 @@ async function correctionFor(
   words: readonly string[],
   error: StartFailure,
 ): Promise<string | undefined> {
-  // `consume -f LAYOUT` fails like any invalid topic name, without the exit code of a usage error.
-  if (error.exitCode === EXIT_FAILURE && words[0] !== 'consume') return undefined
+  // In `consume -f LAYOUT`, the layout fails as a topic, without the exit code of a usage error.
+  const isLayout = /^(Invalid topic name|Topic json does not exist)/.test(error.message)
+  if (error.exitCode === EXIT_FAILURE && !isLayout) return undefined
   const { correctedError } = await import('./spellings/correction.ts')
   return correctedError(context, COMMANDS, words, error)
 }

@@ -101,3 +101,15 @@ test('the help of every command and tool fits into 80 columns', async () => {
     expect([words, long]).toEqual([words, []])
   }
 })
+
+test('samsa config names the command that asks a broker which is running here', async () => {
+  const context = fakeContext()
+  context.addFile('/samsa-data/meta.properties', '')
+  await runCommand(context, ['config'])
+  expect(context.printed.error).toBe('')
+  await context.fs.lock('/samsa-data')
+  await runCommand(context, ['config', '--set', 'num.partitions=2'])
+  expect(context.printed.error).toBe('')
+  expect(await runCommand(context, ['config'])).toBe(0)
+  expect(context.printed.error).toContain('bin/samsa kafka configs --describe')
+})

@@ -4,9 +4,10 @@ import { accelerator } from '../../../base/accelerator.ts'
 import { brokerKey, brokerKeyNames } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
+import { runningBroker } from '../shared/background-nearby.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { withProgramName } from '../shared/hints.ts'
+import { shellWord, withProgramName } from '../shared/hints.ts'
 
 export const configDeclaration = {
   name: 'config',
@@ -28,7 +29,7 @@ interface Row {
   readonly documentation: string
 }
 
-export function config(context: CommandContext, words: readonly string[]): number {
+export async function config(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options, operands } = parseArguments(configDeclaration, words)
   const loaded = loadConfiguration(context, operands[0], options)
   for (const warning of loaded.warnings)
@@ -37,14 +38,38 @@ export function config(context: CommandContext, words: readonly string[]): numbe
   if (options.json) {
     const shownRows = options.unused ? rows.filter((row) => !row.used) : rows
     context.out(`${JSON.stringify(shownRows, null, 2)}\n`)
-    return 0
-  }
-  for (const row of rows.filter((row) => row.used !== options.unused)) {
+  } else
+    printRows(
+      context,
+      rows.filter((row) => row.used !== options.unused),
+    )
+  // With a file or a setting, the user asks about another start than that of the running broker.
+  const isAboutStart = operands.length + options.set.length + options.override.length > 0
+  if (!isAboutStart && !options.unused) await noteRunningBroker(context, options['data-dir'])
+  return 0
+}
+
+function printRows(context: CommandContext, rows: readonly Row[]): void {
+  for (const row of rows) {
     const origin = row.source === 'default' ? '' : `  # ${row.source}`
     context.out(`${row.name}=${row.value ?? ''}${origin}\n`)
   }
   context.out(`# The native module is ${accelerator().isNative ? '' : 'not '}in use.\n`)
-  return 0
+}
+
+/** The note comes last, where it stays on the screen. */
+async function noteRunningBroker(
+  context: CommandContext,
+  directory: string | undefined,
+): Promise<void> {
+  const running = await runningBroker(context, directory)
+  if (running === undefined) return
+  const address = shellWord(running.address ?? 'HOST:PORT')
+  context.error(
+    'samsa: These are the values for a new start. To ask the running broker, use:\n' +
+      `  ${withProgramName('samsa kafka', context.program)} configs --describe --entity-type brokers --all ` +
+      `--bootstrap-server ${address}\n`,
+  )
 }
 
 function rowOf(loaded: BrokerConfig, name: ReturnType<typeof brokerKeyNames>[number]): Row {

@@ -12,6 +12,7 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../shar
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
+import { isLikeFile } from '../shared/misplaced-words.ts'
 import { pairOption } from '../shared/option-values.ts'
 import { schemaWriters, WRITING_OPTIONS } from '../shared/record-schemas.ts'
 import { sendInput } from '../shared/send-input.ts'
@@ -210,11 +211,11 @@ function compressionOf(text: string | undefined): CompressionType {
 function unexpectedArgument(options: Options, topic: string, argument: string): Error {
   const bootstrap = bootstrapOf(options['bootstrap-server'])
   const target = { bootstrap, commandConfig: options['command-config'] }
-  const key = options.key === undefined ? [] : [`--key=${options.key}`]
-  const command = printedCommand(target, 'produce', topic, ...key)
+  const isFile = isLikeFile(argument)
+  // A JSON file is often indented, and would be split into fragments.
+  const format = isFile && /\.json$/i.test(argument) ? ['--format', 'values'] : []
+  const command = printedCommand(target, 'produce', topic, ...format)
   const word = shellWord(argument)
-  // A word with a file name extension or a path separator is probably a file.
-  const isFile = /\.[a-z]+$|[\\/]/i.test(argument) && !/[\s{]/.test(argument)
   const line = isFile ? `${command} < ${word}` : `${echoInto(process.platform, word)} ${command}`
   const advice =
     options.generate === undefined

@@ -2,7 +2,7 @@
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { ProducerRecord } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { WORD_SEPARATOR } from '../shared/key-separator.ts'
+import { WORD_SEPARATOR } from '../shared/misplaced-words.ts'
 import { notice } from '../shared/notice.ts'
 import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
 

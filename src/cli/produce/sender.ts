@@ -16,6 +16,7 @@ import {
 } from '../../client/index.ts'
 import { printedCommand } from '../../client/printed-command.ts'
 import { TOO_FEW_REPLICAS } from '../../telemetry/advice.ts'
+import { unknownTopic } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { withProgramName } from '../shared/hints.ts'
 import { notice } from '../shared/notice.ts'
@@ -136,7 +137,10 @@ export class Sender {
     } finally {
       await settled()
     }
-    if (this.#failure !== undefined) throw this.#failure
+    if (this.#failure === undefined) return
+    throw this.#isTopicUnknown()
+      ? unknownTopic(this.#client, this.#failure, this.#topic, ', or create it first')
+      : this.#failure
   }
 
   /** Prints the number of records so far, at most every few seconds. */
@@ -172,19 +176,34 @@ export class Sender {
   async #warnIfStalled(settled: Promise<void>): Promise<void> {
     const { clock } = this.#context
     let alarm: Alarm | undefined
+    let isMissing = false
     const check = (before: number): void => {
       const results = this.#sent + this.rejected
       if (results > before || this.#lastError !== undefined) {
         alarm = clock.at(clock.monotonic() + SILENCE_MS, () => check(results))
         return
       }
-      this.#context.error(
-        `samsa: No acknowledgment for ${SILENCE_MS / 1000} s. A broker may be down or slow; waiting\n`,
-      )
+      const text =
+        isMissing && this.#isTopicUnknown()
+          ? `Topic ${this.#topic} does not exist, and the broker has not created it`
+          : `No acknowledgment for ${SILENCE_MS / 1000} s. A broker may be down or slow`
+      this.#context.error(`samsa: ${text}; waiting\n`)
     }
+    // The lookup precedes the report, because a broker that is down would not respond to it.
+    const lookup = clock.at(clock.monotonic() + SILENCE_MS / 2, () => {
+      if (!this.#isTopicUnknown()) return
+      this.#client.topic(this.#topic).catch((error: unknown) => {
+        isMissing = hasCode(error, errors.UNKNOWN_TOPIC_OR_PARTITION)
+      })
+    })
     check(-1)
     await settled
     alarm?.cancel()
+    lookup.cancel()
+  }
+
+  #isTopicUnknown(): boolean {
+    return this.#client.cachedTopic(this.#topic) === undefined
   }
 
   #sentText(): string {

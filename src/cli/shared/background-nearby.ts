@@ -54,6 +54,22 @@ export async function hintAtCluster(context: CommandContext, action: string, eff
   )
 }
 
+/**
+ * Finds the broker in `directory`, or else that of the project. A broker in the foreground only
+ * locks its directory, so its address is unknown.
+ */
+export async function runningBroker(
+  context: CommandContext,
+  directory: string | undefined,
+): Promise<{ readonly address: string | undefined } | undefined> {
+  const status = await (directory === undefined
+    ? nearestBroker(context).then((found) => found?.status)
+    : statusIn(context, directory))
+  if (status !== undefined) return { address: status.bootstrapServers }
+  const isHeld = await context.fs.isHeld(directory ?? DEFAULT_DIRECTORY).catch(() => false)
+  return isHeld ? { address: undefined } : undefined
+}
+
 /** Searches the default data directory of the working directory, and then those of its parents. */
 async function nearestBroker(context: CommandContext): Promise<NearbyBroker | undefined> {
   let folder = context.machine?.absolute('.')

@@ -217,7 +217,12 @@ async function targetOf([name, tool = '']: readonly string[], commands: Commands
     ]
     for (const [option, kind] of kinds) own.set(`--${option}`, { name: `--${option}`, kind })
     const subcommands = subcommandsOf(declaration)
-    return { own, accepts: ({ operands }) => operands.every((it) => subcommands.includes(it)) }
+    const actions = Object.keys(declaration.actions ?? {})
+    const accepts: Target['accepts'] = ({ operands }, words) =>
+      operands.every((it) => subcommands.includes(it)) &&
+      (actions.length === 0 ||
+        actions.some((it) => words.includes(it) || words.includes(`--${it}`)))
+    return { own, accepts }
   }
   const declaration = await commands.find((command) => command.name === name)!.declaration!()
   for (const [option, { short, type }] of Object.entries(declaration.options)) {

@@ -3,7 +3,7 @@
 import { SOME_FILE } from '../../client/printed-command.ts'
 import { toDottedKey } from '../../config/environment.ts'
 import { brokerKey } from '../../config/keys/index.ts'
-import { WORD_SEPARATOR } from '../shared/key-separator.ts'
+import { isLikeFile, WORD_SEPARATOR } from '../shared/misplaced-words.ts'
 import type { Draft, Job, OptionSpelling } from './job.ts'
 
 const ANY = /^(.*)$/s
@@ -68,7 +68,7 @@ export const CONNECTION: readonly OptionSpelling[] = [
   flag('-q --quiet -v --verbose'),
 ]
 
-const TOPIC = valued('-t --topic', NAME, '$1')
+const TOPIC = valued('-t --topic --name', NAME, '$1')
 const JSON_OUTPUT = valued('-o --output --format', /^json$/, '--json')
 const TEXT_OUTPUT = valued('-o --output --format', /^(wide|compact|text)$/, '')
 const NO_JSON = 'This command prints only text.'
@@ -77,6 +77,7 @@ const TEXT_ONLY: readonly OptionSpelling[] = [
   { ...valued('-o --output --format', /^(json|yaml)$/, ''), note: NO_JSON },
   { ...flag('-J --json'), note: NO_JSON },
 ]
+const TOPIC_PATTERN = explained('-r --regex', "'samsa kafka topics' takes a pattern in --topic.")
 const TOPIC_SETTINGS: readonly OptionSpelling[] = [
   TOPIC,
   valued('-p --partition --num-partitions', NUMBER, '--partitions $1'),
@@ -101,6 +102,7 @@ const PRODUCE: readonly OptionSpelling[] = [
   valued('--required-acks', /^WaitForLocal$/, '--acks 1'),
   valued('--required-acks', /^NoResponse$/, '--acks 0'),
   valued(PROPERTY, /^acks=(.*)$/, '--acks $1'),
+  { ...flag('--parse-key'), mark: 'keys' },
   { ...valued('--property --reader-property', /^parse\.key=true$/, ''), mark: 'keys' },
   valued('--property --reader-property', /^key\.separator=(.+)$/s, '--key-separator $1'),
   flag('-P --silent --sync --allow-auto-topic-creation'),
@@ -109,7 +111,11 @@ const PRODUCE: readonly OptionSpelling[] = [
     'For a tombstone, pass --json and send a line such as {"key":"a","value":null}.',
   ),
   explained('-D -L --lineSeparator', 'Each line of the input is one record.', ANY),
-  explained('-c', 'To send only N lines, shorten the input, as with head.', NUMBER),
+  explained(
+    '-c -n --count',
+    'Each line of the input is one record. To generate records from a schema, pass --generate N.',
+    NUMBER,
+  ),
   explained('--input-format', 'For JSON records, pass --json. For CSV, pass --format table.', ANY),
 ]
 
@@ -138,7 +144,7 @@ const CONSUME: readonly OptionSpelling[] = [
   { ...valued('--tail', NUMBER, '--last $1'), mark: 'exit' },
   explained('--tail', 'Pass --last N for the last records, or --follow to wait for new ones.'),
   valued('-c --num --max-messages --count --limit', NUMBER, '--max $1'),
-  { ...flag('-e --exit'), mark: 'exit' },
+  { ...flag('-e --exit --no-follow'), mark: 'exit' },
   valued('-p --partitions', NUMBER, '--partition $1'),
   valued('-G --group-id --consumer-group', ANY, '--group $1'),
   valued(PROPERTY, /^group\.id=(.+)$/, '--group $1'),
@@ -166,6 +172,8 @@ const CONSUME: readonly OptionSpelling[] = [
   explained(OFFSET, 'Start with --from-beginning, --offset N, --last N or --since TIME.', /\D/),
   explained('-o --output', 'Select the output with --json or --format TEMPLATE.', ANY),
   explained('-s', 'To decode records, pass --schema-registry URL.', ANY),
+  explained('-p --partitions', 'Pass one partition to --partition, or omit it to read all.', /,/),
+  explained('--until --to-timestamp', 'End with --max N, or select by time with --filter.', ANY),
   explained('--timeout', 'With --from-beginning or --last N, the command exits at the end.', ANY),
   explained('--use-schema-registry', 'To decode records, pass --schema-registry URL.'),
   explained('--filter-key --filter-value --filter-header', 'Search with --filter.', ANY),
@@ -178,6 +186,16 @@ function fromRpkLayout(layout: string): readonly string[] {
 }
 
 function finishProduce(draft: Draft): void {
+  const [, argument = ''] = draft.operands
+  if (draft.operands.length === 2 && draft.input === undefined && !draft.has('--generate')) {
+    draft.operands.pop()
+    draft.input = [isLikeFile(argument) ? '<' : '|', argument]
+    // The command's own error has the right command too, but without the other options.
+    draft.isForeign ||= draft.options.some(([name]) => !/^--(bootstrap|command)-/.test(name))
+  }
+  const isJsonFile = draft.input?.[0] === '<' && /\.json$/i.test(draft.input[1])
+  if (isJsonFile && !draft.has('--format', '--json', '--key-separator'))
+    draft.add('--format', 'values')
   if (draft.marks.has('keys') && !draft.has('--key-separator')) draft.add('--key-separator', 'tab')
   if (draft.has('--key') && draft.has('--key-separator')) draft.isCertain = false
 }
@@ -314,6 +332,12 @@ function action(noun: string, verbs: string): string {
 
 const hasNoOperand = ([first]: readonly string[]): boolean => first?.startsWith('-') ?? true
 
+/** Addresses are moved behind the other options, so this means that there are no others. */
+const startsWithAddress = ([first = '']: readonly string[]): boolean =>
+  /^(-b|--brokers|--bootstrap-server)/.test(first)
+
+const DESCRIBE_BROKERS = 'kafka configs --describe --entity-type brokers --all'
+
 /** The first job that matches is used. */
 export const JOBS: readonly Job[] = [
   { spelling: '-?version', command: '--version' },
@@ -329,6 +353,7 @@ export const JOBS: readonly Job[] = [
       TOPIC,
       flag('-i -a --all', '--internal'),
       flag('-l --exclude-internal'),
+      TOPIC_PATTERN,
       { ...flag('-d --detailed'), mark: 'detailed' },
     ],
     finish(draft) {
@@ -348,7 +373,7 @@ export const JOBS: readonly Job[] = [
     ],
   },
   {
-    spelling: `${action(TOPICS, `${DESCRIBE}|list|ls`)}|-L|metadata|--describe|configs? (?:(?:${DESCRIBE}) )?topic`,
+    spelling: `${action(TOPICS, `${DESCRIBE}|list|ls|configs?|offsets|partitions`)}|-L|metadata|--describe|configs? (?:(?:${DESCRIBE}) )?topic`,
     command: 'topics describe',
     tool: 'topics',
     options: [
@@ -363,7 +388,9 @@ export const JOBS: readonly Job[] = [
     tool: 'topics',
     options: [
       ...TOPIC_SETTINGS,
-      valued('--add-config', /^([^=]+=[^,]*)$/, '--config $1'),
+      valued('--add-config', /^[\w.]+=[^,[]*(,[\w.]+=[^,[]*)*$/, (list) =>
+        list.split(',').flatMap((one) => ['--config', one]),
+      ),
       valued('-d --delete', NAME, '--delete-config $1'),
     ],
   },
@@ -376,7 +403,7 @@ export const JOBS: readonly Job[] = [
     spelling: action(TOPICS, DELETE),
     command: 'topics delete',
     tool: 'topics',
-    options: [TOPIC, flag('-y --yes -f --force')],
+    options: [TOPIC, TOPIC_PATTERN, flag('-y --yes -f --force')],
   },
   {
     spelling: `${action(TOPICS, 'trim|trim-prefix|purge|truncate')}|delete records`,
@@ -402,7 +429,13 @@ export const JOBS: readonly Job[] = [
     finish: finishConsumeFromStart,
   },
   {
-    spelling: 'consume|consumer|read|tail|subscribe|sub',
+    spelling: 'tail',
+    command: 'consume',
+    options: [valued('-n', NUMBER, '--last $1'), ...CONSUME],
+    finish: finishConsume,
+  },
+  {
+    spelling: 'consume|consumer|read|subscribe|sub',
     command: 'consume',
     tool: 'console-consumer',
     options: CONSUME,
@@ -453,10 +486,11 @@ export const JOBS: readonly Job[] = [
     command: 'kafka cluster list-endpoints',
     options: TEXT_ONLY,
   },
+  { spelling: 'status', when: startsWithAddress, command: 'ready' },
   { spelling: '(?:cluster )?(?:health|healthcheck|ping)|wait', command: 'ready' },
   {
     spelling: `(?:cluster )?configs? (?:${LIST}|view|describe|export)|describe brokers?`,
-    command: 'kafka configs --describe --entity-type brokers --all',
+    command: DESCRIBE_BROKERS,
     surplus: /^\d+$|^[a-z]+([._][a-z]+)+$/,
   },
   {
@@ -465,6 +499,7 @@ export const JOBS: readonly Job[] = [
       "Set a key at startup with 'samsa start --set KEY=VALUE'. To change a running broker, use " +
       "'samsa kafka configs' with --alter.",
   },
+  { spelling: 'config', when: startsWithAddress, command: DESCRIBE_BROKERS },
   { spelling: 'config', command: 'config', tool: 'configs' },
   { spelling: action(ACLS, `${LIST}|describe`), command: 'kafka acls --list', options: TEXT_ONLY },
   {
@@ -488,6 +523,11 @@ export const JOBS: readonly Job[] = [
   {
     spelling: `delete ${ACLS}|${ACLS} (?:delete|rm|remove)`,
     note: "Use 'samsa kafka acls' with --remove.",
+  },
+  {
+    spelling: ACLS,
+    when: (words) => words.length === 0 || startsWithAddress(words),
+    command: 'kafka acls --list',
   },
   { spelling: ACLS, command: 'kafka acls' },
   {

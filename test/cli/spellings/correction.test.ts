@@ -42,6 +42,10 @@ test.each([
   ],
   ['kafka-server-start.sh -daemon server.properties', 'start server.properties --detach'],
   ['down', 'stop'],
+  ['tail -n 5 a', 'consume a --last 5'],
+  ['produce a --key ann order.json', 'produce a --key ann --format values < order.json'],
+  ['acl', `kafka acls --list ${SERVER}`],
+  ['status -b h:1', 'ready --bootstrap-server h:1'],
   ['ps -a', 'status'],
   ['logs -f kafka', 'logs --follow'],
 ])('samsa %s is rejected with samsa %s', async (line, expected) => {
@@ -54,7 +58,8 @@ test.each([
 })
 
 test.each([
-  ['topic delete -r a', "'samsa topics delete' has no option -r"],
+  ['topic delete -r a', 'takes a pattern in --topic'],
+  ['kafka-topics.sh --topic a', 'the options of kafka-topics.sh'],
   ['topic create a --dry', "'samsa topics create' has no option --dry"],
   ['topic add-partitions a --num 2', 'the new total'],
   ['consume a --timeout-ms 5', "'samsa kafka console-consumer' takes --timeout-ms"],
@@ -138,7 +143,8 @@ describe('the table', () => {
       "'group describe g' 'reset offset g' 'group seek g' 'group delete g' 'cluster info' " +
       "health 'config list' 'rpk config' 'acl list' 'acl create' acl ui 'cluster up' " +
       "'start cluster' 'cluster down' 'cluster ps' serve --detach up 'run apache/kafka' down rm " +
-      "ps 'docker logs' attach version -v 'topic a' 'group g' 'run --rm'",
+      "ps 'docker logs' attach version -v 'topic a' 'group g' 'run --rm' " +
+      "'tail a' 'config -b h:1' 'status -b h:1' 'acl --remove'",
   )
   const VALUES = wordsOf(
     '3 -1 -5 a a,b a=b a:b : json wide yaml all end start stored :end 3:end 0=5 PT1H a.properties ' +
@@ -232,6 +238,8 @@ describe('a corrected command does what the user meant', () => {
     expect(await follow('-C -t a -p 1 -o 1 -e -K =')).toBe('bob=2\neve=3\njoe=4\n')
     expect(await follow("topic consume a -o -1 -f '%k:%v\\n'")).toBe('joe:4\n')
     expect(await follow('consume a -p 0 -e')).toBe('')
+    await follow('produce b hello -k ann --partition 0')
+    expect(await follow('consume b -f %k:%v --last 1')).toBe('ann:hello')
     expect(JSON.parse(await follow('consume a -b --max-messages 1 -o json')).key).toBe('ann')
   })
 

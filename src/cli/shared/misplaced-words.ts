@@ -1,0 +1,9 @@
+// Recognizes arguments of `samsa produce` that stand where other tools take them.
+
+/** Matches a separator that is probably a key: it has a letter or a digit, and is not a tab. */
+export const WORD_SEPARATOR = /^(?!(?:tab|\\t)$).*[\p{L}\p{N}]/su
+
+/** A word with a file name extension or a path separator is probably a file, and not a value. */
+export function isLikeFile(word: string): boolean {
+  return /\.[a-z]+$|[\\/]/i.test(word) && !/[\s{]/.test(word)
+}
