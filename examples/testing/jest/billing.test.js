@@ -1,14 +1,13 @@
 const { useKafka } = require('samsa/testing/jest')
 const { startBilling } = require('./billing')
 
-// Register this hook before useKafka. Jest runs these hooks from top to bottom, and the broker must stop last.
-let stopBilling
-afterAll(() => stopBilling())
-
 const kafka = useKafka({ topics: { orders: 1, invoices: 1 } })
+
+let stopBilling
 beforeAll(async () => {
   stopBilling = await startBilling(kafka.bootstrapServers)
 })
+afterAll(() => stopBilling())
 
 test('a paid order gets one invoice', async () => {
   await kafka.produce('orders', { value: { id: 7, total: 30, paid: true } })

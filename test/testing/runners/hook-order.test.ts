@@ -61,6 +61,13 @@ test('explains that node:test ends a file after an awaited test', () => {
   expect(output).toContain('Do not await test()')
 })
 
+test('does not blame a missing await if node:test ends a file during a reset', () => {
+  const { output } = runInNode(`const kafka = useKafka()
+    await it('first', () => {})
+    await it('second', () => kafka.produce('orders', 'a'))`)
+  expect(output).not.toContain('Is an `await` missing?')
+})
+
 describe('Vitest', () => {
   const seen: string[] = []
   const read = (hook: string) => kafka.records('orders').then(() => void seen.push(hook))
