@@ -4,13 +4,12 @@
 // 1. Validate each value in its serde, and throw if it is invalid.
 // 2. Do not trust the key or the partition. Take the key from the value, and repartition.
 // 3. Send each record that cannot be read or processed to a dead letter topic.
-import type { KafkaStreamsOptions } from 'samsa/streams'
 
-/** A dead letter adds headers to its record, and is not compressed. It must still fit its topic. */
-export const DEAD_LETTER_CONFIG = { 'max.message.bytes': 2 ** 26, 'segment.bytes': 2 ** 26 }
+/** A dead letter adds headers to its record, and must fit even if that was as large as possible. */
+export const DEAD_LETTER_CONFIG = { 'max.message.bytes': 2 * 2 ** 20 }
 
 /** Returns the options with which an application keeps its bad records, and warns of the first. */
-export function deadLettersTo(deadLetterTopic: string): Partial<KafkaStreamsOptions> {
+export function deadLettersTo(deadLetterTopic: string) {
   return { unreadableRecords: { deadLetterTopic }, failedRecords: { deadLetterTopic } }
 }
 
@@ -20,7 +19,7 @@ export function required<Value>(value: Value | null): Value {
   return value
 }
 
-/** Returns the fields of an object, and none for any other JSON value. */
-export function fieldsOf(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' ? { ...value } : {}
+/** A timestamp extractor. One record from the future would advance the time of later results. */
+export function notInFuture(_key: unknown, _value: unknown, timestamp: number): number {
+  return Math.min(timestamp, Date.now())
 }

@@ -1,17 +1,25 @@
 // Runs a private InfluxDB 1 server, if one is installed.
+import { spawnSync } from 'node:child_process'
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { Influx } from './influx-client.ts'
-import { findProgram, HOMEBREW, installAdvice } from './installed.ts'
+import { findPrograms, HOMEBREW, installAdvice } from './installed.ts'
 import type { Workspace } from './workspace.ts'
 
 export const INSTALL_INFLUXDB = installAdvice({ apt: 'influxdb', brew: 'influxdb@1' })
 
-export function findInfluxDb(): string | undefined {
-  return findProgram(
-    'influxd',
-    HOMEBREW.map((prefix) => path.join(prefix, 'opt/influxdb@1/bin')),
-  )
+/** Returns the program, or else a clause that says why there is none to use. */
+export function findInfluxDb(): { influxd?: string; problem?: string } {
+  const folders = HOMEBREW.map((prefix) => path.join(prefix, 'opt/influxdb@1/bin'))
+  const found = findPrograms('influxd', folders)
+  // Later versions have the same name, but other options and another API.
+  const influxd = found.find((program) => {
+    const { stdout } = spawnSync(program, ['version'], { encoding: 'utf8' })
+    return /^InfluxDB v?1\./m.test(stdout)
+  })
+  if (influxd !== undefined) return { influxd }
+  if (found.length === 0) return { problem: 'InfluxDB is not installed' }
+  return { problem: `InfluxDB 1 is not installed, and ${found[0]} is another version` }
 }
 
 /** Creates the database, and passes its address to later programs in environment variables. */

@@ -12,13 +12,17 @@ export interface Packages {
 
 /** Returns the path of a program on the PATH, or else in the first of the folders that has it. */
 export function findProgram(name: string, folders: readonly string[] = []): string | undefined {
+  return findPrograms(name, folders)[0]
+}
+
+export function findPrograms(name: string, folders: readonly string[] = []): string[] {
   const file = process.platform === 'win32' ? `${name}.exe` : name
   // Debian and Homebrew install servers in sbin, which is often not on the PATH.
   const sbin = ['/usr', ...HOMEBREW].map((prefix) => path.join(prefix, 'sbin'))
   return [...(process.env['PATH'] ?? '').split(path.delimiter), ...sbin, ...folders]
     .filter((folder) => path.isAbsolute(folder))
     .map((folder) => path.join(folder, file))
-    .find((candidate) => existsSync(candidate))
+    .filter((candidate) => existsSync(candidate))
 }
 
 export function installAdvice({ apt, brew }: Packages): string {

@@ -14,13 +14,22 @@ const SAMSA = path.join(path.dirname(MANIFEST), 'bin', 'samsa')
 /** How the user runs Samsa. `samsa example run` passes it, and a project has Samsa installed. */
 export const SAMSA_COMMAND = process.env['SAMSA_PROGRAM_NAME'] ?? 'npx --no-install samsa'
 export const BROKER_IS_READY = /is ready after/
+/** A kafkajs consumer would stop at the first record that is compressed with snappy, lz4 or zstd. */
+export const DECOMPRESS = '--set=compression.type=uncompressed'
 
 /** Starts an in-memory broker with the topics of a seed folder, and with its web console. */
 export async function startBroker(seed: URL, options: string[] = []) {
   const port = await choosePort('KAFKA_PORT', 9092)
   const consolePort = await choosePort('CONSOLE_PORT', 8092)
   const ports = [`--port=${port}`, `--console-port=${consolePort}`]
-  const args = ['start', '--memory', `--seed=${fileURLToPath(seed)}`, ...ports, ...options]
+  const args = [
+    'start',
+    '--memory',
+    `--seed=${fileURLToPath(seed)}`,
+    DECOMPRESS,
+    ...ports,
+    ...options,
+  ]
   await startSamsa(args, { ready: BROKER_IS_READY })
   return { bootstrapServers: `localhost:${port}`, mapUrl: `http://localhost:${consolePort}/flow` }
 }

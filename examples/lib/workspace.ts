@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync 
 import path from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { createTemporaryFolder, lockFolder } from './data-folder.ts'
-import { BROKER_IS_READY, SAMSA_COMMAND, startSamsa } from './launcher.ts'
+import { BROKER_IS_READY, DECOMPRESS, SAMSA_COMMAND, startSamsa } from './launcher.ts'
 import { choosePort } from './ports.ts'
 import { type Program, type ProgramOptions, startProgram } from './programs.ts'
 
@@ -115,12 +115,17 @@ export class Workspace {
   /** Starts a broker that stores its data in the folder. `args` follow `samsa start`. */
   startBroker(args: readonly string[]): Promise<Program> {
     const dataDir = `--data-dir=${this.path('kafka')}`
-    return this.startSamsa('broker', ['start', KEEP_OFFSETS, ...args, dataDir], BROKER_IS_READY)
+    const words = ['start', KEEP_OFFSETS, DECOMPRESS, ...args, dataDir]
+    return this.startSamsa('broker', words, BROKER_IS_READY)
   }
 
-  /** Starts src/services/NAME.ts, and resolves when it prints a line that ends in "is running". */
+  /**
+   * Starts src/services/NAME.ts, and resolves when it prints a line that ends in "is running". The
+   * name of an instance, such as NAME-2, ends in its number.
+   */
   startService(name: string, options: Partial<ProgramOptions> = {}): Promise<Program> {
-    const file = this.#fileOf(name, `src/services/${name}.ts`)
+    const service = name.replace(/-\d+$/, '')
+    const file = this.#fileOf(service, `src/services/${service}.ts`)
     return startProgram(name, [process.execPath, ...process.execArgv, file], {
       ready: /is running$/,
       show: /^(\S+ )?(WARN|ERROR) /,

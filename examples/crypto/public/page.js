@@ -1,10 +1,20 @@
 // Draws a row for each pair, with its best prices, its prediction and a chart.
 import { create, fill, onState } from '../../lib/live.js'
+import { suggestAlarm } from './account.js'
+import { money, percent } from './format.js'
 
 onState(render, '/page/events')
 
-function render({ notice = '', pairs }) {
-  fill(document, { notice })
+function render({ notice = '', hasInfluxDb, collector, pairs }) {
+  fill(document, {
+    notice,
+    collector: collector
+      ? `${collector.name} is active, as process ${collector.pid}`
+      : 'No collector is writing prices',
+    history: hasInfluxDb ? 'sink → InfluxDB → this page' : 'this page, for five minutes',
+  })
+  document.querySelector('#collector').classList.toggle('active', collector !== null)
+  suggestAlarm(pairs)
   document.querySelector('#notice').hidden = notice === ''
   document.querySelector('#waiting').hidden = pairs.length > 0
   document.querySelector('#pairs').replaceChildren(...pairs.map(createRow))
@@ -40,16 +50,4 @@ function drawChart(row, history) {
     ])
     row.querySelector(`polyline.${side}`).setAttribute('points', points.join(' '))
   }
-}
-
-function money(price) {
-  const digits =
-    price < 10
-      ? { minimumSignificantDigits: 4, maximumSignificantDigits: 4 }
-      : { minimumFractionDigits: 2, maximumFractionDigits: 2 }
-  return price.toLocaleString('en-US', digits)
-}
-
-function percent(share) {
-  return `${(share * 100).toFixed(3)} %`
 }

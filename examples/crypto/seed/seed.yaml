@@ -1,3 +1,4 @@
+# src/system.ts adds the limits of their size at each start.
 topics:
   prices:
     partitions: 3
@@ -8,6 +9,10 @@ topics:
     config:
       cleanup.policy: compact
   users:
+    partitions: 3
+    config:
+      cleanup.policy: compact
+  users-valid:
     partitions: 3
     config:
       cleanup.policy: compact

@@ -1,7 +1,8 @@
 // Decides which records the collector writes. Prices are keyed by exchange and pair, so their topic
 // can be read as a table. A row stays in that table until the collector writes a tombstone for it.
 import type { Message, TopicMessages } from 'kafkajs'
-import type { MeanPrice, Price } from './prices.ts'
+import { fieldsOf, isLabel } from './fields.ts'
+import { type MeanPrice, type Price, priceKey } from './prices.ts'
 import { TOPICS } from './topics.ts'
 
 /** After this many failed polls in a row, the prices of an exchange are deleted. */
@@ -12,6 +13,17 @@ export const LISTING_KEY = 'collector'
 export interface Listing {
   exchanges: string[]
   pairs: string[]
+  /** The name and the process ID of that collector. */
+  name?: string
+  pid?: number
+}
+
+export function checkListing(value: unknown): Listing {
+  const { exchanges, pairs } = fieldsOf(value)
+  if ([exchanges, pairs].every((list) => Array.isArray(list) && list.every(isLabel))) {
+    return value as Listing
+  }
+  throw new TypeError('expected lists of "exchanges" and "pairs"')
 }
 
 /** The prices of each exchange in one round, or null if its poll has failed. */
@@ -68,10 +80,6 @@ export class Collector {
     const messages = means.map((mean) => message(mean.pair, { ...mean, run: this.#run }, mean.time))
     return { topic: TOPICS.means, messages }
   }
-}
-
-function priceKey(exchange: string, pair: string): string {
-  return `${exchange} ${pair}`
 }
 
 function keysOf({ exchanges, pairs }: Listing): string[] {

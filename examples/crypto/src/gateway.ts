@@ -12,7 +12,7 @@ export function createGateway(tables: Backend['tables'], producer: Producer): Js
 
   function authenticate(request: IncomingMessage): User {
     const key = String(request.headers['x-api-key'] ?? '')
-    const user = tables.users.get(key.split('.')[0]!)
+    const user = tables.validUsers.get(key.split('.')[0]!)
     if (user !== null && isKeyOf(user, key)) return user
     throw new HttpError(401, 'the X-Api-Key header is missing or invalid')
   }

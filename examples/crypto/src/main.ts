@@ -27,7 +27,7 @@ console.log(`Prices flow from the exchanges through Kafka to a price board.
   Kafka    ${system.bootstrapServers}
 ${workspace.describeFolders()}
 
-In a second terminal, send a payment from ann to the admin:
+Paste a key into the page, or send a payment from a second terminal:
 
   ${await describeKey(ann)}
   ${await describeKey(admin)}

@@ -5,6 +5,8 @@
 //
 // The model is a least-squares linear regression: next change = slope * last change.
 import { Serdes, StreamsBuilder, type Topology } from 'samsa/streams'
+import { notInFuture, required } from '../../lib/dead-letters.ts'
+import { withFields } from './fields.ts'
 import { checkMeanPrice, type MeanPrice } from './prices.ts'
 import { TOPICS } from './topics.ts'
 
@@ -25,11 +27,19 @@ export interface Prediction extends Omit<MeanPrice, 'pair'> {
   sumXX: number
 }
 
+export const checkPrediction = withFields<Prediction>({
+  time: 'number',
+  predicted: 'number',
+  error: 'number',
+  naiveError: 'number',
+})
+
 export function buildPredictions(): Topology {
+  const value = Serdes.json<MeanPrice>(checkMeanPrice)
   const builder = new StreamsBuilder()
   builder
-    .stream(TOPICS.means, { key: Serdes.string, value: Serdes.json(checkMeanPrice) })
-    .groupByKey()
+    .stream(TOPICS.means, { key: Serdes.bytes, value, timestamp: notInFuture })
+    .groupBy((_key, mean) => required(mean).pair, { key: Serdes.string, name: 'by-pair' })
     .aggregate(untrained, (_pair, mean, model) => learn(model, mean), {
       as: 'models',
       value: Serdes.json<Prediction>(),

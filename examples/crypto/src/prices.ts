@@ -1,5 +1,7 @@
 // The records that the collector writes.
-import { fieldsOf, isPositive } from './fields.ts'
+import { fieldsOf, isLabel, isPositive, isPrice } from './fields.ts'
+
+const MAX_CLOCK_SKEW_MS = 5000
 
 export interface Price {
   exchange: string
@@ -16,9 +18,13 @@ export interface MeanPrice {
   run?: number | undefined
 }
 
+export function priceKey(exchange: string, pair: string): string {
+  return `${exchange} ${pair}`
+}
+
 export function checkPrice(value: unknown): Price {
   const { exchange, pair, price } = fieldsOf(value)
-  if (typeof exchange !== 'string' || typeof pair !== 'string' || !isPositive(price)) {
+  if (!isLabel(exchange) || !isLabel(pair) || !isPrice(price)) {
     throw new TypeError('expected an "exchange", a "pair" and a "price" greater than 0')
   }
   return { exchange, pair, price }
@@ -26,8 +32,10 @@ export function checkPrice(value: unknown): Price {
 
 export function checkMeanPrice(value: unknown): MeanPrice {
   const { pair, time, price, run } = fieldsOf(value)
-  if (typeof pair !== 'string' || !isPositive(time) || !isPositive(price)) {
+  if (!isLabel(pair) || !isPositive(time) || !isPrice(price)) {
     throw new TypeError('expected a "pair", a "time" and a "price" greater than 0')
   }
+  // The prediction ignores every price that is older than the newest.
+  if (time > Date.now() + MAX_CLOCK_SKEW_MS) throw new TypeError('"time" must not be in the future')
   return { pair, time, price, run: typeof run === 'number' ? run : undefined }
 }

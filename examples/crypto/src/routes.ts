@@ -10,12 +10,19 @@ import { COINS, firstPairOf } from './market.ts'
 import type { Tables } from './tables.ts'
 import { TOPICS } from './topics.ts'
 import { accountKey, BANK, checkTransfer, receiptKey } from './transfer.ts'
-import { createLogin, type Role, saveUsers, type User } from './users.ts'
+import { createLogin, hasRole, type Role, saveUsers, type User } from './users.ts'
 
 const RESULT_TIMEOUT_MS = 5000
 const POLL_MS = 10
 
-export const TABLES = ['users', 'best', 'predictions', 'ledger', 'receipts', 'inboxes'] as const
+export const TABLES = [
+  'validUsers',
+  'best',
+  'predictions',
+  'ledger',
+  'receipts',
+  'inboxes',
+] as const
 
 export interface Backend {
   tables: Tables<(typeof TABLES)[number]>
@@ -34,6 +41,7 @@ export const ROUTES: Record<string, Route> = {
   'GET /prices': { role: 'viewer', handle: getPrices },
   'POST /alarms': { role: 'viewer', handle: setAlarm },
   'GET /inbox': { role: 'viewer', handle: getInbox },
+  'GET /account': { role: 'viewer', handle: getAccount },
   'GET /wallet': { role: 'trader', handle: getWallet },
   'POST /transfers': {
     role: 'trader',
@@ -68,6 +76,13 @@ function getWallet({ tables }: Backend, { name }: User): JsonResponse {
   return [200, Object.fromEntries(COINS.map((coin) => [coin, balanceOf(coin)]))]
 }
 
+/** Responds with all that the page shows, so that it spends one request of the rate limit. */
+function getAccount(backend: Backend, user: User): JsonResponse {
+  const wallet = hasRole(user, 'trader') ? getWallet(backend, user)[1] : null
+  const [, inbox] = getInbox(backend, user)
+  return [200, { name: user.name, role: user.role, coins: COINS, wallet, inbox }]
+}
+
 async function transfer(backend: Backend, from: string, body: Body): Promise<JsonResponse> {
   const command = checked(checkTransfer, { ...body, from })
   const { id, to, amount } = command
@@ -89,14 +104,16 @@ async function transfer(backend: Backend, from: string, body: Body): Promise<Jso
 async function putUser(backend: Backend, _admin: User, body: Body): Promise<JsonResponse> {
   const { key, user } = checked(createLogin, body)
   await saveUsers(backend.producer, [user])
-  const isKnown = await waitFor(() => backend.tables.users.get(user.name)?.keyHash === user.keyHash)
+  const isKnown = await waitFor(
+    () => backend.tables.validUsers.get(user.name)?.keyHash === user.keyHash,
+  )
   return [isKnown ? 200 : 202, { key }]
 }
 
 async function deleteUser(backend: Backend, _admin: User, body: Body): Promise<JsonResponse> {
   const name = knownUser(backend, body['name'])
   await send(backend.producer, TOPICS.users, name, null)
-  const isDeleted = await waitFor(() => backend.tables.users.get(name) === null)
+  const isDeleted = await waitFor(() => backend.tables.validUsers.get(name) === null)
   return [isDeleted ? 200 : 202, { name }]
 }
 
@@ -106,7 +123,7 @@ function knownCoin(coin: unknown): string {
 }
 
 function knownUser({ tables }: Backend, name: unknown): string {
-  if (isName(name) && tables.users.get(name) !== null) return name
+  if (isName(name) && tables.validUsers.get(name) !== null) return name
   throw new HttpError(404, `unknown user ${JSON.stringify(name)}`)
 }
 

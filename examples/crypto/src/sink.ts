@@ -1,7 +1,8 @@
 // Converts records into InfluxDB points. A point overwrites any point with the same timestamp and
 // tags, so writing a redelivered batch is idempotent.
 import { type Influx, tag } from '../../lib/influx-client.ts'
-import { fieldsOf } from './fields.ts'
+import { checkBestPrices } from './best.ts'
+import { fieldsOf, isLabel } from './fields.ts'
 import { checkPrice } from './prices.ts'
 import { TOPICS } from './topics.ts'
 
@@ -14,24 +15,24 @@ export const POINTS: Record<string, ToPoint> = {
     return `price,exchange=${tag(exchange)},pair=${tag(pair)} price=${price}`
   },
   [TOPICS.best]: (pair, value) => {
-    const { low, lowExchange, high, highExchange, exchanges } = fieldsOf(value)
+    const { low, lowExchange, high, highExchange, exchanges } = checkBestPrices(value)
     const fields = [
       `low=${number(low)},low_exchange=${text(lowExchange)}`,
       `high=${number(high)},high_exchange=${text(highExchange)}`,
       `exchanges=${Math.round(number(exchanges))}i`,
     ]
-    return `best,pair=${tag(pair)} ${fields.join()}`
+    return `best,pair=${label(pair)} ${fields.join()}`
   },
   [TOPICS.predictions]: (pair, value) => {
     const { predicted, error, naiveError } = fieldsOf(value)
     const errors = `error=${number(error)},naive_error=${number(naiveError)}`
-    return `prediction,pair=${tag(pair)} predicted=${number(predicted)},${errors}`
+    return `prediction,pair=${label(pair)} predicted=${number(predicted)},${errors}`
   },
 }
 
 /**
- * The topics can have records that are older than InfluxDB's retention period. InfluxDB then stores
- * the other points of the batch, and responds with an error that no retry would fix.
+ * The topics can have records that are older than InfluxDB's retention period, or that it cannot
+ * parse. InfluxDB then stores the other points, and responds with an error that no retry would fix.
  */
 export async function writePoints(influx: Influx, lines: string[]): Promise<void> {
   if (lines.length === 0) return
@@ -39,9 +40,14 @@ export async function writePoints(influx: Influx, lines: string[]): Promise<void
     await influx.write(lines)
   } catch (error) {
     const { message } = error as Error
-    if (!message.includes('points beyond retention policy')) throw error
-    console.log(`Skipped expired points: ${message}`)
+    if (!/points beyond retention policy|unable to parse/.test(message)) throw error
+    console.log(`Skipped expired or invalid points: ${message}`)
   }
+}
+
+function label(key: string): string {
+  if (isLabel(key)) return tag(key)
+  throw new TypeError('expected a pair as the key')
 }
 
 function number(value: unknown): number {

@@ -2,6 +2,8 @@
 // reveal any key.
 import { createHash, randomBytes, timingSafeEqual } from 'node:crypto'
 import type { Producer } from 'kafkajs'
+import type { Topology } from 'samsa/streams'
+import { buildValidTable } from '../../lib/valid-table.ts'
 import { fieldsOf, isName, isPositiveInteger, NAME_RULE } from './fields.ts'
 import { TOPICS } from './topics.ts'
 import { BANK } from './transfer.ts'
@@ -29,15 +31,27 @@ export function createLogin(
   fields: unknown,
   secret = randomBytes(16).toString('base64url'),
 ): Login {
-  const { name, role: roleName, perMinute = 60 } = fieldsOf(fields)
+  const given = fieldsOf(fields)
+  const key = `${String(given['name'])}.${secret}`
+  return { key, user: checkUser({ ...given, keyHash: hashOf(key).toString('hex') }) }
+}
+
+export function checkUser(value: unknown): User {
+  const { name, role: roleName, perMinute = 60, keyHash } = fieldsOf(value)
   const role = ROLES.find((known) => known === roleName)
   if (!isName(name) || name === BANK) {
     throw new TypeError(`"name" must be ${NAME_RULE}, and must not be "${BANK}"`)
   }
   if (role === undefined) throw new TypeError(`"role" must be one of ${ROLES.join(', ')}`)
   if (!isPositiveInteger(perMinute)) throw new TypeError('"perMinute" must be a positive integer')
-  const key = `${name}.${secret}`
-  return { key, user: { name, role, perMinute, keyHash: hashOf(key).toString('hex') } }
+  if (typeof keyHash !== 'string' || !/^[\da-f]{64}$/i.test(keyHash)) {
+    throw new TypeError('"keyHash" must be the SHA-256 of the API key, in hexadecimal')
+  }
+  return { name, role, perMinute, keyHash }
+}
+
+export function buildValidUsers(): Topology {
+  return buildValidTable(TOPICS.users, checkUser, ({ name }) => name)
 }
 
 export async function saveUsers(producer: Producer, users: readonly User[]): Promise<void> {

@@ -3,8 +3,8 @@
 // consumer offset. After a crash, a transfer is therefore either fully applied or not applied at
 // all. runTopology enables this with `exactly_once_v2`.
 //
-// Transfers are keyed by coin, so one task holds all balances of a coin and processes its transfers
-// in order. This prevents two transfers from spending the same money.
+// Transfers are repartitioned by coin, so one task holds all balances of a coin and processes its
+// transfers in order. This prevents two transfers from spending the same money.
 import {
   keyValueStoreBuilder,
   type ProcessorContext,
@@ -13,6 +13,7 @@ import {
   StreamsBuilder,
   type Topology,
 } from 'samsa/streams'
+import { required } from '../../lib/dead-letters.ts'
 import { COINS } from './market.ts'
 import { TOPICS } from './topics.ts'
 import {
@@ -37,8 +38,11 @@ const decidedStore = keyValueStoreBuilder('decided', { key, value: Serdes.long }
 
 export function buildWallets(): Topology {
   const builder = new StreamsBuilder()
+  const value = Serdes.json(checkTransfer)
   const receipts = builder
-    .stream<string, Transfer | null>(TOPICS.transfers, { key, value: Serdes.json(checkTransfer) })
+    .stream(TOPICS.transfers, { key: Serdes.bytes, value })
+    .selectKey((ownKey, transfer) => coinOf(ownKey, required(transfer)))
+    .repartition({ name: 'by-coin', key, value })
     .process(decide, {
       key,
       value: Serdes.json<Receipt | null>(),
@@ -49,6 +53,12 @@ export function buildWallets(): Topology {
     .flatMap((_key, receipt) => ledgerEntries(receipt), { key, value: Serdes.json<LedgerEntry>() })
     .to(TOPICS.ledger)
   return builder.build()
+}
+
+function coinOf(ownKey: Uint8Array | null, transfer: Transfer): string {
+  const coin = transfer.coin ?? new TextDecoder().decode(ownKey ?? undefined)
+  if (COINS.includes(coin)) return coin
+  throw new TypeError(`"coin", or else the key, must be one of ${COINS.join(', ')}`)
 }
 
 function decide(context: ProcessorContext<string, Receipt | null>) {
@@ -74,11 +84,8 @@ function decide(context: ProcessorContext<string, Receipt | null>) {
     }
   })
 
-  return (record: StreamRecord<string, Transfer | null>): void => {
+  return (record: StreamRecord<string, Transfer>): void => {
     const { key: coin, value: transfer } = record
-    if (!COINS.includes(coin) || transfer === null) {
-      throw new TypeError('expected a transfer whose key is a known coin')
-    }
     // A sender that gets no response sends its transfer again. Transactions cannot detect that.
     const id = receiptKey(coin, transfer)
     if (decidedAt.putIfAbsent(id, context.currentSystemTimeMs()) !== null) return

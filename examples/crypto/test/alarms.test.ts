@@ -16,8 +16,9 @@ function setUp() {
   const inboxes = driver.createOutputTopic(TOPICS.inboxes, Serdes.string, json)
   return {
     best,
-    setAlarm: (user: string, below: number) => alarms.pipeInput(pair, { user, below }),
-    offer: (low: number, of = pair) => best.pipeInput(of, { low, lowExchange: 'A' }),
+    setAlarm: (user: string, below: number) => alarms.pipeInput(pair, { user, below }, 7),
+    offer: (low: number, of = pair) =>
+      best.pipeInput(of, { low, lowExchange: 'A', high: 500, highExchange: 'B', exchanges: 2 }, 7),
     /** Returns the inboxes that have changed since the last call. */
     read: () => Object.fromEntries(inboxes.readKeyValuesToList()),
   }
@@ -32,15 +33,17 @@ test('notifies a user once, when the pair falls below the alarm', () => {
   assert.deepEqual(read(), {})
   offer(99)
   offer(98)
-  assert.deepEqual(read(), { ann: [{ pair, below: 100, price: 99, exchange: 'A' }] })
+  assert.deepEqual(read(), { ann: [{ pair, below: 100, price: 99, exchange: 'A', time: 7 }] })
 })
 
-test('a new alarm replaces the old one of the same user', () => {
+test('fires each of two alarms for one pair, and a repeated one once', () => {
   const { setAlarm, offer, read } = setUp()
-  setAlarm('ann', 100)
-  setAlarm('ann', 50)
+  for (const below of [100, 50, 100]) setAlarm('ann', below)
+  const fired = () => read()['ann']?.map(({ below }: Notification) => below)
   offer(60)
-  assert.deepEqual(read(), {})
+  assert.deepEqual(fired(), [100])
+  offer(40)
+  assert.deepEqual(fired(), [50, 100])
 })
 
 test('an alarm stays set while no exchange offers its pair', () => {

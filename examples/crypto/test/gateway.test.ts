@@ -10,7 +10,7 @@ import { createGateway } from '../src/gateway.ts'
 import { RateLimiter } from '../src/rate-limiter.ts'
 import { TABLES } from '../src/routes.ts'
 import { openTables } from '../src/tables.ts'
-import { createLogin, saveUsers } from '../src/users.ts'
+import { buildValidUsers, createLogin, saveUsers } from '../src/users.ts'
 import { buildWallets } from '../src/wallets.ts'
 
 const ADMIN = createLogin({ name: 'admin', role: 'admin' })
@@ -25,11 +25,14 @@ async function startGateway(t: TestContext) {
   const producer = await connectProducer(createClient(bootstrapServers, { clientId: 'gateway' }))
   await saveUsers(producer, [ADMIN.user, ANN.user, VIC.user])
   const wallets = await runTopology(buildWallets(), 'wallets', { bootstrapServers })
+  const users = await runTopology(buildValidUsers(), 'users', { bootstrapServers })
+  await kafka.waitForNoLag('users')
   const { tables, close } = await openTables('gateway', TABLES, { bootstrapServers })
   const server = await serveJson(0, createGateway(tables, producer))
-  t.after(() =>
-    Promise.all([server[Symbol.asyncDispose](), close(), wallets.close(), producer.disconnect()]),
-  )
+  t.after(async () => {
+    await Promise.all([server[Symbol.asyncDispose](), close(), producer.disconnect()])
+    await Promise.all([wallets.close(), users.close()])
+  })
   const url = `http://localhost:${(server.address() as AddressInfo).port}`
   return async ({ key }: { key: string }, route: string, fields?: object) => {
     const [method, path] = route.split(' ')
@@ -65,6 +68,15 @@ test('pays from the wallet of the caller, and only once for each ID', async (t) 
   assert.equal((await send(ANN, 'POST /transfers', { ...rent, amount: 31 })).status, 409)
   const theft = { ...rent, id: 'theft', from: 'bank', amount: 71 }
   assert.equal((await send(ANN, 'POST /transfers', theft)).status, 422)
+})
+
+test("shows the caller's own account, and a wallet only to a trader", async (t) => {
+  const send = await startGateway(t)
+  await send(ADMIN, 'POST /deposits', { id: 'start', to: 'vic', coin: 'BTC', amount: 100 })
+  const walletOf = async (login: typeof ANN) =>
+    ((await send(login, 'GET /account')).body as { wallet: { BTC: number } | null }).wallet
+  assert.equal((await walletOf(ANN))?.BTC, 0)
+  assert.equal(await walletOf(VIC), null)
 })
 
 test('revokes the API key of a user who is replaced or deleted', async (t) => {

@@ -10,8 +10,7 @@ const DEPOSIT = { id: 'deposit', from: BANK, to: 'ann', amount: 100 }
 const RENT = { id: 'rent', from: 'ann', to: 'bob', amount: 60 }
 
 function setUp() {
-  const policies = { unreadableRecords: DEAD_LETTERS, failedRecords: DEAD_LETTERS }
-  const driver = new TopologyTestDriver(buildWallets(), policies)
+  const driver = new TopologyTestDriver(buildWallets(), DEAD_LETTERS)
   const input = driver.createInputTopic(TOPICS.transfers, Serdes.string, Serdes.json<Transfer>())
   const receipts = driver.createOutputTopic(TOPICS.receipts, Serdes.string, Serdes.json<Receipt>())
   const read = (topic: string) =>

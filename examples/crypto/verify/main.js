@@ -1,5 +1,5 @@
-// Sends 10,000 transfers while killing the wallet service and the broker. Then checks the gateway, the predictions, the
-// prices and the backup.
+// Sends 10,000 transfers while killing the wallet service and the broker. Then checks the gateway, the collectors,
+// the predictions, the prices and the backup.
 import { readFileSync } from 'node:fs'
 import { check } from '../../lib/checks.js'
 import { conclude } from '../../lib/conclusion.js'
@@ -8,6 +8,7 @@ import { createServiceClient } from '../../lib/service.ts'
 import { prepareFirstRun } from '../src/first-run.ts'
 import { startServers } from '../src/system.ts'
 import { createLogin } from '../src/users.ts'
+import { checkFailover } from './failover.js'
 import { checkGateway } from './gateway.js'
 import { checkPredictions } from './prediction.js'
 import { checkBackup, checkPrices } from './prices.js'
@@ -31,11 +32,13 @@ export async function verify(workspace) {
     await Promise.all(victims.map((name) => programs.get(name).kill()))
     if (victims.includes('broker')) programs.set('broker', await startBroker())
     if (victims.includes('wallets')) await startServices(['wallets'])
-    await audit(part)
+    await audit(part, victims)
   }
 
   console.log('gateway')
   await checkGateway(system.gatewayUrl, admin.key)
+  console.log('collectors')
+  await checkFailover(system, workspace)
   console.log('predictions')
   await checkPredictions()
   console.log('prices and backup')
@@ -44,5 +47,5 @@ export async function verify(workspace) {
   await check('the backup service makes a backup at startup', backupLog, (log) => log.includes('Backed up'))
   await checkPrices(system, influx)
   await checkBackup(influx)
-  await conclude(workspace, 85)
+  await conclude(workspace, 94)
 }

@@ -16,7 +16,9 @@ export async function checkPredictions() {
   for (const pair of Object.keys(PAIRS)) {
     const of = (records) => records.filter(({ key }) => key === pair).map(({ value }) => value)
     const [guesses, prices] = [of(predictions), of(means).map(({ price }) => price)]
-    const errorOf = (guess) => mean(prices.slice(1, guesses.length).map((price, i) => Math.abs(guess(i) - price) / price))
+    // The first price of a collector is not scored.
+    const scored = [...guesses.keys()].slice(0, -1).filter((i) => guesses[i].run === guesses[i + 1].run)
+    const errorOf = (guess) => mean(scored.map((i) => Math.abs(guess(i) - prices[i + 1]) / prices[i + 1]))
     const [error, naiveError] = [errorOf((i) => guesses[i].predicted), errorOf((i) => prices[i])]
     const [reported, ratio, hasTrend] = [guesses.at(-1), error / naiveError, PAIRS_WITH_TREND.includes(pair)]
     const columns = `${String(reported.rounds).padStart(7)}${percent(error)}${percent(naiveError)}   ${ratio.toFixed(2)}`

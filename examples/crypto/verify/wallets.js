@@ -17,6 +17,8 @@ const payments = Array.from({ length: 10_000 }, (_, i) => {
 })
 const PARTS = [[...deposits, ...payments.slice(0, 3000)], payments.slice(3000, 6500), payments.slice(6500)]
 
+let abortedBefore = 0
+
 /** Sends a request to the broker's control port. */
 async function control(path, body) {
   const options = body && { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
@@ -27,8 +29,9 @@ async function control(path, body) {
 
 /** Sends one part, and leaves the wallet service in the middle of a transaction. */
 export async function send(part) {
-  // Make the wallet service's next commit hang, so that its transaction stays open after writing all its records.
-  await control('/faults', { api: 'EndTxn', clientId: 'wallets', times: 1, then: 'hang' })
+  // Make the wallet service's next commit of decided transfers hang, so that its transaction stays open after writing all
+  // its records.
+  await control('/faults', { api: 'TxnOffsetCommit', topic: 'wallets-by-coin-repartition', times: 1, then: 'hang' })
 
   // Resend the last transfers of the previous part, as a sender would after getting no response.
   const retries = (PARTS[part - 1] ?? []).slice(-100)
@@ -56,7 +59,7 @@ function computeExpected(transfers) {
 }
 
 /** Compares the ledger and the receipts with independently computed results. */
-export async function audit(part) {
+export async function audit(part, victims) {
   await control('/groups/wallets/wait', { timeoutMs: 180_000 }) // Wait until the service has consumed all transfers.
   const transfers = PARTS.slice(0, part + 1).flat()
   const expected = computeExpected(transfers)
@@ -77,6 +80,9 @@ export async function audit(part) {
   await check('the total of each coin is unchanged', () => sums, COINS.map(() => USERS.length * DEPOSIT))
 
   const aborted = (await samsa('consume', TOPICS.ledger, '--from-beginning')).length - ledger.length
+  // If only the broker was killed, the service can still finish its transaction.
+  if (victims.includes('wallets')) await check('the kill has aborted ledger entries', () => aborted > abortedBefore, true, 0)
+  abortedBefore = aborted
   console.log(`  ${transfers.length - deposits.length} transfers, ${transfers.length - done} rejected; ${aborted} aborted records in the ledger`)
   console.log(`  ${COINS.map((coin, i) => `${coin} ${sums[i]}`).join('  ')}`)
 }

@@ -1,7 +1,7 @@
 // The contract between the services: the structure of a review, and the topics that it passes
 // through. The services key every record by its course.
 import { schemaSerde, type Serde, Serdes } from 'samsa/streams'
-import { fieldsOf } from '../../lib/dead-letters.ts'
+import { fieldsOf } from '../../lib/fields.ts'
 import { readTextFile } from '../../lib/text-file.ts'
 
 export const TOPICS = {

@@ -25,8 +25,12 @@ const AVRO_SERVICES = ['intake', 'rules', 'history', 'health', 'devices']
 export async function startSystem(workspace: Workspace) {
   const password = takePassword(workspace)
   const mosquitto = findMosquitto()
-  const influxd = findInfluxDb()
-  const notices = findNotices(workspace, mosquitto, influxd)
+  const { influxd, problem: noInfluxDb } = findInfluxDb()
+  const notices = findNotices(
+    workspace,
+    mosquitto ? undefined : 'Mosquitto is not installed',
+    noInfluxDb,
+  )
   const openSearch = await findOpenSearch(workspace)
   if ('problem' in openSearch) {
     notices.push({ server: 'OpenSearch', text: `Log search is off, because ${openSearch.problem}` })
@@ -101,30 +105,30 @@ function takePassword(workspace: Workspace): string {
 }
 
 /** Returns what the terminal and the page say about missing servers. With --verify, it throws. */
-function findNotices(workspace: Workspace, mosquitto?: string, influxd?: string): Notice[] {
+function findNotices(workspace: Workspace, noMosquitto?: string, noInfluxDb?: string): Notice[] {
   const missing = [
     {
       server: 'Mosquitto',
-      program: mosquitto,
+      problem: noMosquitto,
       effect: "Using Samsa's MQTT port",
       advice: INSTALL_MOSQUITTO,
     },
     {
       server: 'InfluxDB',
-      program: influxd,
+      problem: noInfluxDb,
       effect: 'Storing the readings and alerts as time series is off',
       advice: INSTALL_INFLUXDB,
     },
-  ].filter(({ program }) => program === undefined)
+  ].filter(({ problem }) => problem !== undefined)
   if (workspace.isVerifying && missing.length > 0) {
     const problems = missing.map(
-      ({ server, advice }) => `--verify needs ${server}, which is not installed.\n${advice}`,
+      ({ server, problem, advice }) => `--verify needs ${server}, but ${problem}.\n${advice}`,
     )
     throw new Error(problems.join('\n\n'))
   }
-  return missing.map(({ server, effect, advice }) => ({
+  return missing.map(({ server, problem, effect, advice }) => ({
     server,
-    text: `${effect}, because ${server} is not installed.\n${advice}`,
+    text: `${effect}, because ${problem}.\n${advice}`,
   }))
 }
 

@@ -1,6 +1,6 @@
 // Runs the large examples from the tarball, on a machine that seems to lack their servers. A copy of
 // each is then killed and started again with its data, once more with the servers, and then with
-// junk in its topics.
+// junk in its topics. Another copy shows that the topics stop growing.
 //
 //   npx tsx test/e2e/package/example-systems.ts [NAME...]   saves pictures in logs/example-systems
 //
@@ -17,6 +17,7 @@ import { inspectPage } from './inspect-page.ts'
 import { packSamsa } from './pack.ts'
 import { sendJunkEverywhere } from './systems/junk.ts'
 import { Run, type Story, withoutServers } from './systems/run.ts'
+import { measureLevel, scaleLimitsDown } from './systems/sizes.ts'
 
 const LOGS = path.resolve('logs/example-systems')
 
@@ -36,6 +37,7 @@ for (const name of chosen) {
   const { story } = (await import(`./systems/${name}.ts`)) as { story: Story }
   await runFromPackage(name, story)
   await restartCopy(name, story)
+  if (story.checkKept) await levelOff(name, story)
 }
 
 async function runFromPackage(name: string, story: Story): Promise<void> {
@@ -60,15 +62,19 @@ async function runFromPackage(name: string, story: Story): Promise<void> {
   ok(`${name} shows live data without its servers, and leaves nothing behind`)
 }
 
-async function restartCopy(name: string, story: Story): Promise<void> {
-  const cwd = path.join(scratch, `my ${name}`)
+async function copyOf(name: string, folder: string) {
+  const cwd = path.join(scratch, folder)
   await programOutput(samsa[0]!, [samsa[1]!, 'example', 'copy', name, cwd])
   await npmInstall(cwd)
   const start = async (prefix: string[]) => {
     const words = [...prefix, 'npm', 'start', '--script-shell=bash']
     return (await Run.start(words, cwd, env, `${LOGS}/${name}-copy`)).ready()
   }
+  return { cwd, start }
+}
 
+async function restartCopy(name: string, story: Story): Promise<void> {
+  const { cwd, start } = await copyOf(name, `my ${name}`)
   const first = await start(hidden)
   assert.equal(statSync(path.join(cwd, 'data')).mode & 0o077, 0)
   await story.use(first, 1)
@@ -93,6 +99,20 @@ async function restartCopy(name: string, story: Story): Promise<void> {
   await story.use(fifth, 5)
   await fifth.interrupt({ allowsWarnings: true })
   ok(`junk in all ${topics} topics stops no service of ${name}, nor its next start`)
+}
+
+async function levelOff(name: string, story: Story): Promise<void> {
+  const { cwd, start } = await copyOf(name, `small ${name}`)
+  scaleLimitsDown(cwd)
+  const first = await start(hidden)
+  const check = await story.checkKept!(first)
+  const bytes = await measureLevel(cwd)
+  await first.interrupt()
+
+  const second = await start(hidden)
+  await check(second)
+  await second.interrupt()
+  ok(`with small limits, ${name} levels off at ${Math.round(bytes / 1024)} KB and keeps its state`)
 }
 
 function ok(title: string): void {

@@ -4,5 +4,5 @@ import { buildAlarms } from '../alarms.ts'
 import { DEAD_LETTERS } from '../topics.ts'
 
 handleExit()
-await runTopology(buildAlarms(), 'alarms', { unreadableRecords: DEAD_LETTERS })
+await runTopology(buildAlarms(), 'alarms', DEAD_LETTERS)
 console.log('The alarm service is running')

@@ -5,7 +5,7 @@ import { DEAD_LETTERS } from '../topics.ts'
 
 handleExit()
 await runTopology(buildBestPrices(), 'best-prices', {
-  unreadableRecords: DEAD_LETTERS,
+  ...DEAD_LETTERS,
   // The cache combines the updates of a pair in one round, instead of writing one for each exchange.
   stateStoreCacheMaxBytes: 1024 * 1024,
 })

@@ -1,38 +1,45 @@
 // Polls every exchange every two seconds, and writes the prices to Kafka. Each round is one
-// transaction, so consumers see all of it or none of it.
+// transaction, so consumers see all of it or none of it. One collector therefore polls all
+// exchanges, and a second one stands by.
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Producer, TopicMessages } from 'kafkajs'
-import {
-  connectProducer,
-  createServiceClient,
-  handleExit,
-  logWarning,
-} from '../../../lib/service.ts'
+import { onExit } from '../../../lib/exit.ts'
+import { createServiceClient, handleExit, logWarning } from '../../../lib/service.ts'
 import { Collector, LISTING_KEY, type Polls } from '../collector.ts'
 import { fetchPrices } from '../exchange-client.ts'
+import { type Term, workInTurns } from '../leadership.ts'
 import { EXCHANGES, PAIRS, ROUND_MS } from '../market.ts'
 import type { MeanPrice, Price } from '../prices.ts'
 import { openTables } from '../tables.ts'
 
 handleExit()
 const url = process.env['EXCHANGES'] ?? 'http://localhost:8082'
-const kafka = createServiceClient('collector')
-let producer: Producer | undefined
+const name = process.env['COLLECTOR'] ?? 'collector'
 /** The errors of the last round. An error is reported only when it first appears. */
 let knownErrors = new Set<string>()
 
-const { tables, close } = await openTables('collector', ['listings'])
-const previous = tables.listings.get(LISTING_KEY)
-await close()
+const { tables } = await openTables(name, ['listings'])
 const history = (await (await fetch(`${url}/history`)).json()) as MeanPrice[]
-const collector = new Collector({ exchanges: EXCHANGES, pairs: Object.keys(PAIRS) }, Date.now())
-while (!(await write(collector.start(previous, history, Date.now())))) await sleep(ROUND_MS)
-console.log('The collector is running')
+const exiting = new AbortController()
+const working = workInTurns(createServiceClient(name), collect, {
+  signal: exiting.signal,
+  onJoin: (isOwner) => console.log(`The ${isOwner ? 'active' : 'standby'} collector is running`),
+})
+// Leaving the group lets the other collector take over without waiting for a timeout.
+onExit(async () => {
+  exiting.abort()
+  await working
+})
 
-for (;;) {
-  const time = Date.now()
-  await write(collector.round(await pollAll(), time))
-  await sleep(Math.max(0, time + ROUND_MS - Date.now()))
+async function collect({ isOver, write }: Term): Promise<void> {
+  const listing = { exchanges: EXCHANGES, pairs: Object.keys(PAIRS), name, pid: process.pid }
+  const collector = new Collector(listing, Date.now())
+  await write(collector.start(tables.listings.get(LISTING_KEY), history, Date.now()))
+  while (!isOver()) {
+    const time = Date.now()
+    await write(collector.round(await pollAll(), time))
+    const wait = Math.max(0, time + ROUND_MS - Date.now())
+    await sleep(wait, undefined, { signal: exiting.signal }).catch(() => undefined)
+  }
 }
 
 async function pollAll(): Promise<Polls> {
@@ -54,24 +61,4 @@ async function pollAll(): Promise<Polls> {
   const polls = await Promise.all(EXCHANGES.map(async (name) => [name, await poll(name)] as const))
   knownErrors = errors
   return new Map(polls)
-}
-
-/** Writes the records in one transaction, and returns whether the transaction was committed. */
-async function write(records: TopicMessages[]): Promise<boolean> {
-  const topicMessages = records.filter(({ messages }) => messages.length > 0)
-  if (topicMessages.length === 0) return true
-  try {
-    const config = { transactionalId: 'collector', maxInFlightRequests: 1 }
-    producer ??= await connectProducer(kafka, config)
-    const transaction = await producer.transaction()
-    await transaction.sendBatch({ topicMessages })
-    await transaction.commit()
-    return true
-  } catch (error) {
-    logWarning(`Cannot write a round of prices: ${(error as Error).message}`)
-    // The next producer with this transactional ID aborts a transaction that was left open.
-    await producer?.disconnect()
-    producer = undefined
-    return false
-  }
 }

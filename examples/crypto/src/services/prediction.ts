@@ -4,5 +4,5 @@ import { buildPredictions } from '../prediction.ts'
 import { DEAD_LETTERS } from '../topics.ts'
 
 handleExit()
-await runTopology(buildPredictions(), 'predictions', { unreadableRecords: DEAD_LETTERS })
+await runTopology(buildPredictions(), 'predictions', DEAD_LETTERS)
 console.log('The prediction service is running')

@@ -4,8 +4,5 @@ import { buildWallets } from '../wallets.ts'
 import { DEAD_LETTERS } from '../topics.ts'
 
 handleExit()
-await runTopology(buildWallets(), 'wallets', {
-  unreadableRecords: DEAD_LETTERS,
-  failedRecords: DEAD_LETTERS,
-})
+await runTopology(buildWallets(), 'wallets', DEAD_LETTERS)
 console.log('The wallet service is running')

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import type { Page } from 'playwright-core'
 import { pageState } from '../../../../examples/lib/checks.js'
-import { createClient } from '../../../../examples/lib/client.ts'
 import { Influx } from '../../../../examples/lib/influx-client.ts'
 import { connectProducer } from '../../../../examples/lib/service.ts'
 import { eventually, type Run, type Story } from './run.ts'
@@ -15,7 +15,7 @@ const keys = { admin: '', ann: '', bob: '' }
 export const story: Story = {
   notices: [/history and backups are off/, /apt-get install -y influxdb/],
 
-  async visit(page, _run, inspect) {
+  async visit(page, run, inspect) {
     await page.getByText(/history and backups are off.*apt-get install/s).waitFor()
     await page
       .getByText(/^naive/)
@@ -23,7 +23,13 @@ export const story: Story = {
       .waitFor()
     const prices = await page.locator('#pairs').innerText()
     await eventually(async () => assert.notEqual(await page.locator('#pairs').innerText(), prices))
+    await page.locator('polyline.low[points]').nth(5).waitFor({ state: 'attached' })
     await inspect('page')
+    await openWallet(page, await printedKey(run, 'ann'))
+    await page.getByRole('button', { name: 'Send' }).click()
+    await page.getByRole('button', { name: 'Set alarm' }).click()
+    await page.getByText('The alarm has arrived').waitFor()
+    await inspect('wallet')
   },
 
   async use(run, number) {
@@ -33,25 +39,55 @@ export const story: Story = {
     if (number === 2) await produceExpiredRecord(run)
     if (number === 3) await checkInfluxDb(run)
   },
+
+  async checkKept(run) {
+    const ann = await printedKey(run, 'ann')
+    await request(run, ann, '/transfers', { id: 'kept', to: 'admin', coin: 'BTC', amount: 30 })
+    for (const below of [1000, 2000]) await request(run, ann, '/alarms', { coin: 'BTC', below })
+    return async (later) => {
+      const paid = { id: 'later', to: 'admin', coin: 'BTC', amount: 5 }
+      assert.equal((await request(later, ann, '/transfers', paid)).balance, 65)
+      await produce(later, 'prices', 'any', { exchange: 'Mine', pair: 'BTC/USD', price: 500 })
+      await eventually(async () => assert.equal((await request(later, ann, '/inbox')).length, 2))
+    }
+  },
+}
+
+export function printedKey(run: Run, name: string): Promise<string> {
+  return run.printed(new RegExp(`X-Api-Key: (${name}\\.\\w+)'`))
+}
+
+export async function openWallet(page: Page, key: string): Promise<void> {
+  await page.getByLabel('API key').fill(key)
+  await page.getByRole('button', { name: 'Open wallet' }).click()
+  await page.getByRole('button', { name: 'Forget key' }).waitFor()
+}
+
+async function request(run: Run, key: string, route: string, fields?: object) {
+  const url = await run.printed(/Gateway +(http\S+)/)
+  const body = fields && { method: 'POST', body: JSON.stringify(fields) }
+  const response = await fetch(`${url}${route}`, { headers: { 'x-api-key': key }, ...body })
+  assert.equal(response.status, route === '/alarms' ? 202 : 200)
+  return (await response.json()) as { key: string; BTC: number; balance: number; length: number }
+}
+
+async function produce(run: Run, topic: string, key: string, value: object, time = Date.now()) {
+  const producer = await connectProducer(run.client())
+  const messages = [{ key, value: JSON.stringify(value), timestamp: String(time) }]
+  await producer.send({ topic, messages })
+  await producer.disconnect()
 }
 
 async function checkWallets(run: Run, number: number): Promise<void> {
-  const url = await run.printed(/Gateway +(http\S+)/)
-  const send = async (key: string, route: string, fields?: object) => {
-    const body = fields && { method: 'POST', body: JSON.stringify(fields) }
-    const response = await fetch(`${url}${route}`, { headers: { 'x-api-key': key }, ...body })
-    assert.equal(response.status, 200)
-    return (await response.json()) as { key: string; BTC: number }
-  }
-  const printedKey = (name: string) => run.printed(new RegExp(`X-Api-Key: (${name}\\.\\w+)`))
+  const send = (key: string, route: string, fields?: object) => request(run, key, route, fields)
   if (number === 1) {
-    keys.admin = await printedKey('admin')
-    keys.ann = await printedKey('ann')
+    keys.admin = await printedKey(run, 'admin')
+    keys.ann = await printedKey(run, 'ann')
     keys.bob = (await send(keys.admin, '/users', { name: 'bob', role: 'trader' })).key
   }
-  assert.equal(await printedKey('admin'), keys.admin)
-  if (number === 3) await run.printed(/first key of ann was revoked/)
-  else assert.equal(await printedKey('ann'), keys.ann)
+  assert.equal(await printedKey(run, 'admin'), keys.admin)
+  if (number >= 3) await run.printed(/first key of ann was revoked/)
+  else assert.equal(await printedKey(run, 'ann'), keys.ann)
 
   // The first transfer is the same in each run, so it is paid once.
   for (const id of ['repeated', `run-${number}`]) {
@@ -108,12 +144,8 @@ function editMarket({ cwd }: Run): void {
 
 /** Leaves a record for the sink as if InfluxDB were installed more than a week later. */
 async function produceExpiredRecord(run: Run): Promise<void> {
-  const kafka = createClient(`localhost:${run.env['KAFKA_PORT']}`, { clientId: 'story' })
-  const producer = await connectProducer(kafka)
-  const value = JSON.stringify({ predicted: 1, error: 0, naiveError: 0 })
-  const messages = [{ key: 'OLD/USD', value, timestamp: String(Date.now() - 8 * DAY_MS) }]
-  await producer.send({ topic: 'predictions', messages })
-  await producer.disconnect()
+  const value = { time: 1, predicted: 1, error: 0, naiveError: 0 }
+  await produce(run, 'predictions', 'OLD/USD', value, Date.now() - 8 * DAY_MS)
 }
 
 async function checkInfluxDb(run: Run): Promise<void> {
@@ -126,7 +158,7 @@ async function checkInfluxDb(run: Run): Promise<void> {
     assert.equal(row?.['count'], prices.length)
     const latest = await influx.query(`select * from prediction where time = ${until}ms`)
     assert.equal(latest.length, 6)
-    assert.match(readFileSync(path.join(data, 'logs/sink.log'), 'utf8'), /Skipped expired points/)
+    assert.match(readFileSync(path.join(data, 'logs/sink.log'), 'utf8'), /Skipped expired/)
     const [day] = readdirSync(path.join(data, 'backups'))
     assert.match(day!, /^\d{4}-/)
     assert.ok(existsSync(path.join(data, 'backups', day!, 'BTC-USD/NorthX.csv')))

@@ -4,7 +4,6 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { pageState } from '../../../../examples/lib/checks.js'
 import { seededRandom } from '../../../../examples/lib/random.ts'
-import { isJunk } from './junk.ts'
 import { eventually, type Run, type Story } from './run.ts'
 
 const MARKUP = '<img src=x onerror=alert(1)>'
@@ -39,8 +38,8 @@ export const story: Story = {
     process.kill(simulation!, 'SIGSTOP')
     await eventually(async () => {
       const { valid, frauds, courses } = await pageState(url)
-      assert.equal(valid, await countReviews(run, 'reviews-valid'))
-      assert.equal(frauds, await countReviews(run, 'reviews-fraud'))
+      assert.equal(valid, (await run.records('reviews-valid')).length)
+      assert.equal(frauds, (await run.records('reviews-fraud')).length)
       assert.equal(
         valid,
         courses.reduce((sum, { reviews }) => sum + reviews, 0),
@@ -49,10 +48,6 @@ export const story: Story = {
     })
     process.kill(simulation!, 'SIGCONT')
   },
-}
-
-async function countReviews(run: Run, topic: string): Promise<number> {
-  return (await run.records(topic)).filter((record) => !isJunk(record)).length
 }
 
 /** Returns 400 characters of three bytes each, which PostgreSQL cannot compress. */

@@ -9,6 +9,7 @@ import type { Page } from 'playwright-core'
 import { createClient } from '../../../../examples/lib/client.ts'
 import { stablePort } from '../../../support/port.ts'
 import { type Program, programOutput, startProgram } from '../../../support/program.ts'
+import { isJunk } from './junk.ts'
 
 const WAIT_MS = 240_000
 /** Debian's places, below /usr. */
@@ -24,6 +25,8 @@ export interface Story {
   visit(page: Page, run: Run, inspect: (view: string) => Promise<void>): Promise<void>
   /** Changes the data of a copy, and checks it against the topics and the earlier runs. */
   use(run: Run, number: number): Promise<void>
+  /** Creates state, and returns a function that checks it in a later run. */
+  checkKept?(run: Run): Promise<(later: Run) => Promise<void>>
   /** Returns a client that may write to every topic, if the broker requires a login. */
   client?(run: Run): Kafka
 }
@@ -85,12 +88,17 @@ export class Run {
     return createClient(`localhost:${this.env['KAFKA_PORT']}`, { clientId: 'test' })
   }
 
-  /** Returns the committed records of a topic, as `samsa consume --json` prints them. */
+  /** Returns the committed records without the junk, as `samsa consume --json` prints them. */
   async records(topic: string, ...options: string[]) {
     const words = ['consume', topic, '--from-beginning', '--committed', '--json', ...options]
     const broker = `--bootstrap-server=localhost:${this.env['KAFKA_PORT']}`
     const output = await programOutput(process.execPath, ['bin/samsa', ...words, broker])
-    return output.match(/^\{.*/gm)?.map((line) => JSON.parse(line)) ?? []
+    return (
+      output
+        .match(/^\{.*/gm)
+        ?.map((line) => JSON.parse(line))
+        .filter((record) => !isJunk(record)) ?? []
+    )
   }
 
   /** Returns the running processes of this run whose command line contains the text. */

@@ -2,10 +2,14 @@
 // the optional servers Mosquitto and InfluxDB.
 import assert from 'node:assert/strict'
 import type { Page } from 'playwright-core'
+import { pageState } from '../../../../examples/lib/checks.js'
+import { openWallet, printedKey } from '../../package/systems/crypto.ts'
 import type { Run } from '../../package/systems/run.ts'
 import { logInOnPage } from '../../package/systems/vehicles.ts'
 import { auditFully, auditStyles, shows } from './audit.ts'
-import type { Tour } from './tour.ts'
+import type { Setting, Tour } from './tour.ts'
+
+type Use = (page: Page, run: Run, expectStatus: Setting['expectStatus']) => Promise<void>
 
 export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
   vehicles: exampleTour('vehicles', async (page, run) => {
@@ -35,7 +39,7 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await page.getByLabel('User name').waitFor()
   }),
 
-  crypto: liveTour('crypto', async (page) => {
+  crypto: liveTour('crypto', async (page, run, expectStatus) => {
     const pair = page.locator('#pairs')
     await shows(
       pair,
@@ -48,6 +52,11 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     )
     const isInverted = (price: number, at: number) => at % 2 === 0 && price > prices[at + 1]!
     assert.deepEqual(prices.filter(isInverted), [], 'A lowest price is above the highest')
+    await page.locator('polyline.low[points]').first().waitFor({ state: 'attached' })
+    await shows(page.locator('#collector'), /^collector-\d is active/)
+    expectStatus(401, '/api/account')
+    expectStatus(422, '"amount":71')
+    await useWallets(page, run)
   }),
 
   reviews: liveTour('reviews', async (page, run) => {
@@ -95,6 +104,34 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
   }),
 }
 
+async function useWallets(page: Page, run: Run): Promise<void> {
+  const [ann, admin] = [await printedKey(run, 'ann'), await printedKey(run, 'admin')]
+  const form = (name: string) => page.getByRole('form', { name })
+  await page.getByLabel('API key').fill(admin.replace('admin', 'ann'))
+  await page.getByRole('button', { name: 'Open wallet' }).click()
+  await shows(form('Wallet'), /header is missing or invalid/)
+
+  await openWallet(page, `ANN='X-Api-Key: ${ann}'`)
+  await shows(form('Wallet'), /ann, trader .*BTC 100 ETH 0/)
+  await page.getByRole('button', { name: 'Send' }).click()
+  await shows(form('Send'), /transfers Stored .* receipts Done.* 70 BTC.* ledger −30 for you/)
+  await page.getByLabel('Amount').fill('71')
+  await page.getByRole('button', { name: 'Send' }).click()
+  await shows(form('Send'), /receipts Rejected: not enough money/)
+  await page.getByLabel('Below').fill('1000000')
+  await page.getByRole('button', { name: 'Set alarm' }).click()
+  await shows(form('alarm'), /alarms Stored .* best-prices .* inboxes The alarm has arrived/)
+  await shows(form('Wallet'), /BTC 70 .*BTC\/USD fell below 1,000,000/)
+  const state = JSON.stringify(await pageState(new URL('/page', page.url()).href))
+  for (const text of [await page.content(), state]) assert.ok(!text.includes(ann.slice(4)))
+  await auditFully(page)
+
+  await page.getByRole('button', { name: 'Forget key' }).click()
+  await openWallet(page, admin)
+  await shows(form('Wallet'), /admin, admin .*BTC 30 .*LTC 0$/)
+  await shows(page.locator('#pairs'), /naive/)
+}
+
 /** Uses the header of a page that is built on examples/lib/live.js, and ends on the Kafka map. */
 export async function useLiveHeader(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Pause' }).click()
@@ -110,20 +147,20 @@ export async function useLiveHeader(page: Page): Promise<void> {
 }
 
 /** `command` is the example's name, followed by its options. */
-function exampleTour(command: string, use: (page: Page, run: Run) => Promise<void>): Tour {
-  return async ({ start, visit }) => {
+function exampleTour(command: string, use: Use): Tour {
+  return async ({ start, visit, expectStatus }) => {
     const run = await (await start('example', 'run', ...command.split(' '))).ready()
     const { page } = await visit(await run.printed(/Open +(\S+)\s/))
-    await use(page, run)
+    await use(page, run, expectStatus)
     assert.doesNotMatch(run.output(), /\b(undefined|NaN)\b|exited with/)
   }
 }
 
-function liveTour(command: string, use: (page: Page, run: Run) => Promise<void>): Tour {
+function liveTour(command: string, use: Use): Tour {
   const [name] = command.split(' ')
-  return exampleTour(command, async (page, run) => {
+  return exampleTour(command, async (page, run, expectStatus) => {
     await page.getByText('Live', { exact: true }).waitFor()
-    await use(page, run)
+    await use(page, run, expectStatus)
     await auditStyles(page, `examples/${name}/public`, 'examples/lib')
     await auditFully(page)
     await useLiveHeader(page)

@@ -24,6 +24,8 @@ export interface Setting {
   readonly visit: (url: string) => Promise<Visitor>
   /** Accepts HTTP 404 for requests with this name. A page may still poll a topic that it deletes. */
   readonly expectMissing: (name: string) => void
+  /** Accepts this status for requests with this name, which the tour provokes. */
+  readonly expectStatus: (status: number, name: string) => void
 }
 
 export async function runTour(
@@ -33,12 +35,12 @@ export async function runTour(
 ): Promise<void> {
   const { browser, samsa, scratch } = shared
   const problems: string[] = []
-  const missing = new Set<string>()
+  const expected: [status: number, name: string][] = []
   const runs: Run[] = []
   const context = await browser.newContext({ locale: 'en-US', viewport: WIDE })
   context.setDefaultTimeout(WAIT_MS)
   await context.addInitScript({ path: path.join(import.meta.dirname, 'in-page.js') })
-  watchRequests(context, problems, missing)
+  watchRequests(context, problems, expected)
   const page = await context.newPage()
 
   const start = async (...words: string[]) => {
@@ -55,14 +57,18 @@ export async function runTour(
     return visitor
   }
 
-  const expectMissing = (what: string) => void missing.add(what)
+  const expectStatus = (status: number, what: string) => void expected.push([status, what])
+  const expectMissing = (what: string) => expectStatus(404, what)
 
   let timer: NodeJS.Timeout | undefined
   const firstProblem = new Promise<void>((resolve) => {
     timer = setInterval(() => problems.length > 0 && resolve(), PROBLEM_POLL_MS)
   })
   try {
-    await Promise.race([tour({ ...shared, start, visit, expectMissing }), firstProblem])
+    await Promise.race([
+      tour({ ...shared, start, visit, expectMissing, expectStatus }),
+      firstProblem,
+    ])
     if (problems.length > 0) assert.fail(`In ${page.url()}:\n${[...new Set(problems)].join('\n')}`)
   } catch (error) {
     // The screenshot fails if the page hangs.
@@ -75,7 +81,11 @@ export async function runTour(
   }
 }
 
-function watchRequests(context: BrowserContext, problems: string[], missing: Set<string>): void {
+function watchRequests(
+  context: BrowserContext,
+  problems: string[],
+  expected: readonly [status: number, name: string][],
+): void {
   context.on('request', (request) => {
     const { hostname } = new URL(request.url())
     const isLocal = ['', 'localhost', '127.0.0.1'].includes(hostname)
@@ -83,7 +93,8 @@ function watchRequests(context: BrowserContext, problems: string[], missing: Set
   })
   context.on('response', (response) => {
     const request = `${response.url()} ${response.request().postData()}`
-    if (response.status() === 404 && [...missing].some((name) => request.includes(name))) return
+    if (expected.some(([status, name]) => response.status() === status && request.includes(name)))
+      return
     if (response.status() >= 400) problems.push(`HTTP ${response.status()} for ${response.url()}`)
   })
   context.on('requestfailed', (request) => {
