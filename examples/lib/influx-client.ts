@@ -58,6 +58,14 @@ export class Influx {
   }
 }
 
+/**
+ * Returns whether a write has failed for points that are too old or invalid. InfluxDB has then
+ * stored the other points, and a retry would never succeed.
+ */
+export function isAboutPoints({ message }: Error): boolean {
+  return /partial write|unable to parse/.test(message)
+}
+
 /** Escapes a tag's value for the line protocol, which has no way to write a line break. */
 export function tag(text: string): string {
   return text.replaceAll(/[,= \\]/g, '\\$&').replaceAll(/[\r\n]/g, '?')

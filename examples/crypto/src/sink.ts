@@ -1,6 +1,6 @@
 // Converts records into InfluxDB points. A point overwrites any point with the same timestamp and
 // tags, so writing a redelivered batch is idempotent.
-import { type Influx, tag } from '../../lib/influx-client.ts'
+import { type Influx, isAboutPoints, tag } from '../../lib/influx-client.ts'
 import { checkBestPrices } from './best.ts'
 import { fieldsOf, isLabel } from './fields.ts'
 import { checkPrice } from './prices.ts'
@@ -30,18 +30,14 @@ export const POINTS: Record<string, ToPoint> = {
   },
 }
 
-/**
- * The topics can have records that are older than InfluxDB's retention period, or that it cannot
- * parse. InfluxDB then stores the other points, and responds with an error that no retry would fix.
- */
+/** Skips the points that InfluxDB will never take, such as those older than its retention. */
 export async function writePoints(influx: Influx, lines: string[]): Promise<void> {
   if (lines.length === 0) return
   try {
     await influx.write(lines)
   } catch (error) {
-    const { message } = error as Error
-    if (!/points beyond retention policy|unable to parse/.test(message)) throw error
-    console.log(`Skipped expired or invalid points: ${message}`)
+    if (!isAboutPoints(error as Error)) throw error
+    console.log(`Skipped expired or invalid points: ${(error as Error).message}`)
   }
 }
 

@@ -1,6 +1,7 @@
 // The page layout and navigation. Hiding features that a role cannot use is only a convenience, because the services
 // enforce the permissions.
-import { carView, carsView } from './cars.js'
+import { carView } from './car.js'
+import { carsView } from './cars.js'
 import { make, showError } from './elements.js'
 import { logsView } from './logs.js'
 import { mapView } from './map.js'
@@ -8,7 +9,11 @@ import { peopleView } from './people.js'
 import { api, redirectToLogin, settings } from './session.js'
 
 addEventListener('unhandledrejection', ({ reason }) => showError(reason.message))
-document.getElementById('leave').addEventListener('click', redirectToLogin)
+document.getElementById('leave').addEventListener('click', () => {
+  // The next user may not be allowed to see this car.
+  history.replaceState(null, '', location.hash.split('/')[0])
+  void redirectToLogin()
+})
 document
   .querySelector('footer')
   .append(...settings.notices.map(({ text }) => make('p', { className: 'notice' }, text)))
@@ -25,12 +30,25 @@ async function show() {
   const [wanted, car] = hash.slice(1).split('/')
   const current = names.includes(wanted) ? wanted : 'Map'
   const links = names.map((name) =>
-    make('a', { href: `#${name}`, ariaCurrent: name === current ? 'page' : null }, name),
+    make(
+      'a',
+      {
+        href: `#${name}`,
+        className: name === current ? 'button primary' : 'button',
+        ariaCurrent: name === current ? 'page' : null,
+      },
+      name,
+    ),
   )
   document.querySelector('nav').replaceChildren(...links)
 
   showError('')
-  const parts = await (car ? carView(car) : VIEWS[current]({ me, isAtLeast, show }))
+  const context = { me, isAtLeast, show }
+  const view = car ? carView(car, context) : VIEWS[current](context)
+  const parts = await view.catch(({ message }) => {
+    if (location.hash === hash) showError(message)
+    return []
+  })
   if (location.hash === hash)
     document.querySelector('main').replaceChildren(...parts.filter(Boolean))
 }

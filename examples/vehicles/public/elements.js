@@ -1,7 +1,18 @@
 // Elements are built from nodes and strings, never from HTML, so user input cannot inject markup.
+import { onSubmit } from '../../lib/actions.js'
+
+const REFRESH_MS = 1000
+
 export function make(tag, properties, ...children) {
   const element = Object.assign(document.createElement(tag), properties)
   element.append(...children.flat().filter(Boolean))
+  return element
+}
+
+export function draw(tag, attributes, ...children) {
+  const element = document.createElementNS('http://www.w3.org/2000/svg', tag)
+  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value)
+  element.append(...children)
   return element
 }
 
@@ -15,12 +26,22 @@ export function clock(ms) {
 }
 
 export const option = (value, text = value) => make('option', { value }, text)
+export const select = (name, values) =>
+  make(
+    'select',
+    { name },
+    values.map((value) => option(value)),
+  )
+export const button = (text, onclick) => make('button', { type: 'button', onclick }, text)
+export const row = (...children) => make('div', { className: 'row' }, children)
+export const card = (title, ...children) =>
+  make('section', { className: 'card' }, make('h2', {}, title), children)
 export const field = (label, control) => make('label', {}, label, control)
 export const input = (name, more) =>
   make('input', { name, required: true, autocomplete: 'off', ...more })
 
 export function table(headers, rows) {
-  const row = (tag, cells) =>
+  const line = (tag, cells) =>
     make(
       'tr',
       {},
@@ -29,20 +50,38 @@ export function table(headers, rows) {
   return make(
     'table',
     {},
-    row('th', headers),
-    rows.map((cells) => row('td', cells)),
+    line('th', headers),
+    rows.map((cells) => line('td', cells)),
   )
 }
 
-/** Creates a form. On submit, `send` receives the field values, keyed by field name. */
-export function form(button, send, ...fields) {
-  const element = make('form', {}, fields, make('button', {}, button))
-  element.addEventListener('submit', (event) => {
-    event.preventDefault()
-    showError('')
-    send(Object.fromEntries(new FormData(element)))
-  })
+/** Creates a form in a card. See `onSubmit` for `act`. `action` is the text of its button, if any. */
+export function form(title, action, act, ...fields) {
+  const element = make(
+    'form',
+    { className: 'card form', ariaLabel: title },
+    make('h2', {}, title),
+    fields,
+    action && make('button', { className: 'primary' }, action),
+    make('ol', { className: 'trail', ariaLive: 'polite' }),
+  )
+  onSubmit(element, act)
   return element
+}
+
+/** Calls `update` now, and then every second for as long as the element is on the page. */
+export async function follow(element, update, signal) {
+  await update()
+  const repeat = async () => {
+    if (!element.isConnected || signal?.aborted) return
+    const problem = await update().then(
+      () => '',
+      ({ message }) => message,
+    )
+    if (element.isConnected && !signal?.aborted) showError(problem)
+    setTimeout(repeat, REFRESH_MS)
+  }
+  setTimeout(repeat, REFRESH_MS)
 }
 
 export const showError = (message) =>

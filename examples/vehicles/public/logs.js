@@ -1,10 +1,10 @@
 // The view that searches the logs of all programs.
-import { clock, field, form, input, make, option } from './elements.js'
+import { card, clock, field, form, input, make, option, row } from './elements.js'
 import { api, settings } from './session.js'
 
 export async function logsView() {
   if (settings.notices.some(({ server }) => server === 'OpenSearch')) {
-    return [make('p', {}, 'Log search is off. The note below says why.')]
+    return [make('p', { className: 'card' }, 'Log search is off. The note below says why.')]
   }
   const [count, list] = [make('p', { role: 'status' }), make('ol', { className: 'lines' })]
 
@@ -27,7 +27,7 @@ export async function logsView() {
   try {
     services = await search({})
   } catch ({ message }) {
-    return [make('p', {}, `The logs cannot be searched: ${message}.`)]
+    return [make('p', { className: 'card' }, `The logs cannot be searched: ${message}.`)]
   }
   const choice = (name, values) =>
     make(
@@ -44,5 +44,5 @@ export async function logsView() {
     field('Service', choice('service', services)),
     field('Level', choice('level', ['info', 'warn', 'error'])),
   ]
-  return [form('Search', search, ...fields), count, list]
+  return [form('Logs', 'Search', search, row(...fields)), card('Lines', count, list)]
 }

@@ -1,109 +1,99 @@
-// The map with the cars that the user may see, and their latest alerts.
-import { clock, make, showError } from './elements.js'
-import { api, settings } from './session.js'
+// The map with the cars that the user may see, a form for their limits, and their latest alerts.
+import { BLOCK, createCity, followPointer, rectangle, toPoint } from './city.js'
+import { button, card, clock, field, follow, form, input, make, row, select } from './elements.js'
+import { api } from './session.js'
 
-const BLOCK = 100
-const { start, end, columns, rows } = settings.streets
+export async function mapView({ isAtLeast }) {
+  const devices = new Map((await api('GET', '/devices')).map((device) => [device.id, device]))
+  const city = createCity()
+  const [count, list] = [make('small'), make('ol', { className: 'alerts' })]
+  const map = { cars: [], alerts: [] }
+  const limits = devices.size > 0 && createLimits(devices, city, map, isAtLeast('owner'))
 
-function draw(tag, attributes, ...children) {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', tag)
-  for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, value)
-  element.append(...children)
-  return element
-}
-
-const place = ({ lat, lon }) => [
-  ((lon - start.lon) / (end.lon - start.lon)) * (columns - 1) * BLOCK,
-  ((lat - start.lat) / (end.lat - start.lat)) * (rows - 1) * BLOCK,
-]
-
-function drawCity() {
-  const viewBox = `-20 -40 ${(columns - 1) * BLOCK + 40} ${(rows - 1) * BLOCK + 60}`
-  const city = draw('svg', { viewBox, role: 'img', 'aria-label': 'Map of the cars' })
-  for (let x = 0; x < columns - 1; x++) {
-    for (let y = 0; y < rows - 1; y++) {
-      city.append(
-        draw('rect', {
-          class: 'block',
-          x: x * BLOCK + 10,
-          y: y * BLOCK + 10,
-          width: BLOCK - 20,
-          height: BLOCK - 20,
-          rx: 8,
-        }),
-      )
-    }
-  }
-  city.append(draw('polygon', { class: 'area', points: settings.area.map(place).join(' ') }))
-  return city
-}
-
-export async function mapView() {
-  const [city, count, list] = [drawCity(), make('p'), make('ol')]
-  const dots = new Map()
-
-  async function update() {
-    const { cars, alerts } = await api('GET', '/map')
-    const isRecent = (seconds) => seconds > Date.now() / 1000 - 10
-    for (const [car, dot] of dots)
-      if (!cars.some((each) => each.car === car) && dots.delete(car)) dot.remove()
-    for (const { car, time, speed, ...where } of cars) {
-      if (!dots.has(car))
-        dots.set(
-          car,
-          city.appendChild(
-            draw(
-              'g',
-              {},
-              draw('title', {}, car),
-              draw('circle', { r: 11 }),
-              draw('text', { y: -16 }),
-            ),
-          ),
-        )
-      const hasAlert = alerts.some((alert) => alert.car === car && isRecent(alert.time))
-      const isParked = !isRecent(time / 1000)
-      const [dot, [x, y]] = [dots.get(car), place(where)]
-      dot.setAttribute('class', hasAlert ? 'car bad' : isParked ? 'car parked' : 'car')
-      dot.style.transform = `translate(${x}px, ${y}px)`
-      dot.lastChild.textContent = isParked ? 'P' : speed
-    }
+  await follow(city.svg, async () => {
+    Object.assign(map, await api('GET', '/map'))
+    city.showCars(map, limits && limits.elements.car.value)
     count.textContent =
-      cars.length === 0
+      map.cars.length === 0
         ? 'No car has sent data in the last two minutes.'
-        : `Cars: ${cars.length}. The numbers are speeds in km/h.`
-    const items = alerts.map(({ time, car, kind }) =>
+        : `Cars: ${map.cars.length}. The numbers are speeds in km/h.`
+    const items = map.alerts.map(({ time, car, kind }) =>
       make(
         'li',
         {},
-        clock(time * 1000),
         make('b', {}, kind),
         make('a', { href: `#Cars/${car}` }, car),
+        clock(time * 1000),
       ),
     )
+    if (items.length === 0) items.push(make('li', { className: 'muted' }, 'None yet.'))
     // Do not replace an unchanged list, so that it keeps the keyboard focus.
-    if (items.map((item) => item.textContent).join('') !== list.textContent)
-      list.replaceChildren(...items)
+    const isChanged = items.map((item) => item.textContent).join('') !== list.textContent
+    if (isChanged) list.replaceChildren(...items)
+  })
+  const streets = make('section', { className: 'card map' }, city.svg, count)
+  return [make('div', { className: 'columns' }, streets, limits), card('Latest alerts', list)]
+}
+
+/** `map` always has the latest cars and alerts. */
+function createLimits(devices, city, map, mayChange) {
+  const car = select('car', [...devices.keys()])
+  const limit = input('speedLimit', { type: 'number', min: 10, max: 200, disabled: !mayChange })
+  const hint = make('small')
+  let geofence
+
+  function setGeofence(corners) {
+    geofence = corners
+    city.showArea(corners)
+    const how = mayChange ? ' To draw one, drag on the map, or tap two corners.' : ''
+    hint.textContent = `The geofence is ${corners ? 'the blue area' : 'the city limits'}.${how}`
+  }
+  function choose(id) {
+    car.value = id
+    limit.value = devices.get(id).speedLimit
+    setGeofence(devices.get(id).geofence ?? null)
+    city.showCars(map, id)
+  }
+  function surroundCar() {
+    const position = map.cars.find((each) => each.car === car.value)
+    if (position === undefined) return
+    const corner = (by) => toPoint(position).map((value) => value + by)
+    setGeofence(rectangle(corner(-0.6 * BLOCK), corner(0.6 * BLOCK)))
+  }
+  async function save({ car: id }, trail) {
+    const device = await api('PATCH', `/devices/${id}`, {
+      speedLimit: limit.valueAsNumber,
+      geofence,
+    })
+    devices.set(id, device)
+    await awaitAlert(device, map, trail)
   }
 
-  async function follow() {
-    if (!city.isConnected) return
-    showError(
-      await update().then(
-        () => '',
-        ({ message }) => message,
-      ),
-    )
-    setTimeout(follow, 1000)
-  }
-  await update()
-  setTimeout(follow, 1000)
-  return [
-    make(
-      'div',
-      { className: 'map' },
-      make('div', {}, city, count),
-      make('section', {}, make('h2', {}, 'Latest alerts'), list),
-    ),
-  ]
+  car.addEventListener('change', () => choose(car.value))
+  followPointer(
+    city.svg,
+    (corners) => mayChange && setGeofence(corners),
+    (id) => devices.has(id) && choose(id),
+  )
+  city.svg.classList.toggle('editable', mayChange)
+  choose(car.value)
+  const fields = [row(field('Car', car), field('Speed limit (km/h)', limit)), hint]
+  const presets = row(
+    button('Around the car', surroundCar),
+    button('City limits', () => setGeofence(null)),
+  )
+  if (mayChange) return form('Limits', 'Save limits', save, ...fields, presets)
+  return form('Limits', null, save, ...fields, make('small', {}, 'Only an owner can change them.'))
+}
+
+async function awaitAlert({ id, speedLimit, geofence }, map, trail) {
+  const saved = Math.floor(Date.now() / 1000)
+  trail.passed('devices', `${speedLimit} km/h, in ${geofence ? 'its own geofence' : 'the city'}.`)
+  const isCaused = ({ car, kind, time }) =>
+    car === id && time >= saved && ['speeding', 'left the area'].includes(kind)
+  const what = `${id} to leave, or to exceed its limit by 10 km/h`
+  const { kind, speed } = await trail.waitFor(what, () => map.alerts.findLast(isCaused), Infinity)
+  trail.passed('readings', `${id} reports ${speed} km/h and its position.`)
+  trail.passed('alerts', `The rules found: ${kind}.`, 'bad')
+  trail.passed('alert-history', 'The alert has arrived.')
 }

@@ -1,5 +1,5 @@
 // Shows the users as a tree, and a form for adding a user. The countries and states come from a service.
-import { field, form, input, make, option } from './elements.js'
+import { card, field, form, input, make, option, row, select } from './elements.js'
 import { api } from './session.js'
 
 const byName = (a, b) => a.name.localeCompare(b.name)
@@ -20,15 +20,13 @@ export async function peopleView({ me, show }) {
     return make(
       'li',
       {},
-      make('div', {}, make('span', {}, fullName, facts), lock),
+      row(make('span', {}, fullName, facts), lock),
       make('ol', {}, below.map(branch)),
     )
   }
   const tops = users.filter(({ superior }) => !users.some(({ name }) => name === superior))
   const tree = make('ol', { className: 'people' }, tops.map(branch))
-  return me.rolesBelow.length === 0
-    ? [tree]
-    : [tree, make('h2', {}, 'Add a user'), await newUser(me, show)]
+  return [card('People', tree), me.rolesBelow.length > 0 && (await newUser(me, show))]
 }
 
 async function newUser(me, show) {
@@ -44,24 +42,24 @@ async function newUser(me, show) {
   country.addEventListener('change', loadStates)
   country.value = 'AT'
   await loadStates()
+  const password = input('password', {
+    type: 'password',
+    minLength: 8,
+    autocomplete: 'new-password',
+  })
   return form(
+    'Add a user',
     'Add',
     (values) => api('POST', '/users', values).then(show),
-    field('User name', input('name')),
-    field('Full name', input('fullName')),
-    field(
-      'Password',
-      input('password', { type: 'password', minLength: 8, autocomplete: 'new-password' }),
+    row(
+      field('User name', input('name')),
+      field('Full name', input('fullName')),
+      field('Password', password),
     ),
-    field(
-      'Role',
-      make(
-        'select',
-        { name: 'role' },
-        me.rolesBelow.map((role) => option(role)),
-      ),
+    row(
+      field('Role', select('role', me.rolesBelow)),
+      field('Country', country),
+      field('State', state),
     ),
-    field('Country', country),
-    field('State', state),
   )
 }

@@ -1,5 +1,11 @@
 // The browser side of the login (authorization code flow with PKCE), and API requests that use the resulting token.
+import { showError } from './elements.js'
+
 export const settings = await (await fetch('settings.json')).json()
+if (location.origin !== new URL(settings.pageUrl).origin) {
+  showError(`Logging in works only at ${settings.pageUrl}`)
+  await new Promise(() => {})
+}
 const server = await (await fetch(`${settings.issuer}/.well-known/openid-configuration`)).json()
 const client = { client_id: 'page', redirect_uri: `${location.origin}/` }
 

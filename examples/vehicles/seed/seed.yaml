@@ -1,6 +1,6 @@
 # src/acls.ts says who may read and write each topic.
 topics:
-  # Events, which are deleted after a week.
+  # Events. src/system.ts limits their size at each start.
   obd: 3
   obd-checkups: 3
   refused: 3
@@ -17,6 +17,7 @@ topics:
   passwords: { partitions: 3, config: { cleanup.policy: compact } }
   places: { partitions: 3, config: { cleanup.policy: compact } }
   devices: { partitions: 3, config: { cleanup.policy: compact } }
+  devices-valid: { partitions: 3, config: { cleanup.policy: compact } }
   trips: { partitions: 3, config: { cleanup.policy: compact } }
   alert-history: { partitions: 3, config: { cleanup.policy: compact } }
   health: { partitions: 3, config: { cleanup.policy: compact } }

@@ -42,7 +42,7 @@ export async function serveApi<Caller>(
       }
       if (request.method === 'GET') return [200, await route({ ...common, body: {} })]
 
-      const body = await readBody(request)
+      const body = request.method === 'DELETE' ? {} : await readBody(request)
       // Changes run one at a time. Each reads a table and then writes, so it must see the last one.
       const change = () => route({ ...common, body })
       lastChange = lastChange.then(change, change)

@@ -1,4 +1,6 @@
-// A fictional city of square blocks, and the area that the cars must stay in.
+// A fictional city of square blocks, and the area that a car without a geofence must stay in.
+import { fieldsOf } from '../../lib/fields.ts'
+
 export const COLUMNS = 12
 export const ROWS = 8
 export const BLOCK_M = 200
@@ -22,6 +24,13 @@ const BORDER: GridPoint[] = [
   [0.5, 6.5],
 ]
 export const AREA = BORDER.map(toDegrees)
+
+export function isPosition(value: unknown): value is Position {
+  const { lat, lon } = fieldsOf(value)
+  const isUpTo = (degrees: unknown, max: number) =>
+    typeof degrees === 'number' && Math.abs(degrees) <= max
+  return isUpTo(lat, 90) && isUpTo(lon, 180)
+}
 
 export function toDegrees([x, y]: GridPoint): Position {
   return {

@@ -10,8 +10,9 @@ import {
   StreamsBuilder,
   type Topology,
 } from 'samsa/streams'
+import { fieldsOf, withFields } from '../../lib/fields.ts'
 import { jsonRecords } from './kafka.ts'
-import { type Checkup, DAY_S } from './obd.ts'
+import { type Checkup, DAY_S, decodeCheckup } from './obd.ts'
 import {
   daysToOilChange,
   learn,
@@ -60,6 +61,18 @@ const KINDS = Object.keys(ADVICE) as AdviceKind[]
 const MAX_PENDING_PREDICTIONS = 100
 
 const carStore = keyValueStoreBuilder('cars', jsonRecords<Car>())
+
+export function checkAdvice(value: unknown): Advice {
+  const advice = withFields<Advice>({ time: 'number' })(value)
+  if (!KINDS.includes(advice.kind)) throw new TypeError(`"kind" must be one of ${KINDS.join(', ')}`)
+  return advice
+}
+
+export function checkHealth(value: unknown): Health {
+  decodeCheckup(value)
+  if (!Array.isArray(fieldsOf(value)['due'])) throw new TypeError('"due" must be a list')
+  return value as Health
+}
 
 export function buildHealth(checkups: Serde<Checkup>): Topology {
   const builder = new StreamsBuilder()

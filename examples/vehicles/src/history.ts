@@ -9,9 +9,10 @@ import {
   type Topology,
   type Windowed,
 } from 'samsa/streams'
+import { required } from '../../lib/dead-letters.ts'
 import { jsonRecords } from './kafka.ts'
 import { DAY_S, type Reading } from './obd.ts'
-import type { Alert } from './rules.ts'
+import { type Alert, checkAlert } from './rules.ts'
 
 const INACTIVITY_GAP_MS = 30_000
 /** A car that is offline sends its readings later. The intake accepts them for a day. */
@@ -48,8 +49,9 @@ export function buildHistory(readings: Serde<Reading>): Topology {
     .to('trips', jsonRecords<Trip>())
 
   builder
-    .stream('alerts', jsonRecords<Alert>())
-    .selectKey((car, { time, kind }) => `${car}/${time}/${kind}`)
+    .stream('alerts', jsonRecords(checkAlert))
+    .mapValues(required)
+    .selectKey((_key, { car, time, kind }) => `${car}/${time}/${kind}`)
     .to('alert-history', jsonRecords<Alert>())
   return builder.build()
 }

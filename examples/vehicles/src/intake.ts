@@ -11,17 +11,18 @@ import {
   StreamsBuilder,
   type Topology,
 } from 'samsa/streams'
+import { notInFuture, required } from '../../lib/dead-letters.ts'
+import { fieldsOf } from '../../lib/fields.ts'
+import { checkDevice, type Device } from './device.ts'
 import { jsonRecords } from './kafka.ts'
 import {
   type Checkup,
   DAY_S,
   decodeCheckup,
   decodeReading,
-  type Device,
+  MAX_CLOCK_SKEW_S,
   type Reading,
 } from './obd.ts'
-
-const MAX_CLOCK_SKEW_S = 60
 
 export interface Refusal {
   reason: string
@@ -49,7 +50,7 @@ interface Judged<Message> {
 
 export function buildIntake(readings: Serde<Reading>, checkups: Serde<Checkup>): Topology {
   const builder = new StreamsBuilder()
-  const devices = builder.table('devices', { ...jsonRecords<Device>(), as: 'devices' })
+  const devices = builder.table('devices-valid', { ...jsonRecords(checkDevice), as: 'devices' })
   addRoute(builder, devices, {
     from: 'obd',
     to: 'readings',
@@ -83,8 +84,7 @@ function addRoute<Message extends { time: number }>(
       const reason = whyRefused(device, {
         ageS: arrival - message.time,
         maxAgeS,
-        // A record without a key has no device, and a store does not accept a null key.
-        isNew: device !== null && message.time > (store.get(record.key) ?? 0),
+        isNew: message.time > (store.get(record.key) ?? 0),
       })
       if (reason === null) store.put(record.key, message.time)
       context.forward({ ...record, value: { message, reason } })
@@ -92,7 +92,13 @@ function addRoute<Message extends { time: number }>(
   }
 
   const { admitted, refused } = builder
-    .stream(from, { key, value: Serdes.json(decode) })
+    .stream(from, { key: Serdes.bytes, value: Serdes.json(), timestamp: notInFuture })
+    .map((ownKey, json): [string, Message] => {
+      const message = decode(required(json))
+      return [carOf(ownKey, json), message]
+    })
+    // The join needs each message in its device's partition, which only murmur2 producers choose.
+    .repartition({ name: from, ...jsonRecords<Message>() })
     // The join follows timestamp order, so a message meets the device's state at its arrival.
     .leftJoin(devices, (message, device): Received<Message> => ({ message, device }))
     .process(judge, { ...jsonRecords<Judged<Message>>(), stores: [lastTimes] })
@@ -103,6 +109,13 @@ function addRoute<Message extends { time: number }>(
   refused
     .mapValues(({ reason, message }): Refusal => ({ reason: reason!, time: message.time }))
     .to('refused', jsonRecords<Refusal>())
+}
+
+/** The MQTT routes write the car as the key. A "car" in the value takes precedence. */
+function carOf(ownKey: Uint8Array | null, json: unknown): string {
+  const { car = ownKey && Serdes.string.deserialize(ownKey) } = fieldsOf(json)
+  if (typeof car === 'string' && car !== '') return car
+  throw new TypeError('"car", or else the key, must be the ID of a device')
 }
 
 function whyRefused(

@@ -1,17 +1,21 @@
 // Connects a service to Kafka, with tokens from the login service.
-import type { Consumer, EachBatchPayload, Kafka, KafkaMessage, Producer } from 'kafkajs'
+import type { Kafka, KafkaMessage, Producer } from 'kafkajs'
 import { type KafkaStreamsOptions, type Serde, Serdes, type Topology } from 'samsa/streams'
 import { createClient } from '../../lib/client.ts'
-import { onExit } from '../../lib/exit.ts'
-import { bootstrapServers, logWarning, runTopology } from '../../lib/service.ts'
+import { deadLettersTo } from '../../lib/dead-letters.ts'
+import { bootstrapServers, runTopology } from '../../lib/service.ts'
 import { CLIENT_ID, clientToken, readClient } from './clients.ts'
+import { log } from './log.ts'
 
 /** After a crash, the next instance of a service waits this long for the old one to expire. */
 const SESSION_TIMEOUT_MS = 10_000
 
-/** Returns the serdes of a topic with JSON values. */
-export function jsonRecords<Value>(): { key: Serde<string>; value: Serde<Value> } {
-  return { key: Serdes.string, value: Serdes.json<Value>() }
+/** Returns the serdes of a topic with JSON values. `check` throws if a value is invalid. */
+export function jsonRecords<Value>(check?: (value: unknown) => Value): {
+  key: Serde<string>
+  value: Serde<Value>
+} {
+  return { key: Serdes.string, value: Serdes.json<Value>(check) }
 }
 
 /** Returns a kafkajs client, by default with the credentials of the running service. */
@@ -33,6 +37,7 @@ export function runAsService(topology: Topology, options: Partial<KafkaStreamsOp
   return runTopology(topology, security[CLIENT_ID], {
     security,
     sessionTimeoutMs: SESSION_TIMEOUT_MS,
+    ...deadLettersTo('unreadable'),
     ...options,
   })
 }
@@ -50,47 +55,21 @@ export async function sendJson(
   if (messages.length > 0) await producer.send({ topic, messages })
 }
 
-/**
- * Passes batches of committed records to `handle`. If it throws, the batch is delivered again. A
- * new group starts at the beginning of each topic. Resolves when the consumer has joined its group.
- */
-export async function consumeBatches(
-  groupId: string,
-  topics: string[],
-  handle: (batch: EachBatchPayload['batch']) => Promise<void>,
-  onJoin?: (consumer: Consumer) => void,
-): Promise<void> {
-  const consumer = kafkaOf().consumer({
-    groupId,
-    maxWaitTimeInMs: 500,
-    sessionTimeout: SESSION_TIMEOUT_MS,
-  })
-  consumer.on(consumer.events.CRASH, ({ payload: { error, restart } }) => {
-    if (restart) logWarning(`Retrying ${topics.join(' and ')}: ${error.message}`)
-    // kafkajs would swallow an error that a listener throws.
-    else
-      setImmediate(() => {
-        throw error
-      })
-  })
-  if (onJoin) consumer.on(consumer.events.GROUP_JOIN, () => onJoin(consumer))
-  await consumer.connect()
-  onExit(() => consumer.disconnect())
-  await consumer.subscribe({ topics, fromBeginning: true })
-  await consumer.run({ eachBatch: ({ batch }) => handle(batch) })
-}
-
-/** Returns the keys and values of records that kafkajs has read, without tombstones. */
+/** Returns the keys and values of records that kafkajs has read, without the invalid ones. */
 export async function decode<Value>(
   messages: readonly KafkaMessage[],
   serde: Serde<Value>,
 ): Promise<[string, Value][]> {
   const pairs: [string, Value][] = []
-  for (const { key, value } of messages) {
-    if (value === null) continue
+  for (const { key, value, offset } of messages) {
+    if (!key?.length || value === null) continue
     // An Avro serde fetches the record's schema, unless it is cached.
     await serde.prepare?.(value)
-    pairs.push([String(key), serde.deserialize(value)])
+    try {
+      pairs.push([String(key), serde.deserialize(value)])
+    } catch (error) {
+      log.warn(`skipped the record at offset ${offset}: ${(error as Error).message}`)
+    }
   }
   return pairs
 }

@@ -47,7 +47,8 @@ export function toDocument(service: string, line: LogLine) {
     message: line.text,
   }
   return {
-    id: `${line.run}/${service}/${line.position}`,
+    // OpenSearch rejects a whole request if one of its IDs has more than 512 bytes.
+    id: `${line.run}/${service}/${line.position}`.slice(-128),
     document: { service, position: line.position, ...entry, words: wordsOf(entry.message) },
   }
 }

@@ -1,10 +1,10 @@
 // Turns each alert and each piece of advice into a text. An MQTT route publishes the topic
 // `notifications` to the drivers' phones.
 import { StreamsBuilder, type Topology } from 'samsa/streams'
-import type { Advice } from './health.ts'
+import { type Advice, checkAdvice } from './health.ts'
 import { jsonRecords } from './kafka.ts'
 import { log } from './log.ts'
-import type { Alert } from './rules.ts'
+import { type Alert, checkAlert } from './rules.ts'
 
 type Event = Alert | Advice
 
@@ -14,7 +14,7 @@ export interface Notification {
   text: string
 }
 
-const TEXTS: Record<Exclude<Event['kind'], 'speeding'>, string> = {
+export const TEXTS: Record<Exclude<Event['kind'], 'speeding'>, string> = {
   'harsh braking': 'You braked hard. Keep a greater distance.',
   'sudden acceleration': 'You accelerated sharply. Go easy on the pedal.',
   'left the area': 'You have left your permitted area.',
@@ -27,7 +27,8 @@ const TEXTS: Record<Exclude<Event['kind'], 'speeding'>, string> = {
 export function buildNotifier(): Topology {
   const builder = new StreamsBuilder()
   builder
-    .stream(['alerts', 'advice'], jsonRecords<Event>())
+    .stream('alerts', jsonRecords<Event>(checkAlert))
+    .merge(builder.stream('advice', jsonRecords<Event>(checkAdvice)))
     .mapValues((event) => ({ time: event.time, kind: event.kind, text: textOf(event) }))
     .peek((car, { kind, text }) => log.info(`${car}, ${kind}: ${text}`))
     .to('notifications', jsonRecords<Notification>())

@@ -2,20 +2,14 @@
 // hexadecimal, keyed by parameter ID (PID). Each car also sends a daily checkup. The services read
 // both as Avro. The key of every record is the car, and all times are in seconds since 1970.
 import { schemaSerde, type Serde } from 'samsa/streams'
+import { fieldsOf } from '../../lib/fields.ts'
 import { readTextFile } from '../../lib/text-file.ts'
-import type { Position } from './city.ts'
+import { isPosition, type Position } from './city.ts'
 import { setting } from './settings.ts'
 
 export const DAY_S = 86_400
-
-/** The OBD device of a car. */
-export interface Device {
-  id: string
-  model: string
-  user: string
-  isActive: boolean
-  speedLimit: number
-}
+/** The intake refuses a message that is further ahead of its arrival. */
+export const MAX_CLOCK_SKEW_S = 60
 
 /** See reading.avsc for the units. */
 export interface Reading extends Position {
@@ -52,6 +46,7 @@ export function decodeReading(message: unknown): Reading {
     const text = fieldsOf(obd)[pid]
     return typeof text === 'string' && text.length === bytes * 2 ? Number(`0x${text}`) : NaN
   }
+  if (!isPosition({ lat, lon })) throw new TypeError('"lat" and "lon" must be numbers of degrees')
   return requireNumbers({
     time,
     lat,
@@ -83,16 +78,18 @@ export function checkupSerde(): Promise<Serde<Checkup>> {
 /** Registers the schema for a topic, and returns a serde that reads all its versions. */
 function avroSerde<Value>(topic: string, file: string): Promise<Serde<Value>> {
   const schema = readTextFile(new URL(`../${file}`, import.meta.url))
-  return schemaSerde<Value>({ url: setting('REGISTRY_URL'), subject: `${topic}-value`, schema })
+  const check = (value: unknown): Value => {
+    const time = Number(fieldsOf(value)['time'])
+    // One reading from the future would close the trips of all cars.
+    if (time > 0 && time < Date.now() / 1000 + 2 * MAX_CLOCK_SKEW_S) return value as Value
+    throw new RangeError('"time" must be in seconds since 1970, and not in the future')
+  }
+  return schemaSerde({ url: setting('REGISTRY_URL'), subject: `${topic}-value`, schema, check })
 }
 
 function hex(value: number, bytes: number): string {
   const digits = value.toString(16).toUpperCase()
   return digits.padStart(bytes * 2, '0')
-}
-
-function fieldsOf(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' ? { ...value } : {}
 }
 
 function requireNumbers<Field extends string>(

@@ -1,8 +1,9 @@
 // The role hierarchy. Each role includes the permissions of the roles below it.
 //   admin     Adds support users, and has full access to the broker
-//   support   Adds owners, registers devices, and sees every car and the logs
-//   owner     Adds drivers, switches the family's devices on and off, and sets their speed limits
+//   support   Adds owners, registers, reassigns and removes devices, and sees all cars and logs
+//   owner     Adds drivers, switches the family's devices on and off, and sets their limits
 //   driver    Sees their own cars
+import { withFields } from '../../lib/fields.ts'
 import { HttpError } from '../../lib/json-api.ts'
 import type { Table } from './tables.ts'
 
@@ -17,6 +18,12 @@ export interface User {
   superior: string | null
   place: string
   isActive: boolean
+}
+
+export function checkUser(value: unknown): User {
+  const user = withFields<User>({ name: 'string', fullName: 'string', isActive: 'boolean' })(value)
+  if (!ROLES.includes(user.role)) throw new TypeError(`"role" must be one of ${ROLES.join(', ')}`)
+  return user
 }
 
 export function rolesBelow(user: User): Role[] {
@@ -38,6 +45,6 @@ export function sees(user: User, name: string, users: Table<User>): boolean {
   return superior !== null && sees(user, superior, users)
 }
 
-function isAtLeast(user: User, role: Role): boolean {
+export function isAtLeast(user: User, role: Role): boolean {
   return user.role === role || rolesBelow(user).includes(role)
 }

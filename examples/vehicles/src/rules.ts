@@ -1,5 +1,6 @@
 // Raises an alert for the first reading of each incident. The rules use only the readings and the
-// speed limits, and have no access to the simulation.
+// devices' limits, and have no access to the simulation.
+import { isDeepStrictEqual } from 'node:util'
 import {
   keyValueStoreBuilder,
   type ProcessorContext,
@@ -9,9 +10,11 @@ import {
   StreamsBuilder,
   type Topology,
 } from 'samsa/streams'
+import { withFields } from '../../lib/fields.ts'
 import { AREA, contains, type Position } from './city.ts'
+import { checkDevice, type Device } from './device.ts'
 import { jsonRecords } from './kafka.ts'
-import type { Device, Reading } from './obd.ts'
+import type { Reading } from './obd.ts'
 
 export type AlertKind = keyof typeof RULES
 
@@ -24,7 +27,14 @@ export interface Alert extends Position {
 }
 
 type Motion = Pick<Reading, 'time' | 'speed'>
-type LimitedReading = Reading & { speedLimit: number }
+type LimitedReading = Reading & Pick<Device, 'speedLimit'> & { geofence: Position[] | undefined }
+
+interface Car {
+  last: Motion
+  open: AlertKind[]
+  geofence?: Position[] | undefined
+}
+
 /** `isOpen` says whether the previous reading broke the rule too. */
 type Rule = (now: LimitedReading, last: Motion, isOpen: boolean) => boolean
 
@@ -33,18 +43,25 @@ const RULES = {
   speeding: (now, _last, isOpen) => now.speed > now.speedLimit + (isOpen ? 5 : 10),
   'harsh braking': (now, last) => acceleration(now, last) <= -15,
   'sudden acceleration': (now, last) => acceleration(now, last) >= 15,
-  'left the area': (now) => !contains(AREA, now),
+  'left the area': (now) => !contains(now.geofence ?? AREA, now),
 } satisfies Record<string, Rule>
 
 const KINDS = Object.keys(RULES) as AlertKind[]
-const carStore = keyValueStoreBuilder('cars', jsonRecords<{ last: Motion; open: AlertKind[] }>())
+const carStore = keyValueStoreBuilder('cars', jsonRecords<Car>())
+
+export function checkAlert(value: unknown): Alert {
+  const numbers = { time: 'number', lat: 'number', lon: 'number', speed: 'number' } as const
+  const alert = withFields<Alert>({ car: 'string', speedLimit: 'number', ...numbers })(value)
+  if (!KINDS.includes(alert.kind)) throw new TypeError(`"kind" must be one of ${KINDS.join(', ')}`)
+  return alert
+}
 
 export function buildRules(readings: Serde<Reading>): Topology {
   const builder = new StreamsBuilder()
-  const devices = builder.table('devices', { ...jsonRecords<Device>(), as: 'devices' })
+  const devices = builder.table('devices-valid', { ...jsonRecords(checkDevice), as: 'devices' })
   builder
     .stream('readings', { key: Serdes.string, value: readings })
-    .join(devices, (reading, { speedLimit }): LimitedReading => ({ ...reading, speedLimit }))
+    .join(devices, (reading, { speedLimit, geofence }) => ({ ...reading, speedLimit, geofence }))
     .process(watch, { ...jsonRecords<Alert>(), stores: [carStore] })
     .to('alerts')
   return builder.build()
@@ -54,12 +71,14 @@ function watch(context: ProcessorContext<string, Alert>) {
   const cars = context.getStateStore(carStore)
   return (record: StreamRecord<string, LimitedReading>): void => {
     const { key: car, value: now } = record
-    const { time, lat, lon, speed, speedLimit } = now
+    const { time, lat, lon, speed, speedLimit, geofence } = now
     const before = cars.get(car)
     const last = before?.last ?? { time: time - 1, speed }
-    const open = before?.open ?? []
+    // A car that is outside its new geofence gets an alert, even if it had left the old one too.
+    const isNewArea = !isDeepStrictEqual(geofence, before?.geofence)
+    const open = (before?.open ?? []).filter((kind) => kind !== 'left the area' || !isNewArea)
     const broken = KINDS.filter((kind) => RULES[kind](now, last, open.includes(kind)))
-    cars.put(car, { last: { time, speed }, open: broken })
+    cars.put(car, { last: { time, speed }, open: broken, geofence })
     for (const kind of broken.filter((each) => !open.includes(each))) {
       context.forward({ ...record, value: { car, kind, time, lat, lon, speed, speedLimit } })
     }

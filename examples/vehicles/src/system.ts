@@ -1,6 +1,7 @@
 // Starts the servers and the services, and adds the example's users and cars. The services get the
 // addresses of each other from environment variables.
 import { findInfluxDb, INSTALL_INFLUXDB, startInfluxDb } from '../../lib/influxdb.ts'
+import { limitTopics } from '../../lib/topic-limits.ts'
 import type { Workspace } from '../../lib/workspace.ts'
 import { createAcls, SERVICES } from './acls.ts'
 import { readClient, writeClient } from './clients.ts'
@@ -21,6 +22,19 @@ import { addPeopleAndCars, setPasswords } from './simulation/people.ts'
 
 /** The services that read or write Avro, and therefore start after the schema registry. */
 const AVRO_SERVICES = ['intake', 'rules', 'history', 'health', 'devices']
+/** Retention deletes the oldest records of these topics. No state is restored from them. */
+const EVENT_TOPICS = [
+  'obd',
+  'obd-checkups',
+  'refused',
+  'unreadable',
+  'readings',
+  'checkups',
+  'alerts',
+  'advice',
+  'notifications',
+  'logs',
+]
 
 export async function startSystem(workspace: Workspace) {
   const password = takePassword(workspace)
@@ -77,7 +91,8 @@ export async function startSystem(workspace: Workspace) {
     startServices(['users', 'places', 'notify']),
     startService('shipper', { LOG_DIRECTORY: workspace.path('logs') }),
   ])
-  await addPeopleAndCars(password)
+  await addPeopleAndCars(password, workspace.path('registered-cars.json'))
+  await limitTopics(admin, EVENT_TOPICS)
 
   if (searchServer) {
     console.error('Waiting for OpenSearch.')

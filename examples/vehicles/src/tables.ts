@@ -4,29 +4,31 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { Producer } from 'kafkajs'
 import { type ReadOnlyKeyValueStore, Serdes, StreamsBuilder } from 'samsa/streams'
-import type { Health } from './health.ts'
+import { withFields } from '../../lib/fields.ts'
+import { checkDevice } from './device.ts'
+import { checkHealth } from './health.ts'
 import type { Trip } from './history.ts'
 import { jsonRecords, runAsService, sendJson } from './kafka.ts'
 import type { PasswordHash } from './login/password.ts'
-import type { Device } from './obd.ts'
 import type { Place } from './places.ts'
 import type { Prediction } from './prediction.ts'
-import type { User } from './roles.ts'
-import type { Alert } from './rules.ts'
+import { checkUser } from './roles.ts'
+import { checkAlert } from './rules.ts'
 
 const VISIBLE_TIMEOUT_MS = 30_000
 
-/** The values of each compacted topic. */
-interface Rows {
-  users: User
-  passwords: PasswordHash
-  places: Place
-  devices: Device
-  trips: Trip
-  'alert-history': Alert
-  health: Health
-  predictions: Prediction
+/** The check of each compacted topic's values. A table skips an invalid record, with a warning. */
+const CHECKS = {
+  users: checkUser,
+  passwords: withFields<PasswordHash>({ salt: 'string', hash: 'string' }),
+  places: withFields<Place>({ code: 'string', name: 'string' }),
+  'devices-valid': checkDevice,
+  trips: withFields<Trip>({ time: 'number', seconds: 'number', km: 'number', topSpeed: 'number' }),
+  'alert-history': checkAlert,
+  health: checkHealth,
+  predictions: withFields<Prediction>({ predicted: 'number', actual: 'number' }),
 }
+type Rows = { [Topic in keyof typeof CHECKS]: ReturnType<(typeof CHECKS)[Topic]> }
 
 export type Table<Value> = ReadOnlyKeyValueStore<string, Value>
 export type Tables<Topic extends keyof Rows> = { [Each in Topic]: Table<Rows[Each]> }
@@ -38,8 +40,13 @@ export async function openTables<Topic extends keyof Rows>(
   ...topics: Topic[]
 ): Promise<Tables<Topic>> {
   const builder = new StreamsBuilder()
-  for (const topic of topics) builder.globalTable(topic, { ...jsonRecords(), as: topic })
-  const streams = await runAsService(builder.build())
+  for (const topic of topics) {
+    builder.globalTable(topic, { ...jsonRecords<unknown>(CHECKS[topic]), as: topic })
+  }
+  const streams = await runAsService(builder.build(), {
+    unreadableRecords: 'skip',
+    failedRecords: 'fail',
+  })
   const open = (topic: Topic) => streams.getKeyValueStore(topic, Serdes.string, Serdes.json())
   return Object.fromEntries(topics.map((topic) => [topic, open(topic)])) as Tables<Topic>
 }

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from 'samsa/streams'
+import { AREA } from '../src/city.ts'
 import { DEVICE_TABLES, deviceRoutes, type DeviceTables } from '../src/devices.ts'
 import { jsonRecords } from '../src/kafka.ts'
 import type { Role, User } from '../src/roles.ts'
@@ -30,12 +31,13 @@ function startService() {
   const cars = [dan, olga, omar].map(({ name }) => deviceOf({ id: `${name}-car`, user: name }))
   for (const user of [sam, olga, omar, dan]) write('users', user.name, user)
   for (const car of cars) {
-    write('devices', car.id, car)
+    write('devices-valid', car.id, car)
     write('alert-history', `${car.id}/${time}/speeding`, { car: car.id, time })
+    write('trips', `${car.id}/${time}`, { time })
   }
-  const latest = new Map(cars.map(({ id }) => [id, readingAt(0, { time })]))
+  const latest = new Map(cars.map(({ id }) => [id, [readingAt(0, { time })]]))
   const routes = deviceRoutes(tables as DeviceTables, latest, async (...rows) => {
-    for (const [id, device] of rows) write('devices', id, device)
+    for (const [id, device] of rows) write('devices-valid', id, device)
   })
   return { routes, latest, write, time, alerts: tables['alert-history']! }
 }
@@ -65,7 +67,64 @@ test("treats another owner's car as if it did not exist", async () => {
   const foreign = request(omar, 'olga-car', { isActive: false })
   assert.throws(() => routes['GET /devices/:id/trips'](foreign), { status: 404 })
   assert.throws(() => routes['GET /devices/:id/alerts'](foreign), { status: 404 })
+  assert.throws(() => routes['GET /devices/:id/speeds'](foreign), { status: 404 })
+  assert.throws(() => routes['GET /devices/:id'](foreign), { status: 404 })
   await assert.rejects(routes['PATCH /devices/:id'](foreign), { status: 404 })
+  await assert.rejects(routes['DELETE /devices/:id'](foreign), { status: 404 })
+})
+
+test('lets only support staff reassign or remove a device', async () => {
+  const { routes } = startService()
+  const [change, remove] = [routes['PATCH /devices/:id'], routes['DELETE /devices/:id']]
+  await assert.rejects(change(request(olga, 'dan-car', { user: 'olga' })), { status: 403 })
+  await assert.rejects(remove(request(olga, 'dan-car')), { status: 403 })
+  await assert.rejects(change(request(sam, 'dan-car', { user: 'nobody' })), { status: 400 })
+  await change(request(sam, 'dan-car', { user: 'omar' }))
+  await remove(request(sam, 'olga-car'))
+  const carsOf = (user: User) => routes['GET /devices'](request(user)).map(({ id }) => id)
+  assert.deepEqual([carsOf(olga), carsOf(omar)], [[], ['dan-car', 'omar-car']])
+})
+
+for (const way of ['reassigned', 'removed and registered again']) {
+  test(`hides the past of a car that was ${way} from its new owner`, async () => {
+    const { routes } = startService()
+    const id = 'olga-car'
+    await routes['PATCH /devices/:id'](request(olga, id, { geofence: AREA }))
+    if (way === 'reassigned') await routes['PATCH /devices/:id'](request(sam, id, { user: 'omar' }))
+    else {
+      await routes['DELETE /devices/:id'](request(sam, id))
+      await routes['POST /devices'](request(sam, '', { id, model: 'Van', user: 'omar' }))
+    }
+    const seenBy = (user: User) =>
+      [
+        routes['GET /devices/:id/trips'](request(user, id)),
+        routes['GET /devices/:id/alerts'](request(user, id)),
+        routes['GET /devices/:id/speeds'](request(user, id)),
+        ...Object.values(routes['GET /map'](request(user))).map((all) =>
+          all.filter(({ car }) => car === id),
+        ),
+      ].map(({ length }) => length)
+    assert.deepEqual(
+      [seenBy(omar), seenBy(sam)],
+      [
+        [0, 0, 0, 0, 0],
+        [1, 1, 1, 1, 1],
+      ],
+    )
+    assert.equal(routes['GET /devices/:id'](request(omar, id)).geofence, undefined)
+  })
+}
+
+test('keeps a geofence until it is set to null, and rejects an invalid one', async () => {
+  const { routes } = startService()
+  const change = (body: Record<string, unknown>) =>
+    routes['PATCH /devices/:id'](request(olga, 'dan-car', body))
+  for (const geofence of [[], AREA.slice(0, 2), [...AREA, { lat: 91, lon: 0 }], 'home']) {
+    await assert.rejects(change({ geofence }), { status: 400 })
+  }
+  await change({ geofence: AREA })
+  assert.deepEqual((await change({ speedLimit: 30 })).geofence, AREA)
+  assert.equal((await change({ geofence: null })).geofence, undefined)
 })
 
 test("lets the owner set a driver's speed limit, but not the driver", async () => {
@@ -78,7 +137,7 @@ test("lets the owner set a driver's speed limit, but not the driver", async () =
 
 test('takes a car off the map after two minutes without a reading', () => {
   const { routes, latest } = startService()
-  latest.set('dan-car', readingAt(0, { time: Date.now() / 1000 - 121 }))
+  latest.set('dan-car', [readingAt(0, { time: Date.now() / 1000 - 121 })])
   assert.deepEqual(routes['GET /map'](request(dan)).cars, [])
 })
 

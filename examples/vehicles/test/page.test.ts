@@ -16,11 +16,12 @@ async function startPage(t: TestContext) {
   }
   const service = createServer()
   process.env['USERS_URL'] = process.env['LOGIN_URL'] = `http://127.0.0.1:${await listen(service)}`
+  process.env['PAGE_URL'] = 'http://localhost:8080'
   const page = createServer(createPageListener([]))
   const port = await listen(page)
-  function send(headers = '') {
+  function send(headers = '', route = 'GET /api/me', host = 'page') {
     const socket = connect(port, '127.0.0.1')
-    socket.write(`GET /api/me HTTP/1.1\r\nHost: page\r\nConnection: close\r\n${headers}\r\n`)
+    socket.write(`${route} HTTP/1.1\r\nHost: ${host}\r\nConnection: close\r\n${headers}\r\n`)
     return socket
   }
   return { service, page, send }
@@ -35,6 +36,21 @@ test('forwards the token, but not a header that is invalid for the request', asy
   service.on('request', ({ headers }, response) => response.end(headers.authorization))
   const response = await text(send('Authorization: Bearer abc\r\nTrailer: expires\r\n'))
   assert.match(response, /^HTTP\/1.1 200 .*Bearer abc$/s)
+})
+
+test('redirects from 127.0.0.1 to the address at which the login works', async (t) => {
+  const { send } = await startPage(t)
+  assert.match(
+    await text(send('', 'GET /', '127.0.0.1:8080')),
+    /302.*location: http:..localhost:8080/s,
+  )
+  assert.match(await text(send('', 'GET /', 'proxy.example')), /^HTTP\/1.1 200/)
+})
+
+test('rejects a change that another website asks for', async (t) => {
+  const { send } = await startPage(t)
+  const response = send('Origin: http://example.com\r\n', 'POST /api/users', 'localhost:8080')
+  assert.match(await text(response), /^HTTP\/1.1 403/)
 })
 
 test('keeps running if a browser disconnects before the service responds', async (t) => {

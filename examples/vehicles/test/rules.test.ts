@@ -12,7 +12,7 @@ import { deviceOf, read, readingAt, send, START } from './samples.ts'
 /** Returns the kind and the second of each alert. */
 function alertsOf(readings: Reading[], speedLimit = 50): [string, number][] {
   const driver = new TopologyTestDriver(buildRules(Serdes.json()))
-  send(driver, 'devices', deviceOf({ speedLimit }))
+  send(driver, 'devices-valid', deviceOf({ speedLimit }))
   send(driver, 'readings', ...readings)
   return read<Alert>(driver, 'alerts').map(({ kind, time }) => [kind, time - START])
 }
@@ -43,6 +43,25 @@ test('raises one alert when a car leaves the area', () => {
   const outside = toDegrees([9, 1])
   const readings = [readingAt(0), readingAt(1, outside), readingAt(2, outside)]
   assert.deepEqual(alertsOf(readings), [['left the area', 1]])
+})
+
+test("uses the device's own geofence, and raises an alert for each new one", () => {
+  const driver = new TopologyTestDriver(buildRules(Serdes.json()))
+  const square = (x: number) => [
+    toDegrees([x, 0]),
+    toDegrees([x + 2, 0]),
+    toDegrees([x + 2, 2]),
+    toDegrees([x, 2]),
+  ]
+  const geofences = [square(8), square(0), square(0), square(3), undefined]
+  for (const [second, geofence] of geofences.entries()) {
+    send(driver, 'devices-valid', { ...deviceOf(), geofence })
+    send(driver, 'readings', readingAt(second, toDegrees([9, 1])))
+  }
+  assert.deepEqual(
+    read<Alert>(driver, 'alerts').map(({ time }) => time - START),
+    [1, 3, 4],
+  )
 })
 
 test('finds exactly the injected events, also if the simulation restarts', () => {

@@ -1,11 +1,12 @@
 // Sample data for the tests, which use JSON in place of Avro.
 import { Serdes, type TopologyTestDriver } from 'samsa/streams'
 import { toDegrees } from '../src/city.ts'
-import type { Checkup, Device, Reading } from '../src/obd.ts'
+import type { Device } from '../src/device.ts'
+import type { Checkup, Reading } from '../src/obd.ts'
 
 export const CAR = 'car-01'
 /** A time in seconds, at which the tests begin. */
-export const START = 1_800_000_000
+export const START = 1_700_000_000
 
 export function deviceOf(fields: Partial<Device> = {}): Device {
   return { id: CAR, model: 'Van', user: 'olga', isActive: true, speedLimit: 50, ...fields }

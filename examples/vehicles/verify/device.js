@@ -1,5 +1,5 @@
 // Tests the lifecycle of one device: unregistered, registered, given a lower speed limit, switched off and on
-// again, and sending malformed data.
+// again, sending malformed data, given a geofence, reassigned and removed.
 import { check } from '../../lib/checks.js'
 import { toDegrees } from '../src/city.ts'
 import { DAY_S, encodeReading } from '../src/obd.ts'
@@ -59,4 +59,22 @@ export async function checkDevice({ sam, olga, omar, dan }) {
   await check('the stored readings form one trip', () => get(dan, `/devices/${CAR}/trips`), [
     { time: start + 1, seconds: 4, km: 0, topSpeed: 45 },
   ])
+
+  const geofence = [[5, 5], [6, 5], [6, 6], [5, 6]].map(toDegrees)
+  await checkNow('the owner sets a geofence', await change({ geofence }), 200)
+  await send(reading(6))
+  await check('a car outside its own geofence raises an alert', alerts, [['speeding', 2, 30], ['left the area', 6, 30]])
+
+  const statusOf = async (token, method, body) => (await call(token, `${method} /devices/${CAR}`, body)).status
+  await checkNow('an owner cannot reassign the device', await change({ user: 'omar' }), 403)
+  await checkNow('support reassigns the device', await statusOf(sam, 'PATCH', { user: 'omar' }), 200)
+  await checkNow('the previous owner no longer sees it', await statusOf(olga, 'GET'), 404)
+  const past = (token) => Promise.all(['trips', 'alerts', 'speeds'].map(async (what) => (await get(token, `/devices/${CAR}/${what}`)).length))
+  await check('support sees its trips, alerts and speeds', () => past(sam), [1, 2, 4])
+  await checkNow('the new owner sees none of them', await past(omar), [0, 0, 0])
+
+  await checkNow('support removes the device', await statusOf(sam, 'DELETE'), 200)
+  await send(reading(7))
+  reasons.push('not registered')
+  await check('readings from a removed device are rejected', refused, reasons)
 }

@@ -20,5 +20,5 @@ export async function verify(workspace) {
   // The checks read the variables when they are loaded.
   const { runChecks } = await import('./steps.js')
   await runChecks(TOKEN_SECONDS, canSearch)
-  await conclude(workspace, canSearch ? 99 : 93)
+  await conclude(workspace, canSearch ? 108 : 102)
 }

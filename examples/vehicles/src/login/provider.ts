@@ -15,7 +15,11 @@ import { isPassword } from './password.ts'
 
 const USER_TOKEN_SECONDS = 3600
 const CODE_LIFETIME_MS = 60_000
-const FORM = readFileSync(new URL('form.html', import.meta.url), 'utf8')
+const THEME = readFileSync(new URL('../../../lib/theme.css', import.meta.url), 'utf8')
+const FORM = readFileSync(new URL('form.html', import.meta.url), 'utf8').replace(
+  '/* theme.css */',
+  () => THEME,
+)
 
 export interface ProviderOptions {
   issuer: string

@@ -1,37 +1,37 @@
 // Manages the devices, and serves the data of the cars to the users who may see them.
+import { consumeRecent } from '../../../lib/consumers.ts'
 import { connectProducer, handleExit } from '../../../lib/service.ts'
+import { catchUp } from '../../../lib/valid-table.ts'
 import { activeUserOf, serveApi } from '../api.ts'
-import { DEVICE_TABLES, deviceRoutes, ON_MAP_MS } from '../devices.ts'
-import { consumeBatches, decode, kafkaOf } from '../kafka.ts'
+import { buildValidDevices } from '../device.ts'
+import { DEVICE_TABLES, deviceRoutes, type Recent, RECENT_MS } from '../devices.ts'
+import { decode, kafkaOf, runAsService } from '../kafka.ts'
 import { type Reading, readingSerde } from '../obd.ts'
 import { portOf } from '../settings.ts'
 import { openTables, saverOf } from '../tables.ts'
 
 handleExit()
-const [tables, latest] = await Promise.all([openTables(...DEVICE_TABLES), followReadings()])
-const save = saverOf(await connectProducer(kafkaOf()), 'devices', tables.devices)
-const routes = deviceRoutes(tables, latest, save)
-await serveApi(portOf('DEVICES_URL'), routes, activeUserOf(tables.users))
+await runAsService(buildValidDevices(), { applicationId: 'devices-valid' })
+await catchUp(kafkaOf(), 'devices-valid', 'devices')
+const [tables, recent] = await Promise.all([openTables(...DEVICE_TABLES), followReadings()])
+const save = saverOf(await connectProducer(kafkaOf()), 'devices', tables['devices-valid'])
+await serveApi(
+  portOf('DEVICES_URL'),
+  deviceRoutes(tables, recent, save),
+  activeUserOf(tables.users),
+)
 console.log('The device service is running')
 
-/** Returns the last reading of each car. A table would read the whole week at every start. */
-async function followReadings(): Promise<Map<string, Reading>> {
-  const topic = 'readings'
+/** A table would read the whole topic at every start, and keep only one reading of each car. */
+async function followReadings(): Promise<Recent> {
   const avro = await readingSerde()
-  const admin = kafkaOf().admin()
-  await admin.connect()
-  const starts = await admin.fetchTopicOffsetsByTimestamp(topic, Date.now() - ON_MAP_MS)
-  await admin.disconnect()
-
-  const readings = new Map<string, Reading>()
-  await consumeBatches(
-    'devices-map',
-    [topic],
-    async ({ messages }) => {
-      for (const [car, reading] of await decode(messages, avro)) readings.set(car, reading)
-    },
-    // After a rebalance, the list is empty, and the consumer continues at its committed offsets.
-    (consumer) => starts.splice(0).forEach((start) => consumer.seek({ topic, ...start })),
-  )
+  const readings = new Map<string, Reading[]>()
+  await consumeRecent(kafkaOf(), 'devices-map', 'readings', RECENT_MS, async (messages) => {
+    for (const [car, reading] of await decode(messages, avro)) {
+      const isKept = ({ time }: Reading) =>
+        time < reading.time && time > reading.time - RECENT_MS / 1000
+      readings.set(car, [...(readings.get(car) ?? []).filter(isKept), reading])
+    }
+  })
   return readings
 }

@@ -1,7 +1,10 @@
 // Indexes the topic `logs` in OpenSearch, as Logstash would.
 import { Serdes } from 'samsa/streams'
+import { consumeBatches } from '../../../lib/consumers.ts'
+import { withFields } from '../../../lib/fields.ts'
 import { handleExit } from '../../../lib/service.ts'
-import { consumeBatches, decode } from '../kafka.ts'
+import { decode, kafkaOf } from '../kafka.ts'
+import { log } from '../log.ts'
 import { type LogLine, openSearch, toDocument } from '../logs.ts'
 
 const FIELDS = {
@@ -13,8 +16,12 @@ const FIELDS = {
   words: { type: 'text' },
 }
 
+const lineSerde = Serdes.json(
+  withFields<LogLine>({ run: 'string', position: 'number', time: 'number', text: 'string' }),
+)
+
 interface BulkResult {
-  items: { index: { _id: string; error?: { reason: string } } }[]
+  items: { index: { _id: string; status: number; error?: { reason: string } } }[]
 }
 
 handleExit()
@@ -23,8 +30,8 @@ await openSearch('GET', '/_cluster/health?wait_for_status=yellow&timeout=60s')
 const template = { settings: { number_of_replicas: 0 }, mappings: { properties: FIELDS } }
 await openSearch('PUT', '/_index_template/logs', [{ index_patterns: ['logs'], template }])
 
-await consumeBatches('indexer', ['logs'], async ({ messages }) => {
-  const actions = (await decode(messages, Serdes.json<LogLine>())).flatMap(([service, line]) => {
+await consumeBatches(kafkaOf(), 'indexer', ['logs'], async ({ messages }) => {
+  const actions = (await decode(messages, lineSerde)).flatMap(([service, line]) => {
     const { id, document } = toDocument(service, line)
     return [{ index: { _id: id } }, document]
   })
@@ -32,7 +39,11 @@ await consumeBatches('indexer', ['logs'], async ({ messages }) => {
   // A bulk request returns 200 even if OpenSearch has rejected some of the documents.
   const { items } = await openSearch<BulkResult>('POST', '/logs/_bulk', actions)
   for (const { index } of items) {
-    if (index.error) throw new Error(`OpenSearch rejected ${index._id}: ${index.error.reason}`)
+    if (!index.error) continue
+    const problem = `OpenSearch rejected ${index._id}: ${index.error.reason}`
+    // A retry would not make the document valid.
+    if (index.status === 400) log.warn(problem)
+    else throw new Error(problem)
   }
 })
 console.log('The indexer is running')

@@ -5,7 +5,5 @@ import { runAsService } from '../kafka.ts'
 import { checkupSerde, readingSerde } from '../obd.ts'
 
 handleExit()
-await runAsService(buildIntake(await readingSerde(), await checkupSerde()), {
-  unreadableRecords: { deadLetterTopic: 'unreadable' },
-})
+await runAsService(buildIntake(await readingSerde(), await checkupSerde()))
 console.log('The intake is running')

@@ -1,9 +1,10 @@
 // The example's users and cars.
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import type { Kafka } from 'kafkajs'
 import { connectProducer } from '../../../lib/service.ts'
+import type { Device } from '../device.ts'
 import { sendJson } from '../kafka.ts'
 import { hashPassword } from '../login/password.ts'
-import type { Device } from '../obd.ts'
 import type { User } from '../roles.ts'
 import { FIRST_ADMIN } from '../users.ts'
 import { call, logIn, retry } from './browser.ts'
@@ -30,8 +31,11 @@ export async function setPasswords(admin: Kafka, password: string): Promise<void
   await producer.disconnect()
 }
 
-/** Adds the users and cars that are missing, and leaves the existing ones as they are. */
-export async function addPeopleAndCars(password: string): Promise<void> {
+/**
+ * Adds the users and cars that are missing, and leaves the existing ones as they are. `file` lists
+ * the cars of earlier runs, so that a device that has been removed does not return.
+ */
+export async function addPeopleAndCars(password: string, file: string): Promise<void> {
   // Nobody can lock the first admin.
   const admin = await logIn(FIRST_ADMIN.name, password)
   const list = async (path: string) =>
@@ -45,9 +49,12 @@ export async function addPeopleAndCars(password: string): Promise<void> {
     await add(await logIn(person.superior, password), '/users', { ...person, password })
   }
   const devices = (await list('/devices')) as Device[]
+  const earlier = existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as string[]) : []
   for (const [i, id] of CARS.entries()) {
-    if (devices.some((device) => device.id === id)) continue
+    if (earlier.includes(id) || devices.some((device) => device.id === id)) continue
     const model = MODELS[i % MODELS.length]
     await add(admin, '/devices', { id, model, user: FAMILY_CARS[id] ?? 'omar' })
   }
+  writeFileSync(`${file}.new`, JSON.stringify(CARS), { flush: true })
+  renameSync(`${file}.new`, file)
 }

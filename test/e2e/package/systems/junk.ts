@@ -3,6 +3,8 @@ import type { Kafka } from 'kafkajs'
 import { seededRandom } from '../../../../examples/lib/random.ts'
 import { anyKey, junkValues, sendAnywhere } from '../../../../examples/lib/stray-records.ts'
 
+/** samsa/streams stops on purpose if the changelog of a session store has a key without a time. */
+const SPARED = /^__|-sessions-changelog$/
 const HEADER = 'sent-as-junk'
 
 /** `record` is a line of `samsa consume --json`. */
@@ -10,12 +12,12 @@ export function isJunk(record: { headers?: unknown }): boolean {
   return JSON.stringify(record.headers ?? []).includes(HEADER)
 }
 
-/** Includes the changelogs and the repartition topics. Returns the number of topics. */
+/** Includes the repartition topics and the other changelogs. Returns the number of topics. */
 export async function sendJunkEverywhere(kafka: Kafka): Promise<number> {
   const random = seededRandom(1)
   const admin = kafka.admin()
   await admin.connect()
-  const topics = (await admin.listTopics()).filter((topic) => !topic.startsWith('__')).toSorted()
+  const topics = (await admin.listTopics()).filter((topic) => !SPARED.test(topic)).toSorted()
   await admin.disconnect()
   for (const topic of topics) {
     for (const value of [...junkValues(random), null]) {

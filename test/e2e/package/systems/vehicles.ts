@@ -4,6 +4,9 @@ import { connectAsync } from 'mqtt'
 import type { Page } from 'playwright-core'
 import { Influx } from '../../../../examples/lib/influx-client.ts'
 import { createClient } from '../../../../examples/lib/client.ts'
+import { AREA } from '../../../../examples/vehicles/src/city.ts'
+import { readClient } from '../../../../examples/vehicles/src/clients.ts'
+import { kafkaOf } from '../../../../examples/vehicles/src/kafka.ts'
 import { call, logIn } from '../../../../examples/vehicles/src/simulation/browser.ts'
 import { programOutput } from '../../../support/program.ts'
 import { eventually, type Run, type Story } from './run.ts'
@@ -23,12 +26,12 @@ export const story: Story = {
     await logInOnPage(page, 'sam', password)
     await page.getByText('Cars: 50.').waitFor()
     await page.getByText('apt-get install -y influxdb').waitFor()
-    await page.locator('.map li').first().waitFor({ timeout: 90_000 })
+    await page.locator('.alerts a').first().waitFor({ timeout: 90_000 })
     await inspect('map')
     await page.getByRole('link', { name: 'Logs' }).click()
     await page.getByText('Log search is off.').waitFor()
     await page.getByRole('link', { name: 'Cars', exact: true }).click()
-    await page.getByLabel('Device').fill('car-51')
+    await page.getByLabel('Device', { exact: true }).fill('car-51')
     await page.getByLabel('Model').fill(MARKUP)
     await page.getByRole('button', { name: 'Register' }).click()
     await page.getByText(MARKUP).waitFor()
@@ -38,6 +41,9 @@ export const story: Story = {
     await page.getByRole('link', { name: 'car-01' }).waitFor()
     assert.deepEqual(await page.locator('td a').allTextContents(), FAMILY_CARS)
     await inspect('cars')
+    await page.getByRole('link', { name: 'car-01' }).click()
+    await page.getByText('Suggestions').waitFor()
+    await inspect('car')
     await page.getByRole('link', { name: 'People' }).click()
     await page.getByText('Niederösterreich, Austria').first().waitFor()
     await inspect('people')
@@ -74,13 +80,37 @@ export const story: Story = {
       )
     })
     await checkOwners(tokenOf)
-    await checkTopics(run, number === 3)
+    if (number <= 3) await checkTopics(run, number === 3)
 
     const command = await run.printed(/npx (samsa consume .*)/)
     const words = [...command.replaceAll('"', '').split(' '), '--max=1']
     assert.match(await programOutput('npx', words, { cwd: run.cwd }), /"kind":/)
     if (number < 3) await checkMqttPort(run)
     else await checkPlainIsOff(run)
+  },
+
+  client(run) {
+    process.env['KAFKA'] = `localhost:${run.env['KAFKA_PORT']}`
+    return kafkaOf(readClient(`${run.cwd}/data/clients/admin.properties`))
+  },
+
+  async checkKept(run) {
+    const ada = await (await signIn(run))('ada')
+    await call(ada, 'PATCH /devices/car-01', { geofence: AREA.slice(0, 3), speedLimit: 70 })
+    await call(ada, 'PATCH /devices/car-02', { user: 'omar' })
+    await call(ada, 'DELETE /devices/car-03')
+    const devicesOf = async (token: string) =>
+      (await get(token, '/devices')).map((device) => ({ ...device, health: null, suggestions: [] }))
+    const before = await devicesOf(ada)
+    assert.equal(before.length, 49)
+    return async (later) => {
+      const [token, started] = [await (await signIn(later))('ada'), Date.now()]
+      assert.deepEqual(await devicesOf(token), before)
+      await eventually(async () => {
+        const moving = (await get(token, '/map')).cars.filter(({ time }) => time > started)
+        assert.ok(moving.length >= 25, 'the intake has lost the devices')
+      })
+    }
   },
 }
 

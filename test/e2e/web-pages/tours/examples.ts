@@ -12,31 +12,39 @@ import type { Setting, Tour } from './tour.ts'
 type Use = (page: Page, run: Run, expectStatus: Setting['expectStatus']) => Promise<void>
 
 export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
-  vehicles: exampleTour('vehicles', async (page, run) => {
+  vehicles: exampleTour('vehicles', async (page, run, expectStatus) => {
     const main = page.getByRole('main')
     await page.getByLabel('User name').waitFor()
     await auditFully(page)
     await logInOnPage(page, 'sam', await run.printed(/Password +(\S+)\s/))
     await shows(main, /Cars: [1-9]\d*\./)
     await page.locator('.map .car').first().waitFor()
-    await auditStyles(page, 'examples/vehicles/public')
+    await auditStyles(page, 'examples/vehicles/public', 'examples/lib')
     await auditFully(page)
 
     await page.getByRole('link', { name: 'Cars', exact: true }).click()
-    await page.getByLabel('Device').fill('car-51')
+    await page.getByLabel('Device', { exact: true }).fill('car-51')
     await page.getByLabel('Model').fill('Beetle')
     await page.getByRole('button', { name: 'Register' }).click()
     await shows(main, /car-51 Beetle/)
     await auditFully(page)
     await page.getByRole('link', { name: 'car-01' }).click()
-    await shows(main, /^Trips of car-01 .*Alerts/)
+    await shows(main, /^car-01 · .* km\/h .*Oil life .*Suggestions \S.*Trips of car-01 .*Alerts/)
+    await page.locator('.chart .speeds[d*=L]').waitFor({ state: 'attached' })
+    await auditFully(page)
     await page.getByRole('link', { name: 'People' }).click()
     await shows(main, /olga · owner.*Add a user/)
     await auditFully(page)
     await page.getByRole('link', { name: 'Logs' }).click()
     await shows(main, /^Log search is off/)
+    // The view of a car may be polling while its device is removed.
+    for (const car of ['car-04', 'car-51']) expectStatus(404, `/api/devices/${car}`)
+    await manageDevices(page)
     await page.getByRole('button', { name: 'Log out' }).click()
-    await page.getByLabel('User name').waitFor()
+    await logInOnPage(page, 'olga', await run.printed(/Password +(\S+)\s/))
+    await setLimits(page)
+    await page.evaluate(`location.hash = 'Cars/car-04'`)
+    await shows(page.getByRole('alert'), /device car-04 not found/)
   }),
 
   crypto: liveTour('crypto', async (page, run, expectStatus) => {
@@ -102,6 +110,40 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await shows(page.locator('#top'), /^\D*topics 2 \D* 1 \D* 1$/)
     await page.locator('#chart .bar').last().waitFor({ state: 'attached' })
   }),
+}
+
+/** Gives one of Omar's cars to Dan, who is in Olga's family, and removes the new device. */
+async function manageDevices(page: Page): Promise<void> {
+  await page.evaluate(`location.hash = 'Cars/car-05'`)
+  await page.getByText('Trips of car-05').waitFor()
+  await page.getByRole('combobox', { name: 'User' }).selectOption('dan')
+  await page.getByRole('button', { name: 'Reassign' }).click()
+  await shows(page.locator('.trail'), /^devices car-05 belongs to dan\. devices-valid/)
+  await page.evaluate(`location.hash = 'Cars/car-51'`)
+  await page.getByText('Trips of car-51').waitFor()
+  await page.getByRole('button', { name: 'Remove device' }).click()
+  await shows(page.locator('.trail'), /^devices A tombstone has deleted car-51/)
+}
+
+async function setLimits(page: Page): Promise<void> {
+  await page.getByRole('link', { name: 'Map' }).click()
+  const cars = page.getByRole('combobox', { name: 'Car' })
+  await shows(cars, /^car-01 car-02 car-03 car-05$/)
+  // A parked car sends nothing for a minute.
+  const moving = await page.locator('.car:not(.parked)').first().getAttribute('data-car')
+  await cars.selectOption(moving!)
+  await page.getByLabel('Speed limit').fill('200')
+  // This rectangle is inside one block, so the car is always outside it.
+  const block = (await page.locator('.block').first().boundingBox())!
+  await page.mouse.move(block.x + block.width * 0.25, block.y + block.height * 0.25)
+  await page.mouse.down()
+  await page.mouse.move(block.x + block.width * 0.75, block.y + block.height * 0.75)
+  await page.mouse.up()
+  await page.getByRole('button', { name: 'Save limits' }).click()
+  const trail = page.locator('.trail')
+  await shows(trail, /^devices 200 km\/h, in its own geofence\. readings .* alert-history/)
+  await shows(page.locator('.alerts'), new RegExp(`left the area ${moving}`))
+  await auditFully(page)
 }
 
 async function useWallets(page: Page, run: Run): Promise<void> {
