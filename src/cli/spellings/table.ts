@@ -119,6 +119,10 @@ const PRODUCE: readonly OptionSpelling[] = [
   explained('--input-format', 'For JSON records, pass --json. For CSV, pass --format table.', ANY),
 ]
 
+// These layouts have only placeholders that Samsa has too. In rpk, %T is a length.
+const RPK_LAYOUT = /^(?=.*%[vVd])(?:[^%]|%[vVdktpoK%](?!\{))*$/s
+const KCAT_LAYOUT = /^(?=.*%)((?:[^%]|%[sSktpoKTh%](?!\{))*)$/s
+const OTHER_LAYOUT = "Pass --format with the placeholders that 'samsa consume --help' lists."
 const OFFSET = '-o --offset'
 const FORMATTER = '--property --formatter-property'
 const CONSUME: readonly OptionSpelling[] = [
@@ -150,8 +154,10 @@ const CONSUME: readonly OptionSpelling[] = [
   valued(PROPERTY, /^group\.id=(.+)$/, '--group $1'),
   valued('--include --whitelist', ANY, (pattern) => ['--regex', pattern]),
   valued('-o --output -f --format', /^json$/, '--json'),
-  valued('--format', /^(?!.*\{).*%[vVd]/s, fromRpkLayout),
-  valued('-f', /^(?!.*%.\{).*%/s, fromRpkLayout),
+  valued('-f --format', RPK_LAYOUT, fromRpkLayout),
+  valued('-f', KCAT_LAYOUT, '--format $1'),
+  explained('-f', OTHER_LAYOUT, /%/),
+  explained('--format', OTHER_LAYOUT, /%[vVd]|%.\{/),
   valued('-K --separator', /^(\\t|[^\\]+)$/, '--key-separator $1'),
   valued('-s', /^(\W+)$/, '--key-separator $1'),
   { ...flag('-k'), isBare: true, mark: 'keys' },
@@ -200,6 +206,16 @@ function finishProduce(draft: Draft): void {
   if (draft.has('--key') && draft.has('--key-separator')) draft.isCertain = false
 }
 
+/** Without -l, kcat sends each file that it names as one record. */
+function finishKcatProduce(draft: Draft): void {
+  if (draft.operands.length <= 1) return finishProduce(draft)
+  draft.isCertain = false
+  draft.notes.add(
+    'Write the records to standard input. Each line is one record, or with --format values, each ' +
+      'JSON value.',
+  )
+}
+
 const STARTS = ['--from-beginning', '--offset', '--last', '--since']
 
 /** In kafkactl, -b takes no value, so the topic may follow it. */
@@ -211,6 +227,7 @@ function finishConsume(draft: Draft): void {
   const { marks } = draft
   if (marks.has('keys') && !draft.has('--key-separator')) draft.add('--key-separator', 'tab')
   if (draft.has('--json', '--format')) draft.remove('--key-separator')
+  if (draft.has('--json') && draft.has('--format')) draft.isCertain = false
   if (draft.operands.length === 0 && draft.options.some(isNameAsAddress)) {
     draft.isForeign = true
     draft.notes.add(
@@ -260,6 +277,7 @@ const RESET: readonly OptionSpelling[] = [
 function finishPreview(draft: Draft): void {
   if (draft.marks.has('execute')) return
   draft.add('--dry-run')
+  draft.renames.add('For a preview, pass --dry-run.')
   draft.notes.add('To apply the new offsets, omit --dry-run.')
 }
 
@@ -313,9 +331,17 @@ const STOP: readonly OptionSpelling[] = [
   flag('-f --force --remove-orphans'),
 ]
 
-const ACL_PRINCIPALS = ['--allow-principal', '--deny-principal'].map((name) =>
-  valued(name, /^([^:,]+)$/, `${name} User:$1`),
-)
+/** rpk takes a comma-separated list in each option, and Apache Kafka's script only one value. */
+const listed = (names: string, to: string, value: RegExp, change = (one: string) => one) =>
+  valued(names, value, (list) => list.split(',').flatMap((one) => [to, change(one)]))
+const asPrincipal = (name: string): string => (name.includes(':') ? name : `User:${name}`)
+// A distinguished name has commas of its own.
+const PRINCIPALS = /^(?!User:[^,]*$)[^=]+$/
+const ACL_RESOURCES: readonly OptionSpelling[] = [
+  listed('-t', '--topic', ANY),
+  listed('-g', '--group', ANY),
+  ...['--topic', '--group', '--transactional-id'].map((name) => listed(name, name, /,/)),
+]
 
 const TOPICS = 'topics?'
 const GROUPS = '(?:groups?|consumer-groups?|consumers|cg)'
@@ -413,10 +439,27 @@ export const JOBS: readonly Job[] = [
     spelling: '-t|--topic',
     note: "To read a topic, use 'samsa consume'. To write, use 'samsa produce'.",
   },
-  { spelling: '-Q|offsets', note: "To look up offsets, use 'samsa kafka get-offsets'." },
+  {
+    spelling: '-Q',
+    command: 'kafka get-offsets',
+    options: [
+      valued('-t', /^([\w.-]+:\d+):-1$/, '--topic-partitions $1 --time latest'),
+      valued('-t', /^([\w.-]+:\d+):-2$/, '--topic-partitions $1 --time earliest'),
+      valued('-t', /^([\w.-]+:\d+):(\d+)$/, '--topic-partitions $1 --time $2'),
+    ],
+    // The tool takes one value for each option.
+    finish: (draft) => void (draft.isCertain &&= draft.options.length <= 3),
+  },
+  { spelling: 'offsets', note: "To look up offsets, use 'samsa kafka get-offsets'." },
 
   {
-    spelling: `${TOPICS} produce|-P|produce|producer|send|publish|pub|write`,
+    spelling: '-P',
+    command: 'produce',
+    options: [valued('-m', NUMBER, ''), flag('-v'), ...PRODUCE],
+    finish: finishKcatProduce,
+  },
+  {
+    spelling: `${TOPICS} produce|produce|producer|send|publish|pub|write`,
     command: 'produce',
     tool: 'console-producer',
     options: PRODUCE,
@@ -501,17 +544,25 @@ export const JOBS: readonly Job[] = [
   },
   { spelling: 'config', when: startsWithAddress, command: DESCRIBE_BROKERS },
   { spelling: 'config', command: 'config', tool: 'configs' },
-  { spelling: action(ACLS, `${LIST}|describe`), command: 'kafka acls --list', options: TEXT_ONLY },
+  {
+    spelling: action(ACLS, `${LIST}|describe`),
+    command: 'kafka acls --list',
+    options: [
+      ...TEXT_ONLY,
+      ...ACL_RESOURCES,
+      listed('--allow-principal --deny-principal', '--principal', /^[^=]+$/, asPrincipal),
+    ],
+  },
   {
     spelling: action(ACLS, 'create|add'),
     command: 'kafka acls --add',
     options: [
-      ...ACL_PRINCIPALS,
-      valued('-o --operation', /^[\w,-]+$/, (list) =>
-        list.split(',').flatMap((one) => ['--operation', one]),
+      ...['--allow-principal', '--deny-principal'].map((name) =>
+        listed(name, name, PRINCIPALS, asPrincipal),
       ),
-      valued('-t', NAME, '--topic $1'),
-      valued('-g', NAME, '--group $1'),
+      ...['--allow-host', '--deny-host'].map((name) => listed(name, name, /,/)),
+      listed('-o --operation', '--operation', /^[\w,-]+$/, (one) => one.replaceAll(/[_-]/g, '')),
+      ...ACL_RESOURCES,
       explained('-p --principal', 'Pass --allow-principal or --deny-principal.', ANY),
       explained('-a --allow -d --deny', 'Pass --allow-principal or --deny-principal.'),
     ],

@@ -33,12 +33,16 @@ export function translate(job: Job, own: OwnOptions, words: readonly string[]): 
   const translation = { job, own, draft, words }
   const queue = [...words]
   let followsCredentials = false
+  let followsPassword = false
   for (let word = queue.shift(); word !== undefined; word = queue.shift()) {
     // The words of a child command are not Samsa's to correct or to repeat.
     if (word === '--' || (job.command === 'run' && !isOption(word))) {
       draft.isCertain = false
       break
     }
+    // This may be the second word of an unquoted password.
+    if (!isOption(word) && followsPassword) draft.isCertain = false
+    followsPassword = isOption(word) && `${word} ${queue[0]}`.includes('pass')
     if (isOption(word)) takeOption(translation, word, queue)
     else if (job.surplus?.test(word)) draft.isForeign = true
     else {

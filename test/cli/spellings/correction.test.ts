@@ -21,6 +21,14 @@ test.each([
   ['-Cq -b h:1 -t a -p0 -o -5 -e', 'consume a --bootstrap-server h:1 --partition 0 --last 5'],
   ['-C -t a', 'consume a --from-beginning --follow'],
   ['-C -t a -o end', 'consume a'],
+  ['-Q -t a:0:-2', `kafka get-offsets --topic-partitions a:0 --time earliest ${SERVER}`],
+  ['-P -t a -m 5', 'produce a'],
+  [
+    'acl create --deny-principal bob,eve --operation describe_configs --topic a,b',
+    'kafka acls --add --deny-principal User:bob --deny-principal User:eve ' +
+      `--operation describeconfigs --topic a --topic b ${SERVER}`,
+  ],
+  ['acl list --allow-principal bob', `kafka acls --list --principal User:bob ${SERVER}`],
   ['-G g a b', 'consume a b --group g'],
   ['-P -t a -K: -l in.txt', 'produce a --key-separator : < in.txt'],
   ['produce a -K ~', 'produce a --key-separator=~'],
@@ -63,6 +71,10 @@ test.each([
   ['topic create a --dry', "'samsa topics create' has no option --dry"],
   ['topic add-partitions a --num 2', 'the new total'],
   ['consume a --timeout-ms 5', "'samsa kafka console-consumer' takes --timeout-ms"],
+  ['-P -t a in.txt', 'Each line is one record'],
+  ['topic consume a -f %o%e', 'the placeholders'],
+  ['-C -t a -f %s -J', 'pass --format'],
+  ['reset offset g --topic a --partition 0 --oldest', 'For a preview, pass --dry-run'],
   ['consume -b orders', '--from-beginning'],
   ['-P -t a -k ann -K :', 'Instead of -K, pass --key-separator'],
   ['run -e A=b -- npm test', 'Instead of -e, pass --env'],
@@ -119,6 +131,7 @@ test('no spelling of a password is repeated', async () => {
     'topic consume a',
     '-P -t a',
     'group describe g',
+    'topic list',
     'acl list',
     'config list',
     'up -d',
@@ -144,13 +157,14 @@ describe('the table', () => {
       "health 'config list' 'rpk config' 'acl list' 'acl create' acl ui 'cluster up' " +
       "'start cluster' 'cluster down' 'cluster ps' serve --detach up 'run apache/kafka' down rm " +
       "ps 'docker logs' attach version -v 'topic a' 'group g' 'run --rm' " +
-      "'tail a' 'config -b h:1' 'status -b h:1' 'acl --remove'",
+      "-Q '-P -t a' 'tail a' 'config -b h:1' 'status -b h:1' 'acl --remove'",
   )
   const VALUES = wordsOf(
     '3 -1 -5 a a,b a=b a:b : json wide yaml all end start stored :end 3:end 0=5 PT1H a.properties ' +
       '1700000000 1700000000000 @1700000000 s@1700000000000 %v %k:%v WaitForAll WaitForLocal ' +
       'NoResponse acks=1 parse.key=true print.key=true print.offset=true key.separator=: ' +
       'auto.offset.reset=earliest group.id=g read_committed ReadUncommitted brokers=h:1 user=a ' +
+      '%s %e %v{hex} a:0:-1 a:0:-2 a:0:5 ' +
       'isolation.level=read_committed 1:8081 1:8082 1:1883 1:9092 KAFKA_NUM_PARTITIONS=3',
   )
 
