@@ -48,7 +48,8 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
     throw new Error(
       "useKafka from samsa/testing/jest needs Jest's global beforeAll, beforeEach and " +
         'afterAll. If injectGlobals is disabled, call startKafka from samsa/testing in your ' +
-        'own hooks.',
+        'own hooks. In Mocha, call kafkaInHooks({ first: before, each: beforeEach, last: after }) ' +
+        'from samsa/testing.',
     )
   }
   const { kafka, stop, endTest } = connectHooks(
@@ -61,6 +62,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
     'jest',
   )
   const block = jestState()?.currentDescribeBlock
+  stop.hasFailedHook = () => (jestState()?.unhandledErrors?.length ?? 0) > 0
   const stopHook = (): Promise<void> => stop.afterAllHooks()
   // Only jest-circus has a block. Its predecessor would run this hook before the fixture's own.
   if (block !== undefined) afterAll(stopHook, HOOK_TIMEOUT_MS)

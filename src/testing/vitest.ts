@@ -78,10 +78,19 @@ function stopLate(stop: BlockStop): void {
     })
     return
   }
-  aroundAll(async (runSuite) => {
+  // Vitest reads the names of fixtures from the second parameter.
+  // oxlint-disable-next-line no-empty-pattern
+  aroundAll(async (runSuite, {}, suite) => {
+    stop.hasFailedHook = () => hasFailedHook(suite)
     stop.defer()
     await runSuite().finally(() => stop.afterAllHooks())
   }, HOOK_TIMEOUT_MS)
+}
+
+/** A suite has errors of its own if one of its hooks has failed. */
+function hasFailedHook({ result, tasks }: Readonly<vitest.RunnerTestSuite>): boolean {
+  const suites = tasks.filter((task) => task.type === 'suite')
+  return (result?.errors?.length ?? 0) > 0 || suites.some(hasFailedHook)
 }
 
 interface Task {

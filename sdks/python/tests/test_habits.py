@@ -2,6 +2,7 @@
 
 import pytest
 
+from samsa_kafka import Kafka
 from support import PYTEST, SAMSA, Project
 
 SET_UP = """
@@ -13,6 +14,9 @@ SET_UP = """
         kafka_module.produce("prices", "tea")
         kafka_module.faults.add("Produce", error="NOT_ENOUGH_REPLICAS"){remove}
         {keep}
+
+    def test_without_a_reset():
+        pass
 
     def test_reads(kafka):
         assert kafka.wait_for("prices", timeout=0).value == "tea"
@@ -27,8 +31,8 @@ def test_a_reset_that_undoes_the_set_up_says_so(project: Project, prefix: list[s
     project.write("test_a.py", SET_UP.format(remove="", keep=""))
     output = project.run(*prefix, *PYTEST, "--show-capture=no", "--tb=short", "-rN", code=1)
     words = " ".join(output.split())
-    assert "1 failed, 1 passed" in words
-    assert words.count("created topic orders with 3 partitions") == 1
+    assert "1 failed, 2 passed" in words
+    assert words.count("orders was created outside a test with 3 partitions") == 1
     assert "call declare_current_topics() at the end of the fixture that creates it" in words
     assert "or in a function-scoped fixture that has the parameter kafka. If only" in words
     assert "Possible cause: a reset deleted 1 record in prices" in words
@@ -37,7 +41,7 @@ def test_a_reset_that_undoes_the_set_up_says_so(project: Project, prefix: list[s
 
 def test_the_advice_about_the_set_up_works(project: Project) -> None:
     project.write("test_a.py", SET_UP.format(remove=".remove()", keep="kafka_module.save_state()"))
-    assert "2 passed in" in project.run(*PYTEST)
+    assert "3 passed in" in project.run(*PYTEST)
 
 
 def test_a_fixture_without_the_parameter_kafka_is_set_up(project: Project) -> None:
@@ -148,3 +152,45 @@ def test_the_broker_stops_after_the_exit_handlers_of_the_application(project: Pr
         """,
     )
     assert "The broker is still running." in project.run(*PYTEST)
+
+
+def test_tests_that_build_on_each_other_are_told_how_to_share_the_broker(project: Project) -> None:
+    source = """
+        from confluent_kafka import Producer
+
+        def send(kafka):
+            offsets = []
+            producer = Producer({"bootstrap.servers": kafka.bootstrap_servers})
+            producer.produce("orders", on_delivery=lambda _, sent: offsets.append(sent.offset()))
+            producer.flush()
+            return offsets
+
+        def test_first(NAME): assert send(NAME) == [0]
+        def test_second(NAME): assert send(NAME) == [1]
+    """
+    project.write("test_a.py", source.replace("NAME", "kafka"))
+    assert "replace kafka with kafka_session" in project.run(*PYTEST, code=1)
+    project.write("test_a.py", source.replace("NAME", "kafka_session"))
+    assert "2 passed in" in project.run(*PYTEST)
+
+
+def test_suggests_the_attribute_for_a_method_of_testcontainers(kafka: Kafka) -> None:
+    with pytest.raises(AttributeError, match=r"Did you mean bootstrap_servers\?"):
+        kafka.get_bootstrap_server()  # type: ignore[attr-defined]
+
+
+def test_a_test_that_asks_for_a_wider_fixture_is_no_set_up(project: Project) -> None:
+    project.write(
+        "test_a.py",
+        """
+        def use(request):
+            kafka = request.getfixturevalue("kafka_session")
+            kafka.faults.add("InitProducerId", then="hang")
+
+        def test_starts_the_fixture(request): use(request)
+        def test_resets(kafka): pass
+        def test_reuses_the_fixture(request): use(request)
+        def test_resets_again(kafka): pass
+        """,
+    )
+    assert "4 passed in" in project.run(*PYTEST)

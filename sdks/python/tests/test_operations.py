@@ -49,7 +49,8 @@ def use_everything(kafka: Kafka) -> None:
     kafka.move_leader("orders", 0, to=1)
     kafka.stop_broker(1)
     kafka.restart_broker(1)
-    kafka._lease.cluster.start_test()
+    for is_running in (True, False):
+        kafka._lease.cluster.note_running_test(is_running)
 
 
 def test_the_package_calls_every_operation(

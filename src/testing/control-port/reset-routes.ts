@@ -33,13 +33,19 @@ export const resetRoutes: readonly Route[] = [
   },
   {
     method: 'POST',
-    path: '/start-test',
+    path: '/running-test',
     summary: 'Note the start of a test that no reset precedes, for the report of its failure',
     body: object({ runner }, ['runner']),
     run: (kafka, { body }) =>
       fixtureOf(kafka).startTest(
         choiceIn(body, 'runner', RUNNERS) ?? rejectValue('runner', undefined, oneOf(RUNNERS)),
       ),
+  },
+  {
+    method: 'DELETE',
+    path: '/running-test',
+    summary: 'Note the end of such a test. Its faults, hazards and outages stay',
+    run: (kafka) => fixtureOf(kafka).leaveTest(),
   },
   {
     method: 'POST',

@@ -9,6 +9,8 @@ import { Removed } from './removed.ts'
 import type { Survey } from './survey.ts'
 import { names } from './wording.ts'
 
+export const GUESS = 'Possible cause: '
+
 export interface GuessSource {
   readonly started: StartedCluster
   readonly history: TestHistory
@@ -23,12 +25,23 @@ export function likeliestGuess(source: GuessSource): string {
   if (survey.journal.isFull) return ''
   const removed = new Removed(started, history)
   const guess =
+    removed.beforeTeardown() ??
     removed.fromSetUp() ??
     leftOverConsumer(source) ??
     lateOutput(survey, history.unfinished) ??
     removed.fromLastTest() ??
-    (isTimeout ? undefined : sharedRecords(source))
-  return guess === undefined ? '' : printable(`Possible cause: ${guess}`)
+    (isTimeout ? undefined : sharedRecords(source)) ??
+    removed.fromAnyEarlierUse()
+  return marked(guess)
+}
+
+/** Like `likeliestGuess`, for a hook that has failed after the tests. */
+export function teardownGuess(started: StartedCluster, history: TestHistory): string {
+  return marked(new Removed(started, history).beforeTeardown())
+}
+
+function marked(guess: string | undefined): string {
+  return guess === undefined ? '' : printable(GUESS + guess)
 }
 
 /** Finds a consumer of an earlier test in a group that this test's consumer has joined. */

@@ -1,12 +1,17 @@
 // Guesses that a test has failed because a reset removed records, a topic or a schema. Healthy
 // suites lose those too, so each guess needs a sign that this test has looked for them.
+//
+// A test that neither writes nor reads with the fixture was probably written for a Kafka that keeps
+// its data. It can depend on anything that came before, so any use of such a topic is a sign.
 import { isDeepStrictEqual } from 'node:util'
 import { plural } from '../../../base/number-text.ts'
+import { FIXTURE_CLIENT_ID } from '../../telemetry/own-clients.ts'
 import { imageOf, type StartedCluster } from '../brokers/started.ts'
+import { topicsNamedIn } from '../requests/named-topics.ts'
 import { type AddedRecords, isStoredByUser } from '../reset/additions.ts'
 import { type ReturnedTopic, returnedTopics } from '../reset/set-up-warnings.ts'
 import type { Loss, TestHistory } from '../reset/test-history.ts'
-import { names } from './wording.ts'
+import { capitalized, names } from './wording.ts'
 
 const READING_APIS: ReadonlySet<string> = new Set(['Fetch', 'ShareFetch', 'ListOffsets'])
 
@@ -19,6 +24,10 @@ interface Uses {
   readonly read: ReadonlySet<string>
   /** The topics that any consumer has fetched, also one that runs across tests. */
   readonly fetched: ReadonlySet<string>
+  /** The topics that any request has named. */
+  readonly named: ReadonlySet<string>
+  /** Whether a runner's reset has run, and then only the test's own clients wrote and read. */
+  readonly isPorted: boolean
 }
 
 export class Removed {
@@ -41,7 +50,8 @@ export class Removed {
     const { ofLastTest, terms } = this.#history
     const { written, read } = this.#uses
     const records = [...ofLastTest.records].filter(
-      ([topic, { isUnread }]) => isUnread && read.has(topic) && !written.has(topic),
+      ([topic, { isUnread, isOwn }]) =>
+        read.has(topic) && (isUnread ? !written.has(topic) : isOwn && written.size === 0),
     )
     const missed = [
       ...this.#missing(ofLastTest.subjects).map((name) => `subject ${name}`),
@@ -52,8 +62,40 @@ export class Removed {
     ]
     if (missed.length === 0) return undefined
     return (
-      `the reset before this test deleted ${names(missed)} from the previous test. Create what a ` +
-      `test needs in that test, or in ${terms.afterReset}.`
+      `the reset before this test deleted ${names(missed)} from the previous test. ` +
+      `If the tests build on each other, ${terms.skipResets}. Otherwise create what a test needs ` +
+      `in that test, or in ${terms.afterReset}.`
+    )
+  }
+
+  /** The weakest guess, for a test that uses a topic of the set-up or of any earlier test. */
+  fromAnyEarlierUse(): string | undefined {
+    const { changedTopics, records, topics, terms } = this.#history
+    const { named, written, fetched, isPorted } = this.#uses
+    const isOfTests = (name: string): boolean => changedTopics.has(name)
+    const isOfSetUp = (name: string): boolean =>
+      (records.has(name) || topics.has(name)) && (fetched.has(name) || !written.has(name))
+    const used = [...named].filter((name) => isOfTests(name) || isOfSetUp(name))
+    if (!isPorted || used.length === 0) return undefined
+    const who = used.some(isOfTests) ? 'earlier tests' : 'the set-up'
+    return (
+      `a reset before each test removes the records, committed offsets and settings that ${who} ` +
+      `left in ${names(used)}. If the tests build on that, ${terms.skipResets}.`
+    )
+  }
+
+  /** For a teardown that has failed, after it has tried to delete topics. */
+  beforeTeardown(): string | undefined {
+    const { changedTopics, topics, terms } = this.#history
+    const failed = this.#started.instruments.traffic.requests
+      .all('DeleteTopics')
+      .filter(({ error }) => error === 'UNKNOWN_TOPIC_OR_PARTITION')
+      .flatMap(topicsNamedIn)
+    const gone = failed.filter((name) => changedTopics.has(name) || topics.has(name))
+    if (gone.length === 0) return undefined
+    return (
+      `a client tried to delete ${names(gone)}, which a reset had deleted already. Remove that ` +
+      `clean-up, because each test starts with a reset, or ${terms.skipResets}.`
     )
   }
 
@@ -63,7 +105,7 @@ export class Removed {
     if (missing.length === 0) return undefined
     return (
       `a reset deleted the schemas that the set-up had registered for ${names(missing)}. ` +
-      this.#advice('Register', terms.keepSchemas, subjects.get(missing[0]!)!)
+      this.#advice('register', terms.keepSchemas, subjects.get(missing[0]!)!)
     )
   }
 
@@ -74,12 +116,13 @@ export class Removed {
     const lost = names(missed.map(([topic, loss]) => recordsText([topic, loss.lost])))
     return (
       `a reset deleted ${lost} that the set-up had written. ` +
-      this.#advice('Produce', terms.keepRecords, missed[0]![1])
+      this.#advice('produce', terms.keepRecords, missed[0]![1])
     )
   }
 
   #isMissed(topic: string, { lost, afterTests }: Loss<AddedRecords>): boolean {
     const { written, read, fetched } = this.#uses
+    if (this.#isSought(topic)) return true
     // Such records may only have warmed up the application.
     if (!lost.isUnread || lost.isOutput) return written.size === 0 && read.has(topic)
     if (!read.has(topic) && !fetched.has(topic)) return false
@@ -96,23 +139,21 @@ export class Removed {
     if (name === undefined) return undefined
     const since = missing === undefined ? ` ${returnText(returned!)}` : ''
     return (
-      `a reset deleted topic ${name}, which the set-up had created.${since} To keep it, ` +
-      `${terms.keepTopic}.`
+      `a reset deleted topic ${name}, which the set-up had created.${since} ` +
+      this.#orSkipResets(`to keep it, ${terms.keepTopic}.`)
     )
   }
 
   /** Whether the test has looked for a topic that does not exist. */
   #isSought(name: string): boolean {
     if (imageOf(this.#started).topicsByName.has(name)) return false
-    const { journal, requests } = this.#started.instruments.traffic
-    const { written, read, fetched } = this.#uses
-    if (read.has(name) || journal.lookups.has(name)) return true
+    const { requests } = this.#started.instruments.traffic
+    const { written, read, fetched, named } = this.#uses
+    if (read.has(name)) return true
     // Most clients list all topics when they connect, so that counts only if nothing else follows.
     const isOnlyListing = written.size + read.size + fetched.size === 0
-    return requests.all().some(({ api, body, topics }) => {
-      if (api === 'Metadata') return isOnlyListing && body['topics'] === null
-      return api === 'DescribeConfigs' ? namesResource(body, name) : topics.includes(name)
-    })
+    const hasListed = requests.all('Metadata').some(({ body }) => body['topics'] === null)
+    return named.has(name) || (isOnlyListing && hasListed)
   }
 
   /** Returns those subjects that do not exist, if the registry has responded with status 404. */
@@ -127,11 +168,16 @@ export class Removed {
     const { afterReset, keepsPerScope } = this.#history.terms
     const mayKeep = !isForAllSuites && (keepsPerScope || afterTests === 0)
     const forAll = mayKeep ? ` To keep them for all tests instead, ${keep}.` : ''
-    return `${verb} them in the test, or in ${afterReset}.${forAll}`
+    return this.#orSkipResets(`${verb} them in the test, or in ${afterReset}.${forAll}`)
+  }
+
+  #orSkipResets(advice: string): string {
+    if (!this.#uses.isPorted) return capitalized(advice)
+    return `If the tests build on each other, ${this.#history.terms.skipResets}. Otherwise, ${advice}`
   }
 }
 
-function usesOf({ instruments }: StartedCluster, { reads }: TestHistory): Uses {
+function usesOf({ instruments }: StartedCluster, { reads, wasReset }: TestHistory): Uses {
   const { journal, requests } = instruments.traffic
   const reading = requests.all().filter(({ api }) => READING_APIS.has(api))
   const subscriptions = [...journal.subscriptions.values()]
@@ -140,7 +186,10 @@ function usesOf({ instruments }: StartedCluster, { reads }: TestHistory): Uses {
     ({ openedAt }) => openedAt > journal.since,
   )
   const written = journal.writes.filter(isStoredByUser).map(({ topic }) => topic)
+  const hasProduced = journal.writes.some(({ clientId }) => clientId === FIXTURE_CLIENT_ID)
   return {
+    isPorted: wasReset && reads.size === 0 && !hasProduced,
+    named: new Set(requests.all().flatMap(topicsNamedIn)),
     written: new Set(written),
     read: new Set([
       ...reads.keys(),
@@ -175,9 +224,4 @@ function returnText({ before, now }: ReturnedTopic): string {
   ].filter((one) => one !== false)
   const how = changes.join(' and ') || 'with another configuration'
   return `The broker created it again automatically, ${how}.`
-}
-
-function namesResource(body: Readonly<Record<string, unknown>>, name: string): boolean {
-  const resources = body['resources'] as readonly { readonly resourceName: string }[]
-  return resources.some(({ resourceName }) => resourceName === name)
 }

@@ -9,7 +9,7 @@ import type { FixtureTrace, TracedCluster } from '../trace/fixture-trace.ts'
 import { recentRecords } from '../trace/recent-records.ts'
 import { activityReport, findingsReport, NO_REQUESTS } from '../waits/timeout-report.ts'
 import { type Explanation, explainWait, hasProvenCause, recordFacts } from './explanation.ts'
-import { likeliestGuess } from './guesses.ts'
+import { likeliestGuess, teardownGuess } from './guesses.ts'
 import type { Goal } from './headline.ts'
 import { Survey, type SurveySource } from './survey.ts'
 import { capitalized, type Stop } from './wording.ts'
@@ -66,6 +66,11 @@ export class FailureReports {
   facts(since?: number): string {
     if (this.#isDown()) return ''
     return linesOf(...recordFacts(this.#source(), since), this.#guess(false))
+  }
+
+  /** Returns a guess about a hook that has failed after the tests, or ''. */
+  failedTeardown(): string {
+    return this.#isDown() ? '' : teardownGuess(this.#fixture.cluster(), this.#fixture.history())
   }
 
   /** Returns the recent activity of the clients and the broker, below a topic's records. */

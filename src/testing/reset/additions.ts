@@ -62,6 +62,14 @@ export class Baseline {
   }
 }
 
+export function mergedAdditions(earlier: Additions, later: Additions): Additions {
+  return {
+    records: new Map([...earlier.records, ...later.records]),
+    topics: new Map([...earlier.topics, ...later.topics]),
+    subjects: [...new Set([...earlier.subjects, ...later.subjects])],
+  }
+}
+
 export function isStoredByUser({ error, clientId }: Write): boolean {
   return error === undefined && !isInternalClient(clientId)
 }

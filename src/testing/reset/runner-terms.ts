@@ -14,6 +14,8 @@ export interface RunnerTerms {
   readonly keepsPerScope: boolean
   /** Completes "To keep it, ...", for a topic. */
   readonly keepTopic: string
+  /** Completes "If the tests build on each other, ...". */
+  readonly skipResets: string
   /** Says why no reset ran before a test, and how to change that. */
   readonly noReset: string
   /** The teardown that also runs after a failed test. */
@@ -30,6 +32,7 @@ function inNodeJs(call: string, beforeAll: string): RunnerTerms {
     keepTopic:
       'call kafka.declareCurrentTopics() after creating it, or move it to the topics option of ' +
       call,
+    skipResets: `pass { reset: false } to ${call}`,
     noReset: `${call} has the option reset: false. Remove it, or give each test its own topic`,
     teardown: 'an afterEach hook',
   }
@@ -50,6 +53,7 @@ const TERMS: Readonly<Record<Runner, RunnerTerms>> = {
     keepTopic:
       'call declare_current_topics() at the end of the fixture that creates it, or move it to ' +
       'the topics of @pytest.mark.samsa',
+    skipResets: 'replace kafka with kafka_session in the parameters of the tests and fixtures',
     noReset:
       'only the kafka fixture resets the broker before each test. Add kafka to the parameters of ' +
       'the test, or of an autouse fixture',
@@ -63,6 +67,7 @@ const TERMS: Readonly<Record<Runner, RunnerTerms>> = {
     keepTopic:
       'call kafka.declareCurrentTopics() after creating it, or move it to the topics of ' +
       '@SamsaKafka',
+    skipResets: 'set @SamsaKafka(reset = false)',
     noReset: '@SamsaKafka has reset = false. Remove that, or give each test its own topic',
     teardown: 'an @AfterEach method',
   },
@@ -73,6 +78,7 @@ const WITHOUT_RUNNER: RunnerTerms = {
   ...inNodeJs('the fixture', 'the set-up'),
   afterReset: 'the set-up that follows each reset',
   keepTopic: 'call kafka.declareCurrentTopics() after creating it',
+  skipResets: 'do not call reset()',
 }
 
 export function termsOf(runner: Runner | undefined): RunnerTerms {

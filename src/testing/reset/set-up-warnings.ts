@@ -27,19 +27,12 @@ export function rulesOf({
   ])
 }
 
-export function unusedRuleWarnings(
-  traffic: TestInterceptor,
-  ofEndedTest: ReadonlySet<object>,
-  { afterReset }: RunnerTerms,
-): string[] {
-  return [...rulesOf(traffic)]
-    .filter(([rule]) => rule.fired === 0 && !ofEndedTest.has(rule))
-    .map(
-      ([, name]) =>
-        `The ${name} never fired: it was added outside a test, and the reset before the test ` +
-        `removed it. Add it in the test, or in ${afterReset}. If only the set-up needs it, call ` +
-        'its remove() method there.',
-    )
+export function unusedRuleWarning(name: string, { afterReset }: RunnerTerms): string {
+  return (
+    `The ${name} never fired: it was added outside a test, and the reset before the next test ` +
+    `removed it. Add it in the test, or in ${afterReset}. If only that hook or fixture needs it, ` +
+    'call its remove() method there.'
+  )
 }
 
 /** Returns the set-up's topics that the broker has created automatically since the last reset. */
@@ -56,7 +49,7 @@ export function returnedTopics(started: StartedCluster, lostTopics: LostTopics):
 export function changedTopicWarnings(
   started: StartedCluster,
   lostTopics: LostTopics,
-  { keepTopic }: RunnerTerms,
+  { keepTopic, skipResets }: RunnerTerms,
 ): string[] {
   if (lostTopics.size === 0) return []
   const [broker] = runningInternals(started)
@@ -69,9 +62,9 @@ export function changedTopicWarnings(
     if (changed.length === 0) return []
     const [was, is] = [before, now].map((one) => changed.map((textOf) => textOf(one)).join(' and '))
     return (
-      `The set-up created topic ${name} with ${was}, but a test used it with ${is}: the reset ` +
-      `before the test deleted it, and the broker created it again automatically. To keep it, ` +
-      `${keepTopic}.`
+      `Topic ${name} was created outside a test with ${was}, but a test used it with ${is}: the ` +
+      'reset before the test deleted it, and the broker created it again automatically. To keep it, ' +
+      `${keepTopic}. If the tests build on each other, ${skipResets} instead.`
     )
   })
 }

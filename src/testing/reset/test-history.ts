@@ -8,9 +8,16 @@ import { setRecent } from '../../../base/maps.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
 import { imageOf, type StartedCluster } from '../brokers/started.ts'
 import { commitKey, type Delivery, type Journal, type Write } from '../clients/journal.ts'
-import { type AddedRecords, type Additions, Baseline, NO_ADDITIONS } from './additions.ts'
+import { topicsChangedBy } from '../requests/named-topics.ts'
+import {
+  type AddedRecords,
+  type Additions,
+  Baseline,
+  mergedAdditions,
+  NO_ADDITIONS,
+} from './additions.ts'
 import { type Runner, type RunnerTerms, termsOf } from './runner-terms.ts'
-import { changedTopicWarnings, rulesOf, unusedRuleWarnings } from './set-up-warnings.ts'
+import { changedTopicWarnings, rulesOf, unusedRuleWarning } from './set-up-warnings.ts'
 
 /** The limit of each map. Past it, the oldest entry is dropped. */
 const MAX_NAMES = 1000
@@ -57,6 +64,8 @@ export class TestHistory {
   readonly reads = new Map<string, number>()
   /** What the reset before this test has removed from the previous one. */
   ofLastTest = NO_ADDITIONS
+  /** The topics that clients have changed in earlier tests, which the resets have undone. */
+  readonly changedTopics = new Map<string, true>()
   unfinished = NO_WORK
   /** The running group members that earlier tests have started. */
   leftOverMembers: ReadonlySet<string> = new Set()
@@ -67,6 +76,8 @@ export class TestHistory {
   firstTestStartedAt = Infinity
   /** The registry's count of responses with status 404 when this test started. */
   earlierMisses = 0
+  /** Whether the runner has reset the broker before this test. */
+  wasReset = false
   readonly #started: StartedCluster
   #runner: Runner | undefined
   /** A runner may omit the end of a skipped test. What follows then does not count as set-up. */
@@ -75,8 +86,11 @@ export class TestHistory {
   #endedPhase: Phase | undefined
   #baseline: Baseline
   #ofEndedTest = NO_ADDITIONS
-  /** The fault rules and hazards of the test that has ended, which stay listed until a reset. */
-  #endedRules: ReadonlySet<object> = new Set()
+  #changedByEndedTest: ReadonlySet<string> = new Set()
+  /** What the set-ups of tests without a reset have added since the last reset. */
+  #ofEarlierSetUps = NO_ADDITIONS
+  /** Whether each fault rule and hazard was added outside a test, as far as that is known yet. */
+  readonly #isOfSetUp = new WeakMap<object, boolean>()
 
   constructor(started: StartedCluster) {
     this.#started = started
@@ -94,6 +108,12 @@ export class TestHistory {
   /** Notes that the next reset removes nothing that exists now, except faults and hazards. */
   stateKept(): void {
     this.#baseline = new Baseline(this.#started)
+    this.#ofEarlierSetUps = NO_ADDITIONS
+  }
+
+  /** The runner whose test is running. */
+  get runnerOfTest(): Runner | undefined {
+    return this.#isInTest ? this.#runner : undefined
   }
 
   fixtureReads(topic: string): void {
@@ -103,7 +123,13 @@ export class TestHistory {
   /** Notes a test that no reset precedes. */
   testStarts(runner: Runner): void {
     this.#setRunner(runner)
-    this.#enterTest()
+    this.#assignRules()
+    if (!this.#isInTest) {
+      const added = this.#baseline.additions(this.reads)
+      this.#ofEarlierSetUps = mergedAdditions(this.#ofEarlierSetUps, added)
+      this.#baseline = new Baseline(this.#started)
+    }
+    this.#enterTest(false)
   }
 
   testEnded(): void {
@@ -113,13 +139,14 @@ export class TestHistory {
     const { records, topics, subjects } = this.#baseline.additions(this.reads)
     const created = [...topics].filter(([name]) => traffic.journal.createdTopics.has(name))
     this.#ofEndedTest = { records, topics: new Map(created), subjects }
-    this.#endedRules = new Set(rulesOf(traffic).keys())
+    this.#changedByEndedTest = topicsChangedBy(traffic.requests.all())
+    this.#assignRules()
     const leftOver = traffic.clients
       .members()
       .filter((one) => one.joinedAt >= this.testStartedAt || this.leftOverMembers.has(one.memberId))
     this.leftOverMembers = new Set(leftOver.map(({ memberId }) => memberId))
     this.#isInTest = false
-    this.stateKept()
+    this.#baseline = new Baseline(this.#started)
   }
 
   /** Call it before the journal of a test is cleared. */
@@ -140,18 +167,16 @@ export class TestHistory {
     this.#endedPhase = phase
     if (phase === 'suite') this.#suiteEnded(place)
     if (place.runner !== undefined) this.#setRunner(place.runner)
-    const endsSetUp =
-      this.#runner === undefined
-        ? phase === 'startup'
-        : place.runner !== undefined && !this.#isInTest && (phase !== 'suite' || isFirst)
-    if (endsSetUp && place.runner !== undefined) this.#warnOfUnusedRules()
+    const isRunnersOwn = place.runner !== undefined && (phase !== 'suite' || isFirst)
+    const endsSetUp = this.#runner === undefined ? phase === 'startup' : isRunnersOwn
+    if (isRunnersOwn) this.#warnOfUnusedRules()
     // What the application writes while the reset waits for it may be the output of the last test.
     const hasWritten = this.tests === 0 || phase === 'startup' || this.#baseline.writes().length > 0
     return async (restore: () => Promise<void>): Promise<void> => {
-      const added = endsSetUp ? this.#baseline.additions(this.reads) : NO_ADDITIONS
+      const added = endsSetUp ? this.#setUpAdditions(hasWritten) : NO_ADDITIONS
       const unfinished = phase === 'suite' && !place.runner ? NO_WORK : unfinishedIn(this.#journal)
       await restore()
-      const records = [...added.records].filter(([topic]) => hasWritten && !isKept(topic))
+      const records = [...added.records].filter(([topic]) => !isKept(topic))
       this.#noteLosses({ ...added, records: new Map(records) }, phase === 'suite')
       this.unfinished = unfinished
       this.#resetEnded(place, phase)
@@ -169,8 +194,10 @@ export class TestHistory {
     this.#forget(({ isForAllSuites }) => !isForAllSuites)
     if (runner !== undefined) return
     this.#runner = undefined
-    this.#isInTest = false
+    this.#isInTest = this.wasReset = false
     this.#ofEndedTest = NO_ADDITIONS
+    this.#changedByEndedTest = new Set()
+    this.changedTopics.clear()
     this.leftOverMembers = new Set()
     this.tests = 0
   }
@@ -180,10 +207,26 @@ export class TestHistory {
       for (const [name, loss] of losses) if (isOutdated(loss)) losses.delete(name)
   }
 
+  #setUpAdditions(includesRecords: boolean): Additions {
+    if (this.#isInTest) return this.#ofEarlierSetUps
+    const added = this.#baseline.additions(this.reads)
+    const records = includesRecords ? added.records : NO_ADDITIONS.records
+    return mergedAdditions(this.#ofEarlierSetUps, { ...added, records })
+  }
+
+  /** Assigns the new fault rules and hazards to the test or the set-up that is ending. */
+  #assignRules(): void {
+    for (const rule of rulesOf(this.#started.instruments.traffic).keys())
+      if (!this.#isOfSetUp.has(rule)) this.#isOfSetUp.set(rule, !this.#isInTest)
+  }
+
   #warnOfUnusedRules(): void {
     const { instruments } = this.#started
-    for (const warning of unusedRuleWarnings(instruments.traffic, this.#endedRules, this.terms))
-      instruments.warnOnce(warning)
+    this.#assignRules()
+    for (const [rule, name] of rulesOf(instruments.traffic)) {
+      if (rule.fired === 0 && this.#isOfSetUp.get(rule) === true)
+        instruments.warnOnce(unusedRuleWarning(name, this.terms))
+    }
   }
 
   #noteLosses({ records, topics, subjects }: Additions, isForAllSuites: boolean): void {
@@ -200,17 +243,20 @@ export class TestHistory {
   #resetEnded({ runner, before = 'test' }: ResetPlace, phase: Phase): void {
     this.ofLastTest = runner === undefined ? NO_ADDITIONS : this.#ofEndedTest
     this.#ofEndedTest = NO_ADDITIONS
-    this.#endedRules = new Set()
+    for (const topic of this.#changedByEndedTest)
+      setRecent(this.changedTopics, topic, true, MAX_NAMES)
+    this.#changedByEndedTest = new Set()
     this.firstTestStartedAt = Infinity
     this.reads.clear()
     this.earlierMisses = this.#started.registry?.misses() ?? 0
     this.stateKept()
     if (runner !== undefined) this.#isInTest = false
-    if (runner !== undefined && before === 'test') this.#enterTest()
+    if (runner !== undefined && before === 'test') this.#enterTest(true)
     if (this.#runner === undefined && phase !== 'suite') this.tests++
   }
 
-  #enterTest(): void {
+  #enterTest(wasReset: boolean): void {
+    this.wasReset = wasReset
     this.#isInTest = true
     this.tests++
     this.testStartedAt = this.#journal.now()

@@ -62,6 +62,8 @@ export interface CircusNode {
 }
 
 interface CircusState {
+  /** Includes the errors of afterAll hooks. */
+  readonly unhandledErrors?: readonly unknown[]
   readonly currentlyRunningTest?: CircusTest
   readonly currentDescribeBlock?: CircusNode
 }

@@ -1,4 +1,5 @@
 // Adds what the broker saw, and the trace, to the message of a failed test.
+import { GUESS } from '../explain/guesses.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import type { FailedTest } from '../runners/failed-tests.ts'
@@ -27,7 +28,7 @@ export function afterTest(
     try {
       if (hasTimedOut) parts.push((await waits.report()) ?? reports.runnerTimeout(lastEndAt))
       else if (test !== undefined && now() !== undefined && !waits.explains(test.message))
-        parts.push(reports.facts(lastEndAt))
+        parts.push(withoutQuotedGuess(reports.facts(lastEndAt), test.message))
     } catch (error) {
       parts.push(`Samsa could not create its report: ${String(error)}`)
     }
@@ -41,4 +42,13 @@ export function afterTest(
     if (hasTimedOut || trace !== undefined) test.append(text)
     else test.annotate(text)
   }
+}
+
+/** A test may put `diagnostics()` into its own failure message. */
+function withoutQuotedGuess(report: string, message: string): string {
+  const isQuoted = (line: string): boolean => line.startsWith(GUESS) && message.includes(line)
+  return report
+    .split('\n')
+    .filter((line) => !isQuoted(line))
+    .join('\n')
 }

@@ -16,8 +16,9 @@ const POLL_MS = 10
 const MAX_NAMED_CONSUMERS = 5
 
 const NOT_STARTED =
-  'Call useKafka() or kafkaInHooks() at the top of a file or describe block, above the hooks ' +
-  'that use the fixture and not inside one. Use the fixture only inside tests and hooks.'
+  'It starts before the first test, so use it only inside tests and hooks, and not while a file ' +
+  'is being imported. If this is a hook, call useKafka() or kafkaInHooks() above it, at the top ' +
+  'of the file or describe block.'
 const STOPPED =
   'It stopped with the block or hook that called useKafka() or kafkaInHooks(). Move that call to ' +
   'the top of a file or describe block that contains all uses of the fixture.'
@@ -35,6 +36,8 @@ export class BlockStop {
   readonly #kafka: TestKafka
   readonly #options: BlockStopOptions
   #isDeferred = false
+  /** Whether a hook of the block, or of a block inside it, has failed. A runner may replace it. */
+  hasFailedHook = (): boolean => false
 
   constructor(kafka: TestKafka, options: BlockStopOptions) {
     this.#kafka = kafka
@@ -65,8 +68,15 @@ export class BlockStop {
   async #stop(reason: string): Promise<void> {
     const { cluster } = fixtureOf(this.#kafka)
     if (!this.#options.isExitForced) await this.#warnOfRunningConsumers()
+    if (cluster.started !== undefined && this.hasFailedHook()) this.#explainFailedHook()
     if (cluster.started !== undefined) cluster.whyNotRunning = reason
     await this.#kafka.stop()
+  }
+
+  #explainFailedHook(): void {
+    const fixture = fixtureOf(this.#kafka)
+    const guess = fixture.reports.failedTeardown()
+    if (guess !== '') fixture.warnOnce(`A hook has failed. ${guess}`)
   }
 
   /** kafkajs restarts a consumer for ever once its broker has gone. */

@@ -11,7 +11,7 @@ import type { SeededKafkaOptions } from '../arguments/start-options.ts'
 import { failedWith } from '../runners/failed-tests.ts'
 import { afterTest } from './after-test.ts'
 import { BlockStop } from './block-stop.ts'
-import { type MochaHook, stopLateInMocha } from './late-stops.ts'
+import { type MochaSuite, stopLateInMocha } from './late-stops.ts'
 
 /** A reset may restart brokers and wait for the application, which outlasts default timeouts. */
 export const HOOK_TIMEOUT_MS = 60_000
@@ -110,7 +110,7 @@ export function connectHooks(hooks: Hooks, options: UseKafkaOptions, runner: Run
       // Hooks has no afterEach, but Mocha passes the suite in `this`.
       const suite = context?.test?.parent
       suite?.afterEach?.(withMochaTimeout(finishTest))
-      stopLateInMocha(stop, suite?.getHooks?.('afterAll') ?? [], lastHook)
+      stopLateInMocha(stop, suite ?? {}, lastHook)
       return kafka.start()
     }),
   )
@@ -141,11 +141,6 @@ interface MochaContext {
   readonly currentTest?: MochaTest
   readonly test?: { readonly parent?: MochaSuite }
   timeout?(ms?: number): number
-}
-
-interface MochaSuite {
-  afterEach?(run: () => Promise<void>): void
-  getHooks?(type: 'afterAll'): readonly MochaHook[] | undefined
 }
 
 interface MochaTest {

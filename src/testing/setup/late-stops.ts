@@ -30,6 +30,8 @@ const NODE_FILE_ENDED =
 interface NodeBlock {
   /** Null for a file. */
   readonly parent?: unknown
+  readonly subtests?: readonly NodeBlock[]
+  readonly error?: { readonly failureType?: string } | null
   runHook?: (type: string, ...rest: unknown[]) => Promise<void>
 }
 
@@ -46,23 +48,38 @@ export function stopLateInNode(stop: BlockStop, hook: NodeHook): void {
   block.runHook = (type, ...rest) => {
     if (type !== 'after') return runHook(type, ...rest)
     stop.defer()
-    return runHook(type, ...rest).finally(() => stop.afterAllHooks(reason))
+    stop.hasFailedHook = () => hasFailedNodeHook(block)
+    const noteFailure = (error: unknown): never => {
+      stop.hasFailedHook = () => true
+      throw error
+    }
+    return runHook(type, ...rest)
+      .catch(noteFailure)
+      .finally(() => stop.afterAllHooks(reason))
   }
+}
+
+function hasFailedNodeHook({ error, subtests = [] }: NodeBlock): boolean {
+  return error?.failureType === 'hookFailed' || subtests.some(hasFailedNodeHook)
+}
+
+export interface MochaSuite {
+  readonly suites?: readonly MochaSuite[]
+  afterEach?(run: () => Promise<void>): void
+  getHooks?(type: 'afterAll'): readonly MochaHook[] | undefined
 }
 
 export interface MochaHook {
   readonly fn?: unknown
   /** Whether the hook has called `this.skip()`, which Mocha treats as a failure. */
   readonly pending?: boolean
+  readonly state?: string
   run(done: (error?: unknown) => void): void
 }
 
 /** Mocha skips the remaining hooks after a failure. `ownHook` is the fixture's afterAll hook. */
-export function stopLateInMocha(
-  stop: BlockStop,
-  hooks: readonly MochaHook[],
-  ownHook: unknown,
-): void {
+export function stopLateInMocha(stop: BlockStop, suite: MochaSuite, ownHook: unknown): void {
+  const hooks = suite.getHooks?.('afterAll') ?? []
   if (!hooks.some(({ fn }) => fn === ownHook)) return
   if (hooks.some((hook) => typeof hook.run !== 'function')) return
   const last = hooks.at(-1)
@@ -71,6 +88,7 @@ export function stopLateInMocha(
     hook.run = (done) =>
       run((error) => {
         if (!error && !hook.pending && hook !== last) return done()
+        stop.hasFailedHook = () => Boolean(error) || hasFailedMochaHook(suite)
         void stop.afterAllHooks().then(
           () => done(error),
           (failure: unknown) => done(error ?? failure),
@@ -78,6 +96,11 @@ export function stopLateInMocha(
       })
   }
   stop.defer()
+}
+
+function hasFailedMochaHook(suite: MochaSuite): boolean {
+  const hasFailed = suite.getHooks?.('afterAll')?.some(({ state }) => state === 'failed')
+  return hasFailed === true || (suite.suites ?? []).some(hasFailedMochaHook)
 }
 
 export interface VitestHooks {

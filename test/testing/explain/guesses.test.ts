@@ -65,7 +65,7 @@ test('blames the output of a warm-up only if the test has no input', async () =>
 test('names a topic of the set-up that is missing or has lost its settings', async () => {
   const { kafka, run, createTopic, connected, send } = await suite()
   await createTopic('orders', 1, { 'retention.ms': '9000000' })
-  const missing = only(/deleted topic orders, which the set-up had created\. To keep it/)
+  const missing = only(/deleted topic orders, which the set-up had created\. .*o keep it/)
   expect(await run(async () => (await connected('admin')).listTopics())).toEqual(missing)
   expect(await run(() => kafka.records('orders').catch(() => {}))).toEqual(missing)
   expect(await run(() => send('orders'))).toEqual(only(/automatically, without its retention\.ms/))
@@ -93,16 +93,34 @@ test("names the set-up's schemas if the registry has not found something", async
 })
 
 test('names what the previous test has left for this one', async () => {
-  const { kafka, run, createTopic, connected } = await suite(TOPICS)
+  const { kafka, run, createTopic, connected, send } = await suite(TOPICS)
   const read = () => kafka.records('orders')
   await run(() => kafka.produce('orders', 'a'))
   expect(await run(read)).toEqual(only(/deleted 1 record in orders from the previous test/))
   await run(() => kafka.produce('orders', 'a').then(read))
+  expect(await run(read)).toEqual(only(/from the previous test/))
+  // The application may have failed to write this time.
+  await run(() => send('orders').then(read))
   expect(await run(read)).toEqual([])
   await run(() => createTopic('prices', 2))
   expect(await run(async () => (await connected('admin')).listTopics())).toEqual(
     only(/deleted topic prices from the previous test/),
   )
+})
+
+test('advises reset: false to a test that uses only its own clients and an earlier topic', async () => {
+  const { kafka, run, send, connected } = await suite(TOPICS)
+  const admin = await connected('admin')
+  const resources = [
+    { type: 2, name: 'invoices', configEntries: [{ name: 'retention.ms', value: '1' }] },
+  ]
+  expect(await run(() => send('orders'))).toEqual([])
+  expect(await run(() => admin.alterConfigs({ resources }))).toEqual([])
+  expect(await run(() => send('orders'))).toEqual(
+    only(/earlier tests left in orders\. .* pass \{ reset: false \} to useKafka\(\)\.$/),
+  )
+  expect(await run(() => admin.describeConfigs({ resources }))).toEqual(only(/left in invoices/))
+  expect(await run(() => send('orders').then(() => kafka.records('orders')))).toEqual([])
 })
 
 test('names the records of earlier tests if no reset runs, but not those of the set-up', async () => {
@@ -114,7 +132,7 @@ test('names the records of earlier tests if no reset runs, but not those of the 
     only(/saw 1 record in orders from earlier tests, because only the kafka fixture resets/),
   )
   expect(await run(() => kafka.records('invoices'), { reset: false })).toEqual([])
-  expect(await run(writeAndRead)).toEqual([])
+  expect(await run(writeAndRead)).toEqual(only(/1 record in orders that the set-up had written/))
 })
 
 test("names an earlier test's consumer in the group of this test's consumer", async () => {

@@ -38,8 +38,8 @@ test('is silent about a rule that has fired, was removed, or belongs to a test',
 })
 
 test.each([
-  [1, 3, {}, /orders with 3 partitions, but a test used it with 1 partition:/],
-  [3, 3, {}, /orders with 3 partitions, but a test used it with 1 partition:/],
+  [1, 3, {}, /orders .* with 3 partitions, but a test used it with 1 partition:/],
+  [3, 3, {}, /orders .* with 3 partitions, but a test used it with 1 partition:/],
   [1, 1, { 'cleanup.policy': 'compact' }, /cleanup.policy=compact, but .* cleanup.policy=delete:/],
 ])(
   'warns once of a topic that returns changed: %i, %i, %o',
@@ -73,6 +73,24 @@ test('warns if the reset of a wider pytest fixture deletes the topic', async () 
   expect(warnings).toEqual([expect.stringContaining('declare_current_topics()')])
 })
 
+test('warns of a set-up that tests without a reset have followed', async () => {
+  const { kafka, fixture, run, warnings } = await suite({}, 'pytest')
+  for (const topic of ['first', 'second']) {
+    await kafka.createTopic(topic, 3)
+    if (topic === 'first') kafka.faults.add(UNUSED_RULE)
+    await run(() => kafka.createTopic(`after-${topic}`, 3), { reset: false })
+    fixture.leaveTest()
+  }
+  await run(async () => {
+    for (const topic of ['first', 'second', 'after-first']) await kafka.produce(topic, 'a')
+  })
+  expect(warnings.map((text) => text.split(' ', 2).join(' '))).toEqual([
+    'The fault',
+    'Topic first',
+    'Topic second',
+  ])
+})
+
 test('forgets the set-up of a suite, but not what preceded all fixtures', async () => {
   const { kafka, fixture, createTopic, warnings } = await suite()
   const inOwnSuite = async (topic: string) => {
@@ -87,7 +105,7 @@ test('forgets the set-up of a suite, but not what preceded all fixtures', async 
   await fixture.endTest()
   await inOwnSuite('of-module')
   await inOwnSuite('of-run')
-  expect(warnings).toEqual([expect.stringContaining('topic of-run')])
+  expect(warnings).toEqual([expect.stringContaining('Topic of-run')])
 })
 
 test.each([
@@ -147,6 +165,7 @@ test.each(RUNNERS)('nothing that only the tests of %s do causes a warning', asyn
     () => kafka.faults.add(UNUSED_RULE),
     () => kafka.hazards.add('redeliver', { group: 'none' }),
     () => kafka.reset(),
+    () => kafka.stop().then(() => kafka.start()),
   ]
   for (let tests = 0; tests < 12; tests++) {
     const resets = pick([true, true, false])

@@ -68,6 +68,25 @@ test('does not blame a missing await if node:test ends a file during a reset', (
   expect(output).not.toContain('Is an `await` missing?')
 })
 
+test.each([
+  ['fails', '', true],
+  ['ignores the error', '.catch(() => {})', false],
+])('explains a hook that deletes a topic after a reset, if it %s', (_, handler, isExplained) => {
+  const { output } = runInNode(`import { Kafka, logLevel } from 'kafkajs'
+    const kafka = useKafka()
+    describe('inner', () => {
+      let admin
+      before(async () => {
+        admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
+        await admin.createTopics({ topics: [{ topic: 'orders' }] })
+      })
+      after(() => admin.deleteTopics({ topics: ['orders'] })${handler}.finally(admin.disconnect))
+      it('runs', () => {})
+    })`)
+  expect(output).toContain('runs')
+  expect(output.includes('tried to delete orders, which a reset had deleted')).toBe(isExplained)
+})
+
 describe('Vitest', () => {
   const seen: string[] = []
   const read = (hook: string) => kafka.records('orders').then(() => void seen.push(hook))
@@ -90,9 +109,7 @@ test("stops in the fixture's own hook in an unknown runner, and explains calls o
   const hooks: (() => Promise<void>)[] = []
   const add = (run: () => Promise<void>): void => void hooks.push(run)
   const kafka = kafkaInHooks({ first: add, each: add, last: add })
-  expect(() => kafka.bootstrapServers).toThrow(
-    'above the hooks that use the fixture and not inside',
-  )
+  expect(() => kafka.bootstrapServers).toThrow('call useKafka() or kafkaInHooks() above it')
   for (const hook of hooks) await hook()
   expect(() => kafka.bootstrapServers).toThrow('move that hook above the call')
 })

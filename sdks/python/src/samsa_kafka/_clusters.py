@@ -63,10 +63,13 @@ class Cluster:
         with contextlib.suppress(SamsaError):
             self.counters = deque((read for read in list(self.counters) if read()), MAX_COUNTERS)
 
-    def start_test(self) -> None:
-        """Notes a test that no reset precedes. Only the report of its failure depends on that."""
-        with contextlib.suppress(SamsaError):
-            self.call("POST", "/start-test", {"runner": "pytest"})
+    def note_running_test(self, is_running: bool) -> None:
+        """Notes a test that no reset precedes. That must not fail it, even if it blocks sockets."""
+        with contextlib.suppress(Exception):
+            if is_running:
+                self.call("POST", "/running-test", {"runner": "pytest"})
+            else:
+                self.call("DELETE", "/running-test")
 
     def end_test(self) -> None:
         """Ends faults, hazards and outages. If that fails, the next reset reports the cause."""

@@ -3,9 +3,10 @@
 import os
 import sys
 from collections.abc import Iterable, Mapping, Sequence
+from difflib import get_close_matches
 from pathlib import Path
 from types import TracebackType
-from typing import Literal
+from typing import TYPE_CHECKING, Literal
 
 from ._client_settings import ClientSettings
 from ._clock import Clock
@@ -399,6 +400,16 @@ class Kafka:
 
     def __repr__(self) -> str:
         return f"<Kafka {self.bootstrap_servers}>"
+
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name):
+            """Suggests a name, as for Testcontainers' get_bootstrap_server. pytest would not."""
+            public = [one for one in dir(self) if not one.startswith("_")]
+            near = "".join(
+                f" Did you mean {one}?" for one in get_close_matches(name, public, 1, 0.8)
+            )
+            raise AttributeError(f"'Kafka' object has no attribute {name!r}.{near}")
 
     def _wait_for_group(self, group: str, until: str, timeout: Timeout) -> None:
         wait_ms = timeout_to_ms(timeout)

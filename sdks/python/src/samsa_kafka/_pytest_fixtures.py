@@ -3,6 +3,7 @@
 import sys
 import warnings
 from collections.abc import Generator, Iterator, Mapping
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -13,6 +14,7 @@ from ._control import BLOCKED_LOOP
 from ._errors import SamsaError, WaitTimeout
 from ._kafka import Kafka
 from ._options import Options, parse_options
+from .pytest_plugin import item_being_called
 
 if sys.version_info >= (3, 11):
     import tomllib
@@ -64,6 +66,10 @@ class Fixtures:
             self._finished.add(lease.cluster)
             if not self._has_earlier_fixture:
                 request.node.addfinalizer(self._end_test)
+        elif (item := item_being_called()) is not None:
+            # The test's body has asked for this fixture, so what follows is no set-up.
+            lease.cluster.note_running_test(True)
+            item.addfinalizer(partial(lease.cluster.note_running_test, False))
         try:
             yield Kafka(lease)
         finally:
@@ -94,9 +100,11 @@ class Fixtures:
     def _start_without_reset(self, item: pytest.Item) -> None:
         if "kafka" in self._used or "kafka" in getattr(item, "fixturenames", ()):
             return
-        for cluster in {lease.cluster for lease in self._used.values()} - self._started:
+        # A test can reach a broker without naming its fixture.
+        for cluster in {lease.cluster for lease in self._open.values()} - self._started:
             self._started.add(cluster)
-            cluster.start_test()
+            cluster.note_running_test(True)
+            item.addfinalizer(partial(cluster.note_running_test, False))
 
     def _end_test(self) -> None:
         if "kafka" in self._used:

@@ -53,6 +53,20 @@ def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, Any,
         shared_loops[loop] = threading.current_thread()
 
 
+_called_items: list[pytest.Item] = []
+
+
+@pytest.hookimpl(hookwrapper=True)
+def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
+    _called_items.append(item)
+    yield
+    _called_items.remove(item)
+
+
+def item_being_called() -> pytest.Item | None:
+    return _called_items[-1] if _called_items else None
+
+
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_makereport(
     item: pytest.Item, call: pytest.CallInfo[None]

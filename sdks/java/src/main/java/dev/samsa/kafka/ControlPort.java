@@ -81,7 +81,12 @@ final class ControlPort {
 
   /** Notes a test that no reset precedes. Only the report of its failure depends on that. */
   void startTest(String runner) {
-    cleanUp(() -> post("/start-test", Map.of("runner", runner)));
+    cleanUp(() -> post("/running-test", Map.of("runner", runner)));
+  }
+
+  /** Notes the end of such a test, and leaves its faults active. */
+  void leaveTest() {
+    cleanUp(() -> delete("/running-test"));
   }
 
   /** Ends faults, hazards and outages. */

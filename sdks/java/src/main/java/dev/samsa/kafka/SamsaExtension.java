@@ -174,6 +174,8 @@ final class SamsaExtension
         use.fixture().ran(() -> context.getExecutionException().isEmpty()
             && !AnnotationSupport.isAnnotated(context.getTestMethod(), TestFactory.class));
         use.fixture().kafka().control().endTest();
+      } else if (use != null && !use.fixture().kafka().isClosed()) {
+        use.fixture().kafka().control().leaveTest();
       }
     } finally {
       Use locked = context.getStore(NAMESPACE).remove(Key.LOCKED, Use.class);

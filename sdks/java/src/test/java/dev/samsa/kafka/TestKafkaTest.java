@@ -409,6 +409,7 @@ class TestKafkaTest {
   void reportsTheRecordsOfEarlierTestsIfNoResetRuns() {
     kafka.control().startTest("junit");
     kafka.produce("orders", "earlier");
+    kafka.control().leaveTest();
     kafka.control().startTest("junit");
     assertEquals(1, kafka.records("orders").size());
     Checks.assertContains("1 record in orders from earlier tests", kafka.diagnostics());
