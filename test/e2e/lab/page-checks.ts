@@ -161,7 +161,7 @@ const CHECKS: Record<string, Check> = {
   async 'the labels of offsets are whole and do not overlap'(page, visit) {
     // A narrow row folds its oldest records at once, with the committed offset of the first group.
     await page.setViewportSize({ width: 390, height: 900 })
-    await visit('lesson=14&step=6')
+    await visit('lesson=14&step=5')
     await page.locator('.cell.older .sign.committed').first().waitFor()
     await page.locator('.caption progress').waitFor({ state: 'detached' })
     await page.keyboard.press('Space')
