@@ -433,7 +433,10 @@ export const JOBS: readonly Job[] = [
   },
   {
     spelling: `${action(TOPICS, 'trim|trim-prefix|purge|truncate')}|delete records`,
-    note: "To delete the oldest records, use 'samsa kafka delete-records'.",
+    note:
+      "To delete the records before an offset, use 'samsa kafka delete-records' with " +
+      '--bootstrap-server HOST:PORT and --offset-json-file FILE. The file contains, for example, ' +
+      '{"partitions":[{"topic":"orders","partition":0,"offset":1}]}.',
   },
   {
     spelling: '-t|--topic',
@@ -590,7 +593,13 @@ export const JOBS: readonly Job[] = [
   { spelling: 'ui|web|dashboard', command: 'console' },
 
   {
-    spelling: 'compose (?:up|down|ps|logs|start|stop|restart|exec)',
+    spelling: 'compose (?:down|stop)',
+    note:
+      "'samsa compose' only writes an override file, so stop its containers with 'docker " +
+      `compose down'. To stop a broker without Docker, run 'samsa stop'. ${DELETE_DATA}`,
+  },
+  {
+    spelling: 'compose (?:up|ps|logs|start|restart|exec)',
     note:
       "'samsa compose' only writes an override file. Run it without an action, and then use " +
       "'docker compose'. For a broker without Docker, run 'samsa start --detach'.",

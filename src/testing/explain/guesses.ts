@@ -26,6 +26,7 @@ export function likeliestGuess(source: GuessSource): string {
   const removed = new Removed(started, history)
   const guess =
     removed.beforeTeardown() ??
+    stoppedConsumer(source) ??
     removed.fromSetUp() ??
     leftOverConsumer(source) ??
     lateOutput(survey, history.unfinished) ??
@@ -42,6 +43,25 @@ export function teardownGuess(started: StartedCluster, history: TestHistory): st
 
 function marked(guess: string | undefined): string {
   return guess === undefined ? '' : printable(GUESS + guess)
+}
+
+/** Finds a consumer whose last fetch has failed because the reset has emptied its partition. */
+function stoppedConsumer({ started, history, survey }: GuessSource): string | undefined {
+  const { clients, requests } = started.instruments.traffic
+  const fetches = requests.all('Fetch')
+  // A client may close the connection of the failed fetch, but stay in its group.
+  const peers = [...clients.consumers(), ...clients.members().map((member) => member.peer)]
+  const peer = peers.find(({ clientId, openedAt }) => {
+    const own = fetches.filter((one) => one.clientId === clientId)
+    const isStuck = own.length > 0 && own.every(({ error }) => error === 'OFFSET_OUT_OF_RANGE')
+    return isStuck && openedAt < survey.journal.since
+  })
+  if (peer === undefined) return undefined
+  const { afterReset, skipResets } = history.terms
+  return (
+    `client ${peer.name} got OFFSET_OUT_OF_RANGE because the reset had emptied its topic, and has ` +
+    `fetched nothing since. Start its consumer in ${afterReset}, or ${skipResets}.`
+  )
 }
 
 /** Finds a consumer of an earlier test in a group that this test's consumer has joined. */

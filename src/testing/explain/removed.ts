@@ -94,8 +94,8 @@ export class Removed {
     const gone = failed.filter((name) => changedTopics.has(name) || topics.has(name))
     if (gone.length === 0) return undefined
     return (
-      `a client tried to delete ${names(gone)}, which a reset had deleted already. Remove that ` +
-      `clean-up, because each test starts with a reset, or ${terms.skipResets}.`
+      `a client tried to delete ${names(gone)}, which a reset had deleted already. If that only ` +
+      `cleans up, remove it. Otherwise ${terms.skipResets}.`
     )
   }
 

@@ -44,7 +44,10 @@ const TERMS: Readonly<Record<Runner, RunnerTerms>> = {
   jest: inNodeJs('useKafka()', 'beforeAll'),
   vitest: inNodeJs('useKafka()', 'beforeAll'),
   'node:test': inNodeJs('useKafka()', 'the before hook'),
-  mocha: inNodeJs('kafkaInHooks()', 'the hook that runs once'),
+  mocha: {
+    ...inNodeJs('kafkaInHooks()', 'the hook that runs once'),
+    skipResets: 'pass { reset: false } as the second argument of kafkaInHooks()',
+  },
   pytest: {
     afterReset: 'a function-scoped fixture that has the parameter kafka',
     keepRecords: SAVE_IN_PYTEST,

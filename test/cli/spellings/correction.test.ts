@@ -75,6 +75,8 @@ test.each([
   ['topic consume a -f %o%e', 'the placeholders'],
   ['-C -t a -f %s -J', 'pass --format'],
   ['reset offset g --topic a --partition 0 --oldest', 'For a preview, pass --dry-run'],
+  ['compose down -v', "'samsa stop'"],
+  ['delete records a --offset 0=1', '--offset-json-file'],
   ['consume -b orders', '--from-beginning'],
   ['-P -t a -k ann -K :', 'Instead of -K, pass --key-separator'],
   ['run -e A=b -- npm test', 'Instead of -e, pass --env'],

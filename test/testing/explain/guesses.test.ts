@@ -172,6 +172,32 @@ test.each([
   expect(guesses).toEqual(isAwaited ? [] : only(/invoices-0@0 may belong to the previous test/))
 })
 
+test('names a consumer that has not recovered from the reset, but not one that has', async () => {
+  const { kafka, run, consume } = await suite(TOPICS)
+  const handled = await consume('billing')
+  const order = async (value: string) => {
+    await kafka.produce('orders', value)
+    await stepUntil(() => handled.includes(value))
+    await kafka.waitForNoLag('billing', PATIENT)
+  }
+  await run(() => order('first'))
+  expect(await run(() => order('second'))).toEqual([])
+  const guesses = await run(async () => {
+    // Without a response to this request, the consumer cannot find its new position.
+    const fault = kafka.faults.add({ api: 'OffsetCommit', then: 'hang' })
+    await stepUntil(() => fault.fired > 0)
+  })
+  expect(guesses).toEqual(only(/client kafkajs got OFFSET_OUT_OF_RANGE .* reset: false/))
+})
+
+test('records() of a missing topic names the topics option', async () => {
+  const { kafka } = await suite()
+  await expect(kafka.records('dead')).rejects.toMatchObject({
+    code: 'UNKNOWN_TOPIC_OR_PARTITION',
+    message: expect.stringContaining('add it to the topics option'),
+  })
+})
+
 test('has no guess beside a proven cause', async () => {
   const { kafka, run, connected } = await suite(TOPICS)
   await kafka.produce('invoices', 'of the set-up')
