@@ -24,6 +24,7 @@ export function onSubmit(form, act) {
 export function startTrail(previous) {
   const list = previous.cloneNode()
   list.ariaBusy = 'true'
+  list.dataset.waiting = 'Waiting for the response'
   previous.replaceWith(list)
 
   function add(className, ...content) {

@@ -3,7 +3,8 @@ topics:
   page-views: 3
   searches: 3
   comments: 3
-  activity-unreadable: 1
+  # A dead letter adds headers to its record, and must fit even if that was as large as possible.
+  activity-unreadable: { partitions: 1, config: { max.message.bytes: 2097152 } }
   activity-counts:
     partitions: 1
     config:

@@ -4,6 +4,7 @@ import { parseArgs } from 'node:util'
 import { Partitioners } from 'kafkajs'
 import { KafkaStreams } from 'samsa/streams'
 import { createClient } from '../../lib/client.ts'
+import { deadLettersTo } from '../../lib/dead-letters.ts'
 import { handleExit, startBroker, warn } from '../../lib/launcher.ts'
 import { servePage } from '../../lib/web.ts'
 import type { Track } from './events.ts'
@@ -22,7 +23,7 @@ const streams = new KafkaStreams(buildTopology(), {
   bootstrapServers,
   // Counting is not idempotent. With transactions, a crash cannot count an event twice.
   processingGuarantee: 'exactly_once_v2',
-  unreadableRecords: { deadLetterTopic: 'activity-unreadable' },
+  ...deadLettersTo('activity-unreadable'),
   warn,
 })
 const kafka = createClient(bootstrapServers, { clientId: 'site' })

@@ -7,6 +7,7 @@ import {
   TimeWindows,
   type Topology,
 } from 'samsa/streams'
+import { notInFuture, required } from '../../lib/dead-letters.ts'
 import { EVENT_SERDES, type Events, type Topic } from './events.ts'
 
 export const WINDOW_MS = 1000
@@ -15,12 +16,22 @@ export const SESSION_GAP_MS = 10_000
 /** A window still accepts events that arrive this late. */
 const GRACE_MS = 30_000
 const MAX_COMMENTS = 10
+const MAX_VISITOR_BYTES = 100
 
 export function buildTopology(): Topology {
   const builder = new StreamsBuilder()
   const key = Serdes.string
   const stream = <T extends Topic>(topic: T): KStream<string, Events[T]> =>
-    builder.stream(topic, { key, value: EVENT_SERDES[topic] }).filter((_, event) => event !== null)
+    builder
+      .stream<Uint8Array, Events[T]>(topic, {
+        key: Serdes.bytes,
+        value: EVENT_SERDES[topic],
+        timestamp: notInFuture,
+      })
+      .map((visitor, event) => [visitorOf(visitor), required(event)], {
+        key,
+        value: EVENT_SERDES[topic],
+      })
 
   const comments = stream('comments')
   const activities = stream('page-views')
@@ -42,7 +53,7 @@ export function buildTopology(): Topology {
 
   // 3. The visits. A session window grows until its visitor has been idle for the gap.
   activities
-    .groupByKey()
+    .groupByKey({ name: 'by-visitor' })
     .windowedBy(SessionWindows.ofInactivityGapAndGrace(SESSION_GAP_MS, GRACE_MS))
     .count({ as: 'visits' })
 
@@ -58,4 +69,9 @@ export function buildTopology(): Topology {
     .to('latest-comments')
 
   return builder.build()
+}
+
+/** Another producer may send any key, or none. All events without one count as one visitor. */
+function visitorOf(key: Uint8Array | null): string {
+  return new TextDecoder().decode(key?.subarray(0, MAX_VISITOR_BYTES))
 }

@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import { EventEmitter } from 'node:events'
 import { Partitioners } from 'kafkajs'
 import { createClient } from '../../lib/client.ts'
-import { parseReading, type Quarter, type Reading } from './messages.ts'
+import { meterOf, parseQuarter, parseReading, type Quarter, type Reading } from './messages.ts'
 
 const MAX_METERS = 500
 const MAX_READINGS = 120
@@ -26,6 +26,7 @@ export class Dashboard extends EventEmitter<Events> {
   readonly meters = new Map<string, MeterView>()
   readonly #producer
   readonly #consumer
+  #hasWarned = false
 
   constructor(bootstrapServers: string) {
     super()
@@ -46,11 +47,12 @@ export class Dashboard extends EventEmitter<Events> {
       eachMessage: async ({ topic, message }) => {
         const [key, value] = [String(message.key), String(message.value)]
         try {
-          if (topic === 'sma-kafka') this.#addReading(key, parseReading(JSON.parse(value)))
-          if (topic === 'sma-quarters') this.#addQuarter(key, JSON.parse(value) as Quarter)
+          if (topic === 'sma-kafka') this.#addReading(message.key, JSON.parse(value))
+          if (topic === 'sma-quarters') this.#addQuarter(key, parseQuarter(JSON.parse(value)))
         } catch (error) {
           // Throwing would retry the record forever, and block the records after it.
-          this.emit('warning', `Skipped a record of ${topic}. ${String(error)}`)
+          // The stream processor already warns of an invalid reading.
+          if (topic === 'sma-quarters' || error instanceof RangeError) this.#warnOnce(topic, error)
         }
         this.emit('record', topic, key, value)
       },
@@ -66,8 +68,14 @@ export class Dashboard extends EventEmitter<Events> {
     await Promise.all([this.#producer.disconnect(), this.#consumer.disconnect()])
   }
 
-  #addReading(name: string, reading: Reading): void {
-    const meter = this.#meter(name)
+  #warnOnce(topic: string, error: unknown): void {
+    if (!this.#hasWarned) this.emit('warning', `Skipped a record of ${topic}. ${String(error)}`)
+    this.#hasWarned = true
+  }
+
+  #addReading(key: Buffer | null, message: unknown): void {
+    const reading = parseReading(message)
+    const meter = this.#meter(meterOf(key, reading))
     const others = meter.readings.filter(({ time }) => time !== reading.time)
     meter.readings = [...others, reading].sort((a, b) => a.time - b.time).slice(-MAX_READINGS)
   }
@@ -82,7 +90,7 @@ export class Dashboard extends EventEmitter<Events> {
   #meter(name: string): MeterView {
     const known = this.meters.get(name)
     if (known) return known
-    if (this.meters.size >= MAX_METERS) throw new Error(`More than ${MAX_METERS} meters`)
+    if (this.meters.size >= MAX_METERS) throw new RangeError(`More than ${MAX_METERS} meters`)
     const meter = { name, readings: [], quarters: [] }
     this.meters.set(name, meter)
     return meter

@@ -5,6 +5,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { KafkaStreams } from 'samsa/streams'
+import { deadLettersTo } from '../../lib/dead-letters.ts'
 import { handleExit, warn } from '../../lib/launcher.ts'
 import { servePage } from '../../lib/web.ts'
 import { connectMqtt, startWithBridge, startWithMqttPort } from './brokers.ts'
@@ -43,7 +44,7 @@ const streams = new KafkaStreams(buildTopology(), {
   applicationId: 'quarters',
   bootstrapServers,
   processingGuarantee: 'exactly_once_v2',
-  unreadableRecords: { deadLetterTopic: 'sma-unreadable' },
+  ...deadLettersTo('sma-unreadable'),
   warn,
 })
 const dashboard = new Dashboard(bootstrapServers)

@@ -6,7 +6,8 @@ import {
   StreamsBuilder,
   type Topology,
 } from 'samsa/streams'
-import { parseReading, type Quarter, QUARTER_S, type Reading } from './messages.ts'
+import { required } from '../../lib/dead-letters.ts'
+import { meterOf, parseReading, type Quarter, QUARTER_S, type Reading } from './messages.ts'
 
 const RETENTION_S = 7 * 24 * 3600
 
@@ -19,8 +20,10 @@ const ends = keyValueStoreBuilder('ends', {
 export function buildTopology(): Topology {
   const builder = new StreamsBuilder()
   const readings = builder
-    .stream('sma-kafka', { key: Serdes.string, value: Serdes.json(parseReading) })
-    .filter((meter, reading) => meter !== null && reading !== null)
+    .stream('sma-kafka', { key: Serdes.bytes, value: Serdes.json(parseReading) })
+    // One task must see all readings of a meter, whatever key and partition their sender chose.
+    .selectKey((key, reading) => meterOf(key, required(reading)))
+    .repartition({ name: 'by-meter', key: Serdes.string, value: Serdes.json<Reading>() })
 
   readings
     .process(toQuarters, { key: Serdes.string, value: Serdes.json<Quarter>(), stores: [ends] })

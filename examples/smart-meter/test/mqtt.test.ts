@@ -36,10 +36,12 @@ test('the switch turns on the water heater', { timeout: TIMEOUT_MS }, async (t) 
 test('a truncated message goes to the dead letter topic', { timeout: TIMEOUT_MS }, async (t) => {
   const client = await connectAsync(kafka.mqttUrl)
   t.after(() => client.endAsync())
+  const warnings = t.mock.method(process, 'emitWarning', () => undefined)
   // With QoS 1, this resolves when Kafka has stored the message.
   await client.publishAsync('sma', '{"torn', { qos: 1 })
 
   const [deadLetter] = await kafka.records('mqtt-dead-letters')
   assert.equal(deadLetter?.value, '{"torn')
   assert.deepEqual(await kafka.records('sma-kafka'), [])
+  assert.match(String(warnings.mock.calls[0]?.arguments[0]), /payload is not JSON/)
 })

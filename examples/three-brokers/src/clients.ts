@@ -6,6 +6,8 @@ const ACKS_ALL = -1
 const BATCH_SIZE = 100
 const PAUSE_MS = 5
 const READ_TIMEOUT_MS = 120_000
+/** Any client can write to the topic, so this header marks the records of the experiment. */
+const HEADER = 'experiment'
 
 /** Writes the numbers 0, 1, 2 and so on as records, until `signal` is aborted. */
 export async function produceUntil(
@@ -24,7 +26,10 @@ export async function produceUntil(
   try {
     for (let first = 0; !signal.aborted; first += BATCH_SIZE) {
       const numbers = Array.from({ length: BATCH_SIZE }, (_, i) => first + i)
-      const messages = numbers.map((number) => ({ value: String(number) }))
+      const messages = numbers.map((number) => ({
+        value: String(number),
+        headers: { [HEADER]: '' },
+      }))
       await producer.send({ topic, messages, acks: ACKS_ALL })
       onAcknowledged(numbers)
       await sleep(PAUSE_MS)
@@ -34,7 +39,7 @@ export async function produceUntil(
   }
 }
 
-/** Returns the numbers before `endOffset` in a topic with one partition. */
+/** Returns the experiment's numbers before `endOffset` in a topic with one partition. */
 export async function readLog(kafka: Kafka, topic: string, endOffset: number): Promise<number[]> {
   if (endOffset === 0) return []
   const consumer = kafka.consumer({ groupId: 'audit', maxWaitTimeInMs: 100 })
@@ -43,12 +48,14 @@ export async function readLog(kafka: Kafka, topic: string, endOffset: number): P
     await consumer.subscribe({ topic, fromBeginning: true })
     return await new Promise((resolve, reject) => {
       setTimeout(reject, READ_TIMEOUT_MS, new Error(`Timed out reading ${topic}.`)).unref()
-      const log: number[] = []
+      const log = new Map<string, number>()
       const running = consumer.run({
         eachBatch: async ({ batch }) => {
           // Indexing by offset keeps a redelivery from looking like a duplicate in the log.
-          for (const { offset, value } of batch.messages) log[Number(offset)] = Number(value)
-          if (log.length >= endOffset) resolve(log)
+          for (const { offset, value, headers = {} } of batch.messages) {
+            if (HEADER in headers) log.set(offset, Number(value))
+          }
+          if (Number(batch.lastOffset()) + 1 >= endOffset) resolve([...log.values()])
         },
       })
       running.catch(reject)

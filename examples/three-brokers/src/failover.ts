@@ -60,7 +60,11 @@ export async function runFailover(cluster: Cluster, onStep: (step: Step) => void
   await admin.connect()
   try {
     // With acks=all, a record is acknowledged only when it is on at least two brokers.
-    const configEntries = [{ name: 'min.insync.replicas', value: '2' }]
+    const configEntries = [
+      { name: 'min.insync.replicas', value: '2' },
+      // kafkajs could not read a record that another client has compressed with lz4, for example.
+      { name: 'compression.type', value: 'uncompressed' },
+    ]
     const topics = [{ topic: TOPIC, numPartitions: 1, replicationFactor: 3, configEntries }]
     await admin.createTopics({ topics, waitForLeaders: false })
     await waitFor('Created a topic with 3 replicas', (isr) => isr.length === 3)

@@ -18,6 +18,16 @@ test('keeps every acknowledged record when the leader stops', async () => {
   assert.equal(after?.isr.length, 2)
 })
 
+test('ignores the records of other clients', async () => {
+  const sent: Promise<void>[] = []
+  const { acknowledged, ...result } = await runFailover(kafka, ({ event }) => {
+    if (!event.startsWith('Created')) return
+    sent.push(kafka.produce('my-replicated-topic', '0', '7', 'junk', { key: 'k', value: null }))
+  })
+  await Promise.all(sent)
+  assert.deepEqual(result, { stored: acknowledged, lost: 0, duplicated: 0, reordered: 0 })
+})
+
 test('the audit notices lost, duplicated and reordered records', () => {
   const expected = { acknowledged: 5, stored: 4, lost: 2, duplicated: 1, reordered: 1 }
   assert.deepEqual(audit([0, 1, 2, 3, 4], [0, 2, 1, 1]), expected)

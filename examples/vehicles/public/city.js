@@ -59,6 +59,8 @@ export function createCity() {
       dot.style.transform = `translate(${x}px, ${y}px)`
       dot.querySelector('.speed').textContent = isParked ? 'P' : speed
     }
+    // The last element is drawn on top.
+    if (dots.has(selected) && dots.get(selected) !== svg.lastChild) svg.append(dots.get(selected))
   }
 
   /** Null stands for the city limits. */
