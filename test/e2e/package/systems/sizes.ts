@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const SAMPLE_MS = 5000
 const SAMPLES = 36
-/** The real limits allow about 1 GB, with 256 times the retention. */
-const MAX_BYTES = 2 ** 30 / 256
+/** Without limits, either example would have written more than this after two minutes. */
+const MAX_BYTES = 6 * 2 ** 20
 /** These topics keep their history, or are written once. */
 const UNLIMITED = /^(ledger|trips|alert-history|places|__cluster_metadata)-\d+$/
 

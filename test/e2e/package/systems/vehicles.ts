@@ -82,7 +82,7 @@ export const story: Story = {
     await checkOwners(tokenOf)
     if (number <= 3) await checkTopics(run, number === 3)
 
-    const command = await run.printed(/npx (samsa consume .*)/)
+    const command = await run.printed(/npx (--no-install samsa consume .*)/)
     const words = [...command.replaceAll('"', '').split(' '), '--max=1']
     assert.match(await programOutput('npx', words, { cwd: run.cwd }), /"kind":/)
     if (number < 3) await checkMqttPort(run)

@@ -45,6 +45,9 @@ export const EXAMPLE_TOURS: Readonly<Record<string, Tour>> = {
     await setLimits(page)
     await page.evaluate(`location.hash = 'Cars/car-04'`)
     await shows(page.getByRole('alert'), /device car-04 not found/)
+    const headers = { authorization: `Bearer ${await page.evaluate('sessionStorage.token')}` }
+    const change = { method: 'PATCH', headers, body: '{"speedLimit":10}' }
+    assert.equal((await fetch(new URL('/api/devices/car-04', page.url()), change)).status, 404)
   }),
 
   crypto: liveTour('crypto', async (page, run, expectStatus) => {
@@ -167,6 +170,13 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   const state = JSON.stringify(await pageState(new URL('/page', page.url()).href))
   for (const text of [await page.content(), state]) assert.ok(!text.includes(ann.slice(4)))
   await auditFully(page)
+
+  // The sender is always the owner of the key, and another website cannot use the page's API.
+  const body = JSON.stringify({ id: 'theft', from: 'admin', to: 'ann', coin: 'BTC', amount: 30 })
+  const statusWith = async (headers: Record<string, string>) =>
+    (await fetch(new URL('/api/transfers', page.url()), { method: 'POST', headers, body })).status
+  assert.equal(await statusWith({ 'x-api-key': ann }), 400)
+  assert.equal(await statusWith({ 'x-api-key': admin, origin: 'http://example.com' }), 403)
 
   await page.getByRole('button', { name: 'Forget key' }).click()
   await openWallet(page, admin)
