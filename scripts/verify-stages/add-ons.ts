@@ -113,7 +113,7 @@ export const ADD_ONS: readonly Stage[] = [
   },
   {
     name: 'example-systems',
-    covers: 'runs the large examples without their servers, and restarts their copies with data',
+    covers: 'runs the large examples without servers, and with restarts, junk and small limits',
     command: tsx('test/e2e/package/example-systems.ts'),
     short: tsx(
       'test/e2e/package/example-systems.ts reviews',

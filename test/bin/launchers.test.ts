@@ -111,7 +111,8 @@ test.each(EXAMPLES.filter(({ name }) => exists('examples', name, 'src/services')
     const launchers = filesLike(new RegExp(`^examples/${name}/(src/(main|system)|verify/main)\\.`))
     const service =
       /(?<=startService\(')[\w-]+|(?<=(SERVICES = |startServices\([^()[]*)\[[^\]]*')[\w-]+(?=')/g
-    const started = new Set(launchers.flatMap((file) => namesIn(file, service)))
+    const instances = launchers.flatMap((file) => namesIn(file, service))
+    const started = new Set(instances.map((one) => one.replace(/-\d+$/, '')))
     expect([...started].map((one) => `examples/${name}/src/services/${one}.ts`).toSorted()).toEqual(
       filesLike(new RegExp(`^examples/${name}/src/services/`)).toSorted(),
     )

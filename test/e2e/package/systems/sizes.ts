@@ -6,8 +6,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 const SAMPLE_MS = 5000
 const SAMPLES = 36
-/** Without limits, either example would have written more than this after two minutes. */
-const MAX_BYTES = 6 * 2 ** 20
+/** For one minute. Without limits, either example grows by more than 3 MB. */
+const MAX_GROWTH_BYTES = 750_000
 /** These topics keep their history, or are written once. */
 const UNLIMITED = /^(ledger|trips|alert-history|places|__cluster_metadata)-\d+$/
 
@@ -42,7 +42,7 @@ export async function measureLevel(copy: string): Promise<number> {
   }
   // The size rises and falls with each cleanup, and a busy machine delays those.
   const [middle, last] = [sizes.slice(12, 24), sizes.slice(24)].map((part) => Math.min(...part))
-  assert.ok(last! < MAX_BYTES && last! < 1.25 * middle!, `The topics grow: ${sizes.join(' ')}`)
+  assert.ok(last! - middle! < MAX_GROWTH_BYTES, `The topics grow: ${sizes.join(' ')}`)
   return last!
 }
 
