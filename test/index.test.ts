@@ -97,7 +97,10 @@ test('API error messages suggest options instead of command-line flags', async (
     )
   expect(flags.length).toBeGreaterThan(2)
   // A complete `samsa`, `rpk` or `kaf` command is valid advice no matter how the broker was started.
-  const advice = flags.filter((line) => !/[' ](samsa|rpk|kaf) [a-z][a-z-]* /.test(line))
+  // So is the flag of a test runner.
+  const advice = flags
+    .filter((line) => !/[' ](samsa|rpk|kaf) [a-z][a-z-]* /.test(line))
+    .map((line) => line.replaceAll(/--[\w=-]+ in (Vitest|Jest|node:test)/g, ''))
   expect(advice.map(replaceFlagsWithOptions).filter((line) => /[ (]--[a-z]/.test(line))).toEqual([])
 })
 
