@@ -12,12 +12,16 @@ export function onSubmit(form, act) {
     event.preventDefault()
     const trail = startTrail(form.querySelector('.trail'))
     try {
-      await act(Object.fromEntries(new FormData(form, event.submitter)), trail)
+      await act(Object.fromEntries([...new FormData(form, event.submitter)].map(trimmed)), trail)
     } catch (error) {
       trail.fail(error)
     }
     trail.end()
   })
+}
+
+function trimmed([name, text]) {
+  return [name, name === 'password' ? text : text.trim()]
 }
 
 /** Replaces the list, so that an earlier action that is still waiting cannot add to it. */
@@ -39,7 +43,8 @@ export function startTrail(previous) {
       add(tone, Object.assign(document.createElement('code'), { textContent: topic }), ` ${text}`)
     },
     fail({ message }) {
-      add('bad', message[0].toUpperCase() + message.slice(1))
+      // A message may start with an ID, such as car-01.
+      add('bad', message.replace(/^[a-z](?=[a-z]* )/, (first) => first.toUpperCase()))
     },
     end() {
       list.ariaBusy = 'false'

@@ -9,7 +9,7 @@ const INTERNAL_SEGMENT = { 'segment.bytes': 2 ** 20 }
 /** Compaction keeps tombstones and transaction markers this long. The default is a day. */
 const TOMBSTONES = { 'delete.retention.ms': 600_000 }
 /** For each partition. */
-const RETENTION = { 'retention.bytes': 16 * 2 ** 20 }
+const RETENTION = { 'retention.bytes': 8 * 2 ** 20 }
 
 /**
  * Lets compaction work on all topics, and deletes the oldest records of the topics in `events`.

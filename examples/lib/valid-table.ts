@@ -3,23 +3,27 @@
 // at the next start. Compaction would also let junk replace a valid row for good.
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Kafka } from 'kafkajs'
-import { Serdes, StreamsBuilder, type Topology } from 'samsa/streams'
+import { type KStream, Serdes, StreamsBuilder, type Topology } from 'samsa/streams'
 import { notInFuture } from './dead-letters.ts'
 
 const CATCH_UP_MS = 30_000
 
-/** Copies each valid row to TOPIC-valid under its own key, and each tombstone as it is. */
+/**
+ * Copies each valid row to TOPIC-valid under its own key, and each tombstone as it is. `complete`
+ * can add fields on the way.
+ */
 export function buildValidTable<Row>(
   topic: string,
   check: (value: unknown) => Row,
   keyOf: (row: Row) => string,
+  complete = (rows: KStream<string, Row | null>) => rows,
 ): Topology {
   const builder = new StreamsBuilder()
   const value = Serdes.json<Row | null>(check)
-  builder
+  const rows = builder
     .stream(topic, { key: Serdes.bytes, value, timestamp: notInFuture })
     .selectKey((key, row) => (row === null ? Serdes.string.deserialize(key) : keyOf(row)))
-    .to(`${topic}-valid`, { key: Serdes.string })
+  complete(rows).to(`${topic}-valid`, { key: Serdes.string, value })
   return builder.build()
 }
 

@@ -34,7 +34,7 @@ export async function workInTurns(
     const retry = { restartOnFailure: async () => false }
     const consumer = kafka.consumer({ groupId: 'collectors', ...SESSION, retry })
     consumer.on(consumer.events.GROUP_JOIN, ({ payload: { memberAssignment } }) => {
-      member.isOwner = memberAssignment[TOPICS.listings]?.length === 1
+      member.isOwner = memberAssignment[TOPICS.listings]?.includes(0) ?? false
       onJoin?.(member.isOwner)
     })
     consumer.on(consumer.events.CRASH, ({ payload }) => (member.failure = payload.error))

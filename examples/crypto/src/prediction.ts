@@ -12,6 +12,8 @@ import { TOPICS } from './topics.ts'
 
 /** With fewer rounds than this, the slope is mostly noise, so the model uses the naive forecast. */
 const WARM_UP_ROUNDS = 30
+/** About 10 % in one round. Real changes are a hundred times smaller. */
+const MAX_JUMP = 0.1
 
 /** The latest mean price, the prediction of the next one, and the state of the model. */
 export interface Prediction extends Omit<MeanPrice, 'pair'> {
@@ -58,7 +60,8 @@ function learn(model: Prediction, { time, price, run }: MeanPrice): Prediction {
   // The collector repeats a write if it does not know whether the write succeeded.
   if (time <= model.time) return model
   // The first price of a run does not follow the last one, so there is no change to learn from.
-  if (model.time === 0 || run !== model.run) {
+  // Neither does a price that someone has made up, or the one after it.
+  if (model.time === 0 || run !== model.run || Math.abs(Math.log(price / model.price)) > MAX_JUMP) {
     return { ...model, time, price, run, predicted: price, change: 0 }
   }
 

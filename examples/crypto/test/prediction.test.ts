@@ -52,3 +52,10 @@ test('neither scores nor learns the jump of the price between two runs', () => {
   const next = predictAfter([...RISING, restart, { ...restart, time: 102, price: 50.5 }])
   assertClose(next.predicted, 50.5 * 1.01)
 })
+
+test('neither scores nor learns an outlier', () => {
+  const withOutlier = RISING.map((mean, i) => (i === 50 ? { ...mean, price: 1e6 } : mean))
+  const { price, predicted, naiveError } = predictAfter(withOutlier)
+  assertClose(predicted, price * 1.01)
+  assertClose(naiveError, 0.01 / 1.01)
+})

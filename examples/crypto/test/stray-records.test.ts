@@ -88,14 +88,14 @@ test('keeps one price for each exchange, until a tombstone deletes it', async ()
 test('scores each mean price with the model of its pair', async () => {
   for (const time of RUNS) {
     const valid = NAMES.map((name) => ({
-      value: JSON.stringify({ pair: name, time, price: time }),
+      value: JSON.stringify({ pair: name, time, price: 100 + time }),
     }))
     const future = anyRecord('ann', { pair: 'ann', time: 8e15, price: 1 })
     await run(buildPredictions(), TOPICS.means, [...valid, ...valid], [future, { value: null }])
     const models = Object.values(await table<Prediction>(TOPICS.predictions))
     assert.deepEqual(
       models.map(({ rounds, price }) => [rounds, price]),
-      NAMES.map(() => [time - 1, time]),
+      NAMES.map(() => [time - 1, 100 + time]),
     )
   }
 })

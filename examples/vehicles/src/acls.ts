@@ -20,7 +20,7 @@ export const SERVICES: Record<string, Permissions> = {
   bridge: { reads: ['notifications'], writes: ['obd', 'obd-checkups', 'unreadable'] },
   registry: {},
   intake: {
-    reads: ['obd', 'obd-checkups', 'devices-valid'],
+    reads: ['obd', 'obd-checkups', 'devices'],
     writes: ['readings', 'checkups', 'refused', 'unreadable'],
   },
   rules: { reads: ['readings', 'devices-valid'], writes: ['alerts', 'unreadable'] },

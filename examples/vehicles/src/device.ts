@@ -1,11 +1,21 @@
 // The OBD device of a car, as the topic `devices` stores it.
-import type { Topology } from 'samsa/streams'
+import {
+  keyValueStoreBuilder,
+  type ProcessorContext,
+  Serdes,
+  type StreamRecord,
+  type Topology,
+} from 'samsa/streams'
 import { fieldsOf } from '../../lib/fields.ts'
 import { buildValidTable } from '../../lib/valid-table.ts'
 import { isName, isText, NAME_FORMAT } from './api.ts'
 import { isPosition, type Position } from './city.ts'
 
 const MAX_CORNERS = 50
+const OWNERS = keyValueStoreBuilder('owners', {
+  key: Serdes.string,
+  value: Serdes.json<Pick<Device, 'user' | 'since'>>(),
+})
 
 export interface Device {
   id: string
@@ -37,7 +47,32 @@ export function checkDevice(value: unknown): Device {
 }
 
 export function buildValidDevices(): Topology {
-  return buildValidTable('devices', checkDevice, ({ id }) => id)
+  const serdes = { key: Serdes.string, value: Serdes.json<Device | null>() }
+  return buildValidTable(
+    'devices',
+    checkDevice,
+    ({ id }) => id,
+    (rows) =>
+      rows
+        .repartition({ name: 'by-id', ...serdes })
+        .process(addSince, { ...serdes, stores: [OWNERS] }),
+  )
+}
+
+/** Sets `since` for a new user, unless the record has done so. A removed device keeps its entry. */
+function addSince(context: ProcessorContext<string, Device | null>) {
+  const owners = context.getStateStore(OWNERS)
+  return (record: StreamRecord<string, Device | null>): void => {
+    if (record.value === null) return context.forward(record)
+    const { user, since: given } = record.value
+    const last = owners.get(record.key)
+    const isNewUser = last !== null && last.user !== user
+    const implied = isNewUser ? Math.floor(record.timestamp / 1000) + 1 : last?.since
+    const since = given !== undefined && given !== last?.since ? given : implied
+    const owner = since === undefined ? { user } : { user, since }
+    owners.put(record.key, owner)
+    context.forward({ ...record, value: { ...record.value, ...owner } })
+  }
 }
 
 function checkGeofence(value: unknown): Position[] {

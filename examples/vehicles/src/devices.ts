@@ -61,7 +61,9 @@ function changeRoutes(tables: DeviceTables, recent: Recent, save: Save<Device>) 
     validate(users.get(user) !== null, '"user" must be the name of an existing user')
   const hasHistory = (id: string) =>
     recent.has(id) || [trips, alerts].some((all) => valuesWithPrefix<object>(all, `${id}/`).length)
-  const nextSecond = () => Math.floor(Date.now() / 1000) + 1
+  // A car's clock may be ahead.
+  const nextSecond = (id: string) =>
+    Math.floor(Math.max(Date.now() / 1000, recent.get(id)?.at(-1)?.time ?? 0)) + 1
 
   return {
     async 'POST /devices'({ caller, body: { id, model, user } }) {
@@ -69,7 +71,7 @@ function changeRoutes(tables: DeviceTables, recent: Recent, save: Save<Device>) 
       const device = checked(checkDevice, { ...DEFAULTS, id, model, user })
       requireUser(device)
       if (devices.get(device.id)) throw new HttpError(409, `${device.id} is already registered`)
-      if (hasHistory(device.id)) device.since = nextSecond()
+      if (hasHistory(device.id)) device.since = nextSecond(device.id)
       await save([device.id, device])
       log.info(`${caller.name} registered ${device.id} for ${device.user}`)
       return device
@@ -83,7 +85,7 @@ function changeRoutes(tables: DeviceTables, recent: Recent, save: Save<Device>) 
       const isReassigned = user !== before.user
       requireRole(caller, isReassigned ? 'support' : 'owner')
       // The previous user's geofence would reveal where that user lives.
-      const base = isReassigned ? { ...before, ...DEFAULTS, since: nextSecond() } : before
+      const base = isReassigned ? { ...before, ...DEFAULTS, since: nextSecond(id) } : before
       const { isActive = before.isActive, speedLimit = base.speedLimit } = body
       const { geofence = base.geofence } = body
       const device = checked(checkDevice, { ...base, user, isActive, speedLimit, geofence })

@@ -15,6 +15,8 @@ import { DAY_S, type Reading } from './obd.ts'
 import { type Alert, checkAlert } from './rules.ts'
 
 const INACTIVITY_GAP_MS = 30_000
+/** No car gets this far within that gap. */
+const MAX_STEP_KM = 3
 /** A car that is offline sends its readings later. The intake accepts them for a day. */
 const GRACE_MS = (DAY_S + 60) * 1000
 
@@ -61,7 +63,11 @@ function noReadings(): Extremes {
 }
 
 function add(car: string, { km, speed }: Reading, trip: Extremes): Extremes {
-  return merge(car, trip, { fromKm: km, toKm: km, topSpeed: speed })
+  const step = km - trip.toKm
+  // The odometer has jumped, so count on from its new value.
+  const isJump = trip.fromKm !== Infinity && (step < 0 || step > MAX_STEP_KM)
+  const before = isJump ? { ...trip, fromKm: trip.fromKm + step, toKm: km } : trip
+  return merge(car, before, { fromKm: km, toKm: km, topSpeed: speed })
 }
 
 function merge(_car: string, a: Extremes, b: Extremes): Extremes {

@@ -50,7 +50,7 @@ interface Judged<Message> {
 
 export function buildIntake(readings: Serde<Reading>, checkups: Serde<Checkup>): Topology {
   const builder = new StreamsBuilder()
-  const devices = builder.table('devices-valid', { ...jsonRecords(checkDevice), as: 'devices' })
+  const devices = devicesOf(builder)
   addRoute(builder, devices, {
     from: 'obd',
     to: 'readings',
@@ -68,9 +68,31 @@ export function buildIntake(readings: Serde<Reading>, checkups: Serde<Checkup>):
   return builder.build()
 }
 
+/**
+ * A device takes the same way as a message, because a message could overtake it on the way through
+ * `devices-valid`. The device service writes the dead letters of `devices`.
+ */
+function devicesOf(builder: StreamsBuilder): KTable<string, Device | null> {
+  const serdes = jsonRecords<Device | null>()
+  function validRow(key: Uint8Array, value: Uint8Array | null): [string, Device | null][] {
+    try {
+      if (value === null) return [[Serdes.string.deserialize(key), null]]
+      const device = checkDevice(serdes.value.deserialize(value))
+      return [[device.id, device]]
+    } catch {
+      return []
+    }
+  }
+  return builder
+    .stream('devices', { key: Serdes.bytes, value: Serdes.bytes, timestamp: notInFuture })
+    .flatMap(validRow)
+    .repartition({ name: 'devices', ...serdes })
+    .toTable({ ...serdes, as: 'devices' })
+}
+
 function addRoute<Message extends { time: number }>(
   builder: StreamsBuilder,
-  devices: KTable<string, Device>,
+  devices: KTable<string, Device | null>,
   { from, to, decode, avro, maxAgeS }: Route<Message>,
 ): void {
   const key = Serdes.string

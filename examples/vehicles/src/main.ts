@@ -24,7 +24,7 @@ console.log(`
 Fifty cars send their data through ${mqtt.name} into Kafka.
 
   Open     ${pageUrl}
-  Users    ada (admin), sam (support), olga (owner), dan (driver in Olga's family)
+  Users    ada (admin), sam (support), olga and omar (owners), dan (Olga's driver)
   Password ${password}
   Kafka    ${bootstrapServers}
   Schemas  ${registryUrl}

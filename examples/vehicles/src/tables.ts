@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type { Producer } from 'kafkajs'
 import { type ReadOnlyKeyValueStore, Serdes, StreamsBuilder } from 'samsa/streams'
-import { withFields } from '../../lib/fields.ts'
+import { fieldsOf, withFields } from '../../lib/fields.ts'
 import { checkDevice } from './device.ts'
 import { checkHealth } from './health.ts'
 import type { Trip } from './history.ts'
@@ -61,7 +61,7 @@ export function saverOf<Value>(
     await sendJson(producer, topic, rows)
     const deadline = Date.now() + VISIBLE_TIMEOUT_MS
     for (const [key, value] of rows) {
-      while (!isDeepStrictEqual(table.get(key), value)) {
+      while (!hasChange(table.get(key), value)) {
         if (Date.now() > deadline) {
           throw new Error(`the change was written to ${topic}, but is not visible in the table yet`)
         }
@@ -69,6 +69,13 @@ export function saverOf<Value>(
       }
     }
   }
+}
+
+/** The copy of a device may have gained `since` on its way to the table. */
+function hasChange(row: unknown, sent: unknown): boolean {
+  const { since } = fieldsOf(row)
+  if (sent === null || since === undefined) return isDeepStrictEqual(row, sent)
+  return isDeepStrictEqual(row, { since, ...sent })
 }
 
 export function valuesOf<Value>(entries: Iterable<[string, Value]>): Value[] {

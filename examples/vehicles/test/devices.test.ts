@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Serdes, StreamsBuilder, TopologyTestDriver } from 'samsa/streams'
 import { AREA } from '../src/city.ts'
+import { buildValidDevices, type Device } from '../src/device.ts'
 import { DEVICE_TABLES, deviceRoutes, type DeviceTables } from '../src/devices.ts'
 import { jsonRecords } from '../src/kafka.ts'
 import type { Role, User } from '../src/roles.ts'
@@ -114,6 +115,31 @@ for (const way of ['reassigned', 'removed and registered again']) {
     assert.equal(routes['GET /devices/:id'](request(omar, id)).geofence, undefined)
   })
 }
+
+test("hides a reading whose clock was ahead from the car's new owner", async () => {
+  const { routes, latest, time } = startService()
+  latest.set('olga-car', [readingAt(0, { time: time + 40 })])
+  await routes['PATCH /devices/:id'](request(sam, 'olga-car', { user: 'omar' }))
+  assert.deepEqual(routes['GET /devices/:id/speeds'](request(omar, 'olga-car')), [])
+})
+
+test('notes when a record in the topic gives a car to another user', () => {
+  const driver = new TopologyTestDriver(buildValidDevices())
+  const input = driver.createInputTopic('devices', Serdes.string, Serdes.json())
+  const output = driver.createOutputTopic('devices-valid', Serdes.string, Serdes.json<Device>())
+  const sinceAfter = (seconds: number, fields: Partial<Device> | null) => {
+    input.pipeInput('car-01', fields && deviceOf(fields), seconds * 1000)
+    return output.readValuesToList().at(-1)?.since
+  }
+  assert.equal(sinceAfter(10, { user: 'olga' }), undefined)
+  assert.equal(sinceAfter(20, { user: 'olga', speedLimit: 30 }), undefined)
+  assert.equal(sinceAfter(30, { user: 'omar' }), 31)
+  assert.equal(sinceAfter(40, { user: 'omar', speedLimit: 30 }), 31)
+  assert.equal(sinceAfter(50, { user: 'dan', since: 31 }), 51)
+  assert.equal(sinceAfter(60, { user: 'olga', since: 100 }), 100)
+  sinceAfter(110, null)
+  assert.equal(sinceAfter(120, { user: 'omar' }), 121)
+})
 
 test('keeps a geofence until it is set to null, and rejects an invalid one', async () => {
   const { routes } = startService()

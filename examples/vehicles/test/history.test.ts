@@ -24,6 +24,12 @@ test('sums up the readings of a trip under one key', () => {
   assert.deepEqual(trips, [[`${CAR}/${START}`, trip]])
 })
 
+test('does not count a jump of the odometer as distance', () => {
+  const kms = [46_000, 46_000.5, 100, 46_000.6, 429_000_000, 46_001, 46_001.2]
+  const [[, trip] = []] = tripsOf(...kms.map((km, i) => readingAt(i, { km })))
+  assert.equal(trip?.km, 0.7)
+})
+
 test('starts a new trip after a gap of more than 30 seconds', () => {
   const keys = tripsOf(readingAt(0), readingAt(1), readingAt(32)).map(([key]) => key)
   assert.deepEqual(keys, [`${CAR}/${START}`, `${CAR}/${START + 32}`])

@@ -84,3 +84,17 @@ test('admits each valid message of a registered car once', async () => {
   assert.deepEqual(alerts.toSorted(), CARS)
   assert.equal((await kafka.records('unreadable')).length, deadLetters)
 })
+
+test('admits a reading that directly follows its device', async () => {
+  const options = { bootstrapServers: kafka.bootstrapServers, ...deadLettersTo('unreadable') }
+  const intake = buildIntake(Serdes.json(), Serdes.json())
+  const stop = await stray.startServices({ intake }, options)
+  const reading = encodeReading(readingAt(0, { time: Math.floor(Date.now() / 1000) }))
+  for (const id of CARS) {
+    await kafka.produce('devices', { key: id, value: deviceOf({ id }) })
+    await kafka.produce('obd', { key: id, value: reading })
+  }
+  await kafka.waitForNoLag('intake', { timeoutMs: 60_000 })
+  await stop()
+  assert.deepEqual((await kafka.records('readings')).map(({ key }) => key).toSorted(), CARS)
+})

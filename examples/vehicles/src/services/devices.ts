@@ -11,7 +11,12 @@ import { portOf } from '../settings.ts'
 import { openTables, saverOf } from '../tables.ts'
 
 handleExit()
-await runAsService(buildValidDevices(), { applicationId: 'devices-valid' })
+// With transactions, a change would wait for two commits, and a reading could overtake it on the way
+// to the rules. A repeated row does no harm.
+await runAsService(buildValidDevices(), {
+  applicationId: 'devices-valid',
+  processingGuarantee: 'at_least_once',
+})
 await catchUp(kafkaOf(), 'devices-valid', 'devices')
 const [tables, recent] = await Promise.all([openTables(...DEVICE_TABLES), followReadings()])
 const save = saverOf(await connectProducer(kafkaOf()), 'devices', tables['devices-valid'])
