@@ -28,8 +28,13 @@ export function scaleLimitsDown(copy: string): void {
     [/600_000/, '2000'],
     [/16 \* 2 \*\* 20/, '2 ** 16'],
   )
-  const timers = ['retention.check.interval', 'cleaner.backoff', 'initial.task.delay']
-  const options = timers.map((timer) => `'--set=log.${timer}.ms=1000'`)
+  // The first check waits until the services have read the history that a first run starts with.
+  const timers = {
+    'initial.task.delay': 50_000,
+    'retention.check.interval': 1000,
+    'cleaner.backoff': 1000,
+  }
+  const options = Object.entries(timers).map(([timer, ms]) => `'--set=log.${timer}.ms=${ms}'`)
   edit('lib/workspace.ts', [/'start', KEEP_OFFSETS/, `'start', ${options.join()}, KEEP_OFFSETS`])
 }
 
