@@ -122,7 +122,7 @@ const PRODUCE: readonly OptionSpelling[] = [
 // These layouts have only placeholders that Samsa has too. In rpk, %T is a length.
 const RPK_LAYOUT = /^(?=.*%[vVd])(?:[^%]|%[vVdktpoK%](?!\{))*$/s
 const KCAT_LAYOUT = /^(?=.*%)((?:[^%]|%[sSktpoKTh%](?!\{))*)$/s
-const OTHER_LAYOUT = "Pass --format with the placeholders that 'samsa consume --help' lists."
+const OTHER_LAYOUT = 'Pass --format with the placeholders of kcat -f, such as %k and %s.'
 const OFFSET = '-o --offset'
 const FORMATTER = '--property --formatter-property'
 const CONSUME: readonly OptionSpelling[] = [
