@@ -168,4 +168,10 @@ export const KNOWN_DIFFERENCES: readonly KnownDifference[] = [
     reason:
       'Without assumeFinished, a reset waits for 250 ms of silence, because the application may still be working.',
   },
+  {
+    from: ['0.9.0'],
+    line: /^packages\/python\/\w+: test_(a_failure_names_the_fixtures_that_ran|kept_records_last_as_long)/,
+    reason:
+      'These tests match the wording of two hints about the set-up, which one guess has replaced.',
+  },
 ]
