@@ -26,6 +26,8 @@ interface Uses {
   readonly fetched: ReadonlySet<string>
   /** The topics that any request has named. */
   readonly named: ReadonlySet<string>
+  /** Whether a client has asked for all topics. */
+  readonly hasListed: boolean
   /** Whether a runner's reset has run, and then only the test's own clients wrote and read. */
   readonly isPorted: boolean
 }
@@ -147,12 +149,10 @@ export class Removed {
   /** Whether the test has looked for a topic that does not exist. */
   #isSought(name: string): boolean {
     if (imageOf(this.#started).topicsByName.has(name)) return false
-    const { requests } = this.#started.instruments.traffic
-    const { written, read, fetched, named } = this.#uses
+    const { written, read, fetched, named, hasListed } = this.#uses
     if (read.has(name)) return true
     // Most clients list all topics when they connect, so that counts only if nothing else follows.
     const isOnlyListing = written.size + read.size + fetched.size === 0
-    const hasListed = requests.all('Metadata').some(({ body }) => body['topics'] === null)
     return named.has(name) || (isOnlyListing && hasListed)
   }
 
@@ -190,6 +190,7 @@ function usesOf({ instruments }: StartedCluster, { reads, wasReset }: TestHistor
   return {
     isPorted: wasReset && reads.size === 0 && !hasProduced,
     named: new Set(requests.all().flatMap(topicsNamedIn)),
+    hasListed: requests.all('Metadata').some(({ body }) => body['topics'] === null),
     written: new Set(written),
     read: new Set([
       ...reads.keys(),
