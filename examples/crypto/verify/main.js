@@ -15,6 +15,8 @@ import { checkBackup, checkPrices } from './prices.js'
 import { audit, send } from './wallets.js'
 
 const VICTIMS = [['wallets'], ['broker'], ['wallets', 'broker']]
+/** A collector that takes over fences the other, which may be in the middle of a round. */
+const FENCED_COLLECTOR = /client collector-\d .*with (INVALID_PRODUCER_EPOCH|PRODUCER_FENCED)/
 
 export async function verify(workspace) {
   // The broker's control port makes a request hang.
@@ -47,5 +49,5 @@ export async function verify(workspace) {
   await check('the backup service makes a backup at startup', backupLog, (log) => log.includes('Backed up'))
   await checkPrices(system, influx)
   await checkBackup(influx)
-  await conclude(workspace, 94)
+  await conclude(workspace, 94, FENCED_COLLECTOR)
 }

@@ -26,7 +26,7 @@ export function scaleLimitsDown(copy: string): void {
     [/'segment\.bytes': 4 \* 2 \*\* 20/, `'segment.ms': 1000`],
     [/'segment\.bytes': 2 \*\* 20/, `'segment.ms': 1000`],
     [/600_000/, '2000'],
-    [/16 \* 2 \*\* 20/, '2 ** 16'],
+    [/8 \* 2 \*\* 20/, '2 ** 16'],
   )
   // The first check waits until the services have read the history that a first run starts with.
   const timers = {
