@@ -78,8 +78,7 @@ function stopLate(stop: BlockStop): void {
     })
     return
   }
-  // Vitest reads the names of fixtures from the second parameter.
-  // oxlint-disable-next-line no-empty-pattern
+  // oxlint-disable-next-line no-empty-pattern -- Vitest reads fixture names from this parameter.
   aroundAll(async (runSuite, {}, suite) => {
     stop.hasFailedHook = () => hasFailedHook(suite)
     stop.defer()

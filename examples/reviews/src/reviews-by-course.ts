@@ -1,4 +1,4 @@
-// Reads a topic of reviews, whoever has written them. See lib/dead-letters.ts.
+// Reads a topic of reviews that any client may have written. See lib/dead-letters.ts.
 import { type KStream, type Serde, Serdes, type StreamsBuilder } from 'samsa/streams'
 import { required } from '../../lib/dead-letters.ts'
 import type { Review } from './review.ts'

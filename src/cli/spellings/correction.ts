@@ -35,7 +35,7 @@ interface Surroundings {
   readonly servers: string
 }
 
-/** What Samsa's command accepts. */
+/** The options and operands that Samsa's command accepts. */
 interface Target {
   readonly own: OwnOptions
   readonly accepts: (draft: Draft, words: readonly string[]) => boolean

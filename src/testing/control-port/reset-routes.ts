@@ -64,7 +64,7 @@ export const resetRoutes: readonly Route[] = [
         type: 'string',
         enum: PHASES,
         description:
-          'What ran before. A failed test is told what a reset has deleted of the startup. ' +
+          'The previous phase. A failure report names the deleted data of the startup. ' +
           'After a suite, the saved state is discarded',
       },
       finished: { type: 'boolean', description: 'Whether the application has no work left' },

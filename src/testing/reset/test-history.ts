@@ -34,7 +34,7 @@ export interface ResetPlace {
   readonly after?: Phase | undefined
   /** Present if the runner's hook has called the reset, as opposed to the user's own code. */
   readonly runner?: Runner | undefined
-  /** What follows a runner's reset. Default: 'test'. */
+  /** The step that follows a runner's reset. Default: 'test'. */
   readonly before?: 'test' | 'set-up' | undefined
 }
 
@@ -62,7 +62,7 @@ export class TestHistory {
   readonly subjects = new Map<string, Loss<true>>()
   /** The time at which the fixture last read each topic in this test or set-up. */
   readonly reads = new Map<string, number>()
-  /** What the reset before this test has removed from the previous one. */
+  /** The previous test's additions, which the reset before this test has removed. */
   ofLastTest = NO_ADDITIONS
   /** The topics that clients have changed in earlier tests, which the resets have undone. */
   readonly changedTopics = new Map<string, true>()
@@ -82,12 +82,12 @@ export class TestHistory {
   #runner: Runner | undefined
   /** A runner may omit the end of a skipped test. What follows then does not count as set-up. */
   #isInTest = false
-  /** What the last reset has ended. Undefined before the first one. */
+  /** The phase that the last reset has ended. Undefined before the first one. */
   #endedPhase: Phase | undefined
   #baseline: Baseline
   #ofEndedTest = NO_ADDITIONS
   #changedByEndedTest: ReadonlySet<string> = new Set()
-  /** What the set-ups of tests without a reset have added since the last reset. */
+  /** The additions of the set-ups since the last reset, if tests without a reset followed them. */
   #ofEarlierSetUps = NO_ADDITIONS
   /** Whether each fault rule and hazard was added outside a test, as far as that is known yet. */
   readonly #isOfSetUp = new WeakMap<object, boolean>()
@@ -170,7 +170,7 @@ export class TestHistory {
     const isRunnersOwn = place.runner !== undefined && (phase !== 'suite' || isFirst)
     const endsSetUp = this.#runner === undefined ? phase === 'startup' : isRunnersOwn
     if (isRunnersOwn) this.#warnOfUnusedRules()
-    // What the application writes while the reset waits for it may be the output of the last test.
+    // Records that arrive while the reset waits may be the output of the last test.
     const hasWritten = this.tests === 0 || phase === 'startup' || this.#baseline.writes().length > 0
     return async (restore: () => Promise<void>): Promise<void> => {
       const added = endsSetUp ? this.#setUpAdditions(hasWritten) : NO_ADDITIONS

@@ -9,7 +9,7 @@ import { suite } from './runner-hooks.ts'
 const RULE = { api: 'Produce', times: 1, then: { error: 'NOT_ENOUGH_REPLICAS' } } as const
 const UNUSED_RULE = { api: 'InitProducerId', then: 'hang' } as const
 
-test('warns once of a fault rule and a hazard that a set-up adds in vain', async () => {
+test('warns once of a fault rule and a hazard of the set-up that never fire', async () => {
   const { kafka, run, warnings } = await suite()
   for (const _ of [1, 2]) {
     kafka.faults.add(RULE)

@@ -39,7 +39,7 @@ test('node:test stops the broker after the hooks of its block, even if one fails
   expect(status).toBe(1)
 })
 
-test('a top-level before hook of node:test is told to await the start, which works', () => {
+test('advises a top-level before hook of node:test to await the start, which works', () => {
   const { status, output } = runInNode(`const kafka = useKafka({ topics: { orders: 1 } })
     before(() => kafka.records('orders').catch(({ message }) => console.log(message)))
     before(async () => {
