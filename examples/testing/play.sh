@@ -62,7 +62,7 @@ play() { # SUITE
       # npm cannot pack an installed Samsa, but every copy of an example includes its tarball.
       "$samsa" example copy testing "$work/copy" >/dev/null && mv "$work"/copy/vendor/samsa-*.tgz "$work"
     fi
-    npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.2.0
+    npm install --silent --no-audit --no-fund --no-save "$work"/samsa-*.tgz kafkajs@2.2.4 jest@30.5.2
     "${run[@]}" npx jest
     ;;
   *) echo "Unknown suite '$1': expected pytest, fastapi, junit, spring, go or jest." >&2; return 2 ;;

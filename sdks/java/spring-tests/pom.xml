@@ -87,7 +87,7 @@
     </profile>
     <profile>
       <id>boot4</id>
-      <properties><boot.version>4.2.0</boot.version></properties>
+      <properties><boot.version>4.2.1</boot.version></properties>
       <dependencies>
         <dependency>
           <groupId>org.springframework.boot</groupId>

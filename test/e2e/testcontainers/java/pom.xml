@@ -107,7 +107,7 @@
       <properties>
         <suite>v2</suite>
         <testcontainers.version>2.0.5</testcontainers.version>
-        <boot.version>4.2.0</boot.version>
+        <boot.version>4.2.1</boot.version>
       </properties>
       <dependencies>
         <dependency>

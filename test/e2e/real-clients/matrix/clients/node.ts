@@ -32,7 +32,7 @@ export const node: readonly ClientProgram[] = [
   },
   {
     name: 'platformatic',
-    title: '@platformatic/kafka 2.12.1',
+    title: '@platformatic/kafka 2.15.0',
     language: 'Node',
     files: filesOf('platformatic'),
     prepare: () =>

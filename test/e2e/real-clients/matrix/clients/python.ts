@@ -14,7 +14,7 @@ const KCAT = 'test/e2e/real-clients/matrix/programs/kcat/kcat.py'
 export const python: readonly ClientProgram[] = [
   {
     name: 'confluent-kafka',
-    title: 'confluent-kafka 2.16.1 (librdkafka 2.16.0)',
+    title: 'confluent-kafka 2.16.2 (librdkafka 2.16.0)',
     language: 'Python',
     ...inEnvironment('confluent-kafka', ['librdkafka.py']),
   },
@@ -26,13 +26,13 @@ export const python: readonly ClientProgram[] = [
   },
   {
     name: 'kafka-python-3',
-    title: 'kafka-python 3.0.12',
+    title: 'kafka-python 3.0.13',
     language: 'Python',
     ...inEnvironment('kafka-python-3', ['kafka_python_3.py', 'kafkapython.py']),
   },
   {
     name: 'aiokafka',
-    title: 'aiokafka 0.14.0',
+    title: 'aiokafka 0.15.0',
     language: 'Python',
     ...inEnvironment('aiokafka', ['aio.py']),
   },
