@@ -14,7 +14,7 @@ from background import Members
 from lines import Refused, decoded, decoded_headers, serve, written
 
 WAIT = 30
-LACKS = {"commit.metadata": "confluent-kafka 2.16.1 sends metadata with a byte 0 behind it"}
+LACKS = {"commit.metadata": "confluent-kafka 2.16 sends metadata with a byte 0 behind it"}
 LARGE = 8 << 20
 
 
