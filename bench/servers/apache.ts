@@ -52,7 +52,9 @@ export async function apachePlace(
         pid: program.pid,
         dataDir,
         logFile,
-        stop: async () => void (await program.stop(STOP_MS)),
+        stop: async () => {
+          await program.stop(STOP_MS)
+        },
         kill: () => program.kill(),
       }
     },

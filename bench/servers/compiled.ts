@@ -28,7 +28,9 @@ export function compiledPlace(peer: 'sink' | 'mock' | 'kfake'): Place {
         pid: program.pid,
         dataDir: home,
         logFile,
-        stop: async () => void (await program.stop()),
+        stop: async () => {
+          await program.stop()
+        },
         kill: () => program.kill(),
       }
     },

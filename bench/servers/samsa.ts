@@ -51,7 +51,9 @@ export async function samsaPlace(
         pid: program.pid,
         dataDir,
         logFile: program.logFile,
-        stop: async () => void (await program.stop(STOP_MS)),
+        stop: async () => {
+          await program.stop(STOP_MS)
+        },
         kill: () => program.kill(),
       }
       await program.ready(/\[KafkaServer id=\d+\] started/, START_MS)

@@ -301,7 +301,10 @@ export class Client {
   }
 
   async #findNodes(): Promise<void> {
-    if (!(await this.isControllerBootstrap())) return void (await this.metadata([]))
+    if (!(await this.isControllerBootstrap())) {
+      await this.metadata([])
+      return
+    }
     const draft = {
       includeClusterAuthorizedOperations: false,
       endpointType: ENDPOINT_TYPE.controllers,

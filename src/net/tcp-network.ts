@@ -182,7 +182,9 @@ class TcpNetwork implements Network {
       socket.startReading()
       connected(socket)
     })
-    return () => void (socket ?? raw.destroy())
+    return () => {
+      if (socket === null) raw.destroy()
+    }
   }
 
   #accepted(accepted: NodeSocket, accept: Accept): void {

@@ -107,7 +107,9 @@ export function openTls(
     isOpen = true
     opened(raw)
   })
-  return () => void (isOpen || raw.destroy())
+  return () => {
+    if (!isOpen) raw.destroy()
+  }
 }
 
 /** Returns the options for `tls.connect`. */

@@ -13,7 +13,13 @@ function worked(): { clock: Clock; virtual: VirtualClock; step: () => void } {
     at: (deadline, run) => virtual.at(deadline, run),
     endOfTurn: (run) => virtual.endOfTurn(run),
   }
-  return { clock, virtual, step: () => void spent++ }
+  return {
+    clock,
+    virtual,
+    step: () => {
+      spent++
+    },
+  }
 }
 
 function* counted(count: number, step: () => void, said: string[] = []): Generator<void> {

@@ -44,7 +44,11 @@ test('waits no longer than the timeout for the heartbeat of a living instance', 
     started: { instruments: { clock: { monotonic: () => brokerMs }, traffic: {} } },
     kafka: {
       trace: { note() {} },
-      clock: { advance: async (ms, options) => void (options?.sessions && (brokerMs += ms)) },
+      clock: {
+        advance: async (ms, options) => {
+          if (options?.sessions) brokerMs += ms
+        },
+      },
     },
   }
   const trial = new Trial(

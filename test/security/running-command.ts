@@ -39,7 +39,10 @@ export async function startCommand(
     env: { ...localEnvironment(), ...env },
   })
   const closed = once(child, 'close')
-  const stop = async (): Promise<void> => void (child.kill(), await closed)
+  const stop = async (): Promise<void> => {
+    child.kill()
+    await closed
+  }
   onTestFinished(stop)
   let [out, error] = ['', '']
   child.stderr.on('data', (chunk) => (error += chunk))

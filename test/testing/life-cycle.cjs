@@ -15,7 +15,9 @@ module.exports = function lifeCycle({ describe, it, before, useKafka }) {
       let state
       describe('first', () => void it('runs', () => first(kafka, (state = {}))))
       describe('second', () => {
-        before(async () => void (await between?.(kafka, state)))
+        before(async () => {
+          await between?.(kafka, state)
+        })
         it('runs', async () => {
           try {
             await second?.(kafka, state)

@@ -101,7 +101,8 @@ export class Schemas {
 /** Returns an error message if the registry's URL is invalid. It does not contact the registry. */
 export function problemWith(registry: RegistryOptions): string | undefined {
   try {
-    void new RegistryClient(registry)
+    // oxlint-disable-next-line no-new -- The constructor checks the URL.
+    new RegistryClient(registry)
     return undefined
   } catch (error) {
     return errorMessageOf(error)

@@ -29,7 +29,9 @@ export async function checkSettings(
   scripts: readonly Needs[],
 ): Promise<BrokerConfig | undefined> {
   const mounted = new Set<string>()
-  const fs = files.reader((file) => void (files.mountOf(file) && mounted.add(file)))
+  const fs = files.reader((file) => {
+    if (files.mountOf(file)) mounted.add(file)
+  })
   const assigned = scripts.reduce((all, script) => ({ ...all, ...script.variables }), variables)
   const inContainer = { ...context, fs, environment: { SAMSA_CONTAINER: 'true', ...assigned } }
   try {

@@ -32,10 +32,8 @@ function node(name: string, problems: readonly FlowProblem[], open: string, clos
  */
 function escapeMermaid(text: string): string {
   const code = (char: string): string => `#${char.codePointAt(0)};`
-  return (
-    printable(text)
-      .replace(/(?!(?<=[\p{L}\d])[ ._-][\p{L}\d])[^\p{L}\d]/gu, code)
-      // A line with `direction LR` anywhere in it is a statement, and `www.` starts a link.
-      .replace(/(?<=direction) |(?<=www)\./gi, code)
-  )
+  return printable(text)
+    .replace(/(?!(?<=[\p{L}\d])[ ._-][\p{L}\d])[^\p{L}\d]/gu, code)
+    // A line with `direction LR` anywhere in it is a statement, and `www.` starts a link.
+    .replace(/(?<=direction) |(?<=www)\./gi, code)
 }

@@ -174,9 +174,9 @@ function* producerLines({ fs, path, problems }: Dump): Generator<string> {
     )
     yield (
       `producerId: ${entry.producerId} producerEpoch: ${entry.epoch} ` +
-        `coordinatorEpoch: ${entry.coordinatorEpoch} ` +
-        `currentTxnFirstOffset: ${optionalLong(entry.currentTxnFirstOffset)} ` +
-        `lastTimestamp: ${entry.lastTimestamp}${batches.join('')}`
+      `coordinatorEpoch: ${entry.coordinatorEpoch} ` +
+      `currentTxnFirstOffset: ${optionalLong(entry.currentTxnFirstOffset)} ` +
+      `lastTimestamp: ${entry.lastTimestamp}${batches.join('')}`
     )
   }
 }

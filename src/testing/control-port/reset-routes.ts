@@ -51,7 +51,9 @@ export const resetRoutes: readonly Route[] = [
     method: 'POST',
     path: '/end-test',
     summary: "End a test's faults, hazards and outages. Their counts stay readable until a reset",
-    run: async (kafka) => void (await fixtureOf(kafka).endTest()),
+    run: async (kafka) => {
+      await fixtureOf(kafka).endTest()
+    },
   },
   {
     method: 'POST',

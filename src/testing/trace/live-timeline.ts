@@ -75,7 +75,9 @@ export class LiveTimeline {
     const findings = () => this.#findings.filter(({ timestamp }) => timestamp >= this.#since)
     const recorder = new TraceRecorder(this.#clock, findings, this.#buffer.all().at(-1)?.time)
     recorder.buffer = this.#buffer
-    recorder.onEvent = () => void this.#eventsThisSecond++
+    recorder.onEvent = () => {
+      this.#eventsThisSecond++
+    }
     const tracer = new RequestTracer(recorder, ({ node, connection }, topic, index) =>
       node.observer?.groupOf?.(connection, topic, index),
     )

@@ -305,7 +305,9 @@ test('stopping cancels a connection attempt that is still pending', async () => 
   let pending = 0
   const connect = () => {
     pending++
-    return () => void pending--
+    return () => {
+      pending--
+    }
   }
   const address = { host: 'localhost', port: MQTT_PORT }
   const bridge = startBridge({

@@ -304,7 +304,7 @@ describe('connections', () => {
     const clients = Array.from({ length: 10 }, () => bench.link())
     clients[0]!.close()
     bench.settle()
-    for (let more = 0; more < 3; more++) void new TestDevice(bench, 1883)
+    Array.from({ length: 3 }, () => new TestDevice(bench, 1883))
     bench.settle()
     expect(port.connections()).toBe(1)
   })
@@ -312,7 +312,7 @@ describe('connections', () => {
   test('connection_creation_rate applies to devices', async () => {
     const { bench, port, limit } = await start()
     limit('connection_creation_rate', 1, 'ip', 'localhost')
-    for (let more = 0; more < 12; more++) void new TestDevice(bench, 1883)
+    Array.from({ length: 12 }, () => new TestDevice(bench, 1883))
     bench.advance(1010)
     expect(port.connections()).toBe(10)
   })

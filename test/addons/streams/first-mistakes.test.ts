@@ -107,7 +107,9 @@ test.each([
   for (const partition of [0, 1]) await send('in', ['a', 'b'], { partition, timestamp })
   let seen = 0
   await run((builder) =>
-    builder.stream('in', { ...text, timestamp: () => time }).foreach(() => void seen++),
+    builder.stream('in', { ...text, timestamp: () => time }).foreach(() => {
+      seen++
+    }),
   )
   expect(seen).toBe(4)
   expect(messages).toEqual(Array(count).fill(expect.stringMatching(/in-\d.*looks like seconds/)))

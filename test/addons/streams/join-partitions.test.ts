@@ -39,7 +39,9 @@ async function setUp(inHash, rowHash, inKeys = KEYS, rowKeys = KEYS) {
   await write('in', inHash, inKeys)
   const joined = async (join, table = rows, applicationId = 'app') => {
     const results = new Set()
-    const collect = (key, value) => void (value !== null && results.add(key))
+    const collect = (key, value) => {
+      if (value !== null) results.add(key)
+    }
     await stage.run((builder) => JOINS[join](builder, table(builder)).foreach(collect), {
       applicationId,
     })

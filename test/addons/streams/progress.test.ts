@@ -100,7 +100,9 @@ fullTest('a partition that waits for another one is read at most two polls ahead
   let queued = 0
   let highest = 0
   // A serde's `prepare` sees each record before it is queued.
-  const prepare = (bytes) => void (Number(Buffer.from(bytes).toString()) >= 6000 && queued++)
+  const prepare = (bytes) => {
+    if (Number(Buffer.from(bytes).toString()) >= 6000) queued++
+  }
   const builder = new StreamsBuilder()
   builder
     .stream('in', { ...text, value: { ...text.value, prepare } })

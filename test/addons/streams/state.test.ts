@@ -250,7 +250,9 @@ fullTest('a write from a timer after its task was closed does not reach the stor
     (context) => {
       const counts = context.getStateStore(COUNTS)
       opened(counts)
-      return ({ key }) => void (key === 'skip' || counts.put(key, 1))
+      return ({ key }) => {
+        if (key !== 'skip') counts.put(key, 1)
+      }
     },
     { stores: [COUNTS] },
   )

@@ -117,7 +117,9 @@ test('resumes many waiters in time slices', () => {
   const deadlines = new Deadlines(clock)
   const reopening = new ResourceWaiter({ fs, clock: slow, deadlines, directory: '/data', note })
   let resumed = 0
-  const resume = (): void => void resumed++
+  const resume = (): void => {
+    resumed++
+  }
   for (let i = 0; i < 40; i++) reopening.add({ name: `p${i}`, isWaiting: () => true, resume }, FULL)
   clock.advance(2000)
   expect(resumed).toBe(40)

@@ -42,7 +42,9 @@ async function started(words: string[] = [], starter: StartBroker = startBroker,
     await running
     return context.printed.out
   }
-  onTestFinished(async () => void (await stop()))
+  onTestFinished(async () => {
+    await stop()
+  })
   const run = async (line: string, environment = {}, network = tcpNetwork()) => {
     const own = fakeContext({ clock, environment, network: async () => network })
     const code = await runCommand(own, [...line.split(' '), '-b', bootstrapServers])

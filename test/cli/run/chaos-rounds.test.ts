@@ -52,7 +52,9 @@ async function play(
           .then(() => during?.(running))
           .then(() => exitCode),
         fired: () => logs[0].fired,
-        stop: () => void stops++,
+        stop: () => {
+          stops++
+        },
       }))
       const hazards = logs.map((log) => log.report())
       return {

@@ -159,7 +159,9 @@ test.each([
     },
   ],
 ])('--strict passes silently if the command uses %s', async (_, use) => {
-  const command = async (environment) => void (await use(environment))
+  const command = async (environment) => {
+    await use(environment)
+  }
   expect(await samsaRun(['--strict', '--schema-registry'], command)).toEqual({
     exitCode: 0,
     error: '',

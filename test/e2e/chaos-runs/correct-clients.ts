@@ -9,7 +9,9 @@ const SHARED_ID = path.resolve('test/e2e/chaos-runs/programs/shared-id.mjs')
 export function correctClientChecks(): Check[] {
   const kafkajs = ['running', 'paused'].map((variant) => ({
     labels: ['correct', 'redeliver', 'kafkajs', variant],
-    run: async () => void (await passes('redeliver', 1, [process.execPath, SHARED_ID, variant])),
+    run: async () => {
+      await passes('redeliver', 1, [process.execPath, SHARED_ID, variant])
+    },
   }))
   const kafkaGo = [
     ['skew', 'conn'],

@@ -98,7 +98,7 @@ const KINDS = {
     state.topics.delete(name)
   },
 
-  async growTopic(t, state, random, label) {
+  async growTopic(t, _state, random, label) {
     const name = topicName(t, random)
     const count = one(random, [1, 2, 3, 4, 0])
     const version = versionOf(t, 'CreatePartitions', random)
@@ -110,17 +110,15 @@ const KINDS = {
       { label },
     )
     if (numberAt(body, 'results.0.errorCode') === 0) await usable(t, name, count)
-    void state
   },
 
-  async metadata(t, state, random, label) {
+  async metadata(t, _state, random, label) {
     const version = versionOf(t, 'Metadata', random)
     const topics = one(random, [[{ name: topicName(t, random) }], [], null])
     // Before v4, requesting a missing topic creates it asynchronously. v0 does not allow null.
     if (version < 4 && topics !== null && topics.length > 0) return
     if (topics === null && version === 0) return
     await t.call('Metadata', version, { topics, allowAutoTopicCreation: false }, { label })
-    void state
   },
 
   async producer(t, state, random, label) {
@@ -165,7 +163,7 @@ const KINDS = {
     await t.call('Fetch', version, request, { label })
   },
 
-  async listOffsets(t, state, random, label) {
+  async listOffsets(t, _state, random, label) {
     const version = versionOf(t, 'ListOffsets', random)
     const timestamp = one(random, [
       -1,
@@ -181,10 +179,9 @@ const KINDS = {
     const partition = { partitionIndex: randomBelow(random, 3), timestamp }
     const topics = [{ name: topicName(t, random), partitions: [partition] }]
     await t.call('ListOffsets', version, { replicaId: -1, topics }, { label })
-    void state
   },
 
-  async deleteRecords(t, state, random, label) {
+  async deleteRecords(t, _state, random, label) {
     const version = versionOf(t, 'DeleteRecords', random)
     const partition = {
       partitionIndex: one(random, [0, 0, 0, 1]),
@@ -192,16 +189,14 @@ const KINDS = {
     }
     const topics = [{ name: topicName(t, random), partitions: [partition] }]
     await t.call('DeleteRecords', version, { topics, timeoutMs: 5000 }, { label })
-    void state
   },
 
-  async epochs(t, state, random, label) {
+  async epochs(t, _state, random, label) {
     const version = versionOf(t, 'OffsetForLeaderEpoch', random)
     const partition = { partition: randomBelow(random, 2), leaderEpoch: randomBelow(random, 3) - 1 }
     const topics = [{ topic: topicName(t, random), partitions: [partition] }]
     const replica = version >= 3 ? { replicaId: -1 } : {}
     await t.call('OffsetForLeaderEpoch', version, { ...replica, topics }, { label })
-    void state
   },
 
   async join(t, state, random, label) {

@@ -159,20 +159,18 @@ export class Sandbox {
       committedOffsets(client, 'app'),
     )
     for (const [topic, partitions] of offsets) texts.push(`app ${topic} ${partitions.get(0)}`)
-    return (
-      texts
-        .join('\n')
-        // Prefix each indented line with the heading that it belongs to.
-        .replace(/^(.*:)((?:\n[\t ].*)+)/gm, (_, heading, rest) =>
-          rest.replaceAll('\n', `\n${heading}`),
-        )
-        .replace(/^\S{22} +\S{86}==|TopicId: \S+|Epoch: \d+|\d{4}-\d\d-\d\dT\d\d:\d\d/gm, '')
-        .replace(/(?<=client-metric )\S{22}/g, 'ID')
-        .split('\n')
-        .map((line) => line.trim().replace(/\s+/g, ' '))
-        .filter((line) => !/^$|^GROUP |(console|perf)-consumer-\d/.test(line))
-        .sort()
-    )
+    return texts
+      .join('\n')
+      // Prefix each indented line with the heading that it belongs to.
+      .replace(/^(.*:)((?:\n[\t ].*)+)/gm, (_, heading, rest) =>
+        rest.replaceAll('\n', `\n${heading}`),
+      )
+      .replace(/^\S{22} +\S{86}==|TopicId: \S+|Epoch: \d+|\d{4}-\d\d-\d\dT\d\d:\d\d/gm, '')
+      .replace(/(?<=client-metric )\S{22}/g, 'ID')
+      .split('\n')
+      .map((line) => line.trim().replace(/\s+/g, ' '))
+      .filter((line) => !/^$|^GROUP |(console|perf)-consumer-\d/.test(line))
+      .sort()
   }
 
   stop(): Promise<void> {

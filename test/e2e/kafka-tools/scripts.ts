@@ -173,34 +173,32 @@ function sorted(text: string): string {
 
 /** Masks or removes the parts of the output that differ from broker to broker. */
 function comparable(text: string, address: string): string {
-  return (
-    text
-      // Remove generated group names first, because some are 22 characters long, like an ID.
-      .replace(/^console-consumer-\d+\n/gm, '')
-      .replaceAll(address.replace('localhost', '127.0.0.1'), 'ADDRESS')
-      .replaceAll(address, 'ADDRESS')
-      .replaceAll(address.replace('localhost:', ''), 'PORT')
-      .replace(/(Cluster ?I[dD]: +)\S+/, '$1ID')
-      .replace(/(HighWatermark: +|^\d+ +\t\S+\t)\d+/gm, '$1OFFSET')
-      .replace(/\b1\d{12}\b|\b\d+ ms ago */g, 'TIME')
-      .replace(/TopicId: \S+/g, 'TopicId: ID')
-      .replace(/^\S{22}$|(?<=directory\.id=)\S{22}/gm, 'ID')
-      .replace(/Epoch: \d+$/gm, 'Epoch: OFFSET')
-      // Mask the ID, HMAC and timestamps of delegation tokens.
-      .replace(/tokenId : \S{22}/g, 'tokenId : ID')
-      .replace(/^\S{22} {1,}\S{86}==/gm, 'ID HMAC')
-      .replace(/\d{4}-\d\d-\d\dT\d\d:\d\d/g, 'MINUTE')
-      .replace(/CreateTime:\d+/g, 'CreateTime:TIME')
-      // Mask the generated IDs of classic members.
-      .replace(/\b(old-)[0-9a-f-]{36}/g, '$1ID')
-      .replace(/(?<=^mixed +)[\w-]{22}(?= )/gm, 'ID')
-      // Samsa adds a suggestion that Apache Kafka's message does not have.
-      .replace(/ \(did you mean .*\)/, '')
-      // Apache's tools list these values in a different order on each run.
-      .replace(
-        /(?<=^Invalid state list .* are: |one of the following scenarios: |takes one of these options: ).*/gm,
-        'ALL',
-      )
-      .trimEnd()
-  )
+  return text
+    // Remove generated group names first, because some are 22 characters long, like an ID.
+    .replace(/^console-consumer-\d+\n/gm, '')
+    .replaceAll(address.replace('localhost', '127.0.0.1'), 'ADDRESS')
+    .replaceAll(address, 'ADDRESS')
+    .replaceAll(address.replace('localhost:', ''), 'PORT')
+    .replace(/(Cluster ?I[dD]: +)\S+/, '$1ID')
+    .replace(/(HighWatermark: +|^\d+ +\t\S+\t)\d+/gm, '$1OFFSET')
+    .replace(/\b1\d{12}\b|\b\d+ ms ago */g, 'TIME')
+    .replace(/TopicId: \S+/g, 'TopicId: ID')
+    .replace(/^\S{22}$|(?<=directory\.id=)\S{22}/gm, 'ID')
+    .replace(/Epoch: \d+$/gm, 'Epoch: OFFSET')
+    // Mask the ID, HMAC and timestamps of delegation tokens.
+    .replace(/tokenId : \S{22}/g, 'tokenId : ID')
+    .replace(/^\S{22} {1,}\S{86}==/gm, 'ID HMAC')
+    .replace(/\d{4}-\d\d-\d\dT\d\d:\d\d/g, 'MINUTE')
+    .replace(/CreateTime:\d+/g, 'CreateTime:TIME')
+    // Mask the generated IDs of classic members.
+    .replace(/\b(old-)[0-9a-f-]{36}/g, '$1ID')
+    .replace(/(?<=^mixed +)[\w-]{22}(?= )/gm, 'ID')
+    // Samsa adds a suggestion that Apache Kafka's message does not have.
+    .replace(/ \(did you mean .*\)/, '')
+    // Apache's tools list these values in a different order on each run.
+    .replace(
+      /(?<=^Invalid state list .* are: |one of the following scenarios: |takes one of these options: ).*/gm,
+      'ALL',
+    )
+    .trimEnd()
 }

@@ -246,7 +246,9 @@ async function startAll(trial: Trial) {
   const run = async (name: string, isReady: RegExp, ...words: unknown[]) => {
     const logFile = path.join(home, `${programs.length}.log`)
     const program = startProgram(process.execPath, ['bin/samsa', ...words.map(String)], { logFile })
-    trial.after(async () => void (await program.stop()))
+    trial.after(async () => {
+      await program.stop()
+    })
     programs.push({ ...program, name })
     await program.line(isReady, 120_000)
   }

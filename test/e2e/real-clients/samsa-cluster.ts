@@ -54,7 +54,9 @@ export class SamsaCluster {
       try {
         await launcher.first('ready')
         // Cleanups run in reverse order, so the cluster stops before its directory is removed.
-        trial.after(async () => void (await sendCommand(directory, { name: 'stop' })))
+        trial.after(async () => {
+          await sendCommand(directory, { name: 'stop' })
+        })
         return new SamsaCluster(directory, port, login)
       } catch (error) {
         // The cluster also needs the ports that follow `port`, and one of them may be in use.

@@ -30,7 +30,13 @@ export async function startConsole(
     { logFile: `logs/console-${bootstrap.port}-${words.length}.log` },
   )
   const line = await program.line(/http:\/\/localhost:\d+/, WAIT_MS)
-  return { url: line[0], pid: program.pid, stop: async () => void (await program.stop()) }
+  return {
+    url: line[0],
+    pid: program.pid,
+    stop: async () => {
+      await program.stop()
+    },
+  }
 }
 
 /** Runs `samsa start` with its built-in console, as a user would. */
@@ -41,7 +47,13 @@ export async function startWithConsole(more: readonly string[] = [], consolePort
   })
   const [, bootstrap] = await program.line(/listening\s+(localhost:\d+)/, WAIT_MS)
   const [, url] = await program.line(/console\s+(http:\/\/localhost:\d+)/, WAIT_MS)
-  return { url: url!, bootstrap: bootstrap!, stop: async () => void (await program.stop()) }
+  return {
+    url: url!,
+    bootstrap: bootstrap!,
+    stop: async () => {
+      await program.stop()
+    },
+  }
 }
 
 export class Visitor {

@@ -70,7 +70,12 @@ test('waits continue across concurrent restarts', async () => {
 
 test('a port that other workers share stays open while its own broker is stopped', async () => {
   let arrivals = 0
-  const porter = { arrived: async () => void arrivals++, left: () => undefined }
+  const porter = {
+    arrived: async () => {
+      arrivals++
+    },
+    left: () => undefined,
+  }
   const network = sharedPorts(tcpNetwork(), porter)
   const kafka = createKafkaOn((options) => startBrokers(options, network), {})
   await kafka.start()

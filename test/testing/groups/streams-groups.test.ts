@@ -64,7 +64,7 @@ test('waitForGroup waits until members fetch, and lag remains until they commit'
   await expect(kafka.waitForGroup('app', { timeoutMs: 20 })).rejects.toThrow(
     'The consumers of the group app have not started fetching from lines-0.',
   )
-  for await (const _ of consume(client, 'lines', { codecs })) void _
+  for await (const _ of consume(client, 'lines', { codecs })) continue
   await kafka.waitForGroup('app')
   expect(await kafka.lag('app')).toBe(1)
   const committer = { memberId: 'm', generationId: epoch, isOfConsumerProtocol: true }

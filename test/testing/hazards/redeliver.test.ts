@@ -506,7 +506,12 @@ test('does not mistake the last Fetch of a spared member for manual assignment',
   await consumer.subscribe({ topic: 'orders', fromBeginning: true })
   let [memberId, count] = ['', 0]
   consumer.on(consumer.events.GROUP_JOIN, ({ payload }) => (memberId = payload.memberId))
-  await consumer.run({ autoCommit: false, eachMessage: async () => void count++ })
+  await consumer.run({
+    autoCommit: false,
+    eachMessage: async () => {
+      count++
+    },
+  })
   await eventually(() => count === 1)
   await (
     await connect(kafka)

@@ -185,7 +185,10 @@ describe('useKafka', () => {
   const kafka = useKafka({ log })
   let resets = 0
   const reset = kafka.reset.bind(kafka)
-  kafka.reset = () => reset().then(() => void resets++)
+  kafka.reset = () =>
+    reset().then(() => {
+      resets++
+    })
   beforeAll(() => void kafka.faults.add(RULE))
 
   test("warns in its runner's terms, and still calls a wrapped reset()", () => {

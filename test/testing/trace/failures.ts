@@ -52,7 +52,11 @@ export class Shop {
     this.#open.push(consumer)
     await consumer.connect()
     await consumer.subscribe({ topic: 'orders', fromBeginning })
-    await consumer.run({ eachMessage: async (each) => void (await eachMessage(each)) })
+    await consumer.run({
+      eachMessage: async (each) => {
+        await eachMessage(each)
+      },
+    })
   }
 
   /** Starts a service that books each order. */

@@ -188,7 +188,10 @@ export class ChaosRounds {
       )
     }
     if (parts.length === 0) return
-    if (parts.length === 1) return void (await this.#plainRound(parts[0]!, title))
+    if (parts.length === 1) {
+      await this.#plainRound(parts[0]!, title)
+      return
+    }
     const round = combinedRound(parts)
     const kinds = new Set(round.rules.map(({ kind }) => kind))
     this.#print(`${title}: combined (${[...kinds].join(', ')})`)

@@ -119,7 +119,8 @@ class Player {
         return cluster.stop(id)
       case 'start':
         this.#boot(id)
-        return void (await cluster.running(id))
+        await cluster.running(id)
+        return
       case 'kill':
         await cluster.kill(id)
         return this.#untilFenced(id, true)

@@ -137,7 +137,8 @@ export class Run {
 export async function eventually(check: () => unknown): Promise<void> {
   for (const deadline = Date.now() + 60_000; ; await sleep(500)) {
     try {
-      return void (await check())
+      await check()
+      return
     } catch (error) {
       if (Date.now() > deadline) throw error
     }

@@ -267,12 +267,10 @@ function complaints({ name, log }: Running, ending: Ending): string[] {
     ending === 'stop'
       ? / (WARN|ERROR|FATAL) |Recovering \d+ logs|Recovering unflushed segment/
       : / (WARN|ERROR|FATAL) /
-  return (
-    log()
-      .split('\n')
-      .filter((line) => repairs.test(line) && !HARMLESS.some((known) => known.test(line)))
-      // Apache Kafka always recovers the last segment of the metadata log.
-      .filter((line) => !/partition=__cluster_metadata-0.*Recovering unflushed/.test(line))
-      .map((line) => `${name}: ${line}`)
-  )
+  return log()
+    .split('\n')
+    .filter((line) => repairs.test(line) && !HARMLESS.some((known) => known.test(line)))
+    // Apache Kafka always recovers the last segment of the metadata log.
+    .filter((line) => !/partition=__cluster_metadata-0.*Recovering unflushed/.test(line))
+    .map((line) => `${name}: ${line}`)
 }
