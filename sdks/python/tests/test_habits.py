@@ -1,5 +1,7 @@
 """Tests that people write from habit, in projects that run in child processes."""
 
+import sys
+
 import pytest
 
 from samsa_kafka import Kafka
@@ -152,6 +154,50 @@ def test_the_broker_stops_after_the_exit_handlers_of_the_application(project: Pr
         """,
     )
     assert "The broker is still running." in project.run(*PYTEST)
+
+
+def test_a_script_stops_its_broker_before_older_exit_handlers_run(project: Project) -> None:
+    project.write(
+        "main.py",
+        """
+        import atexit, socket
+        import samsa_kafka
+
+        @atexit.register
+        def check():
+            host, port = address.split(":")
+            print("connected:", socket.socket().connect_ex((host, int(port))) == 0)
+
+        address = samsa_kafka.start_kafka().bootstrap_servers
+        """,
+    )
+    assert "connected: False" in project.run(sys.executable, "main.py")
+
+
+@pytest.mark.parametrize("scope", ["class", "function"])
+def test_the_set_up_of_a_finished_scope_causes_no_warning(project: Project, scope: str) -> None:
+    source = """
+        import pytest
+
+        @pytest.fixture(scope="{scope}")
+        def broker(request):
+            broker = request.getfixturevalue("{fixture}")
+            broker.create_topic("orders", 3)
+            broker.faults.add("InitProducerId", error="NOT_COORDINATOR")
+
+        class TestFirst:
+            def test_without_a_reset(self, {parameters}):
+                pass
+
+        def test_unrelated(kafka):
+            kafka.produce("orders", "a")
+    """
+    names = {
+        "class": {"fixture": "kafka_class", "parameters": "kafka_session, broker"},
+        "function": {"fixture": "kafka_session", "parameters": "broker"},
+    }
+    project.write("test_a.py", source.format(scope=scope, **names[scope]))
+    assert "2 passed in" in project.run(*PYTEST)
 
 
 def test_tests_that_build_on_each_other_are_told_how_to_share_the_broker(project: Project) -> None:

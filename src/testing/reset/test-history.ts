@@ -45,6 +45,8 @@ export interface Loss<Lost> {
   readonly afterTests: number
   /** Whether it ran before any fixture existed, and so for all suites of a `samsa run`. */
   readonly isForAllSuites: boolean
+  /** The number of scopes, such as a session and a module, that were open during that set-up. */
+  readonly depth: number
 }
 
 /** The work that the application may have continued after the last reset. */
@@ -84,6 +86,8 @@ export class TestHistory {
   #isInTest = false
   /** The phase that the last reset has ended. Undefined before the first one. */
   #endedPhase: Phase | undefined
+  /** The number of open scopes. pytest opens one with each reset that precedes a set-up. */
+  #depth = 0
   #baseline: Baseline
   #ofEndedTest = NO_ADDITIONS
   #changedByEndedTest: ReadonlySet<string> = new Set()
@@ -149,6 +153,16 @@ export class TestHistory {
     this.#baseline = new Baseline(this.#started)
   }
 
+  /** Notes the end of a class, module or session. Later tests do not rely on its set-up. */
+  scopeEnded(): void {
+    if (this.#isInTest) return
+    this.#forget(({ isForAllSuites, depth }) => !isForAllSuites && depth >= this.#depth)
+    this.#depth = Math.max(0, this.#depth - 1)
+    for (const rule of rulesOf(this.#started.instruments.traffic).keys())
+      this.#isOfSetUp.set(rule, false)
+    this.stateKept()
+  }
+
   /** Call it before the journal of a test is cleared. */
   warnOfChangedTopics(): void {
     if (!this.#isInTest) return
@@ -192,6 +206,7 @@ export class TestHistory {
 
   #suiteEnded({ runner }: ResetPlace): void {
     this.#forget(({ isForAllSuites }) => !isForAllSuites)
+    this.#depth = 0
     if (runner !== undefined) return
     this.#runner = undefined
     this.#isInTest = this.wasReset = false
@@ -230,8 +245,9 @@ export class TestHistory {
   }
 
   #noteLosses({ records, topics, subjects }: Additions, isForAllSuites: boolean): void {
+    const place = { afterTests: this.tests, isForAllSuites, depth: this.#depth }
     const note = <Lost>(losses: Map<string, Loss<Lost>>, name: string, lost: Lost): void =>
-      setRecent(losses, name, { lost, afterTests: this.tests, isForAllSuites }, MAX_NAMES)
+      setRecent(losses, name, { lost, ...place }, MAX_NAMES)
     for (const [topic, added] of records) note(this.records, topic, added)
     for (const [name, layout] of topics) note(this.topics, name, layout)
     for (const subject of subjects) note(this.subjects, subject, true)
@@ -252,6 +268,7 @@ export class TestHistory {
     this.stateKept()
     if (runner !== undefined) this.#isInTest = false
     if (runner !== undefined && before === 'test') this.#enterTest(true)
+    if (before === 'set-up') this.#depth++
     if (this.#runner === undefined && phase !== 'suite') this.tests++
   }
 

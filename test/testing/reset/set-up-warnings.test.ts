@@ -109,6 +109,26 @@ test('forgets the set-up of a suite, but not what preceded all fixtures', async 
 })
 
 test.each([
+  ['skips its tests', undefined],
+  ['has tests without a reset', { reset: false }],
+  ['has tests with a reset', { reset: true }],
+])('forgets the set-up of a module that %s, but not that of the session', async (_, options) => {
+  const { kafka, fixture, run, warnings } = await suite({}, 'pytest')
+  await fixture.reset({ runner: 'pytest', after: 'suite', before: 'set-up' })
+  await kafka.createTopic('of-session', 3)
+  await fixture.reset({ runner: 'pytest', after: 'startup', before: 'set-up' })
+  await kafka.createTopic('of-module', 3)
+  if (!options?.reset) kafka.faults.add(UNUSED_RULE)
+  if (options !== undefined) await run(() => {}, options)
+  fixture.leaveTest()
+  await fixture.discardState('module')
+  await run(async () => {
+    for (const topic of ['of-module', 'of-session']) await kafka.produce(topic, 'a')
+  })
+  expect(warnings).toEqual([expect.stringContaining('Topic of-session')])
+})
+
+test.each([
   ['declareCurrentTopics()', {}],
   ['the topics option', { topics: { orders: 3 } }],
 ])('the topic keeps its partitions with %s', async (advice, options) => {

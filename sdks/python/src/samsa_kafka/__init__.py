@@ -1,7 +1,5 @@
 """A Kafka-compatible broker for tests. Use the `kafka` fixture in pytest, or `start_kafka`."""
 
-import atexit
-import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
 
@@ -25,15 +23,6 @@ __all__ = [
     "WaitTimeout",
     "start_kafka",
 ]
-
-
-# Exit handlers run in reverse order. pytest imports this package before the application, whose
-# handlers can therefore still close their clients.
-@atexit.register
-def _stop_brokers() -> None:
-    if (clusters := sys.modules.get(f"{__name__}._clusters")) is not None:
-        clusters.close_pools()
-
 
 if TYPE_CHECKING:
     from ._client_settings import ClientSettings

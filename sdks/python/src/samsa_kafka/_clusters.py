@@ -166,6 +166,9 @@ class Lease:
         body: dict[str, object] = {"after": cluster.phase, "finished": is_finished}
         if before is not None:
             body |= {"runner": "pytest", "before": before}
+        if before == "set-up":
+            # Discarding this owner's state tells the broker that the fixture's scope has ended.
+            self._owner()
         call_while_loops_run(lambda: self.send("POST", "/reset", body))
         cluster.phase = "test"
         self.pool.print_warnings()
@@ -250,8 +253,9 @@ class Pool:
         self._name_prefix = f"python-{self._pid}-{os.urandom(4).hex()}-"
         self._started = 0
         _unclosed.append(self)
-        if self._pid != _IMPORTING_PID:
-            # multiprocessing discards the exit handlers that a forked child has inherited.
+        # pytest's plugin has an exit handler, but multiprocessing discards it in a forked child.
+        plugin = sys.modules.get(f"{__package__}.pytest_plugin")
+        if plugin is None or plugin.IMPORTING_PID != self._pid:
             atexit.register(close_pools)
 
     def __getstate__(self) -> dict[str, object]:
@@ -429,7 +433,6 @@ def _user_names(options: Fields) -> list[str]:
 _lock = threading.Lock()
 _pool: Pool | None = None
 _unclosed: list[Pool] = []
-_IMPORTING_PID = os.getpid()
 
 
 def open_lease(

@@ -67,7 +67,7 @@ class Fixtures:
             if not self._has_earlier_fixture:
                 request.node.addfinalizer(self._end_test)
         elif (item := item_being_called()) is not None:
-            # The test's body has asked for this fixture, so what follows is no set-up.
+            # The test or one of its own fixtures has asked for this one, so no set-up follows.
             lease.cluster.note_running_test(True)
             item.addfinalizer(partial(lease.cluster.note_running_test, False))
         try:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import atexit
+import os
 import re
 import sys
 import threading
@@ -19,6 +21,16 @@ _SCOPE_MISMATCH = re.compile(
     r"ScopeMismatch: .*? scoped fixture '?(?P<fixture>kafka(_class|_module)?)'? "
     r"with a '?(?P<scope>\w+)'? scoped"
 )
+
+IMPORTING_PID = os.getpid()
+
+
+# Exit handlers run in reverse order. pytest imports this plugin before the application, whose
+# handlers can therefore still close their clients.
+@atexit.register
+def _stop_brokers() -> None:
+    if (clusters := sys.modules.get(f"{__package__}._clusters")) is not None:
+        clusters.close_pools()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -38,9 +50,12 @@ def pytest_configure(config: pytest.Config) -> None:
 @pytest.hookimpl(hookwrapper=True)
 def pytest_fixture_setup(request: pytest.FixtureRequest) -> Generator[None, Any, None]:
     """Notes the event loops that outlive a test. They may start before the first broker."""
+    if request.scope == "function":
+        yield from _as_part_of(request.node)
+        return
     outcome = yield
     asyncio = sys.modules.get("asyncio")
-    if asyncio is None or request.scope == "function" or outcome.excinfo:
+    if asyncio is None or outcome.excinfo:
         return
     # pytest-asyncio has fixtures for its runners, or in older versions for its loops.
     name, value = str(request.fixturename), outcome.get_result()
@@ -58,6 +73,11 @@ _called_items: list[pytest.Item] = []
 
 @pytest.hookimpl(hookwrapper=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, None]:
+    yield from _as_part_of(item)
+
+
+def _as_part_of(item: pytest.Item) -> Generator[None, Any, None]:
+    """Wraps a test's body, or the set-up of one of its function-scoped fixtures."""
     _called_items.append(item)
     yield
     _called_items.remove(item)
