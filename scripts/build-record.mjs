@@ -6,6 +6,8 @@ import path from 'node:path'
 
 /** `npm ci` deletes node_modules, so it always builds. */
 const RECORD = 'node_modules/.cache/samsa-build.json'
+/** The digest of the source of dist/. It survives an `npm ci` that does not build. */
+const SOURCE_DIGEST = 'dist/source.sha256'
 const OWN_SOURCES = [
   'base',
   'bin/chunk-file.cjs',
@@ -40,16 +42,15 @@ export function isUpToDate(root) {
 }
 
 /**
- * Returns whether the last build finished, and was from the current source. Unlike `isUpToDate`,
+ * Returns whether dist/ is a finished build of the current source. Unlike `isUpToDate`,
  * this does not need the packages of the build.
  * @param {string} root
  */
 export function isFromCurrentSource(root) {
   try {
-    const { ownSources } = JSON.parse(readFileSync(path.join(root, RECORD), 'utf8'))
-    return ownSources === digestOf(root, OWN_SOURCES)
+    return readFileSync(path.join(root, SOURCE_DIGEST), 'utf8') === digestOf(root, OWN_SOURCES)
   } catch {
-    // The record is missing or truncated, or another process is replacing the files.
+    // The digest is missing, or another process is replacing the files.
     return false
   }
 }
@@ -75,8 +76,9 @@ export function startRecord(root) {
     const others = inputs.filter((input) => !SOURCES.includes(input.split('/')[0]))
     const paths = ['dist', ...new Set(others)]
     mkdirSync(path.dirname(file), { recursive: true })
+    writeFileSync(path.join(root, SOURCE_DIGEST), ownSources)
     const results = digestOf(root, paths)
-    writeFileSync(file, JSON.stringify({ sources, ownSources, paths, results }))
+    writeFileSync(file, JSON.stringify({ sources, paths, results }))
   }
 }
 

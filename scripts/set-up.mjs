@@ -86,8 +86,8 @@ function isReady() {
 function isPrunedAndBuilt() {
   if (['--for-tests', '--for-docs', '--for-build'].includes(purpose)) return false
   if (!hasDist() || !isPruned(root)) return false
-  // Without a record, dist/ may be from any version, and must not go into a package.
-  return wasBuilt(root) ? isFromCurrentSource(root) : purpose === '--for-start'
+  // A dist/ that may be from any version can start, but must not go into a package.
+  return isFromCurrentSource(root) || (purpose === '--for-start' && !wasBuilt(root))
 }
 
 function reasonToInstall() {

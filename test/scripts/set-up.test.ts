@@ -246,8 +246,15 @@ describe('a built clone after npm prune --omit=dev', () => {
     expect(steps()).toEqual([])
   })
 
+  test('is packed without an installation after npm ci --omit=dev --ignore-scripts', async () => {
+    remove('node_modules/.cache')
+    expect((await npm('prepack').result).exitCode).toBe(0)
+    expect(steps()).toEqual([])
+  })
+
   test('starts if dist/ was copied without the record of its build', async () => {
     remove('node_modules/.cache')
+    remove('dist/source.sha256')
     expect(await npm('start').result).toMatchObject({ exitCode: 0, error: '' })
   })
 
@@ -260,7 +267,7 @@ describe('a built clone after npm prune --omit=dev', () => {
     [
       'for npm pack, if the source of dist/ is unknown',
       'prepack',
-      () => remove('node_modules/.cache'),
+      () => ['node_modules/.cache', 'dist/source.sha256'].forEach((name) => remove(name)),
     ],
   ])('is set up again %s', async (_, script, change) => {
     change()
