@@ -145,6 +145,8 @@ export class TestHistory {
     this.#ofEndedTest = { records, topics: new Map(created), subjects }
     this.#changedByEndedTest = topicsChangedBy(traffic.requests.all())
     this.#assignRules()
+    // A test may have checked that a rule of the set-up does not affect its records.
+    if (records.size > 0) this.#acceptRules()
     const leftOver = traffic.clients
       .members()
       .filter((one) => one.joinedAt >= this.testStartedAt || this.leftOverMembers.has(one.memberId))
@@ -158,8 +160,7 @@ export class TestHistory {
     if (this.#isInTest) return
     this.#forget(({ isForAllSuites, depth }) => !isForAllSuites && depth >= this.#depth)
     this.#depth = Math.max(0, this.#depth - 1)
-    for (const rule of rulesOf(this.#started.instruments.traffic).keys())
-      this.#isOfSetUp.set(rule, false)
+    this.#acceptRules()
     this.stateKept()
   }
 
@@ -233,6 +234,12 @@ export class TestHistory {
   #assignRules(): void {
     for (const rule of rulesOf(this.#started.instruments.traffic).keys())
       if (!this.#isOfSetUp.has(rule)) this.#isOfSetUp.set(rule, !this.#isInTest)
+  }
+
+  /** Exempts the existing fault rules and hazards from the warning. */
+  #acceptRules(): void {
+    for (const rule of rulesOf(this.#started.instruments.traffic).keys())
+      this.#isOfSetUp.set(rule, false)
   }
 
   #warnOfUnusedRules(): void {

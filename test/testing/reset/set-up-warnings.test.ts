@@ -37,6 +37,15 @@ test('is silent about a rule that has fired, was removed, or belongs to a test',
   expect(warnings).toEqual([])
 })
 
+test('is silent about a rule that was in force while a test wrote records', async () => {
+  const { kafka, fixture, run, warnings } = await suite({}, 'pytest')
+  kafka.faults.add(UNUSED_RULE)
+  await run(() => kafka.produce('orders', 'a'), { reset: false })
+  fixture.leaveTest()
+  await run()
+  expect(warnings).toEqual([])
+})
+
 test.each([
   [1, 3, {}, /orders .* with 3 partitions, but a test used it with 1 partition:/],
   [3, 3, {}, /orders .* with 3 partitions, but a test used it with 1 partition:/],

@@ -255,7 +255,7 @@ class Pool:
         _unclosed.append(self)
         # pytest's plugin has an exit handler, but multiprocessing discards it in a forked child.
         plugin = sys.modules.get(f"{__package__}.pytest_plugin")
-        if plugin is None or plugin.IMPORTING_PID != self._pid:
+        if plugin is None or self._pid != plugin.IMPORTING_PID:
             atexit.register(close_pools)
 
     def __getstate__(self) -> dict[str, object]:
