@@ -25,14 +25,21 @@ function linksOf(name: string): string[] {
 test('install commands name the tarball of this version, and add no Git dependency', () => {
   const { version } = JSON.parse(read('package.json'))
   const manual = files.filter((name) => /^(docs\/.*|README)\.md$/.test(name))
-  const text = [...manual, 'site/home.mjs'].map(read).join('\n')
+  const text = manual.map(read).join('\n')
   expect(new Set(text.match(/samsa-[\d.]+tgz/g))).toEqual(new Set([`samsa-${version}.tgz`]))
   expect(text.match(/npm install.*git\+.*/g)).toBeNull()
 })
 
+test('the command has one spelling, and only one guide installs the tarball in a project', () => {
+  const pages = files.filter((name) => /^((docs|examples)\/.*|README)\.md$/.test(name))
+  const pagesWith = (pattern: RegExp) => pages.filter((name) => pattern.test(read(name)))
+  expect(pagesWith(/(npx( --\S+)*|npm exec( --\S*)*|node) \S*samsa\b|`bin\/samsa /)).toEqual([])
+  expect(pagesWith(/--save-dev \S*samsa/)).toEqual(['docs/guides/getting-started.md'])
+})
+
 test("the README's commands avoid the syntax that Windows PowerShell 5.1 rejects", () => {
   const commands = read('README.md')
-    .match(/^```sh\n.*?^```|(?<=`)node bin\/samsa [^`]*/gms)!
+    .match(/^```sh\n.*?^```|(?<=`)samsa [^`]*/gms)!
     .join('\n')
   expect(commands.match(/.*(&&|\|\||<|\\$).*|^(\w+=|bin\/).*/gm)).toBeNull()
 })

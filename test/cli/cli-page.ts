@@ -86,8 +86,7 @@ const INTRODUCTION = `# Command-line reference
      To update it, run: npx vitest run test/cli/cli-page.test.ts -u -->
 
 This page lists every \`samsa\` command and its options. \`samsa COMMAND --help\` prints the same
-information, and \`samsa --version\` prints the version. If Samsa is installed in a project, run it as
-\`npx samsa\`. In a checkout of the repository, run \`bin/samsa\`.
+information, and \`samsa --version\` prints the version.
 
 If the description of an option starts with the name of an action, such as "create:", the option
 applies only to that action. Other actions reject it or print a warning. An action that destroys data

@@ -64,12 +64,12 @@ await consumer.disconnect()
 Samsa lets the consumer join, and prints a warning. Without shortcuts, it rejects the consumer as Apache Kafka does:
 
 \`\`\`console
-$ npx samsa run --topic orders -- node join.mjs
+$ samsa run --topic orders -- node join.mjs
 Joined the group
 samsa: 1 warning (see docs/reference/findings.md#lenient-defaults)
   short-session-timeout
 ...
-$ npx samsa run --topic orders --set samsa.shortcuts=false -- node join.mjs
+$ samsa run --topic orders --set samsa.shortcuts=false -- node join.mjs
 The session timeout is not within the range allowed by the broker ...
 \`\`\`
 

@@ -6,12 +6,12 @@ const readme = readFileSync('README.md', 'utf8')
 const home = homePage(readme)
 const headings = (text: string) => text.match(/^#+ .*/gm)
 
-test("the site's home page has no instructions for a clone", () => {
-  expect(home).not.toMatch(/clone|bin\/samsa|\.\.\/samsa|npm (ci|start|test|run)\b/)
+test("the site's home page has no instructions for contributors", () => {
+  expect(home).not.toMatch(/npm (test|run)\b/)
 })
 
-test("the site's home page installs Samsa before it uses npx", () => {
-  expect(home.split('npx samsa')[0]).toContain('npm install')
+test("the site's home page clones and installs Samsa before it uses the command", () => {
+  expect(home.split('samsa produce')[0]).toMatch(/git clone.*npm start.*npm install --global/s)
 })
 
 test("the site's home page has every section of the README", () => {

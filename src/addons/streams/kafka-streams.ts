@@ -120,7 +120,7 @@ interface Runtime {
  *
  * @example
  * ```js
- * // First start a broker, and create the source topic: npx samsa topics create logs
+ * // First start a broker, and create the source topic: samsa topics create logs
  * import { KafkaStreams, Serdes, StreamsBuilder } from 'samsa/streams'
  *
  * const text = { key: Serdes.string, value: Serdes.string }

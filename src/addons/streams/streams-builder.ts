@@ -37,7 +37,7 @@ export interface ConsumedTable<K, V> extends Consumed<K, V> {
  *
  * @example
  * ```js
- * // Before you run this topology, create its source topic: npx samsa topics create logs
+ * // Before you run this topology, create its source topic: samsa topics create logs
  * import { Serdes, StreamsBuilder } from 'samsa/streams'
  *
  * const text = { key: Serdes.string, value: Serdes.string }

@@ -88,7 +88,6 @@ function movedReadme(text: string, { name }: Example): string {
   const adapted = (line: string): string =>
     line.includes('-->') ? line : withProgramName(line, PROJECT_PROGRAM)
   return text
-    .replaceAll('bin/samsa ', 'samsa ')
     .replaceAll(/^.+$/gm, adapted)
     .replaceAll(`examples/${name}/`, './')
     .replaceAll('](../lib', '](lib')

@@ -90,7 +90,7 @@ describe('samsa exercise start', () => {
     const folder = temporaryFolder()
     await samsa(['start', 'broker-1', '--dir', folder])
     const page = readFileSync(path.join(folder, 'course', 'teaching.md'), 'utf8')
-    expect(page).toContain('- run: npx samsa exercise check')
+    expect(page).toContain('- run: samsa exercise check')
     expect(readFileSync(path.join(folder, 'course', 'README.md'), 'utf8')).not.toContain('npx')
   })
 

@@ -302,9 +302,7 @@ test('the commands in the chaos guides are valid', async () => {
   const guide = ['docs/guides/chaos.md', 'docs/reference/chaos-bugs.md']
     .map((page) => readFileSync(page))
     .join('')
-  const commands = [...guide.matchAll(/^ *(?:\$ )?(?:npx )?samsa (run .*)$/gm)].map(
-    ([, line]) => line,
-  )
+  const commands = [...guide.matchAll(/^ *(?:\$ )?samsa (run .*)$/gm)].map(([, line]) => line)
   expect(commands.length).toBeGreaterThan(8)
   for (const command of commands) {
     const context = fakeContext({ run: async () => 0 })

@@ -48,10 +48,9 @@ function checksOf(page: string): Check[] {
     run: async () => {
       const project = createProject(files)
       try {
-        const printed = new RegExp(
-          `^\\$ (?:npx )?samsa (run .* ${name}\\.test\\.mjs)\\n([^\`]*)`,
-          'm',
-        ).exec(text)
+        const printed = new RegExp(`^\\$ samsa (run .* ${name}\\.test\\.mjs)\\n([^\`]*)`, 'm').exec(
+          text,
+        )
         const words = printed?.[1]!.split(' ') ?? ['run', '--', 'node', `${name}.test.mjs`]
         const wrong = await samsa(words, project)
         assert.equal(wrong.exitCode, 1, wrong.output)

@@ -11,7 +11,7 @@ import { runProgram } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
 import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
-import { applyToFiles, missingLine, stepsOf } from './page.ts'
+import { applyToFiles, firstBlock, missingLine, section, stepsOf } from './page.ts'
 
 const PAGES: Readonly<Record<string, string>> = {
   nodejs: 'docs/guides/nodejs.md',
@@ -21,6 +21,7 @@ const PAGES: Readonly<Record<string, string>> = {
   testcontainers: 'docs/guides/testcontainers.md',
 }
 const TIMEOUT_SECONDS = 600
+const ADD_SAMSA = firstBlock(section('docs/guides/getting-started.md', 'Add Samsa to a project'))
 
 const { values, positionals } = parseArgs({
   allowPositionals: true,
@@ -45,6 +46,8 @@ const ISOLATED = [
 const scratch = mkdtempSync(path.join(tmpdir(), 'samsa-guides-'))
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
 symlinkSync(process.cwd(), path.join(scratch, 'samsa'))
+const prefix = path.join(scratch, 'global')
+runProgram('npm', ['install', '--global', '--ignore-scripts', '--prefix', prefix, '.'])
 const runtime = path.join(scratch, 'runtime')
 if (names.includes('python')) runProgram(process.execPath, ['scripts/stage-runtime.mjs', runtime])
 
@@ -62,12 +65,14 @@ async function follow(name: string): Promise<void> {
   const project = path.join(scratch, name)
   mkdirSync(project)
   const exitCodes: (number | null)[] = []
-  for (const step of stepsOf(readFileSync(PAGES[name], 'utf8'))) {
+  const page = readFileSync(PAGES[name], 'utf8')
+  const linked = page.includes('#add-samsa-to-a-project') ? ADD_SAMSA : ''
+  for (const step of stepsOf(page)) {
     if (step.kind === 'install') {
       const script = values.newest
         ? step.script.replace(/(?<=@testcontainers\/kafka)@\d+/, '')
         : step.script
-      const { exitCode, output } = await shell(project, script)
+      const { exitCode, output } = await shell(project, script + linked)
       assert.equal(exitCode, 0, output)
     } else if (step.kind !== 'run') {
       applyToFiles(project, step)
@@ -98,7 +103,12 @@ async function shell(cwd: string, script: string, wrapper: readonly string[] = [
       MAVEN_OPTS: '-XX:TieredStopAtLevel=1 -XX:+UseSerialGC',
       ...process.env,
       // The reader's virtual environment stays active between commands.
-      PATH: [path.join(cwd, '.venv/bin'), nodeBin, process.env['PATH']].join(path.delimiter),
+      PATH: [
+        path.join(cwd, '.venv/bin'),
+        path.join(prefix, 'bin'),
+        nodeBin,
+        process.env['PATH'],
+      ].join(path.delimiter),
       // The examples must never reset a broker that the developer's shell points to.
       SAMSA_CONTROL_URL: undefined,
       // pip packages the current build instead of rebuilding it.

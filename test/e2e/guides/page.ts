@@ -30,6 +30,16 @@ export function stepsOf(page: string): Step[] {
   })
 }
 
+/** Returns the text below a heading of a page, up to the next heading. */
+export function section(page: string, heading: string): string {
+  const sections = readFileSync(page, 'utf8').split(/^##+ /m)
+  return sections.find((one) => one.startsWith(`${heading}\n`))!
+}
+
+export function firstBlock(text: string): string {
+  return /^```\w+\n(.*?)^```/ms.exec(text)![1]
+}
+
 /** Writes or edits a file in the project. */
 export function applyToFiles(project: string, step: Step): void {
   assert.ok(step.kind === 'file' || step.kind === 'edit')

@@ -11,7 +11,7 @@ import { runProgram } from '../../support/program.ts'
 import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { packSamsa } from '../package/pack.ts'
 import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
-import { applyToFiles, stepsOf } from './page.ts'
+import { applyToFiles, firstBlock, section, stepsOf } from './page.ts'
 
 const RECIPES = { dev, playwright, ci, breakpoint }
 const GUIDE = stepsOf(readFileSync('docs/guides/nodejs.md', 'utf8'))
@@ -28,7 +28,9 @@ requireIsolation()
 const project = mkdtempSync(path.join(tmpdir(), 'samsa-recipes-'))
 process.on('exit', () => rmSync(project, { recursive: true, force: true }))
 const nodeBin = downloadNode(NEWEST_MAJOR)
-process.env['PATH'] = [nodeBin, process.env['PATH']].join(path.delimiter)
+const prefix = path.join(project, 'global')
+process.env['npm_config_prefix'] = prefix
+process.env['PATH'] = [path.join(prefix, 'bin'), nodeBin, process.env['PATH']].join(path.delimiter)
 write('package.json', '{ "scripts": { "test": "vitest run billing" } }')
 npm('install', '--no-audit', packSamsa(project), 'kafkajs', 'vitest', '@playwright/test')
 
@@ -54,7 +56,8 @@ function dev(): void {
     process.kill(0, 'SIGINT')`,
   )
   const start = 'setsid --wait npm run dev'
-  const output = isolated(`${start}; ${start}; npx samsa stop || exit; ${start}; npx samsa status`)
+  const samsa = 'node_modules/.bin/samsa'
+  const output = isolated(`${start}; ${start}; ${samsa} stop || exit; ${start}; ${samsa} status`)
   assert.match(output, /wrote offset 0.*wrote offset 1.*wrote offset 2/s)
 }
 
@@ -117,15 +120,6 @@ function isolated(script: string, exitCode = 0): string {
   })
   assert.equal(status, exitCode, stdout + stderr)
   return stdout + stderr
-}
-
-function section(page: string, heading: string): string {
-  const sections = readFileSync(page, 'utf8').split(/^##+ /m)
-  return sections.find((one) => one.startsWith(`${heading}\n`))!
-}
-
-function firstBlock(text: string): string {
-  return /^```\w+\n(.*?)^```/ms.exec(text)![1]
 }
 
 function write(name: string, text: string): void {

@@ -25,10 +25,16 @@ export async function bareMachine(directory: string): Promise<Machine> {
   const logFile = path.join(directory, 'network.log')
   const network = startProgram('unshare', ['--net', 'sh', '-ec', IPV4_ONLY], { logFile })
   await network.ready(/ready/, 60_000)
-  const env = { PATH: bin, HOME: home, NO_COLOR: '1', ...registrySettings() }
+  const env = {
+    PATH: `${bin}:${home}/.local/bin`,
+    HOME: home,
+    NO_COLOR: '1',
+    ...registrySettings(),
+  }
   return {
     runtime: { directory, launcher: [], run: ['node'], close: () => network.kill() },
     home,
+    installOptions: ['--prefix', '~/.local'],
     beforeInstall: () => runProgram('chown', ['-R', `${NOBODY}:${NOBODY}`, home]),
     shell: (line, { isOnline, variables }) => [
       ...(isOnline ? [] : ['nsenter', `--net=/proc/${network.pid}/ns/net`]),

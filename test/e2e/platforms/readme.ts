@@ -13,6 +13,8 @@ export interface Machine {
   readonly runtime: Launcher
   /** The folder that receives the source. Its name has a space and an umlaut. */
   readonly home: string
+  /** The options that the guide advises for `npm install --global` on this machine. */
+  readonly installOptions?: string[]
   beforeInstall?(source: string): void
   afterInstall?(source: string): void
   /** Returns the command that runs a line in the machine's shell. */
@@ -47,7 +49,7 @@ export function readmeSteps(
   const demo = (name: string, use: (child: Child) => Promise<void>): Step => ({
     title: `the demo ${name}`,
     async run() {
-      await use(start(`node bin/samsa example run ${name}`, [], { variables: await freePorts() }))
+      await use(start(`samsa example run ${name}`, [], { variables: await freePorts() }))
     },
   })
   const untilPrinted = (pattern: RegExp) => async (child: Child) => {
@@ -56,7 +58,7 @@ export function readmeSteps(
   }
 
   const install: Step = {
-    title: 'npm start installs and builds',
+    title: 'npm start installs and builds, and npm installs the command',
     timeoutMs: INSTALL_TIMEOUT_MS,
     async run() {
       unpackSource(machine.home)
@@ -64,6 +66,7 @@ export function readmeSteps(
       const server = start('npm start', ['--', '--memory', '--port', '0'], { isOnline: true })
       await project.printed(server, /\bready after\b/)
       await server.pressCtrlC()
+      await expectExit(start('npm install --global .', machine.installOptions), 0)
       machine.afterInstall?.(cwd)
     },
   }
@@ -74,8 +77,8 @@ export function readmeSteps(
       const server = start('npm start', ['--', '--port', port])
       await project.printed(server, /\bready after\b/)
       const address = ['-b', `localhost:${port}`]
-      await expectExit(start('echo hello | node bin/samsa produce greetings', address), 0)
-      const consume = 'node bin/samsa consume greetings --from-beginning --group readers'
+      await expectExit(start('echo hello | samsa produce greetings', address), 0)
+      const consume = 'samsa consume greetings --from-beginning --group readers'
       await untilPrinted(/hello/)(start(consume, address))
       await server.pressCtrlC()
     },
