@@ -20,7 +20,9 @@ const USE_COMMAND = "samsa run -- 'echo hello | samsa produce greetings'"
 const USE_FIXTURE = `node -e "require('samsa/testing').startKafka().then((kafka) => kafka.stop())"`
 
 export function installSteps(project: Project<Launcher>, version: string): Step[] {
-  const withUrl = (text: string) => text.replace(REPOSITORY, pathToFileURL(root).href)
+  // Git names the clone after the last part of the URL.
+  const repository = project.path('samsa.git')
+  const withUrl = (text: string) => text.replace(REPOSITORY, pathToFileURL(repository).href)
   const install = withUrl(firstBlock(section(GUIDE, 'Install Samsa')))
   const adding = section(GUIDE, 'Add Samsa to a project')
   const inText = (start: string) => new RegExp(`\`(${start}[^\`]*)\``).exec(adding)![1]!
@@ -28,6 +30,7 @@ export function installSteps(project: Project<Launcher>, version: string): Step[
   const fromGit = fromClone.replace(/^npm pack.*/, withUrl(inText('npm pack')))
   const app = project.path('app')
   mkdirSync(app)
+  symlinkSync(root, repository)
   writeFileSync(path.join(app, 'package.json'), '{ "private": true }\n')
 
   const run = async (npm: string, cwd: string, script: string) => {

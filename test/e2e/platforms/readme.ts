@@ -13,7 +13,7 @@ export interface Machine {
   readonly runtime: Launcher
   /** The folder that receives the source. Its name has a space and an umlaut. */
   readonly home: string
-  /** The options that the guide advises for `npm install --global` on this machine. */
+  /** The options for `npm install --global`. Without them, `afterInstall` provides the command. */
   readonly installOptions?: string[]
   beforeInstall?(source: string): void
   afterInstall?(source: string): void
@@ -58,7 +58,7 @@ export function readmeSteps(
   }
 
   const install: Step = {
-    title: 'npm start installs and builds, and npm installs the command',
+    title: 'npm start installs and builds',
     timeoutMs: INSTALL_TIMEOUT_MS,
     async run() {
       unpackSource(machine.home)
@@ -66,7 +66,8 @@ export function readmeSteps(
       const server = start('npm start', ['--', '--memory', '--port', '0'], { isOnline: true })
       await project.printed(server, /\bready after\b/)
       await server.pressCtrlC()
-      await expectExit(start('npm install --global .', machine.installOptions), 0)
+      if (machine.installOptions !== undefined)
+        await expectExit(start('npm install --global .', machine.installOptions), 0)
       machine.afterInstall?.(cwd)
     },
   }

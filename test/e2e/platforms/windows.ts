@@ -18,6 +18,9 @@ ProcessPrng = advapi32.SystemFunction036
 /** npm's own wrappers continue after a `goto` that fails, at which Wine's cmd.exe exits. */
 const VITEST_WRAPPER = '@node "%~dp0..\\vitest\\vitest.mjs" %*\r\n'
 
+/** Wine 8 cannot create the junction with which `npm install --global .` links to a clone. */
+const SAMSA_WRAPPER = '@node bin\\samsa %*\r\n'
+
 /** Wine 8 cannot connect a socket that has TCP keep-alive, as those of `fetch` and KafkaJS do. */
 const NO_KEEP_ALIVE =
   "require('node:net').Socket.prototype.setKeepAlive = function () { return this }"
@@ -56,8 +59,10 @@ export async function windowsMachine(prefix: string): Promise<Machine> {
   return {
     runtime: { ...runtime, env },
     home,
-    afterInstall: (source) =>
-      writeFileSync(path.join(source, 'node_modules/.bin/vitest.cmd'), VITEST_WRAPPER),
+    afterInstall(source) {
+      writeFileSync(path.join(source, 'node_modules/.bin/vitest.cmd'), VITEST_WRAPPER)
+      writeFileSync(path.join(source, 'samsa.cmd'), SAMSA_WRAPPER)
+    },
     shell: (line) => ['cmd', '/d', '/c', line],
   }
 }
