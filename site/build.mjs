@@ -6,7 +6,7 @@ import { build } from 'vitepress'
 import { writeApi } from './api.mjs'
 import { checkLinks } from './links.mjs'
 import { readNavigation } from './navigation.mjs'
-import { writePages } from './pages.mjs'
+import { writeLogos, writePages } from './pages.mjs'
 import { GENERATED, MANIFEST, OUTPUT, PUBLIC, ROOT, SITE } from './paths.mjs'
 import { BASE_FILE } from './serve.mjs'
 
@@ -18,6 +18,7 @@ export async function buildSite(base, report) {
   report('[1/4] collecting the pages and the lab')
   rmSync(GENERATED, { recursive: true, force: true })
   const { routes, origins } = writePages()
+  writeLogos()
   const samsa = path.join(ROOT, 'bin', 'samsa')
   execFileSync(process.execPath, [samsa, 'learn', '--site', path.join(PUBLIC, 'lab')])
   report('[2/4] generating the API reference')

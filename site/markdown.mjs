@@ -2,6 +2,7 @@
 import { unescapeAll } from 'markdown-it/lib/common/utils.mjs'
 import htmlBlock from 'markdown-it/lib/rules_block/html_block.mjs'
 import { replaceLinks, resolveLink } from './links.mjs'
+import { contentMarker } from './rendered.mjs'
 
 /** Anything else in angle brackets, such as the `<T>` of a type, is shown as text. */
 const TAGS = `a b blockquote br code dd del details div dl dt em h[1-6] hr i img ins kbd li ol p
@@ -50,7 +51,8 @@ export function githubMarkdown(md, { base, routes, origins }) {
       html = html.replaceAll('<span class="line"', (tag) => `${tag} id="L${++line}"`)
     }
     // Vue would compile the page as a template, and fail on `{{` or on a tag that is not closed.
-    return `<div v-html="${md.utils.escapeHtml(JSON.stringify(html))}"></div>`
+    const literal = md.utils.escapeHtml(JSON.stringify(html))
+    return `<div ${contentMarker(env.relativePath)} v-html="${literal}"></div>`
   }
 }
 

@@ -6,6 +6,7 @@ import path from 'node:path'
 import MarkdownIt from 'markdown-it'
 import { homePage } from './home.mjs'
 import { linksIn, rejectDeadLinks, resolveLink } from './links.mjs'
+import { logoSvg } from './logo.mjs'
 import { linkSourcePaths } from './markdown.mjs'
 import { GENERATED, PUBLIC, ROOT } from './paths.mjs'
 
@@ -34,8 +35,8 @@ export function writePages() {
       continue
     }
     const { origin, page, text } = files.includes(name) ? filePage(name) : folderPage(name, files)
-    // VitePress skips hidden files and folders.
-    const visible = page.replaceAll(/(^|\/)\./g, '$1dot-')
+    // VitePress skips hidden files and folders, and looks for form.md when it renders form.html.md.
+    const visible = page.replaceAll(/(^|\/)\./g, '$1dot-').replace(/\.html\.md$/, '-html.md')
     write(path.join(GENERATED, visible), text)
     routes[name] = visible.replace(/(^|\/)index\.md$/, '$1').replace(/\.md$/, '.html')
     origins[visible] = origin
@@ -48,6 +49,11 @@ export function writePages() {
   }
   rejectDeadLinks(dead)
   return { routes, origins }
+}
+
+export function writeLogos() {
+  write(path.join(PUBLIC, 'logo-light.svg'), logoSvg('light'))
+  write(path.join(PUBLIC, 'logo-dark.svg'), logoSvg('dark'))
 }
 
 /**

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { slug } from 'github-slugger'
 import { githubMarkdown, headingText } from '../markdown.mjs'
 import { GENERATED, MANIFEST, OUTPUT } from '../paths.mjs'
+import { checkRendered } from '../rendered.mjs'
 
 /** @type {import('../paths.mjs').Manifest} */
 const manifest = JSON.parse(readFileSync(MANIFEST, 'utf8'))
@@ -17,7 +18,8 @@ export default {
   outDir: OUTPUT,
   metaChunk: true,
   // Without an icon, browsers request /favicon.ico, which is outside the path prefix.
-  head: [['link', { rel: 'icon', href: 'data:,' }]],
+  head: [['link', { rel: 'icon', href: `${manifest.base}logo-light.svg` }]],
+  transformHtml: (_html, _file, rendered) => checkRendered(rendered),
   markdown: {
     anchor: { slugify: (heading) => slug(heading), getTokensText: headingText },
     theme: { light: 'github-light', dark: 'github-dark-default' },
@@ -28,6 +30,7 @@ export default {
   // The search index is one large chunk, which is loaded only for a search.
   vite: { build: { chunkSizeWarningLimit: 3000 } },
   themeConfig: {
+    logo: { light: '/logo-light.svg', dark: '/logo-dark.svg', alt: '' },
     nav: [
       { text: 'Docs', link: '/docs/', activeMatch: '^/docs/(?!course)' },
       { text: 'Examples', link: '/examples/', activeMatch: '^/examples/' },

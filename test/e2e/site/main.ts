@@ -3,6 +3,15 @@ import { equal, match } from 'node:assert/strict'
 import type { Page } from 'playwright-core'
 import { open, search, visitSite } from './visit.ts'
 
+/** Search terms, and the section that each must find. */
+const TASKS = {
+  'empty a topic': 'guides/terminal.html#empty-a-topic',
+  tombstone: 'guides/terminal.html#write-a-tombstone',
+  latency: 'reference/fixture.html#simulate-latency',
+  poison: 'guides/terminal.html#skip-a-poison-record',
+  'JSON Lines': 'guides/terminal.html#load-json-lines-or-csv',
+}
+
 /** Each check starts on the home page. */
 const CHECKS: Record<string, (page: Page) => Promise<void>> = {
   async 'the home page is the README, with its pictures'(page) {
@@ -14,6 +23,24 @@ const CHECKS: Record<string, (page: Page) => Promise<void>> = {
     await search(page, 'compaction without waiting')
     await page.locator('a.result[href*="guides/embedding.html#"]').first().click()
     await waitForTitle(page, 'Embedding a broker')
+  },
+  async 'search lists the heading of an everyday task first'(page) {
+    for (const [text, address] of Object.entries(TASKS)) {
+      await search(page, text)
+      await page.locator(`.results li:first-child a.result[href$="${address}"]`).click()
+      await page.locator('.VPLocalSearchBox').waitFor({ state: 'detached' })
+    }
+  },
+  async 'the navigation bar shows the logo'(page) {
+    await page.locator('.VPNavBarTitle img[src$="logo-light.svg"]').waitFor()
+  },
+  async "GitHub's syntax for a warning becomes a box"(page) {
+    await open(page, 'docs/guides/terminal.html')
+    match(await page.locator('main .warning').first().innerText(), /^WARNING\s+Deleting/)
+  },
+  async 'an HTML file has a page with its source'(page) {
+    await open(page, 'source/examples/vehicles/src/login/form-html.html')
+    await waitForTitle(page, 'login/form.html')
   },
   async "the lab's first lesson replicates a record"(page) {
     await page.locator('.VPNavBarMenu').getByText('Lab').click()

@@ -7,6 +7,7 @@ const folder = process.argv[2] ?? 'logs/site'
 const PAGES = {
   home: '.',
   course: 'docs/course/1-wire-protocol.html',
+  warning: 'docs/guides/terminal.html#manage-topics',
   reference: 'docs/reference/configuration.html',
   source: 'source/src/net/connection.ts.html',
   api: 'api/samsa/testing/functions/startKafka.html',
