@@ -21,7 +21,7 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
   ],
   produce: [
     'A line of more than 100 MB ends the command.',
-    '`--key` cannot be combined with another source of keys, such as `--key-separator`, `--key-field` or `--json`. With a key schema, write the key as JSON.',
+    'With a key schema, write the key of `--key` as JSON.',
     'If you type the lines, Ctrl-C first sends those that you have entered.',
     "With `--json --schema-registry`, the options select the schema, and a record's `keySchema` and `valueSchema` fields do not. A record of another schema version can therefore change without a warning. Another Protobuf message type causes a warning.",
   ],
