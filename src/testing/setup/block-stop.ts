@@ -8,8 +8,6 @@ import type { LiveClients } from '../clients/live-clients.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 
-/** The broker learns of a closed connection a moment after the client has closed it. */
-const CLOSE_MS = 50
 /** A hook may have sent a signal to the consumer's process without waiting for its exit. */
 const EXIT_MS = 500
 const POLL_MS = 10
@@ -47,22 +45,17 @@ export class BlockStop {
 
   /** Promises that `afterAllHooks` will be called, even if a hook fails. */
   defer(): void {
-    this.#isDeferred = true
+    // A later hook may want to listen on a fixed port.
+    this.#isDeferred = !this.#options.hasFixedPort
   }
 
   async inOwnHook(): Promise<void> {
-    if (!this.#isDeferred || (await this.#hasIdleFixedPort())) await this.#stop(STOPPED_IN_OWN_HOOK)
+    if (!this.#isDeferred) await this.#stop(STOPPED_IN_OWN_HOOK)
   }
 
   /** `reason` explains the stop to a later use of the fixture. */
   afterAllHooks(reason = STOPPED): Promise<void> {
     return this.#stop(reason)
-  }
-
-  /** A later hook may want to listen on a fixed port, so only a client delays its release. */
-  async #hasIdleFixedPort(): Promise<boolean> {
-    if (!this.#options.hasFixedPort || this.#runningConsumers().length > 0) return false
-    return becomesTrue(() => this.#clients()?.hasConnections !== true, CLOSE_MS)
   }
 
   async #stop(reason: string): Promise<void> {

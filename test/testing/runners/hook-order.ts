@@ -48,7 +48,7 @@ export interface RunnerTraits {
 export function checkHookOrder(output: string, cases: readonly HookCase[], runner: RunnerTraits) {
   const lines = output.split(/\r?\n/)
   for (const { name, position, client, port } of cases) {
-    const freesPortEarly = port !== 0 && client === 'none' && runner.later.includes(position)
+    const freesPortEarly = port !== 0 && runner.later.includes(position)
     const expected = [
       'the test passes',
       `the hook has ${freesPortEarly ? 'no' : 'a'} broker`,
@@ -57,7 +57,8 @@ export function checkHookOrder(output: string, cases: readonly HookCase[], runne
     const facts = lines.filter((line) => line.startsWith(`${name}: `))
     assert.deepEqual(facts, expected, `Unexpected facts:\n${facts.join('\n')}\n\n${output}`)
     const warnings = lines.filter((line) => line.includes(`kafkajs in group ${name}. `))
-    const count = runner.warns && client === 'left' ? 1 : 0
+    const count =
+      runner.warns && (client === 'left' || (freesPortEarly && client !== 'none')) ? 1 : 0
     assert.equal(warnings.length, count, `Expected ${count} warnings for ${name} in:\n${output}`)
   }
 }
