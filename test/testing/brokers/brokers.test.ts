@@ -43,6 +43,22 @@ test('records survive the loss of any broker, and clients find the new leader', 
   await kafka.stop()
 })
 
+test('produce() succeeds while the broker that it asks for metadata stops', async () => {
+  const kafka = await startKafka({ brokers: 3, topics: { orders: 3 } })
+  for (let round = 0; round < 30; round++) {
+    const id = 1 + (round % 3)
+    const stopped = new AbortController()
+    const producers = Array.from({ length: 8 }, async (_, index) => {
+      for (let turn = 0; turn < index; turn++) await new Promise(setImmediate)
+      while (!stopped.signal.aborted) await kafka.produce('orders', 'a')
+    })
+    await Promise.all([...producers, kafka.stopBroker(id).then(() => stopped.abort())])
+    await kafka.restartBroker(id)
+  }
+  expect(await kafka.records('orders')).not.toEqual([])
+  await kafka.stop()
+})
+
 test('rejects too many brokers', async () => {
   await expect(startKafka({ brokers: 9 })).rejects.toThrow(
     'Invalid brokers option: expected an integer from 1 to 7, got 9.',
