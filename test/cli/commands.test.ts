@@ -109,6 +109,7 @@ test('samsa config names the command that asks a broker which is running here', 
   expect(context.printed.error).toBe('')
   await context.fs.lock('/samsa-data')
   await runCommand(context, ['config', '--set', 'num.partitions=2'])
+  await runCommand(context, ['config', '--json'])
   expect(context.printed.error).toBe('')
   expect(await runCommand(context, ['config'])).toBe(0)
   expect(context.printed.error).toContain('bin/samsa kafka configs --describe')

@@ -45,7 +45,8 @@ export async function config(context: CommandContext, words: readonly string[]):
     )
   // With a file or a setting, the user asks about another start than that of the running broker.
   const isAboutStart = operands.length + options.set.length + options.override.length > 0
-  if (!isAboutStart && !options.unused) await noteRunningBroker(context, options['data-dir'])
+  if (!isAboutStart && !options.unused && !options.json)
+    await noteRunningBroker(context, options['data-dir'])
   return 0
 }
 

@@ -28,7 +28,7 @@ test.each(['-k :', '--json', '--format table --key-field id', '--format kcat', '
   },
 )
 
-test('only a separator with a letter or a digit causes the warning that names --key', async () => {
+test('only a separator that starts like a key causes the warning that names --key', async () => {
   const terminal = await Terminal.open()
   const warns = async (separator: string) => {
     const { code, error } = await terminal.run(`produce a -k '${separator}'`, `a${separator}\tb\n`)
@@ -36,5 +36,6 @@ test('only a separator with a letter or a digit causes the warning that names --
     return /--key\s/.test(error)
   }
   for (const separator of ['alice', '7', 'ä', 'user-1']) expect(await warns(separator)).toBe(true)
-  for (const separator of [':', '=>', ' ', 'tab', '\\t']) expect(await warns(separator)).toBe(false)
+  for (const separator of [':', '=>', ' ', 'tab', '\\t', '__SEP__', '<TAB>'])
+    expect(await warns(separator)).toBe(false)
 })
