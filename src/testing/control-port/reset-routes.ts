@@ -89,8 +89,9 @@ export const resetRoutes: readonly Route[] = [
 function placeIn(body: unknown): ResetPlace {
   return {
     after: choiceIn(body, 'after', PHASES),
-    runner: choiceIn(body, 'runner', RUNNERS),
-    before: choiceIn(body, 'before', NEXT_STEPS),
+    // Up to 0.9.0, programs could send any value in these fields.
+    runner: RUNNERS.find((one) => one === fieldIn(body, 'runner')),
+    before: NEXT_STEPS.find((one) => one === fieldIn(body, 'before')),
   }
 }
 
@@ -99,9 +100,14 @@ function choiceIn<Choice extends string>(
   field: string,
   choices: readonly Choice[],
 ): Choice | undefined {
-  if (typeof body !== 'object' || body === null || !(field in body)) return undefined
-  const value = (body as Readonly<Record<string, unknown>>)[field]
+  const value = fieldIn(body, field)
+  if (value === undefined) return undefined
   return choices.find((each) => each === value) ?? rejectValue(field, value, oneOf(choices))
+}
+
+function fieldIn(body: unknown, field: string): unknown {
+  if (typeof body !== 'object' || body === null) return undefined
+  return (body as Readonly<Record<string, unknown>>)[field]
 }
 
 function oneOf(choices: readonly string[]): string {
