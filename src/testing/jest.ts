@@ -1,5 +1,6 @@
 // Public entry of samsa/testing/jest. Jest provides its hooks to each test file as globals.
 import path from 'node:path'
+import { fixtureOf } from './fixture/fixture.ts'
 import type { TestKafka, UseKafkaOptions } from './index.ts'
 import type { CircusNode } from './runners/failed-tests.ts'
 import {
@@ -69,7 +70,9 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   beforeAll(async () => {
     stopLateInJest(stop, block, stopHook)
     // Jest runs no beforeEach hooks for concurrent tests.
-    if (block !== undefined && hasConcurrentTests(block)) warnOfConcurrentTests(kafka, options)
+    if (block === undefined || !hasConcurrentTests(block)) return
+    warnOfConcurrentTests(kafka, options)
+    fixtureOf(kafka).startTest('jest')
   })
   const finish = afterTest(kafka, options.trace)
   const file = (): string => path.relative('.', expect?.getState().testPath ?? '.')

@@ -3,10 +3,12 @@ import { plural } from '../../../base/number-text.ts'
 import type { TopicLayout } from '../../broker/controller/restore.ts'
 import { runningInternals, type StartedCluster } from '../brokers/started.ts'
 import type { TestInterceptor } from '../interceptor/interceptor.ts'
+import { topicsNamedIn } from '../requests/named-topics.ts'
 import { layoutsOf } from './declared-topics.ts'
 import type { RunnerTerms } from './runner-terms.ts'
 
 const CLEANUP_POLICY = 'cleanup.policy'
+const ALTERING_APIS = /^(CreatePartitions|.*AlterConfigs)$/
 
 type LostTopics = ReadonlyMap<string, { readonly lost: TopicLayout }>
 
@@ -59,7 +61,7 @@ export function changedTopicWarnings(
   const countOf = ({ replicas }: TopicLayout): string => plural(replicas.length, 'partition')
   return returnedTopics(started, lostTopics).flatMap(({ name, before, now }) => {
     const changed = [countOf, policyOf].filter((textOf) => textOf(before) !== textOf(now))
-    if (changed.length === 0) return []
+    if (changed.length === 0 || isAltered(started, name)) return []
     const [was, is] = [before, now].map((one) => changed.map((textOf) => textOf(one)).join(' and '))
     return (
       `Topic ${name} was created outside a test with ${was}, but a test used it with ${is}: the ` +
@@ -67,6 +69,13 @@ export function changedTopicWarnings(
       `${keepTopic}. If the tests build on each other, ${skipResets} instead.`
     )
   })
+}
+
+/** Whether a client has changed the topic's partitions or settings since the last reset. */
+function isAltered({ instruments }: StartedCluster, topic: string): boolean {
+  return instruments.traffic.requests
+    .all()
+    .some((one) => ALTERING_APIS.test(one.api) && topicsNamedIn(one).includes(topic))
 }
 
 function sortedList(text: string): string {

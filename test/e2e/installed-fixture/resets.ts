@@ -28,6 +28,7 @@ describe('orders', () => {
 })`
 const ALONE = `; test('alone', () => add(1))`
 const CONCURRENT = `overlap(test.concurrent)${ALONE}`
+const UNUSED_FAULT = `test.concurrent('fault', async () => { kafka.faults.add({ api: 'Produce', then: { delay: '1ms' } }) })`
 const SKIPPED = `test('skipped', (t) => add(1).then(() => t.skip()))${ALONE}`
 const SUBTESTS = `test('parent', async (t) => { await add(1); await t.test('step', () => add(2)); await add(3) }); ${SKIPPED}`
 const SLOW = `const reset = kafka.reset.bind(kafka)
@@ -43,6 +44,7 @@ const withDefaults = (runner) => ({ ...runner, words: runner.words.slice(0, 1) }
 const CASES = [
   ['concurrent tests in Vitest', inPairs(vitest), CONCURRENT, 1],
   ['concurrent tests in Jest', inPairs(jest), CONCURRENT, 1],
+  ["a concurrent test's unused fault in Jest", jest, `${UNUSED_FAULT}${ALONE}`, 1],
   [
     'concurrent tests in node:test',
     node,
@@ -89,6 +91,7 @@ export function checkResets(home: string, step: (text: string) => void): void {
     const { status, output } = run(runner, tests && suite(tests))
     assert.equal(status, 0, output)
     assert.equal(output.split('Concurrent tests share').length - 1, warnings, output)
+    assert.doesNotMatch(output, /outside a test/)
     step(`the hooks handle ${name}`)
   }
   copyFileSync('test/testing/life-cycle.cjs', path.join(home, 'life-cycle.cjs'))

@@ -1,4 +1,5 @@
 // Tests the two warnings about a set-up that a reset undoes, their advice, and their silence.
+import { Kafka } from 'kafkajs'
 import { beforeAll, describe, expect, test } from 'vitest'
 import { silentLogger } from '../../../base/logger.ts'
 import { randomBelow, seededRandom } from '../../../base/random.ts'
@@ -163,6 +164,21 @@ test('is silent if the topic returns as it was, or the test creates it', async (
     await createTopic('by-client', 1)
     await kafka.createTopic('by-fixture', 1)
     for (const topic of ['same', 'by-client', 'by-fixture']) await send(topic)
+  })
+  expect(warnings).toEqual([])
+})
+
+test('is silent if the test itself changes a topic that has returned', async () => {
+  const { kafka, run, send, warnings } = await suite()
+  const admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: 0 }).admin()
+  for (const topic of ['grown', 'compacted']) await send(topic)
+  await run(async () => {
+    for (const topic of ['grown', 'compacted']) await send(topic)
+    await admin.createPartitions({ topicPartitions: [{ topic: 'grown', count: 3 }] })
+    const configEntries = [{ name: 'cleanup.policy', value: 'compact' }]
+    const resources = [{ type: 2, name: 'compacted', configEntries }]
+    await admin.alterConfigs({ validateOnly: false, resources })
+    await admin.disconnect()
   })
   expect(warnings).toEqual([])
 })
