@@ -34,6 +34,7 @@ export class BlockStop {
   readonly #kafka: TestKafka
   readonly #options: BlockStopOptions
   #isDeferred = false
+  #hasRunOwnHook = false
   /** Whether a hook of the block, or of a block inside it, has failed. A runner may replace it. */
   hasFailedHook = (): boolean => false
 
@@ -50,7 +51,21 @@ export class BlockStop {
   }
 
   async inOwnHook(): Promise<void> {
+    this.#hasRunOwnHook = true
     if (!this.#isDeferred) await this.#stop(STOPPED_IN_OWN_HOOK)
+  }
+
+  /** A hook below the fixture's own may be waiting for the broker to stop. */
+  duringSlowHooks(waitedMs: number): void {
+    const fixture = fixtureOf(this.#kafka)
+    if (!this.#hasRunOwnHook || fixture.cluster.started === undefined) return
+    fixture.warnOnce(
+      `The broker is stopping, although a hook is still running after ${waitedMs / 1000} s. If ` +
+        'that hook waits for the broker to stop, begin it with `await kafka.stop()`. If it needs ' +
+        'the broker, move it above useKafka().',
+    )
+    // The stop after the last hook reports a failure.
+    this.#kafka.stop().catch(() => undefined)
   }
 
   /** `reason` explains the stop to a later use of the fixture. */

@@ -1,6 +1,7 @@
 // Makes each runner stop the broker after all afterAll hooks of a block, even if one of them throws
 // or times out. Only Vitest 4.1 has a public way to do that. Each function here therefore checks
 // the internals that it needs, and leaves the stop to the fixture's own hook if they are missing.
+import { keepAliveAlarm } from '../../../base/clock.ts'
 import type { CircusNode } from '../runners/failed-tests.ts'
 import type { BlockStop } from './block-stop.ts'
 
@@ -25,6 +26,9 @@ export function stopLateInJest(
 const NODE_FILE_ENDED =
   'It stopped with the top-level after hooks, which node:test runs as soon as the tests declared ' +
   'so far have ended. Do not await test(), or anything else between two tests.'
+
+/** Unlike those of other runners, a hook of node:test has no timeout by default. */
+const NODE_HOOKS_MS = 20_000
 
 /** A file, describe block or test. */
 interface NodeBlock {
@@ -53,8 +57,10 @@ export function stopLateInNode(stop: BlockStop, hook: NodeHook): void {
       stop.hasFailedHook = () => true
       throw error
     }
+    const alarm = keepAliveAlarm(NODE_HOOKS_MS, () => stop.duringSlowHooks(NODE_HOOKS_MS))
     return runHook(type, ...rest)
       .catch(noteFailure)
+      .finally(() => alarm.cancel())
       .finally(() => stop.afterAllHooks(reason))
   }
 }

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { kafkaInHooks, startKafka } from '../../../src/testing/index.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
+import { fullTest } from '../../support/full-test.ts'
 import { freePorts } from '../../support/port.ts'
 import { packageEntry } from '../../support/samsa-process.ts'
 import { checkHookOrder, hookCase } from './hook-order.ts'
@@ -30,7 +31,7 @@ test('node:test stops the broker after the hooks of its block, even if one fails
     hookCase('above', 'hangs', 'none', port),
     hookCase('below', 'passes', 'none', port),
     hookCase('below', 'passes', 'disconnected', port),
-    hookCase('below', 'throws', 'left', port),
+    hookCase('below', 'throws', 'left'),
   ]
   const { status, output } = runInNode(`const limited = (run, timeout) => after(run, { timeout })
     hookOrder({ describe, it, after: limited, useKafka }, ${JSON.stringify(cases)})`)
@@ -38,6 +39,26 @@ test('node:test stops the broker after the hooks of its block, even if one fails
   expect(output).toContain('Await its disconnect in an afterAll or after hook of the block')
   expect(status).toBe(1)
 })
+
+fullTest.each(['', 'await kafka.stop()'])(
+  'a hook of node:test can await the stop: %s',
+  (first) => {
+    const { status, output } = runInNode(`const kafka = useKafka()
+    const { connect } = await import('node:net')
+    let closed
+    it('runs', () => {
+      const socket = connect(Number(kafka.bootstrapServers.split(':')[1]), '127.0.0.1').resume()
+      closed = new Promise((resolve) => socket.on('error', resolve).on('close', resolve))
+    })
+    after(async () => {
+      ${first}
+      await closed
+    })`)
+    expect(output.includes('begin it with `await kafka.stop()`')).toBe(first === '')
+    expect(status, output).toBe(0)
+  },
+  120_000,
+)
 
 test('advises a top-level before hook of node:test to await the start, which works', () => {
   const { status, output } = runInNode(`const kafka = useKafka({ topics: { orders: 1 } })
