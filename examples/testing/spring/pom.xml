@@ -26,7 +26,7 @@
     <dependency>
       <groupId>dev.samsa</groupId>
       <artifactId>samsa-kafka</artifactId>
-      <version>0.9.0</version>
+      <version>0.10.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
