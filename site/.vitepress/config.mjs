@@ -50,6 +50,8 @@ export default {
           searchOptions: {
             // With the default tolerance for typos, "lag" also finds "log" and "lab".
             fuzzy: 0.1,
+            // As a prefix, the "a" of "empty a topic" would rank the longest tables first.
+            prefix: (term) => term.length > 1,
             // Ranks API members below the guides. VitePress sends this function to the browser as
             // text, so it cannot use other names from this file.
             boostDocument: (id) => (String(id).includes('/api/') ? 0.3 : 1),
