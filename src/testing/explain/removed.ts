@@ -222,7 +222,7 @@ function returnText({ before, now }: ReturnedTopic): string {
   const changes = [
     was !== is && `with ${plural(is, 'partition')} instead of ${was}`,
     lostKeys.length > 0 && `without its ${names(lostKeys)}`,
-  ].filter((one) => one !== false)
+  ].filter((one) => typeof one === 'string')
   const how = changes.join(' and ') || 'with another configuration'
   return `The broker created it again automatically, ${how}.`
 }

@@ -102,6 +102,7 @@ fullTest('a partition that waits for another one is read at most two polls ahead
   // A serde's `prepare` sees each record before it is queued.
   const prepare = (bytes) => {
     if (Number(Buffer.from(bytes).toString()) >= 6000) queued++
+    return undefined
   }
   const builder = new StreamsBuilder()
   builder

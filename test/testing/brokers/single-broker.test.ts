@@ -73,6 +73,7 @@ test('a port that other workers share stays open while its own broker is stopped
   const porter = {
     arrived: async () => {
       arrivals++
+      return undefined
     },
     left: () => undefined,
   }
