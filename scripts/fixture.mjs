@@ -6,6 +6,7 @@ import path from 'node:path'
 import { commonJsChunks, programOf } from './common-js.mjs'
 
 const ENTRY = 'src/testing/setup/fixture.ts'
+const FIXTURE = 'src/testing/fixture/fixture.ts'
 const LOADER = '../bin/load-fixture.cjs'
 /**
  * The modules of the errors that other entries export too. They and their imports stay in the
@@ -53,6 +54,20 @@ export async function buildFixture(esbuild, library, commonJs) {
   const imported = [...new Set([...staticImports(outputs, entry), ...others])]
   const loader = loaderOf(imported, usedOfNode(files), outputs[entry].exports)
   return { metafile, plugin: replaceEntry(loader) }
+}
+
+/**
+ * Fails if the library has a second copy of the fixture, which would not know the bundle's brokers.
+ * @param {import('esbuild').Metafile} library
+ */
+export function assertOneFixture({ inputs }) {
+  if (!(FIXTURE in inputs)) return
+  const importers = Object.keys(inputs).filter((file) =>
+    inputs[file].imports.some((one) => one.path === FIXTURE),
+  )
+  throw new Error(
+    `the library may use ${FIXTURE} only through ${ENTRY}, but imports it in ${importers.join(', ')}`,
+  )
 }
 
 /** Keeps the imports of these source files, with their paths from the root. */

@@ -1,12 +1,12 @@
 // Public entry of samsa/testing/jest. Jest provides its hooks to each test file as globals.
 import path from 'node:path'
-import { fixtureOf } from './fixture/fixture.ts'
 import type { TestKafka, UseKafkaOptions } from './index.ts'
 import type { CircusNode } from './runners/failed-tests.ts'
 import {
   afterTest,
   connectHooks,
   failedJestTest,
+  fixtureOf,
   HOOK_TIMEOUT_MS,
   jestState,
   stopLateInJest,

@@ -6,6 +6,7 @@
 // it is in an inner block. In the same block, it runs first if it was registered before
 // `useKafka()` in Jest and node:test, if it was registered after `useKafka()` in Vitest, and always
 // in Mocha.
+export { fixtureOf } from '../fixture/fixture.ts'
 export { failedJestTest, failedWith, jestState } from '../runners/failed-tests.ts'
 export { afterTest } from './after-test.ts'
 export { connectHooks, HOOK_TIMEOUT_MS, kafkaInHooks } from './hooks.ts'
