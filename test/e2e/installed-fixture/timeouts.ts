@@ -48,7 +48,9 @@ export function checkTimeouts(home: string, step: (text: string) => void): void 
     const { status, stdout, stderr } = spawnSync(process.execPath, [...words, file], options)
     const output = stdout + stderr
     assert.notEqual(status, 0, output)
-    assert.match(output, /timed out\.\s+Topic invoices does not exist\.\s+No client has/, output)
+    const ofRecord =
+      /timed out\.\s+Nothing was written.*\s+No client has.*\s+Topic invoices does not exist/
+    assert.match(output, ofRecord, output)
     assert.match(output, /timed out\.\s+The consumer group billing does not exist/, output)
     step(`a test that times out in ${name} shows the fixture's report`)
   }

@@ -35,6 +35,8 @@ describe('orders', () => {
   })
 })`
 
+const REPORT = '\n\nKafka records since the last reset:\n  orders-0@0  written by the test'
+
 const BOOKING = `
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -78,7 +80,9 @@ export function checkTraces(home: string, step: (text: string) => void): void {
       writeFileSync(path.join(home, file), head + suite(options))
       const { title, failure, timelines } = traceOf(folder, [...prefix, ...words, file])
       assert.equal(title, `${file} > orders > fails`)
-      assert.match(failure!, /^(Error: )?on purpose$/)
+      // samsa run takes the failure from the runner. Vitest and Jest include the fixture's report.
+      const report = prefix.length > 0 && name !== 'node' ? REPORT : ''
+      assert.equal(failure!.replace(/^Error: /, ''), `on purpose${report}`)
       const writes = linesOf(timelines[0]!).filter((line) => line.includes(' write '))
       assert.deepEqual(writes, ['Test write orders-0@0 failed'], folder)
     }
