@@ -6,11 +6,10 @@ import {
   afterTest,
   connectHooks,
   failedJestTest,
-  fixtureOf,
   HOOK_TIMEOUT_MS,
   jestState,
+  startConcurrentJestTests,
   stopLateInJest,
-  warnOfConcurrentTests,
 } from './setup/fixture.ts'
 
 export type { UseKafkaOptions } from './index.ts'
@@ -70,9 +69,7 @@ export function useKafka(options: UseKafkaOptions = {}): TestKafka {
   beforeAll(async () => {
     stopLateInJest(stop, block, stopHook)
     // Jest runs no beforeEach hooks for concurrent tests.
-    if (block === undefined || !hasConcurrentTests(block)) return
-    warnOfConcurrentTests(kafka, options)
-    fixtureOf(kafka).startTest('jest')
+    if (block !== undefined && hasConcurrentTests(block)) startConcurrentJestTests(kafka, options)
   })
   const finish = afterTest(kafka, options.trace)
   const file = (): string => path.relative('.', expect?.getState().testPath ?? '.')

@@ -6,10 +6,9 @@
 // it is in an inner block. In the same block, it runs first if it was registered before
 // `useKafka()` in Jest and node:test, if it was registered after `useKafka()` in Vitest, and always
 // in Mocha.
-export { fixtureOf } from '../fixture/fixture.ts'
 export { failedJestTest, failedWith, jestState } from '../runners/failed-tests.ts'
 export { afterTest } from './after-test.ts'
 export { connectHooks, HOOK_TIMEOUT_MS, kafkaInHooks } from './hooks.ts'
 export { stopLateInJest, stopLateInNode, stopLateInOlderVitest } from './late-stops.ts'
-export { RunningTests, warnOfConcurrentTests } from './running-tests.ts'
+export { RunningTests, startConcurrentJestTests, warnOfConcurrentTests } from './running-tests.ts'
 export { createKafka, startKafka, stopListeners } from './start-kafka.ts'

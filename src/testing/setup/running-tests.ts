@@ -47,3 +47,8 @@ export function warnOfConcurrentTests(kafka: TestKafka, { reset }: UseKafkaOptio
       'startKafka() in each concurrent test, or pass reset: false to useKafka() to accept this.',
   )
 }
+
+export function startConcurrentJestTests(kafka: TestKafka, options: UseKafkaOptions): void {
+  warnOfConcurrentTests(kafka, options)
+  fixtureOf(kafka).startTest('jest')
+}
