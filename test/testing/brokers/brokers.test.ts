@@ -1,7 +1,9 @@
 // Tests several brokers in one process. The tests stop brokers and move leaders while a client is
 // connected.
 import { Kafka, logLevel } from 'kafkajs'
-import { expect, test } from 'vitest'
+import { expect, test, vi } from 'vitest'
+import { PeerError } from '../../../src/net/peer.ts'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { listGroups } from '../../../src/client/admin.ts'
 import { commitOffsets, connectClient } from '../../../src/client/index.ts'
@@ -43,19 +45,13 @@ test('records survive the loss of any broker, and clients find the new leader', 
   await kafka.stop()
 })
 
-test('produce() succeeds while the broker that it asks for metadata stops', async () => {
+test('produce() looks its topic up again if that request loses its connection', async () => {
   const kafka = await startKafka({ brokers: 3, topics: { orders: 3 } })
-  for (let round = 0; round < 30; round++) {
-    const id = 1 + (round % 3)
-    const stopped = new AbortController()
-    const producers = Array.from({ length: 8 }, async (_, index) => {
-      for (let turn = 0; turn < index; turn++) await new Promise(setImmediate)
-      while (!stopped.signal.aborted) await kafka.produce('orders', 'a')
-    })
-    await Promise.all([...producers, kafka.stopBroker(id).then(() => stopped.abort())])
-    await kafka.restartBroker(id)
-  }
-  expect(await kafka.records('orders')).not.toEqual([])
+  const lost = new PeerError('CONNECTION_LOST', 'the peer closed the connection')
+  const lookUp = vi.spyOn(fixtureOf(kafka).cluster.client(), 'topic').mockRejectedValueOnce(lost)
+  await kafka.produce('orders', 'a')
+  expect(lookUp.mock.settledResults[0]).toEqual({ type: 'rejected', value: lost })
+  expect(await kafka.records('orders')).toHaveLength(1)
   await kafka.stop()
 })
 
