@@ -1,2 +1,0 @@
-// Released programs import this path.
-export { stablePort } from '../support/port.ts'
