@@ -11,6 +11,7 @@ import { fetchDraft, fetched } from '../support/requests.ts'
 import { Links, TxnClient } from '../support/txn-client.ts'
 import { committedValues } from '../support/txn-producer.ts'
 import { copyInto } from './contents.ts'
+import { releasesWith } from './recorded.ts'
 
 const READ_COMMITTED = 1
 const TIMEOUT_MS = 60_000
@@ -58,23 +59,10 @@ async function expectValues(links: Links, topic: string, expected: string[][]): 
   }
 }
 
-const KILLED = [
-  '9b417b4/cluster',
-  'cef1a64/cluster',
-  '3bb4d580/cluster',
-  '7c5f95ad/cluster',
-  '6cc728f5/cluster',
-  'af1d704e/cluster',
-  '89326c74/cluster',
-  'e33d545c/cluster',
-  'd4c55559/cluster',
-  'f219a0a0/cluster',
-]
-
-test.each(KILLED)(
+test.each(releasesWith('cluster'))(
   'three killed nodes keep their transactions and abort the open one (%s)',
-  async (name) => {
-    const { bench, contents, links } = found(name)
+  async (commit) => {
+    const { bench, contents, links } = found(`${commit}/cluster`)
     for (const id of [1, 2, 3]) bench.boot(id)
     for (const id of [1, 2, 3]) expect((await bench.running(id)).clusterId).toBe(contents.clusterId)
     for (const [topic, values] of Object.entries(contents.committed)) {
@@ -115,17 +103,20 @@ test.each(KILLED)(
   },
 )
 
-test('killed new voters do not form a cluster without the node that has the data', async () => {
-  const { bench, contents, links } = found('9b417b4/growing')
-  bench.boot(2)
-  bench.boot(3)
-  for (let second = 0; second < 20; second++) {
-    bench.clock.advance(1000)
-    await bench.settle()
-  }
-  expect([2, 3].map((id) => bench.node(id)!.broker)).toEqual([undefined, undefined])
-  bench.boot(1)
-  for (const id of [1, 2, 3]) expect((await bench.running(id)).clusterId).toBe(contents.clusterId)
-  await expectValues(links, 'orders', contents.committed['orders']!)
-  expect(bench.failures).toEqual([])
-})
+test.each(releasesWith('growing'))(
+  'killed new voters do not form a cluster without the node that has the data (%s)',
+  async (commit) => {
+    const { bench, contents, links } = found(`${commit}/growing`)
+    bench.boot(2)
+    bench.boot(3)
+    for (let second = 0; second < 20; second++) {
+      bench.clock.advance(1000)
+      await bench.settle()
+    }
+    expect([2, 3].map((id) => bench.node(id)!.broker)).toEqual([undefined, undefined])
+    bench.boot(1)
+    for (const id of [1, 2, 3]) expect((await bench.running(id)).clusterId).toBe(contents.clusterId)
+    await expectValues(links, 'orders', contents.committed['orders']!)
+    expect(bench.failures).toEqual([])
+  },
+)

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
-import { clickIn, OPTIONS, topologyOf } from './e33d545c/application.ts'
+import { clickIn, OPTIONS, topologyOf } from './exactly-once-application.ts'
 
 const [checkout, target] = process.argv.slice(2) as [string, string]
 const load = (name: string) => import(pathToFileURL(path.resolve(checkout, 'dist', name)).href)

@@ -9,7 +9,7 @@ import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { programOutput } from '../support/program.ts'
-import { withServers } from './af1d704e/tutorial.ts'
+import { withServers } from './tutorial.ts'
 
 const [checkout, target] = process.argv.slice(2) as [string, string]
 const KEPT =

@@ -9,7 +9,7 @@ import path from 'node:path'
 import { setTimeout } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { Kafka, logLevel } from 'kafkajs'
-import { TIMES, topologyOf } from './7c5f95ad/times-application.ts'
+import { TIMES, topologyOf } from './times-application.ts'
 
 const [checkout, target, port] = process.argv.slice(2) as [string, string, string]
 const [{ startBroker }, streams] = await Promise.all(

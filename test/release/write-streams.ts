@@ -8,7 +8,7 @@ import { rm, writeFile } from 'node:fs/promises'
 import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { Kafka, logLevel, Partitioners } from 'kafkajs'
-import { INPUTS, topologyOf } from './9f0bcf9e/changelogs-application.ts'
+import { INPUTS, topologyOf } from './shop-application.ts'
 
 const [checkout, target, port] = process.argv.slice(2) as [string, string, string]
 const released = (name: string) => import(pathToFileURL(path.resolve(checkout, 'dist', name)).href)

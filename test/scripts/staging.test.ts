@@ -5,6 +5,7 @@ import path from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { beforeEach, expect, test } from 'vitest'
 import { isReplacing, recover } from '../../scripts/staging.mjs'
+import { copyDirectory } from '../support/copy-directory.ts'
 import { skipWithout } from '../support/platform.ts'
 import { scratchDirectory } from '../support/samsa-process.ts'
 import { localEnvironment } from '../support/subprocess.ts'
@@ -56,7 +57,7 @@ function replace(beforeRename = '', beforeReplace = '') {
     }
     syncBuiltinESMExports()
     const { folder, replace } = stage(process.cwd(), 'dist')
-    fs.cpSync('source', folder, { recursive: true })
+    copyDirectory('source', folder)
     ${beforeReplace}
     replace()`
   const words = ['--input-type=module', '--eval', program]
@@ -119,7 +120,7 @@ test('leaves the folder of a running process alone', () => {
 })
 
 test('the real build keeps dist/ if it fails', () => {
-  for (const name of ['bin', 'scripts']) fs.cpSync(name, path.join(root, name), { recursive: true })
+  for (const name of ['bin', 'scripts']) copyDirectory(name, path.join(root, name))
   const wat = 'protocol/records/compression/blocks.wat'
   writeAll(root, { 'package.json': '{}', 'src/index.ts': '', [wat]: fs.readFileSync(wat, 'utf8') })
   for (const name of ['esbuild', 'polywasm', 'watr', 'zstddec']) {

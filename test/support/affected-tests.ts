@@ -36,7 +36,7 @@ export function affectedTests(
 function referencesOf(file: string, text: string): string[] {
   const found = text.replaceAll(TYPE_IMPORT, '').matchAll(QUOTED_PATH)
   return Array.from(found, ([, path, entry]) => path ?? entry!).flatMap((name) => {
-    // Lists of tests, as in released-skips.ts, do not load them.
+    // Lists of tests, as in wine.ts, do not load them.
     if (name.endsWith('.test.ts')) return []
     // Only the setup files and the loader affect every test, but the configuration names many more.
     if (file === CONFIG) return name.startsWith('test/support/') ? [name] : []

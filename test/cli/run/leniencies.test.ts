@@ -3,7 +3,7 @@ import kafkajs, { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { thisMachine } from '../../../src/cli/process/machine.ts'
 import { startKafka } from '../../../src/testing/index.ts'
-import { begin } from '../../release/6f18e020/command-line.ts'
+import { begin } from '../../support/command-line.ts'
 
 const HOUR = 3_600_000
 const BOTH = ['INVALID_TIMESTAMP', 'INVALID_SESSION_TIMEOUT']

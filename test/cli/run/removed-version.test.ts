@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { thisMachine } from '../../../src/cli/process/machine.ts'
 import { RawClient } from '../../e2e/kafka-responses/raw-client.ts'
-import { begin } from '../../release/6f18e020/command-line.ts'
+import { begin } from '../../support/command-line.ts'
 import { newTopic } from '../../support/requests.ts'
 
 async function createTopic(...flags: string[]) {

@@ -12,7 +12,7 @@ import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import type { ProblemsReport } from '../../../src/telemetry/problem.ts'
 import type { ClientsReport } from '../../../src/telemetry/report.ts'
 import { Telemetry } from '../../../src/telemetry/telemetry.ts'
-import { begin, run } from '../../release/6f18e020/command-line.ts'
+import { begin, run } from '../../support/command-line.ts'
 
 const clock = systemClock()
 

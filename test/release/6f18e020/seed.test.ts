@@ -1,21 +1,15 @@
 // A seed folder written for 6f18e020, and a data directory whose broker that release killed while it
-// loaded the seed. Do not change them: the seed must load the same way, and seeding must resume.
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+// loaded the seed. The seed must load the same way, and seeding must resume.
 import path from 'node:path'
 import { startKafka } from 'samsa/testing'
-import { expect, onTestFinished, test } from 'vitest'
-import { begin, run } from './command-line.ts'
+import { expect, test } from 'vitest'
+import { begin, run } from '../../support/command-line.ts'
+import { scratchDirectory } from '../../support/samsa-process.ts'
+import { scratchCopy } from '../recorded.ts'
 
 const seed = path.join(import.meta.dirname, 'seed')
 const FIRST = 1_577_836_800_000
 const READINGS = Array.from({ length: 1000 }, (_, index) => `${index + 1}\n`).join('')
-
-function scratch(): string {
-  const directory = mkdtempSync(path.join(tmpdir(), 'samsa-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  return directory
-}
 
 async function recordsOf(at: string, topic: string, ...more: string[]) {
   const lines = await run(['consume', topic, '--from-beginning', '-b', at, '--json', ...more])
@@ -61,7 +55,7 @@ test('the seed loads in a fixture, and again after a reset', async () => {
 })
 
 test('an export of the seeded broker is a seed with the same records', async () => {
-  const exported = path.join(scratch(), 'exported')
+  const exported = path.join(scratchDirectory(), 'exported')
   await using first = await startKafka({ seed })
   const registry = ['--schema-registry', first.schemaRegistryUrl]
   await run(['export', exported, '-b', first.bootstrapServers, '--max', '1000', ...registry])
@@ -70,8 +64,7 @@ test('an export of the seeded broker is a seed with the same records', async () 
 })
 
 test('seeding that the release left unfinished resumes without gaps or duplicates', async () => {
-  const data = scratch()
-  cpSync(path.join(import.meta.dirname, 'interrupted', 'data'), data, { recursive: true })
+  const data = scratchCopy('6f18e020', 'interrupted/data')
   const { context, ended } = begin(['start', '--seed', seed, '--data-dir', data, '--port', '0'])
   try {
     const ready = /\] started[\s\S]*?(localhost:\d+)/

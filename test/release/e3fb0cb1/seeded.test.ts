@@ -1,21 +1,18 @@
 // seeded/data is what `samsa start --seed seeded/seed` of this release wrote. Its records are from
 // 2020, so retention would delete them at once if their age were measured by timestamp.
-import { cpSync, mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, test } from 'vitest'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { seededSettings } from '../../../src/cli/start/seeded-directory.ts'
 import { loadConfig } from '../../../src/config/load.ts'
 import { BrokerHarness, DATA } from '../../support/broker-harness.ts'
 import { copyInto, readFrom } from '../contents.ts'
+import { scratchCopy } from '../recorded.ts'
 
 const data = path.join(import.meta.dirname, 'seeded', 'data')
 
 test('a seeded directory of the release still measures the age of records by arrival', () => {
-  const directory = mkdtempSync(path.join(tmpdir(), 'samsa-seeded-'))
-  onTestFinished(() => rmSync(directory, { recursive: true }))
-  cpSync(data, directory, { recursive: true })
+  const directory = scratchCopy('e3fb0cb1', 'seeded/data')
   const config = loadConfig({ set: [`log.dirs=${directory}`] })
   expect(seededSettings(nodeFileSystem(), config)).toEqual(['samsa.record.age=arrival'])
 })

@@ -1,0 +1,39 @@
+// The offsets that samsa/streams committed in transactions. See write-exactly-once.ts.
+import { readFileSync } from 'node:fs'
+import path from 'node:path'
+import * as streams from 'samsa/streams'
+import { describe, expect, test } from 'vitest'
+import { run } from '../support/command-line.ts'
+import { clickIn, OPTIONS, topologyOf } from './exactly-once-application.ts'
+import { recordedPath, releasesWith } from './recorded.ts'
+import { exceptRetention, openStreamsData } from './resume-streams.ts'
+
+const COMMITS = '__consumer_offsets-0/00000000000000000000.log'
+/** Later releases commit with sequence 0. */
+const WITH_SEQUENCE_MINUS_ONE = 'e33d545c'
+
+describe.each(releasesWith('exactly-once'))('%s', (commit) => {
+  test('an application continues after its old commits, which stay unchanged and valid', async () => {
+    const opened = await openStreamsData(commit, 'exactly-once')
+    const { dataDir, broker, warnings, resume, produce, read } = opened
+    const application = await resume(topologyOf(streams), OPTIONS)
+    expect(exceptRetention(warnings)).toEqual([])
+    await produce('clicks', [clickIn(0), clickIn(1)])
+    const counts = await read('counts', 0, 5)
+    expect(counts).toEqual(['user0=1', 'user0=2', 'user0=3', 'user1=1', 'user1=2'])
+    await application.close()
+    await broker.stop()
+
+    const old = readFileSync(recordedPath(commit, `exactly-once/node1/${COMMITS}`))
+    expect(readFileSync(path.join(dataDir, COMMITS)).subarray(0, old.length)).toEqual(old)
+    const findings = await run(['log', 'verify', dataDir, '--deep', '--json'])
+    const legacy = findings.match(/"legacy-offset-commit"/g) ?? []
+    expect(legacy).toHaveLength(commit === WITH_SEQUENCE_MINUS_ONE ? 1 : 0)
+  })
+
+  test('the stored layout reveals a changed window', async () => {
+    const { resume, warnings } = await openStreamsData(commit, 'exactly-once')
+    await resume(topologyOf(streams, 120_000), OPTIONS)
+    expect(warnings.join('\n')).toMatch(/KSTREAM-AGGREGATE-STATE-STORE.*window/)
+  })
+})
