@@ -13,7 +13,6 @@ const OWN_SOURCES = [
   'bin/chunk-file.cjs',
   'docs/course',
   'exercises',
-  'native',
   'protocol',
   'scripts',
   'src',

@@ -17,7 +17,6 @@ import vm from 'node:vm'
 import { isFromCurrentSource, isUpToDate, wasBuilt } from './build-record.mjs'
 import { exitOnHelp } from './help.mjs'
 import { hasRuntimePackages, isPruned, whatIsMissing, whyInstall } from './installed-packages.mjs'
-import { buildNative } from './native.mjs'
 import { lockHolder, lockUntilExit } from './set-up-lock.mjs'
 import { build, install } from './set-up-steps.mjs'
 import { isReplacing, recover } from './staging.mjs'
@@ -45,11 +44,7 @@ async function setUp() {
     throw new Error(`Samsa needs Node 20.19 or newer, and this is Node ${process.versions.node}.`)
   }
   // A clone that is ready needs no lock, and so may be read-only.
-  if (isReady() && lockHolder(root) === undefined && !isReplacing(root)) {
-    // The record does not cover the C compiler, which may have been installed since the build.
-    if (purpose === '--for-prepare' && isUpToDate(root)) buildNative(root, 'dist')
-    return
-  }
+  if (isReady() && lockHolder(root) === undefined && !isReplacing(root)) return
 
   const unlock = await lockUntilExit(root, (pid) => {
     console.error(`samsa: waiting for process ${pid}, which is setting up this clone`)

@@ -28,7 +28,7 @@ interface Job {
 }
 
 const USAGE = 'npm run verify [-- NAME... --changed[=COMMIT] --short --list --seed N --json]'
-const BUILD_INPUT = /^(base|native|protocol|src|storage)\/|^scripts\/[\w-]+\.mjs$|^package.*\.json$/
+const BUILD_INPUT = /^(base|protocol|src|storage)\/|^scripts\/[\w-]+\.mjs$|^package.*\.json$/
 
 /** Resolves with the exit code. */
 export async function verify(

@@ -195,7 +195,6 @@ export const ADD_ONS: readonly Stage[] = [
     command: 'npm run bench -- --quick',
     short: 'npm run bench -- --quick --workload start --rounds 1',
     sources: [
-      'native/',
       'base/accelerator.ts',
       'src/net/',
       'src/broker/partition/',

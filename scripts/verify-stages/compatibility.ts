@@ -49,7 +49,6 @@ export const COMPATIBILITY: readonly Stage[] = [
     sources: [
       ...REQUESTS,
       'base/',
-      'native/',
       'storage/directory/',
       'src/broker/assembly/',
       'src/broker/lifecycle/',
@@ -102,7 +101,6 @@ export const COMPATIBILITY: readonly Stage[] = [
       'vitest.config.ts',
       'base/',
       'bin/',
-      'native/',
       'protocol/records/',
       'src/index.ts',
       'src/net/',
@@ -131,7 +129,6 @@ export const COMPATIBILITY: readonly Stage[] = [
       'scripts/build-record.mjs',
       'scripts/common-js.mjs',
       'scripts/fixture.mjs',
-      'scripts/native.mjs',
       'scripts/help.mjs',
       'scripts/installed-packages.mjs',
       'scripts/set-up',

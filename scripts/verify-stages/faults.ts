@@ -10,7 +10,6 @@ export const FAULTS: readonly Stage[] = [
     short: String.raw`SEEDS=$SEED-$SEED npx vitest run --testNamePattern 'seed \d' model random`,
     sources: [
       ...LOGS,
-      'native/',
       'base/',
       'src/client/',
       'src/testing/hazards/',

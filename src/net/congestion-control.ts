@@ -4,6 +4,7 @@
 import { readFileSync } from 'node:fs'
 import type { AddressInfo, Server } from 'node:net'
 import { accelerator } from '../../base/accelerator.ts'
+import { descriptorOf } from './scratch-socket.ts'
 
 /** Returns Linux's default algorithm, or '' if it is unknown. */
 export function defaultCongestionControl(): string {
@@ -17,8 +18,32 @@ export function defaultCongestionControl(): string {
   }
 }
 
-export function avoidLoopbackPacing(server: Server, algorithm = defaultCongestionControl()): void {
-  const { address } = server.address() as AddressInfo
-  if (!algorithm.startsWith('bbr') || !/^(127\.|::1$)/.test(address)) return
-  accelerator().useReno((server as { _handle?: { fd?: number } })._handle?.fd ?? -1)
+/**
+ * Replaces BBR with Reno on the loopback listeners of one network. It waits for the first large
+ * response, so that a broker that sends little never loads the native module. Earlier connections
+ * keep their pacing, which a change of their algorithm would not end.
+ */
+export class LoopbackPacing {
+  readonly #algorithm: () => string
+  /** The loopback listeners that still have the default algorithm. */
+  readonly #listeners = new Set<Server>()
+
+  constructor(algorithm = defaultCongestionControl) {
+    this.#algorithm = algorithm
+  }
+
+  add(server: Server): void {
+    if (!/^(127\.|::1$)/.test((server.address() as AddressInfo).address)) return
+    this.#listeners.add(server)
+    server.once('close', () => this.#listeners.delete(server))
+  }
+
+  /** Call this before a large response is sent. */
+  avoid(): void {
+    if (this.#listeners.size === 0) return
+    if (this.#algorithm().startsWith('bbr')) {
+      for (const server of this.#listeners) accelerator().useReno(descriptorOf(server))
+    }
+    this.#listeners.clear()
+  }
 }

@@ -6,7 +6,7 @@
 // moved to a new net.Socket. `_handle` and the `handle` option are undocumented, so only this file
 // uses them. If they are unavailable, the caller falls back to 'data' events and does not use
 // zero-copy sends.
-import { Socket } from 'node:net'
+import { type Server, Socket } from 'node:net'
 
 export const SCRATCH_BYTES = 256 * 1024
 
@@ -85,7 +85,7 @@ export function tcpSocketOf(socket: Socket): Socket {
  * Returns the file descriptor of a plaintext socket, or -1 if it is closed or Node does not expose
  * it. The caller may write to the descriptor directly only while `writableLength` is 0.
  */
-export function descriptorOf(socket: Socket): number {
-  const { _handle: handle } = socket as Socket & { _handle?: { readonly fd?: number } | null }
+export function descriptorOf(socket: Socket | Server): number {
+  const { _handle: handle } = socket as { _handle?: { readonly fd?: number } | null }
   return handle?.fd ?? -1
 }

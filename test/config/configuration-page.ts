@@ -101,12 +101,12 @@ The [container image](container-image.md) has further variables and defaults.
 
 ### In a properties file
 
-The file uses Java's properties format, and can be encoded in UTF-8, UTF-16 or Latin-1. An unknown key causes a warning
-that suggests the closest known key. Pass \`--strict-config\` to make it an error.
+The file uses Java's properties format, and can be encoded in UTF-8, UTF-16 with a byte order mark, or Latin-1. An
+unknown key causes a warning that suggests the closest known key. Pass \`--strict-config\` to make it an error.
 
 ## Disable the native module
 
-Samsa uses an optional native module to run faster. To run without it, set the environment variable \`SAMSA_NATIVE=0\`.
+On Linux, Samsa sends records with an optional native module. To run without it, set the environment variable \`SAMSA_NATIVE=0\`.
 Samsa is then slower, but otherwise behaves the same. The setting applies to the whole process. The last line of
 \`samsa config\` shows whether the module is in use.
 `

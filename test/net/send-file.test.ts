@@ -5,9 +5,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { connect, type Socket as NodeSocket } from 'node:net'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { afterAll, expect, test } from 'vitest'
+import { afterAll, expect, onTestFinished, test, vi } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { randomBelow, type Random, seededRandom } from '../../base/random.ts'
+import { LoopbackPacing } from '../../src/net/congestion-control.ts'
 import type { Socket } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { FILE_BYTES_PER_TICK, FileSendBudget } from '../../src/net/file-send-budget.ts'
@@ -101,6 +102,20 @@ test.each(seedsOf(1, 6))(
     await close()
   },
 )
+
+test.each([
+  [64 * 1024 - 1, false],
+  [64 * 1024, true],
+])('a region of %i bytes ends the pacing of loopback listeners: %s', async (length, isLarge) => {
+  const avoid = vi.spyOn(LoopbackPacing.prototype, 'avoid')
+  onTestFinished(() => avoid.mockRestore())
+  const { server, client, close } = await connected()
+  server.send([new FileRegion(handle, 0, length, FINAL)])
+  server.end()
+  await readAll(client, [material.subarray(0, length)], seededRandom(1))
+  expect(avoid.mock.calls.length > 0).toBe(isLarge)
+  await close()
+})
 
 /**
  * Creates a log on disk without a tail cache. Its segments have several megabytes, and the last one

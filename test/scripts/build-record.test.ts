@@ -9,7 +9,6 @@ const INPUTS = ['src/index.ts', 'node_modules/yaml/index.js', 'config/bundled.js
 const OTHERS = [
   'dist/pages/lab/page.js',
   'exercises/one/README.md',
-  'native/samsa.c',
   'node_modules/typescript/package.json',
   'package-lock.json',
   'package.json',

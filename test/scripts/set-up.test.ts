@@ -90,7 +90,6 @@ beforeEach(() => {
   write('npm/package.json', '{"type":"module"}')
   write('npm/npm-cli.js', NPM)
   write('scripts/build.mjs', BUILD)
-  write('scripts/native.mjs', 'export function buildNative() {}')
   write('src/main.js', "console.log('old', process.argv.slice(2))")
   for (const name of ['LICENSE', 'config/server.properties', 'steps']) write(name, '')
 })

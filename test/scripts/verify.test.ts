@@ -14,7 +14,7 @@ import { fullTest } from '../support/full-test.ts'
 import { localEnvironment } from '../support/subprocess.ts'
 
 describe('the stage table', () => {
-  const CODE = /^(base|bench|bin|docker|examples|native|protocol|scripts|sdks|src|storage|test)\//
+  const CODE = /^(base|bench|bin|docker|examples|protocol|scripts|sdks|src|storage|test)\//
   let inputs
   beforeEach(() => void (inputs ??= new Inputs(STAGES)))
   const selectedBy = (file) =>

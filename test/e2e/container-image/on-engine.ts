@@ -32,7 +32,7 @@ assert.match(await programOutput('kcat', [...kcat, '-L']), / at localhost:9092/)
 await programOutput('kcat', [...kcat, '-P', '-t', 'orders'], { input: 'tea\n' })
 passed('a broker on two networks advertises localhost to the host')
 
-assert.match(engine('exec', broker, 'ls', '/opt/kafka/dist'), /^linux-\w+\.node$/m)
+assert.match(engine('exec', broker, 'samsa', 'config'), /The native module is in use/)
 passed('the image has the native module')
 
 const stalled = `pid=$(cut -d- -f1 /dev/shm/samsa-health-*); kill -STOP $pid; timeout 3 samsa-health`

@@ -1,6 +1,6 @@
 // The packed tarball, which is the product: installed in an empty directory without install scripts, its
 // entries loaded, its `samsa` started, and kcat and kafkajs produce to it, consume in a group and find all
-// records after a restart; once with the native module, once without its file. mosquitto_pub
+// records after a restart; once with the native module, once without it. mosquitto_pub
 // publishes to its MQTT port. The TypeScript examples run, and their copies pass their tests.
 // The copies of the other examples start (script-examples.ts).
 // The fixture runs in test runners and bundles (loading.ts).
@@ -45,6 +45,7 @@ const kafka = new Kafka({ brokers: [address], logLevel: logLevel.ERROR, retry })
 
 process.on('exit', () => rmSync(scratch, { recursive: true, force: true }))
 await install()
+checkNoInstallScripts()
 checkFiles()
 await loadEntries()
 await checkModule()
@@ -129,17 +130,22 @@ async function loadEntries(): Promise<void> {
   )
 }
 
-/** A machine with a C compiler packs the module, and a broker from the package uses it. */
+/** On Linux, npm installs the optional native module, and a broker from the package uses it. */
 async function checkModule(): Promise<void> {
-  const words = ['-fsyntax-only', '-include', 'stdlib.h', '-x', 'c', '/dev/null']
-  const canBuild = await programOutput('cc', words).then(
-    () => process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch),
-    () => false,
-  )
+  const isSupported = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
   const settings = await programOutput(process.execPath, [command, 'config'])
   const line = settings.trimEnd().split('\n').at(-1)!
-  assert.equal(line, `# The native module is ${canBuild ? '' : 'not '}in use.`)
+  assert.equal(line, `# The native module is ${isSupported ? '' : 'not '}in use.`)
   step(line.slice(2))
+}
+
+/** pnpm fails if a package has an install script. The lock file also lists other platforms. */
+function checkNoInstallScripts(): void {
+  const lock = readFileSync(path.join(home, 'package-lock.json'), 'utf8')
+  const { packages } = JSON.parse(lock) as { packages: Record<string, { hasInstallScript?: true }> }
+  const names = Object.keys(packages).filter((name) => packages[name]!.hasInstallScript)
+  assert.deepEqual(names, [], `these have an install script: ${names.join(', ')}`)
+  step(`none of ${Object.keys(packages).length - 1} packages has an install script`)
 }
 
 /** With the compiled code that an earlier run has kept, as a user's second command has. */
@@ -228,8 +234,7 @@ function removeLazyLibraries(): void {
 }
 
 function removeModule(): void {
-  const dist = path.join(home, 'node_modules', 'samsa', 'dist')
-  for (const name of readdirSync(dist)) if (name.endsWith('.node')) rmSync(path.join(dist, name))
+  rmSync(path.join(home, 'node_modules', '@koromix'), { recursive: true, force: true })
 }
 
 async function produceAndRestart(topic: string): Promise<void> {
@@ -325,7 +330,7 @@ async function withoutDist(): Promise<void> {
 }
 
 function values(client: string): string[] {
-  // Long enough for the native module: it is loaded after 64 KB, and sends regions of that size.
+  // Long enough for the native module, which sends regions of 64 KB or more.
   return Array.from({ length: RECORDS }, (_, i) => `${client}-${i}-`.padEnd(600, 'x'))
 }
 
