@@ -57,7 +57,7 @@ function replace(beforeRename = '', beforeReplace = '') {
     }
     syncBuiltinESMExports()
     const { folder, replace } = stage(process.cwd(), 'dist')
-    copyDirectory('source', folder)
+    fs.cpSync('source', folder, { recursive: true })
     ${beforeReplace}
     replace()`
   const words = ['--input-type=module', '--eval', program]
