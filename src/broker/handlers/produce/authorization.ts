@@ -10,11 +10,57 @@ import {
   TRANSACTIONAL_BIT,
 } from '../../../../protocol/records/batch.ts'
 import type { RequestOf } from '../../../../protocol/schema/message.ts'
-import { authorize } from '../security/permissions.ts'
+import { authorize, isAuthorized, type Requester } from '../security/permissions.ts'
 import type { TxnWrite } from '../transactions/admit-writes.ts'
-import type { Context } from './response.ts'
+import {
+  type Context,
+  PartitionResponse,
+  type TopicResponse,
+  type WaitingRequest,
+} from './response.ts'
+import { createWrite, type Write } from './write.ts'
 
 type Request = RequestOf<typeof Produce>
+
+interface AuthorizedWrites {
+  readonly topics: readonly TopicResponse[]
+  /** The start of the linked list of writes, in the order of the request. */
+  readonly firstWrite: Write | undefined
+  readonly transaction: TxnWrite | undefined
+}
+
+/** Creates a response for every batch, and a write for every authorized batch. */
+export function authorizeWrites(
+  context: Context,
+  request: Request,
+  waiting: WaitingRequest,
+): AuthorizedWrites {
+  const transaction = authorizeTransaction(context, request)
+  const isDenied = typeof transaction === 'number'
+  // Arrays of the final size and plain loops allocate much less than `push` or `map`.
+  const topics = Array<TopicResponse>(request.topicData.length)
+  let firstWrite: Write | undefined
+  let last: Write | undefined
+  for (let t = 0; t < topics.length; t++) {
+    const { name, topicId, partitionData } = request.topicData[t]!
+    const topic = isDenied ? transaction : authorizeTopic(context, name, topicId)
+    const partitionResponses = Array<PartitionResponse>(partitionData.length)
+    topics[t] = { name, topicId, partitionResponses }
+    for (let p = 0; p < partitionData.length; p++) {
+      const { index, records } = partitionData[p]!
+      const response = (partitionResponses[p] = new PartitionResponse(waiting, index))
+      if (typeof topic === 'number') {
+        response.reject(topic)
+        continue
+      }
+      const write = createWrite(context, { topic, topicId, records }, response)
+      if (last === undefined) firstWrite = write
+      else last.next = write
+      last = write
+    }
+  }
+  return { topics, firstWrite, transaction: isDenied ? undefined : transaction }
+}
 
 /**
  * Returns the topic's name, or an error code if the topic ID is unknown or the client may not write
@@ -24,17 +70,19 @@ export function authorizeTopic(context: Context, name: string, id: string): stri
   const byId = context.version >= 13
   const topic = byId ? context.node.metadata.image().topicsById.get(id)?.name : name
   if (topic === undefined) return errors.UNKNOWN_TOPIC_ID
-  return authorize(context, 'WRITE', 'TOPIC', topic) ? topic : errors.TOPIC_AUTHORIZATION_FAILED
+  return mayWrite(context, topic, authorize) ? topic : errors.TOPIC_AUTHORIZATION_FAILED
+}
+
+/** The default check does not log a denial. */
+export function mayWrite(requester: Requester, topic: string, check = isAuthorized): boolean {
+  return check(requester, 'WRITE', 'TOPIC', topic)
 }
 
 /**
  * Collects the transactional batches of a request, or returns an error code that applies to all of
  * its partitions. Returns undefined if no batch is transactional.
  */
-export function authorizeTransaction(
-  context: Context,
-  request: Request,
-): TxnWrite | number | undefined {
+function authorizeTransaction(context: Context, request: Request): TxnWrite | number | undefined {
   if (!hasTransactional(request)) return undefined
   const { version } = context
   const { transactionalId } = request

@@ -19,7 +19,7 @@ export interface TopicResponse {
 }
 
 /** The request that waits for the appends of its partitions. */
-interface WaitingRequest {
+export interface WaitingRequest {
   settled(): void
   stopped(): void
 }
