@@ -21,6 +21,7 @@ import type { LogMaintenance } from './log-maintenance.ts'
 import { metadataForHandlers } from './open-metadata.ts'
 import { allocateProducerIds } from '../handlers/transactions/producer-id-blocks.ts'
 import type { PersisterStateManager } from '../handlers/share/persister-state-manager.ts'
+import { wouldAppend } from '../handlers/produce/dry-run.ts'
 import { clientQuotas, replicationThrottle } from './quotas.ts'
 import { shareGroups } from './share-groups.ts'
 import type { BrokerEnvironment } from '../lifecycle/environment.ts'
@@ -75,6 +76,7 @@ export function nodeOf(
     inquire: env.inquire,
     partitions,
     storageLimit: env.storageLimit,
+    wouldAppend: (batch) => wouldAppend(node, batch),
     retention: maintenance.retention,
     groups,
     get transactions() {

@@ -46,6 +46,8 @@ export interface FixtureControls extends Inspected {
   readonly notices: Pick<Node['notices'], 'forgetDeletedTopics'>
   /** Hazards append batches and markers directly before or after a client's batch. */
   readonly partitions: Pick<Node['partitions'], 'get' | 'localReplica' | 'opened'>
+  /** Hazards add nothing to a client's batch that the broker is about to reject. */
+  readonly wouldAppend: Node['wouldAppend']
   /** Hazards wake the waiting fetches after such an append. */
   readonly scheduler: Pick<Node['scheduler'], 'dirty'>
   /** The fixture only reads a share group's delivery state, to wait for the group. */

@@ -50,6 +50,25 @@ const view = new BatchView(new Uint8Array(0))
 
 /** Appends the single batch in `bytes`. The bytes may be modified, and are copied or kept. */
 export function appendBatch(target: AppendTarget, request: AppendRequest): AppendResult {
+  const batch = prepareBatch(target, request)
+  if ('errorCode' in batch) return batch
+  const { log, settings } = target
+  const { buffer: bytes, sizeInBytes: size, baseOffset } = batch
+  const appendTime = settings.logAppendTime ? batch.maxTimestamp : -1
+  const memory = size < KEPT_FROM_BYTES ? undefined : request.received?.keepMemory(bytes)
+  if (memory === undefined) log.append(bytes, 0, size, target.leaderEpoch)
+  else log.appendKept(bytes.subarray(0, size), target.leaderEpoch, memory)
+  return accepted(log, baseOffset, log.logEndOffset - 1, appendTime)
+}
+
+/**
+ * Runs every check of an append, and fills in the header. Returns the batch to append, or the
+ * result for a batch that is rejected or already stored. The log does not change.
+ */
+export function prepareBatch(
+  target: AppendTarget,
+  request: AppendRequest,
+): BatchView | AppendResult {
   const { log, settings } = target
   const validation = request.validation ?? validateBatch(target, request, Infinity)!
   if ('errorCode' in validation) return validation
@@ -57,11 +76,9 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   const batch = view.at(rebuilt ?? request.bytes, 0)
   const size = batch.sizeInBytes
   if (size > settings.maxMessageBytes) return reject(errors.MESSAGE_TOO_LARGE)
-  const appendTime = settings.logAppendTime ? target.now() : -1
-  const baseOffset = log.logEndOffset
-  batch.setBaseOffset(baseOffset)
+  batch.setBaseOffset(log.logEndOffset)
   batch.setPartitionLeaderEpoch(target.leaderEpoch)
-  if (settings.logAppendTime) batch.setMaxTimestamp(appendTime, true)
+  if (settings.logAppendTime) batch.setMaxTimestamp(target.now(), true)
   else if (maxTimestamp !== undefined) batch.setMaxTimestamp(maxTimestamp, false)
   if (size > settings.segmentBytes) return reject(errors.RECORD_LIST_TOO_LARGE)
   const verdict = log.producers.validate(batch, request.origin, request.verification)
@@ -75,12 +92,7 @@ export function appendBatch(target: AppendTarget, request: AppendRequest): Appen
   // KAFKA_STORAGE_ERROR in silence for minutes.
   const errorMessage = request.storageLimit?.()
   if (errorMessage !== undefined) return { ...reject(errors.POLICY_VIOLATION), errorMessage }
-  const bytes = batch.buffer
-  const memory = size < KEPT_FROM_BYTES ? undefined : request.received?.keepMemory(bytes)
-  if (memory === undefined) log.append(bytes, 0, size, target.leaderEpoch)
-  else log.appendKept(bytes.subarray(0, size), target.leaderEpoch, memory)
-  const lastOffset = log.logEndOffset - 1
-  return accepted(log, baseOffset, lastOffset, appendTime)
+  return batch
 }
 
 /** Builds the result for a batch that is already in the log: the same as for its first append. */

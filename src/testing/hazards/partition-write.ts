@@ -80,22 +80,13 @@ export class PartitionWrite {
     for (const listener of this.#listeners) listener(baseOffset)
   }
 
-  /**
-   * Returns whether the broker is about to append this batch, which must not be transactional. It
-   * will not if the batch is invalid, unauthorized or a retry, or if too few replicas are in sync.
-   */
+  /** Returns whether the broker is about to append this batch, which must not be transactional. */
   willBeAppended(): boolean {
-    const { arrived, broker, target, acks, bytes } = this.source
     if (this.rejection !== undefined) return false
-    const permissions = broker.authorizer?.permissionsOn(arrived.connection)
-    if (permissions?.isAuthorized('WRITE', 'TOPIC', this.topic) === false || Math.abs(acks) > 1)
-      return false
-    const { isr = [], replicas = [] } = target.replicas?.assignment ?? {}
-    const { minInsyncReplicas, segmentBytes } = target.settings
-    if (acks === -1 && isr.length < Math.min(minInsyncReplicas, replicas.length)) return false
-    if (!target.isValid({ bytes, version: arrived.version, origin: 'client' })) return false
-    if (bytes.length > segmentBytes) return false
-    return target.log.producers.validate(new BatchView(bytes), 'client').kind === 'accepted'
+    const { topic, partition: index } = this
+    const { arrived, broker, acks, bytes } = this.source
+    const { version, connection, clientId } = arrived
+    return broker.wouldAppend({ topic, index, bytes, acks, version, connection, clientId })
   }
 
   /** Appends another batch to the partition now. It is replicated like any other. */

@@ -20,6 +20,7 @@ import type { SharePartition } from '../../coordinator/share/share-partition.ts'
 import type { ShareCoordinatorService } from '../../coordinator/share-coordinator-service.ts'
 import type { TransactionCoordinator } from '../../coordinator/transaction-coordinator.ts'
 import type { BrokerCalls } from '../../../net/link.ts'
+import type { Connection } from '../../../net/connection.ts'
 import type { GateOptions } from '../../../net/gate.ts'
 import type { Network } from '../../../net/network.ts'
 import type { HostNames } from '../../../net/host-names.ts'
@@ -99,6 +100,11 @@ export interface Node {
   readonly partitions: ReplicaManager
   readonly retention: Retention
   readonly storageLimit?: StorageLimit | undefined
+  /**
+   * Whether Produce would append this batch now, which must not be transactional. Changes nothing.
+   * The retry of a stored batch is not appended.
+   */
+  readonly wouldAppend: (batch: TrialBatch) => boolean
   readonly groups: GroupCoordinatorService
   readonly transactions: TransactionCoordinator
   /** The states of share partitions that this broker coordinates. */
@@ -201,4 +207,15 @@ export interface Node {
   /** Undefined if findings are off. */
   readonly observer?: RequestObserver | undefined
   readonly leniencies?: LeniencyObserver | undefined
+}
+
+/** One batch of a Produce request, with the fields of the request that its checks depend on. */
+export interface TrialBatch {
+  readonly topic: string
+  readonly index: number
+  readonly bytes: Uint8Array
+  readonly acks: number
+  readonly version: number
+  readonly connection: Connection
+  readonly clientId: string | null
 }

@@ -24,6 +24,10 @@ export interface Write extends Mutable<AppendRequest> {
   next: Write | undefined
 }
 
+interface WriteContext extends Pick<Context, 'version' | 'connection' | 'clientId'> {
+  readonly node: Pick<Context['node'], 'metadata' | 'partitions' | 'storageLimit' | 'telemetry'>
+}
+
 /** The client id with which Apache Kafka's own tools may append to internal topics. */
 const ADMIN_CLIENT_ID = '__admin_client'
 const SLOW_DECODERS =
@@ -31,7 +35,7 @@ const SLOW_DECODERS =
   'or cannot reserve memory. Run the broker without ulimit -v, and not in jitless mode.'
 
 export function createWrite(
-  { version, connection, node }: Context,
+  { version, connection, node }: WriteContext,
   { topic, topicId, records }: { topic: string; topicId: string; records: Buffer | null },
   response: PartitionResponse,
 ): Write {
@@ -53,7 +57,11 @@ export function createWrite(
 }
 
 /** Returns the partition if it can take the write now. Otherwise puts the error in the response. */
-export function findPartition(context: Context, write: Write, acks: number): Partition | undefined {
+export function findPartition(
+  context: WriteContext,
+  write: Write,
+  acks: number,
+): Partition | undefined {
   const { node, clientId, version } = context
   const { topic, response } = write
   const { index } = response
