@@ -46,8 +46,7 @@ export interface ConnectionLimits {
 
 export interface Denial {
   readonly reason: string
-  /** The default is 'connection-limit'. */
-  readonly cause?: CloseCause
+  readonly cause: CloseCause
   /** True if the client may wait for another connection to close. False if it is rejected. */
   readonly isTemporary: boolean
 }
@@ -57,7 +56,7 @@ export interface WaitingClient {
   readonly host: string
   readonly listener: string
   /** Called with undefined when the client gets a slot, or with the reason why it is rejected. */
-  onDecision(rejection: string | undefined): void
+  onDecision(denial: Denial | undefined): void
 }
 
 export class ConnectionLimiter {
@@ -134,7 +133,7 @@ export class ConnectionLimiter {
     for (const client of waiting) {
       const denial = this.acquireSlot(client.host, client.listener)
       if (denial?.isTemporary === true) this.#waiting.add(client)
-      else client.onDecision(denial?.reason)
+      else client.onDecision(denial)
     }
   }
 
@@ -152,23 +151,21 @@ export class ConnectionLimiter {
     if (this.#total + this.#waiting.size >= this.#descriptors + reserve) {
       const left = `allows only ${this.#descriptors} connections`
       const reason = `the open file limit of the process (ulimit -n) ${left}`
-      return { ...permanentDenial(reason), cause: 'file-limit' }
+      return { reason, cause: 'file-limit', isTemporary: false }
     }
     const limit = perListener?.get(listener) ?? Infinity
     if ((this.#byListener.get(listener) ?? 0) >= limit) {
       const key = `listener.name.${listener.toLowerCase()}.max.connections`
-      return { reason: `the limit of ${limit} connections (${key}) is reached`, isTemporary: true }
+      return limitDenial(`the limit of ${limit} connections (${key}) is reached`, true)
     }
     if (this.#total >= total && internalListeners?.has(listener) !== true) {
-      return {
-        reason: `the limit of ${total} connections (max.connections) is reached`,
-        isTemporary: true,
-      }
+      return limitDenial(`the limit of ${total} connections (max.connections) is reached`, true)
     }
     const allowed = this.#names?.limitOf(host, exceptions) ?? defaultPerHost
     if ((this.#byHost.get(host) ?? 0) < allowed) return undefined
-    return permanentDenial(
+    return limitDenial(
       `the limit of ${allowed} connections from ${host} (max.connections.per.ip) is reached`,
+      false,
     )
   }
 
@@ -197,6 +194,6 @@ export class ConnectionLimiter {
   }
 }
 
-function permanentDenial(reason: string): Denial {
-  return { reason, isTemporary: false }
+function limitDenial(reason: string, isTemporary: boolean): Denial {
+  return { reason, cause: 'connection-limit', isTemporary }
 }

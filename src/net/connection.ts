@@ -436,7 +436,9 @@ export class Connection implements SocketEvents, BudgetHolder {
       known ??
       `a request with an invalid size of ${first.readInt32BE(0)} bytes (expected 0 to ` +
         `${maxFrameBytes})`
-    this.#logClosing(`the client sent ${what}`, isTlsHello(first) ? 'unexpected-tls' : undefined)
+    const cause =
+      known === undefined ? 'request-size' : isTlsHello(first) ? 'unexpected-tls' : 'http'
+    this.#logClosing(`the client sent ${what}`, cause)
     this.#splitter.drop()
     this.#state = 'stopping'
     this.#queueFlush()

@@ -29,6 +29,11 @@ export interface GateOptions {
 /** Takes over an admitted connection. It must call `left` once, when the connection has closed. */
 export type Serve = (socket: Socket, left: () => void) => SocketEvents
 
+interface Rejection {
+  readonly reason: string
+  readonly cause: CloseCause
+}
+
 export class ConnectionGate {
   readonly #options: GateOptions
   readonly #serve: Serve
@@ -53,7 +58,7 @@ export class ConnectionGate {
     const denial = count.acquireSlot(socket.remote.host, name)
     if (denial === undefined) return this.#admit(socket)
     const waiting = denial.isTemporary ? this.#awaitSlot(socket) : undefined
-    if (waiting === undefined) this.#logRejection(socket, denial.reason, denial.cause)
+    if (waiting === undefined) this.#logRejection(socket, denial)
     return waiting
   }
 
@@ -74,8 +79,10 @@ export class ConnectionGate {
       context.deadlines.cancel(time)
       left()
     })
+    const denial =
+      rejection === undefined ? undefined : { reason: rejection, cause: 'connection-rate' as const }
     const time: Deadline = context.deadlines.set(context.clock.monotonic() + waitMs, () => {
-      if (this.#endWait(socket, rejection)) events.receiver = this.#serve(socket, left)
+      if (this.#endWait(socket, denial)) events.receiver = this.#serve(socket, left)
     })
     return events
   }
@@ -87,9 +94,9 @@ export class ConnectionGate {
     const client: WaitingClient = {
       host,
       listener: name,
-      onDecision: (rejection) => {
-        if (this.#endWait(socket, rejection)) events.receiver = this.#admit(socket)
-        else if (rejection === undefined) count.releaseSlot(host, name)
+      onDecision: (denial) => {
+        if (this.#endWait(socket, denial)) events.receiver = this.#admit(socket)
+        else if (denial === undefined) count.releaseSlot(host, name)
       },
     }
     if (!count.wait(client)) return undefined
@@ -108,7 +115,7 @@ export class ConnectionGate {
   }
 
   /** Ends a socket's wait. Returns false if the socket was closed instead of resumed. */
-  #endWait(socket: Socket, rejection: string | undefined): boolean {
+  #endWait(socket: Socket, rejection: Rejection | undefined): boolean {
     this.#waitingSockets.delete(socket)
     if (rejection !== undefined) this.#logRejection(socket, rejection)
     const isAdmitted = rejection === undefined && !this.#isClosed
@@ -118,10 +125,10 @@ export class ConnectionGate {
     return isAdmitted
   }
 
-  #logRejection({ remote: { host } }: Socket, reason: string, cause?: CloseCause): void {
+  #logRejection({ remote: { host } }: Socket, { reason, cause }: Rejection): void {
     const { context, name } = this.#options
     context.log.reportRejected(
-      { host, clientId: null, software: null, reason, cause: cause ?? 'connection-limit' },
+      { host, clientId: null, software: null, reason, cause },
       `connection from ${host} on ${name} rejected: ${reason}`,
     )
   }

@@ -65,6 +65,8 @@ export interface Session {
   readonly isBeforeLogin: boolean
   /** True from the choice of a mechanism until the end of its token exchange. */
   readonly isWithinLogin: boolean
+  /** The mechanism that the client has chosen, or '' before that. */
+  readonly mechanism: string
   /** sasl.enabled.mechanisms */
   readonly mechanisms: readonly string[]
   /**

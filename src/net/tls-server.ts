@@ -10,8 +10,6 @@ import type { CloseCause } from './close-cause.ts'
 
 /** The reasons that OpenSSL reports when a client's first bytes are not a TLS record. */
 const PLAINTEXT_REASONS = new Set(['wrong version number', 'http request'])
-/** OpenSSL's reasons for a missing or untrusted certificate. */
-const CERTIFICATE_REASONS = /certificate|unknown ca/
 
 /** A listener's TLS settings: its certificate and whether it requests one from clients. */
 export interface ServerTls extends TlsSettings {
@@ -100,14 +98,15 @@ export class TlsServer {
     // A client certificate may be optional, but an invalid one is always rejected.
     const isWrong = !socket.authorized && socket.getPeerX509Certificate() !== undefined
     if (isWrong && tls.clientCertificate !== 'none') {
-      return this.#reject(socket, certificateRejection(socket), 'tls-settings')
+      return this.#reject(socket, certificateRejection(socket), 'client-certificate')
     }
     const weakness = peerWeakness(tls, () => socket.getPeerCertificate(true))
-    if (weakness !== undefined) return this.#reject(socket, weakness, 'tls-settings')
+    if (weakness !== undefined) return this.#reject(socket, weakness, 'client-certificate')
     const carrier = tcpSocketOf(socket)
     const name = nameOf(carrier)
     const done = this.#handshakes.get(name)
-    if (done === undefined || carrier.destroyed) return this.#reject(socket, DISCONNECTED)
+    if (done === undefined || carrier.destroyed)
+      return this.#reject(socket, DISCONNECTED, 'unfinished-tls')
     this.#handshakes.delete(name)
     socket.allowHalfOpen = true
     done(socket)
@@ -116,20 +115,24 @@ export class TlsServer {
   #onFailed(error: Error & { reason?: string; code?: string }, socket: TLSSocket): void {
     // Despite its declared type, this is null until a certificate has been checked.
     if ((socket.authorizationError as unknown) !== null)
-      return this.#reject(socket, certificateRejection(socket), 'tls-settings')
-    if (error.code === 'ECONNRESET') return this.#reject(socket, DISCONNECTED)
+      return this.#reject(socket, certificateRejection(socket), 'client-certificate')
+    if (error.code === 'ECONNRESET') return this.#reject(socket, DISCONNECTED, 'unfinished-tls')
     const reason = error.reason ?? error.message
     const isKafka = this.#ofKafkaClients.has(tcpSocketOf(socket))
-    const cause = isKafka || CERTIFICATE_REASONS.test(reason) ? 'tls-settings' : undefined
-    if (!PLAINTEXT_REASONS.has(reason)) return this.#reject(socket, reason, cause)
+    if (!PLAINTEXT_REASONS.has(reason))
+      return this.#reject(socket, reason, causeOf(reason, isKafka))
     const detail = isKafka || reason === 'http request' ? reason : 'unknown protocol'
-    this.#reject(socket, `the client is not using TLS (${detail})`, cause)
+    this.#reject(
+      socket,
+      `the client is not using TLS (${detail})`,
+      isKafka ? 'missing-tls' : 'not-tls',
+    )
   }
 
   #reject(socket: TLSSocket, why: string, cause?: CloseCause): void {
     const carrier = tcpSocketOf(socket)
     // If the connection's owner closed it, the owner has already logged the reason.
-    const isGivenUp = why === DISCONNECTED && carrier.destroyed && !socket.readableEnded
+    const isGivenUp = cause === 'unfinished-tls' && carrier.destroyed && !socket.readableEnded
     const explained = this.#watched.get(socket)?.(why) ?? why
     if (!isGivenUp) this.#listening.rejected(addressesOf(carrier).remote.host, explained, cause)
     socket.on('error', () => undefined)
@@ -142,6 +145,14 @@ interface NodeInternals {
 }
 
 const DISCONNECTED = 'the client disconnected during the TLS handshake'
+
+/** Classifies OpenSSL's reason for a failed handshake. */
+function causeOf(reason: string, isKafka: boolean): CloseCause | undefined {
+  if (reason.includes('not return a certificate')) return 'client-certificate'
+  if (/certificate|unknown ca/.test(reason)) return 'broker-certificate'
+  if (isKafka) return 'tls-settings'
+  return reason.includes('handshake') ? 'unfinished-tls' : undefined
+}
 
 function certificateRejection(socket: TLSSocket): string {
   return `the client certificate was rejected: ${String(socket.authorizationError)}`

@@ -7,6 +7,7 @@ import type { Alarm, Clock } from '../../base/clock.ts'
 import type { Part } from '../../protocol/wire/part.ts'
 import type { Address, Socket, SocketEvents } from './network.ts'
 import { addressesOf, type TcpSocket } from './tcp-socket.ts'
+import type { CloseCause } from './close-cause.ts'
 
 /** The default handshake timeout. */
 const HANDSHAKE_MS = 30_000
@@ -24,7 +25,7 @@ export interface TlsSocketOptions {
   readonly patienceMs: number | undefined
   /** Starts the handshake. If it fails, the TCP socket is closed and `done` is not called. */
   readonly shake: (carrier: NodeSocket, done: (secured: Secured) => void) => void
-  readonly rejected: (host: string, why: string) => void
+  readonly rejected: (host: string, why: string, cause: CloseCause) => void
 }
 
 type State = 'silent' | 'spoken' | 'shaking' | 'secured' | 'closed'
@@ -124,6 +125,7 @@ export class TlsSocket implements Socket {
       rejected(
         this.remote.host,
         `the client did not complete the TLS handshake within ${patienceMs} ms`,
+        'unfinished-tls',
       )
       this.destroy()
     })

@@ -63,6 +63,10 @@ export class SaslSession implements Session {
     return this.#acceptsRawTokens && this.#state === 'logging in'
   }
 
+  get mechanism(): string {
+    return this.#mechanism
+  }
+
   get mechanisms(): readonly string[] {
     return this.#options.listener.mechanisms
   }

@@ -1,122 +1,80 @@
 // Maps each Kafka error to advice for the developer of the client that received it. The Clients
 // page and the terminal show this advice.
 import type { ErrorName } from '../../protocol/errors.ts'
-import { isOtherGroupType } from './permanent-errors.ts'
 import type { RejectedRequest } from './report.ts'
 
 export function adviceFor(rejected: RejectedRequest): string {
-  const { error, message, api, isUsual } = rejected
+  const { error, cause, api, isUsual } = rejected
   if (rejected.isRepeatedCommit === true) return REPEATED_COMMIT
-  if (error === null) return adviceForClosedConnection(message ?? '')
-  if (isOtherGroupType({ error, api, message })) return OTHER_GROUP_TYPE
   const known =
-    BY_MESSAGE.find(([pattern]) => pattern.test(`${error} ${message}`))?.[1] ??
-    BY_API[`${api} ${error}`] ??
-    ADVICE[error as ErrorName]
+    (cause && BY_CAUSE[cause]) ?? BY_API[`${api} ${error}`] ?? ADVICE[error as ErrorName]
   if (known !== undefined) return known
+  if (error === null)
+    return "Search the broker's log for this error to see when the connection closed."
   return isUsual ? NO_ACTION_NEEDED : 'Check the log of the client to see which operation failed.'
 }
 
-/** Returns all advice by its error or pattern. `test/advice/` needs a row for each entry. */
+/** Returns all advice by its error or cause. `test/advice/` needs a row for each entry. */
 export function allAdvice(): Readonly<Record<string, string>> {
-  const byPattern = [...CLOSED, ...BY_MESSAGE].map(([{ source }, text]) => [source, text] as const)
-  return { ...ADVICE, ...BY_API, ...Object.fromEntries(byPattern), OTHER_GROUP_TYPE }
+  return { ...ADVICE, ...BY_API, ...BY_CAUSE }
 }
 
-type AdviceByPattern = readonly (readonly [pattern: RegExp, advice: string])[]
-
-const OTHER_GROUP_TYPE =
-  'A group of another type has this ID. Choose another group.id, or stop the members of that ' +
-  'group and delete it.'
 const REPEATED_COMMIT =
   'No action is needed if the client has restored a checkpoint, as Flink does. Apache Kafka ' +
   'returns the same error.'
 const NO_ACTION_NEEDED = 'No action is needed. Clients expect this error and recover automatically.'
 
-function adviceForClosedConnection(reason: string): string {
-  const found = CLOSED.find(([pattern]) => pattern.test(reason))
-  return found?.[1] ?? "Search the broker's log for this error to see when the connection closed."
-}
+const USE_TLS =
+  'This port uses TLS. Set security.protocol to SSL, or to SASL_SSL if the port requires SASL.'
+const TRUST_BROKER = "Configure the client with a truststore that trusts the broker's certificate."
 
-const CLOSED: AdviceByPattern = [
-  [
-    /\bHTTP\b/,
-    "This port serves the Kafka protocol, not HTTP. Open the console's URL in the browser " +
-      'instead.',
-  ],
-  [
-    /\bTLS client hello\b/,
+/** Advice for the cause of a closed connection, or for one of an error's causes. */
+const BY_CAUSE: Partial<Readonly<Record<NonNullable<RejectedRequest['cause']>, string>>> = {
+  http: "This port serves the Kafka protocol, not HTTP. Open the console's URL in the browser instead.",
+  'unexpected-tls':
     'This port does not use TLS. Set security.protocol to PLAINTEXT, or to SASL_PLAINTEXT if ' +
-      'the port requires authentication. Or connect to a TLS port.',
-  ],
-  [
-    /before SASL authentication\./,
-    'This port requires SASL. Change security.protocol from PLAINTEXT to SASL_PLAINTEXT, or from ' +
-      'SSL to SASL_SSL, and set sasl.mechanism and the credentials. In kafkajs, set the option sasl.',
-  ],
-  [
-    /unsupported \w+ version/,
-    'The broker does not support the request version that the client uses. In Telegraf, set ' +
-      'kafka_version = "2.1.0", and in Sarama, Version = sarama.V2_1_0_0. Elsewhere, remove a ' +
-      'fixed protocol version, such as api_version in kafka-python, or use a recent client library.',
-  ],
-  [
-    /max\.connections/,
-    "Close unused connections, or raise the broker's max.connections or " +
-      'max.connections.per.ip limit.',
-  ],
-  [/open file limit/, 'Raise the limit on open files with ulimit -n and restart the broker.'],
-  [
-    /acks=0/,
-    'With acks=0 the producer is not told why a write failed. Set acks=1 or acks=all to see ' +
-      'the error in the client.',
-  ],
-  [
-    /not using TLS/,
-    'This port uses TLS. Set security.protocol to SSL, or to SASL_SSL if the port requires SASL.',
-  ],
-  [
-    /client certificate|not return a certificate/,
+    'the port requires authentication. Or connect to a TLS port.',
+  'missing-tls': USE_TLS,
+  'not-tls': USE_TLS,
+  'unfinished-tls': TRUST_BROKER,
+  'broker-certificate': TRUST_BROKER,
+  'client-certificate':
     'Configure the client with a keystore that has a valid certificate from a CA that the ' +
-      'broker trusts.',
-  ],
-  [
-    /certificate|handshake|unknown ca/i,
-    "Configure the client with a truststore that trusts the broker's certificate.",
-  ],
-  [/log ?in|SASL|authenticat/i, "Check the client's sasl.mechanism, and its password or token."],
-  [
-    /invalid size of \d+ bytes/,
-    'Raise socket.request.max.bytes, or send smaller batches (max.request.size).',
-  ],
-]
+    'broker trusts.',
+  'missing-sasl':
+    'This port requires SASL. Change security.protocol from PLAINTEXT to SASL_PLAINTEXT, or from ' +
+    'SSL to SASL_SSL, and set sasl.mechanism and the credentials. In kafkajs, set the option sasl.',
+  authentication: "Check the client's sasl.mechanism, and its password or token.",
+  'request-size': 'Raise socket.request.max.bytes, or send smaller batches (max.request.size).',
+  'unsupported-version':
+    'The broker does not support the request version that the client uses. In Telegraf, set ' +
+    'kafka_version = "2.1.0", and in Sarama, Version = sarama.V2_1_0_0. Elsewhere, remove a ' +
+    'fixed protocol version, such as api_version in kafka-python, or use a recent client library.',
+  'connection-limit':
+    "Close unused connections, or raise the broker's max.connections or " +
+    'max.connections.per.ip limit.',
+  'file-limit': 'Raise the limit on open files with ulimit -n and restart the broker.',
+  'acks-zero':
+    'With acks=0 the producer is not told why a write failed. Set acks=1 or acks=all to see ' +
+    'the error in the client.',
 
-/** Advice for one of an error's causes. A pattern sees the error's name, then its message. */
-const BY_MESSAGE: AdviceByPattern = [
-  [/^INVALID_RECORD .* no key/, 'Every record in a compacted topic must have a key.'],
-  [/samsa\.decompressed/, 'Raise that limit, or send smaller batches.'],
-  [/samsa\.memory/, 'Delete topics, or restart with a higher limit, which loses all data.'],
-  [
-    /collides with existing topic/,
-    'Use the existing topic, or a name that differs in more than dots, underscores and case.',
-  ],
-  [
-    /supports the assignors/,
-    'Use another group.id. To share the work instead, give all members an assignor with exactly ' +
-      'the same name (partition.assignment.strategy, or partitionAssigners in kafkajs).',
-  ],
-  [/to be decompressed/, 'Send smaller batches, or add brokers.'],
-  [
-    /could not verify the transaction/,
+  'missing-key': 'Every record in a compacted topic must have a key.',
+  'decompressed-limit': 'Raise that limit, or send smaller batches.',
+  'memory-limit': 'Delete topics, or restart with a higher limit, which loses all data.',
+  'decompression-backlog': 'Send smaller batches, or add brokers.',
+  'transaction-coordinator':
     'The transaction coordinator was busy or unavailable, as after a restart. Producers retry the ' +
-      'write. If the error continues in a cluster, start the brokers that are down.',
-  ],
-  [
-    /^SASL_AUTHENTICATION_FAILED .*(OAUTHBEARER|"status"|token's)/,
+    'write. If the error continues in a cluster, start the brokers that are down.',
+  'assignor-clash':
+    'Use another group.id. To share the work instead, give all members an assignor with exactly ' +
+    'the same name (partition.assignment.strategy, or partitionAssigners in kafkajs).',
+  'other-group-type':
+    'A group of another type has this ID. Choose another group.id, or stop the members of that ' +
+    'group and delete it.',
+  'oauth-token':
     "The OAuth token was rejected, and the broker's log says why. Send a valid token: check its " +
-      'expiry, issuer, audience and scope.',
-  ],
-]
+    'expiry, issuer, audience and scope.',
+}
 
 export const TOO_FEW_REPLICAS =
   'There are fewer in-sync replicas than min.insync.replicas requires. Start the brokers ' +
@@ -129,6 +87,8 @@ const FENCED =
   'transactional.id. If there is only one, its transaction exceeded transaction.timeout.ms.'
 const OLD_TOPIC_ID =
   'The topic was deleted or recreated. If it exists and the error continues, restart the client.'
+const TOPIC_NAMES =
+  'A topic name can have up to 249 letters, digits, dots, underscores and hyphens.'
 const MISSING_ACL =
   'No ACL allows this operation. Add one on the Access page or with kafka-acls.sh, as a user ' +
   'who may alter the cluster. If a DENY ACL matches, remove that ACL.'
@@ -144,6 +104,9 @@ const BY_API: Readonly<Record<string, string>> = {
   'CreateTopics TOPIC_ALREADY_EXISTS':
     'The topic already exists. No action is needed if the client only wanted to make sure ' +
     'of that.',
+  'CreateTopics INVALID_TOPIC_EXCEPTION':
+    `${TOPIC_NAMES} If the name collides with an existing topic, use that topic, or a name that ` +
+    'differs in more than dots, underscores and case.',
   'DescribeGroups GROUP_ID_NOT_FOUND':
     'The group does not exist, because it has no members and no committed offsets.',
   'DeleteRecords POLICY_VIOLATION':
@@ -188,9 +151,7 @@ const ADVICE: Partial<Readonly<Record<ErrorName, string>>> = {
   MESSAGE_TOO_LARGE: "Raise the topic's max.message.bytes, or send smaller records or batches.",
   OFFSET_METADATA_TOO_LARGE:
     'Shorten the metadata string that the consumer commits with the offset.',
-  INVALID_TOPIC_EXCEPTION:
-    'A topic name can have up to 249 letters, digits, dots, underscores and hyphens. ' +
-    'Clients cannot write to internal topics.',
+  INVALID_TOPIC_EXCEPTION: `${TOPIC_NAMES} Clients cannot write to internal topics.`,
   RECORD_LIST_TOO_LARGE:
     "The batch is larger than a log segment. Lower batch.size, or raise the topic's " +
     'segment.bytes.',

@@ -46,6 +46,17 @@ const MISCONFIGURED = new Set<RejectedRequest['cause']>([
   'unexpected-tls',
   'unsupported-version',
   'connection-limit',
+  'connection-rate',
+])
+
+/** Health checks and port scanners cause these too. */
+const STRAY_CAUSES = new Set<RejectedRequest['cause']>([
+  undefined,
+  'http',
+  'request-size',
+  'not-tls',
+  'unfinished-tls',
+  'authentication',
 ])
 
 /**
@@ -68,16 +79,6 @@ export function isSplitAndRetried(software: string | null, records: number): boo
   return records > 1 && SPLITTING_CLIENTS.test(software ?? '')
 }
 
-/** Whether a member cannot join because its group ID is in use with another protocol. */
-export function isOtherGroupType({
-  error,
-  api,
-  message,
-}: Pick<RejectedRequest, 'error' | 'api' | 'message'>): boolean {
-  if (error !== 'GROUP_ID_NOT_FOUND' || !api?.endsWith('GroupHeartbeat')) return false
-  return /^Cannot upgrade | is not a \w+ group\.$/.test(message ?? '')
-}
-
 /** Whether the error only says that a setup step, such as creating a topic, was not needed. */
 export function isRepeatedSetup({ error, api }: Pick<RejectedRequest, 'error' | 'api'>): boolean {
   return (
@@ -88,7 +89,7 @@ export function isRepeatedSetup({ error, api }: Pick<RejectedRequest, 'error' | 
 
 /** Whether anything may have caused the closed connection, such as a health check or a scan. */
 function isStray({ error, cause, client }: RejectedRequest): boolean {
-  return error === null && client.id === null && cause === undefined
+  return error === null && client.id === null && STRAY_CAUSES.has(cause)
 }
 
 /** Whether the error came from a state of the cluster, such as a full disk, that has ended. */
@@ -111,10 +112,10 @@ export function isLasting(rejection: Rejection, now: number): boolean {
 }
 
 export function isPermanent(rejected: RejectedRequest): boolean {
-  const { error, message, cause, api, isUsual, isIntended } = rejected
+  const { error, cause, api, isUsual, isIntended } = rejected
   if (isUsual || isIntended === true) return false
   if (error === null) return MISCONFIGURED.has(cause)
-  if (isOtherGroupType({ error, api, message })) return true
+  if (cause === 'other-group-type') return true
   if (RECOVERABLE.has(error) || isRepeatedSetup({ error, api }) || PROBES.test(api ?? ''))
     return false
   // A retry sends the same bytes.

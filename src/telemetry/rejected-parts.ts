@@ -3,6 +3,7 @@
 import { RESOURCE_TOPIC } from '../../protocol/codes.ts'
 import { errors } from '../../protocol/errors.ts'
 import { ERROR_CODES } from '../../protocol/schema/kind.ts'
+import type { ErrorCause } from './error-cause.ts'
 import type { Subject } from './report.ts'
 
 export interface RejectedPart {
@@ -11,8 +12,7 @@ export interface RejectedPart {
   readonly message: string | null
   /** The number of records in a batch that was too large. */
   readonly oversizedRecords?: number | undefined
-  /** True if a write failed only because its transaction coordinator was busy or unavailable. */
-  readonly awaitsCoordinator?: true
+  readonly cause?: ErrorCause | undefined
 }
 
 /**
@@ -52,8 +52,8 @@ export function rejectedParts(
       const errorCode = fields[name]
       if (typeof errorCode !== 'number' || errorCode === errors.NONE) continue
       const oversizedRecords = numberIn(fields, ['oversizedRecords'])
-      const marks = fields['awaitsCoordinator'] === true && ({ awaitsCoordinator: true } as const)
-      found.push({ errorCode, subject, message: messageIn(fields), oversizedRecords, ...marks })
+      const cause = fields['errorCause'] as ErrorCause | undefined
+      found.push({ errorCode, subject, message: messageIn(fields), oversizedRecords, cause })
     }
     for (const each of Object.values(fields)) visit(each, subject)
   }

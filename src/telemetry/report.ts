@@ -5,6 +5,7 @@ import type { FlowReport, NotWatched, RecordPlace, RecordWayReport } from './flo
 import type { TimelineQuery, TimelineReport } from './timeline.ts'
 import type { Problem, ProblemsReport } from './problem.ts'
 import type { CloseCause } from '../net/close-cause.ts'
+import type { ErrorCause } from './error-cause.ts'
 
 export type Query =
   | { readonly about: 'flow' }
@@ -73,7 +74,8 @@ export interface RejectedRequest {
   readonly error: string | null
   /** The error message, or the reason why the connection was closed. */
   readonly message: string | null
-  readonly cause?: CloseCause | undefined
+  /** Selects the advice if the error has several causes, or the connection was closed. */
+  readonly cause?: CloseCause | ErrorCause | undefined
   readonly api: string | null
   readonly version: number
   readonly subject: Subject

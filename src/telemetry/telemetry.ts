@@ -142,16 +142,16 @@ export class Telemetry {
       ...(isRepeatedCommit && { isRepeatedCommit }),
     }
     const hasRecovered = connection.requestStats.find((one) => one.api === api)?.watchSuccess()
-    for (const { errorCode, subject, message, oversizedRecords = 0, awaitsCoordinator } of parts) {
+    for (const { errorCode, subject, message, oversizedRecords = 0, cause } of parts) {
       const error = errorName(errorCode)
       counts.set(error, (counts.get(error) ?? 0) + 1)
       const isUsual =
         ROUTINE_ERRORS.has(error as ErrorName) ||
-        awaitsCoordinator === true ||
+        cause === 'transaction-coordinator' ||
         isVersionNegotiation(api, error) ||
         isSplitAndRetried(client.software, oversizedRecords)
       if (isInternalClient(clientId)) continue
-      const rejected = { error, message, api: api.name, version, subject, client, isUsual }
+      const rejected = { error, message, cause, api: api.name, version, subject, client, isUsual }
       this.rejections.add({ ...rejected, ...marks }, this.now(), hasRecovered)
     }
     this.onActivity?.()

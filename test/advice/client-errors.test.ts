@@ -28,7 +28,7 @@ const NOT_FOLLOWED = {
     'TRANSACTIONAL_ID_NOT_FOUND',
     'UNKNOWN_SERVER_ERROR',
     'BROKER_NOT_AVAILABLE',
-    /could not verify the transaction/,
+    'transaction-coordinator',
   ],
   'A client gets this advice only for an injected fault': [
     'DUPLICATE_SEQUENCE_NUMBER',
@@ -43,15 +43,17 @@ const NOT_FOLLOWED = {
     'INCONSISTENT_TOPIC_ID',
     'UNKNOWN_TOPIC_ID',
   ],
-  'The remedy needs a browser': [/\bHTTP\b/],
-  'The remedy needs a shell and a new process': [/open file limit/],
-  'The cause needs 1 GiB of waiting batches': [/to be decompressed/],
+  'The remedy needs a browser': ['http'],
+  'The remedy needs a shell and a new process': ['file-limit'],
+  'The cause needs 1 GiB of waiting batches': ['decompression-backlog'],
+  'It is the advice of missing-tls or broker-certificate, for a client that says less': [
+    'not-tls',
+    'unfinished-tls',
+  ],
 }
 
-const keyOf = (advice: string | RegExp) => (typeof advice === 'string' ? advice : advice.source)
-
 for (const row of ROWS) {
-  const key = keyOf(row.advice)
+  const key = row.advice
   const title = row.when === undefined ? key : `${key} (${row.when})`
   test.each(Object.entries(row.remedies))(`${title} ends with "%s"`, async (quote, remedy) => {
     const app = await Application.start(row.broker)
@@ -60,8 +62,7 @@ for (const row of ROWS) {
     const rejections = await app.run(row.run)
     const rejection = rejections.find((one) => adviceFor(one) === allAdvice()[key])
     expect(rejection, JSON.stringify(rejections)).toBeDefined()
-    if (/[A-Z]_[A-Z]/.test(key) && key !== 'OTHER_GROUP_TYPE')
-      expect(key).toContain(rejection.error)
+    expect(key).toContain(/[A-Z]_[A-Z]/.test(key) ? rejection.error : rejection.cause)
     const printed = `${rejection.message} ${adviceFor(rejection)}`
     expect(printed).toContain(quote)
     if (typeof remedy === 'function') await remedy(app, printed)
@@ -117,15 +118,14 @@ const ca = issue('ca')
 const keystore = ({ store }) => ({ key: store, cert: store })
 const TRUST = { ca: ca.certificate }
 const IDENTITY = keystore(issue('app', { by: ca }))
-const CLIENT_CERTIFICATE = /client certificate|not return a certificate/
 
 /** The advice, a quote, the client's TLS options (null for plaintext), and those that it adds. */
-const TLS_ROWS: [RegExp, string, ConnectionOptions | null, ConnectionOptions][] = [
-  [/not using TLS/, 'security.protocol to SSL', null, { ...TRUST, ...IDENTITY }],
-  [/certificate|handshake|unknown ca/, 'a truststore', IDENTITY, TRUST],
-  [CLIENT_CERTIFICATE, 'a keystore', TRUST, IDENTITY],
+const TLS_ROWS: [string, string, ConnectionOptions | null, ConnectionOptions][] = [
+  ['missing-tls', 'security.protocol to SSL', null, { ...TRUST, ...IDENTITY }],
+  ['broker-certificate', 'a truststore', IDENTITY, TRUST],
+  ['client-certificate', 'a keystore', TRUST, IDENTITY],
   [
-    CLIENT_CERTIFICATE,
+    'client-certificate',
     'a CA that the broker trusts',
     { ...TRUST, ...keystore(issue('app')) },
     IDENTITY,
@@ -168,7 +168,7 @@ test.each(TLS_ROWS)('%s ends with "%s"', async (key, quote, options, remedy) => 
   await recorded
   const [rejection] = telemetry.rejections.list()
   expect(adviceFor(rejection), rejection.message).toContain(quote)
-  expect(adviceFor(rejection)).toBe(allAdvice()[key.source])
+  expect(adviceFor(rejection)).toBe(allAdvice()[key])
   expect(warn.mock.calls.join()).toContain('needs security.protocol=SSL and a truststore')
   expect(await requestVersions({ ...options, ...remedy })).toBe(true)
 })
@@ -179,7 +179,7 @@ test('all advice has either a row or a reason why it has none', () => {
     ...[...CLUSTER_ROWS, ...TLS_ROWS].map(([key]) => key),
   ]
   // The memory limit has its rows in memory-limit.test.ts.
-  const followed = new Set([...rows, /acks=0/, /samsa\.memory/].map(keyOf))
-  const listed = [...followed, ...Object.values(NOT_FOLLOWED).flat().map(keyOf)]
+  const followed = new Set([...rows, 'acks-zero', 'memory-limit'])
+  const listed = [...followed, ...Object.values(NOT_FOLLOWED).flat()]
   expect(listed.toSorted()).toEqual(Object.keys(allAdvice()).toSorted())
 })

@@ -14,7 +14,7 @@ export type Remedy = Settings | ((app: Application, printed: string) => unknown)
 
 export interface Row {
   /** The key in `allAdvice()`. */
-  advice: string | RegExp
+  advice: string
   when?: string
   broker?: string[]
   settings?: Settings
@@ -105,19 +105,19 @@ const ANY_ACL = {
 
 const CONNECTIONS: Row[] = [
   {
-    advice: /\bTLS client hello\b/,
+    advice: 'unexpected-tls',
     run: (app) => app.link.bytes(Buffer.from('160301020001', 'hex')),
     remedies: { 'security.protocol to PLAINTEXT': { run: produce } },
   },
   {
-    advice: /before SASL authentication\./,
+    advice: 'missing-sasl',
     broker: SASL,
     settings: { port: 9094 },
     run: produce,
     remedies: { 'from PLAINTEXT to SASL_PLAINTEXT': ALICE },
   },
   {
-    advice: /unsupported \w+ version/,
+    advice: 'unsupported-version',
     run: (app) => app.link.sendAny(api.Fetch.key, 0, new Uint8Array(20)),
     remedies: {
       'use a recent client library': { run: send(api.Fetch, 12, fetchDraft('orders')) },
@@ -126,7 +126,7 @@ const CONNECTIONS: Row[] = [
     },
   },
   {
-    advice: /max\.connections/,
+    advice: 'connection-limit',
     broker: ['max.connections.per.ip=1'],
     run: produce,
     remedies: {
@@ -135,7 +135,7 @@ const CONNECTIONS: Row[] = [
     },
   },
   {
-    advice: /invalid size of \d+ bytes/,
+    advice: 'request-size',
     broker: ['socket.request.max.bytes=5000'],
     settings: { bytes: 9000 },
     run: produce,
@@ -145,7 +145,7 @@ const CONNECTIONS: Row[] = [
     },
   },
   {
-    advice: /log ?in|SASL|authenticat/,
+    advice: 'authentication',
     broker: SASL,
     settings: { port: 9094 },
     run: (app) => app.pass(70_000),
@@ -183,7 +183,7 @@ const CONNECTIONS: Row[] = [
     remedies: { 'password is incorrect': { password: 'alice' } },
   },
   {
-    advice: /^SASL_AUTHENTICATION_FAILED .*(OAUTHBEARER|"status"|token's)/,
+    advice: 'oauth-token',
     broker: [...SASL.slice(0, 2), 'sasl.enabled.mechanisms=OAUTHBEARER', UNSECURED_TOKENS],
     settings: { port: 9094 },
     run: sendToken(-60),
@@ -255,14 +255,14 @@ const PERMISSIONS: Row[] = [
 
 const RECORDS: Row[] = [
   {
-    advice: /^INVALID_RECORD .* no key/,
+    advice: 'missing-key',
     prepare: topicKey('cleanup.policy', 'compact'),
     settings: { key: '' },
     run: produce,
     remedies: { 'must have a key': { key: 'k' } },
   },
   {
-    advice: /samsa\.decompressed/,
+    advice: 'decompressed-limit',
     broker: ['samsa.decompressed.max.bytes=1048576', 'samsa.record.validation=full'],
     settings: { bytes: 2e6, fields: { codec: 1 } },
     run: produce,
@@ -406,6 +406,12 @@ const ADMINISTRATION: Row[] = [
   },
   {
     advice: 'INVALID_TOPIC_EXCEPTION',
+    run: send(api.Metadata, 9, { topics: [{ name: 'a b' }] }),
+    remedies: { 'letters, digits, dots': { fields: { topics: [{ name: 'orders' }] } } },
+  },
+  {
+    advice: 'CreateTopics INVALID_TOPIC_EXCEPTION',
+    when: 'an illegal name',
     settings: { fields: { name: 'a b' } },
     run: create,
     remedies: {
@@ -415,12 +421,12 @@ const ADMINISTRATION: Row[] = [
     },
   },
   {
-    advice: /collides with existing topic/,
+    advice: 'CreateTopics INVALID_TOPIC_EXCEPTION',
     prepare: (app) => createTopic(app.admin, 'a.b'),
     settings: { fields: { name: 'a_b' } },
     run: create,
     remedies: {
-      'Use the existing topic': { topic: 'a.b', run: produce },
+      'use that topic': { topic: 'a.b', run: produce },
       'a name that differs': { fields: { name: 'a-b' } },
     },
   },
@@ -532,7 +538,7 @@ const GROUPS: Row[] = [
     remedies: { 'Set session.timeout.ms': { sessionTimeoutMs: 6000 } },
   },
   {
-    advice: 'OTHER_GROUP_TYPE',
+    advice: 'other-group-type',
     prepare: other('share'),
     run: join('consumer'),
     remedies: {
@@ -541,7 +547,7 @@ const GROUPS: Row[] = [
     },
   },
   {
-    advice: /supports the assignors/,
+    advice: 'assignor-clash',
     prepare: other('classic', { strategy: 'RoundRobinAssigner' }),
     run: join(),
     remedies: {

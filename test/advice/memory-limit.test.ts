@@ -34,7 +34,7 @@ async function startAndFill(maxBytes: number) {
 test('accepts records after "Delete topics", and logs that', async () => {
   const { machine, link, lines, write } = await startAndFill(5e6)
   expect(write()).toBe(false)
-  for (const text of [lines.at(-1), allAdvice()['samsa\\.memory']])
+  for (const text of [lines.at(-1), allAdvice()['memory-limit']])
     expect(text).toContain('Delete topics, or restart with a higher limit')
   deleteTopic(link, 'large')
   await machine.pass(1000)

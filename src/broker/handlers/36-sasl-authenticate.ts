@@ -1,6 +1,7 @@
 // SaslAuthenticate: receives one SASL token from the client and responds with the broker's token.
 import { SaslAuthenticate } from '../../../protocol/api/36-sasl-authenticate.ts'
 import { errors } from '../../../protocol/errors.ts'
+import type { ErrorCause } from '../../telemetry/error-cause.ts'
 import { handle } from './dispatch/handler.ts'
 import { authenticate, failAuthentication } from './security/login.ts'
 
@@ -28,7 +29,9 @@ export const saslAuthenticate = handle(SaslAuthenticate, '0-2', (context, { auth
       return
     }
     const errorCode = errors.SASL_AUTHENTICATION_FAILED
-    const response = { errorCode, errorMessage: outcome.message, authBytes: NO_BYTES }
+    const errorCause: ErrorCause | undefined =
+      connection.session!.mechanism === 'OAUTHBEARER' ? 'oauth-token' : undefined
+    const response = { errorCode, errorCause, errorMessage: outcome.message, authBytes: NO_BYTES }
     failAuthentication(context, response, later)
   })
   return later

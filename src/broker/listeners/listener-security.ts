@@ -204,13 +204,14 @@ function requireAuthentication(
   { clock, deadlines, config }: BrokerEnvironment,
   connection: Connection,
   listener: SaslListener,
-  line: (host: string, why: string) => void,
+  line: (host: string, why: string, cause: CloseCause) => void,
 ): void {
   const { host } = connection.socket.remote
   const patienceMs = config.get('samsa.login.timeout.ms')
   const timeout = deadlines.set(clock.monotonic() + patienceMs, () =>
     connection.reject(
       `the client did not authenticate within ${patienceMs} ms (samsa.login.timeout.ms)`,
+      'authentication',
     ),
   )
   connection.whenClosed(() => deadlines.cancel(timeout))
@@ -226,7 +227,11 @@ function requireAuthentication(
     // Some reasons are Apache Kafka's error messages, which already start with "Authentication
     // failed".
     rejected: (reason) =>
-      line(host, `authentication failed: ${reason.replace(/^Authentication failed: /, '')}`),
+      line(
+        host,
+        `authentication failed: ${reason.replace(/^Authentication failed: /, '')}`,
+        'authentication',
+      ),
   })
 }
 

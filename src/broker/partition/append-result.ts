@@ -1,4 +1,5 @@
 // The outcome of an append on the leader. Rejections are returned as values, not thrown.
+import type { ErrorCause } from '../../telemetry/error-cause.ts'
 
 export interface RecordError {
   readonly batchIndex: number
@@ -8,6 +9,7 @@ export interface RecordError {
 export interface AppendResult {
   readonly errorCode: number
   readonly errorMessage: string | null
+  readonly errorCause?: ErrorCause
   readonly recordErrors: readonly RecordError[]
   /** The offset of the batch's first record, or -1 on failure. */
   readonly baseOffset: number

@@ -91,7 +91,8 @@ export function prepareBatch(
   // This check is last, so that the retry of a stored batch succeeds. Clients would retry
   // KAFKA_STORAGE_ERROR in silence for minutes.
   const errorMessage = request.storageLimit?.()
-  if (errorMessage !== undefined) return { ...reject(errors.POLICY_VIOLATION), errorMessage }
+  if (errorMessage !== undefined)
+    return { ...reject(errors.POLICY_VIOLATION), errorMessage, errorCause: 'memory-limit' }
   return batch
 }
 

@@ -94,6 +94,7 @@ export class RecordChecks {
       errorMessage: time
         ? 'One or more records have an invalid timestamp.'
         : `The batch was rejected because ${faults.length} of its records failed validation.`,
+      ...(!time && { errorCause: 'missing-key' }),
       recordErrors: faults.map(({ index, kind }) => ({
         batchIndex: index,
         batchIndexErrorMessage: FAULT_TEXTS[kind],

@@ -85,13 +85,6 @@ test('reports a connection that the broker closed as an error, with the reason',
   ])
 })
 
-test.each([
-  ['a TLS client hello (this listener is plaintext)', 'does not use TLS'],
-  ['the client disconnected during the TLS handshake', 'truststore'],
-])('the advice for the close reason "%s" mentions "%s"', (message, advice) => {
-  expect(adviceFor({ error: null, message } as never)).toContain(advice)
-})
-
 test('has no client list for an external cluster', async () => {
   const bench = await ConsoleHarness.start()
   expect(await bench.sendRequest('clients', {})).toMatchObject({ clients: null, refusals: [] })
@@ -110,11 +103,8 @@ test('lists segments through the broker, so that in-memory files work too', asyn
 test.each([
   [{ error: 'ILLEGAL_SASL_STATE', api: 'SaslHandshake' }, /not use SASL.*SASL_SSL to SSL/],
   [{ error: 'ILLEGAL_SASL_STATE', api: 'Metadata' }, /before it had authenticated/],
-  [{ message: 'a TLS client hello' }, /SASL_PLAINTEXT if the port requires/],
-  [
-    { message: 'the client sent a request with API key 3 before SASL authentication. Check' },
-    /requires SASL.*SSL to SASL_SSL/,
-  ],
+  [{ cause: 'unexpected-tls' }, /SASL_PLAINTEXT if the port requires/],
+  [{ cause: 'missing-sasl' }, /requires SASL.*SSL to SASL_SSL/],
 ])('names the side that has to change its security protocol for %j', (rejection, advice) => {
   expect(adviceFor({ error: null, message: null, ...rejection } as never)).toMatch(advice)
 })

@@ -127,14 +127,16 @@ test('warns of a subscription for which the client asks for no metadata', () => 
   expect(list()).toEqual([])
 })
 
-test.each([
-  ['ShareGroupHeartbeat', 'Group g is not a share group.'],
-  ['ConsumerGroupHeartbeat', 'Cannot upgrade classic group g to a consumer group because …'],
-])('warns of a %s request for a group of another type', (api, message) => {
-  const { reject, list } = harness()
-  reject(api, 'GROUP_ID_NOT_FOUND', { message })
-  expect(list()).toMatchObject([{ severity: 'warning', fix: expect.stringContaining('group.id') }])
-})
+test.each(['ShareGroupHeartbeat', 'ConsumerGroupHeartbeat'])(
+  'warns of a %s request for a group of another type',
+  (api) => {
+    const { reject, list } = harness()
+    reject(api, 'GROUP_ID_NOT_FOUND', { cause: 'other-group-type' })
+    expect(list()).toMatchObject([
+      { severity: 'warning', fix: expect.stringContaining('group.id') },
+    ])
+  },
+)
 
 test.each([
   ['Produce', 'REQUEST_TIMED_OUT', {}, true],
@@ -142,13 +144,23 @@ test.each([
   [
     null,
     null,
-    { message: 'the client is not using TLS (wrong version number)', cause: 'tls-settings' },
+    { message: 'the client is not using TLS (wrong version number)', cause: 'missing-tls' },
     true,
   ],
-  [null, null, { message: 'tlsv1 alert unknown ca', cause: 'tls-settings' }, true],
-  [null, null, { message: 'the client is not using TLS (http request)' }, false],
-  [null, null, { message: 'the client is not using TLS (unknown protocol)' }, false],
-  [null, null, { message: 'the client disconnected during the TLS handshake' }, false],
+  [null, null, { message: 'tlsv1 alert unknown ca', cause: 'broker-certificate' }, true],
+  [null, null, { message: 'the client is not using TLS (http request)', cause: 'not-tls' }, false],
+  [
+    null,
+    null,
+    { message: 'the client is not using TLS (unknown protocol)', cause: 'not-tls' },
+    false,
+  ],
+  [
+    null,
+    null,
+    { message: 'the client disconnected during the TLS handshake', cause: 'unfinished-tls' },
+    false,
+  ],
   ['JoinGroup', 'MEMBER_ID_REQUIRED', { isUsual: true }, false],
   ['Produce', 'KAFKA_STORAGE_ERROR', { isIntended: true }, false],
 ])('%s %s %j is a warning while it lasts: %s', (api, error, more, isWarned) => {

@@ -23,11 +23,13 @@ import type { TxnMarker } from '../../../../storage/producers/txn-marker.ts'
 import type { ShareGroupExchange } from './share/messages.ts'
 import type { NewTopic } from './streams/internal-topics.ts'
 import type { Socket } from '../../../net/network.ts'
+import type { ErrorCause } from '../../../telemetry/error-cause.ts'
 
 export type JoinGroupRequest = RequestOf<typeof JoinGroup>
 export type JoinGroupResponse = ResponseOf<typeof JoinGroup> & {
-  /** Only for telemetry, because JoinGroup has no such field. */
+  /** Only for telemetry, because JoinGroup has no such fields. */
   readonly errorMessage?: string
+  readonly errorCause?: ErrorCause
 }
 export type SyncGroupRequest = RequestOf<typeof SyncGroup>
 export type SyncGroupResponse = ResponseOf<typeof SyncGroup>

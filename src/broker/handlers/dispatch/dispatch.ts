@@ -124,7 +124,7 @@ export class RequestDispatcher implements InterceptorSlot {
     const rejection = session?.rejection(apiKey)
     if (rejection === undefined) return 'admitted'
     const getsResponse = session!.isWithinLogin && end - start <= MAX_REJECTED_REQUEST_BYTES
-    const cause = session!.isBeforeLogin ? 'missing-sasl' : undefined
+    const cause = session!.isBeforeLogin ? 'missing-sasl' : 'authentication'
     return getsResponse ? 'unauthenticated' : reject(slot, rejection, cause)
   }
 

@@ -138,7 +138,11 @@ export class Pauses {
   #limitMemory(validation: Validation | undefined): Validation | undefined {
     if (this.#context.node.partitions.pausedProduceBytes < MAX_PAUSED_BYTES) return validation
     if (validation !== undefined && !('rebuilt' in validation)) return validation
-    return { ...reject(errors.REQUEST_TIMED_OUT), errorMessage: OVERLOADED }
+    return {
+      ...reject(errors.REQUEST_TIMED_OUT),
+      errorMessage: OVERLOADED,
+      errorCause: 'decompression-backlog',
+    }
   }
 
   #keep(write: Write, validation: Validation): void {

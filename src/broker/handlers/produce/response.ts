@@ -2,6 +2,7 @@
 import { Produce } from '../../../../protocol/api/00-produce.ts'
 import { errorName, errors } from '../../../../protocol/errors.ts'
 import type { ResponseDraft } from '../../../../protocol/schema/message.ts'
+import type { ErrorCause } from '../../../telemetry/error-cause.ts'
 import { type AppendResult, NO_RECORD_ERRORS } from '../../partition/append-result.ts'
 import type { Partition } from '../../partition/partition.ts'
 import type { AppendWaiter } from '../../partition/purgatory.ts'
@@ -43,8 +44,8 @@ export class PartitionResponse implements AppendWaiter {
   requiredOffset = -1
   /** Not sent. Telemetry reads it to decide whether the producer can split a rejected batch. */
   declare oversizedRecords?: number
-  /** Not sent. Tells telemetry that the error stands for one of the transaction coordinator. */
-  declare awaitsCoordinator?: true
+  /** Not sent. Telemetry reads it to select the advice. */
+  declare errorCause?: ErrorCause
   readonly #request: WaitingRequest
   #isOpen = false
 
@@ -64,6 +65,7 @@ export class PartitionResponse implements AppendWaiter {
     this.logStartOffset = result.logStartOffset
     this.recordErrors = result.recordErrors
     this.errorMessage = result.errorMessage
+    if (result.errorCause !== undefined) this.errorCause = result.errorCause
     this.requiredOffset = result.lastOffset + 1
     this.#isOpen = result.errorCode === errors.NONE
   }
@@ -81,7 +83,7 @@ export class PartitionResponse implements AppendWaiter {
     const isTransient = TRANSIENT_COORDINATOR_ERRORS.has(errorCode)
     this.reject(isTransient ? errors.NOT_ENOUGH_REPLICAS : errorCode)
     if (isTransient) {
-      this.awaitsCoordinator = true
+      this.errorCause = 'transaction-coordinator'
       this.errorMessage = `The transaction coordinator could not verify the transaction: ${errorName(errorCode)}.`
     } else if (errorCode === errors.INVALID_TXN_STATE) {
       this.errorMessage = 'The partition has not been added to the transaction.'

@@ -69,7 +69,7 @@ export function rejectDuringAuthentication({ api, encoding, min, max }: Handler)
     connection.session!.fail(reason)
     const later = context.defer()
     if ((request as { readonly acks?: number }).acks === 0) {
-      afterDelay(node, () => later.close(reason))
+      afterDelay(node, () => later.close(reason, 'authentication'))
       return later
     }
     const errorMessage = `Unexpected ${api.name} request: the client has not completed SASL authentication.`
@@ -94,7 +94,7 @@ export function handleRawSaslToken(
     hasResponse = true
     if (outcome.kind === 'rejected') {
       hasResponse = false
-      afterDelay(node, () => slot.closeConnection(outcome.message))
+      afterDelay(node, () => slot.closeConnection(outcome.message, 'authentication'))
       return
     }
     const frame = Buffer.alloc(4 + outcome.token.length)

@@ -92,7 +92,11 @@ function rejectProtocols(context: GroupContext, group: ClassicGroup, join: Join)
   const isClash = protocolType === group.protocolType && group.members.size > 0
   const errorMessage = isClash && describeAssignorClash(group, protocols)
   const response = joinFailure(errors.INCONSISTENT_GROUP_PROTOCOL, memberId)
-  respond(context, join.token, errorMessage ? { ...response, errorMessage } : response)
+  respond(
+    context,
+    join.token,
+    errorMessage ? { ...response, errorMessage, errorCause: 'assignor-clash' } : response,
+  )
 }
 
 /** Names the client's assignors, and those that all members support, of which it needs one. */

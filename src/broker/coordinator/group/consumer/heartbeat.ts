@@ -18,7 +18,7 @@ import {
 import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { validateMemberId, STATIC_LEAVE_EPOCH, unknownMember } from '../modern/named-member.ts'
-import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
+import { isGroupError, type GroupError, groupError, otherGroupType } from '../modern/group-error.ts'
 import type { Caller, ConsumerHeartbeatRequest, ConsumerHeartbeatResponse } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
 import { type GroupContext, findGroup, hasGroup } from '../shard-state.ts'
@@ -148,7 +148,7 @@ function openGroup(context: GroupContext, request: ConsumerHeartbeatRequest): Dr
   const classic = findGroup(context, groupId)
   if (classic !== undefined && request.memberEpoch === 0) return upgradeGroup(context, classic)
   if (hasGroup(context, groupId)) {
-    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a consumer group.`)
+    return otherGroupType(`Group ${groupId} is not a consumer group.`)
   }
   if (request.memberEpoch === 0) return newDraft(context, groupId)
   return groupError(errors.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)

@@ -11,7 +11,7 @@ import { type ClassicGroup, type Member, selectProtocol } from '../classic/class
 import { respondToJoin, respondToSync, joinFailure } from '../classic/rebalance.ts'
 import { hasUnassignedPartitions } from '../classic/unassigned.ts'
 import { type Assignment, topicPartitionsOf } from '../modern/assignment.ts'
-import { type GroupError, groupError } from '../modern/group-error.ts'
+import { type GroupError, otherGroupType } from '../modern/group-error.ts'
 import { topicsHash } from '../modern/topics-hash.ts'
 import { mayMigrate } from '../settings.ts'
 import { type GroupContext, append, cancelTimer, timerKey } from '../shard-state.ts'
@@ -61,7 +61,7 @@ export function upgradeGroup(context: GroupContext, classic: ClassicGroup): Draf
 
 function rejectUpgrade(groupId: string, why: string): GroupError {
   const message = `Cannot upgrade classic group ${groupId} to a consumer group because ${why}.`
-  return groupError(errors.GROUP_ID_NOT_FOUND, message)
+  return otherGroupType(message)
 }
 
 function validationErrorOf(

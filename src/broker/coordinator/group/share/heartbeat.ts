@@ -7,7 +7,7 @@ import { runOrRollBack } from '../modern/attempt.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { unknownMember } from '../modern/named-member.ts'
 import { startTimer, stopTimer } from '../modern/member-timers.ts'
-import { isGroupError, type GroupError, groupError } from '../modern/group-error.ts'
+import { isGroupError, type GroupError, groupError, otherGroupType } from '../modern/group-error.ts'
 import { targetOf, topicIdsOf } from '../modern/target.ts'
 import type { Caller } from '../messages.ts'
 import { draftOf } from '../modern/draft.ts'
@@ -128,7 +128,7 @@ function openGroup(
   const group = shareGroupOf(context.state, groupId)
   if (group !== undefined) return draftOf(context, group)
   if (hasGroup(context, groupId)) {
-    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a share group.`)
+    return otherGroupType(`Group ${groupId} is not a share group.`)
   }
   if (memberEpoch === 0) return newDraft(context, groupId)
   return groupError(errors.GROUP_ID_NOT_FOUND, `Share group ${groupId} not found.`)
@@ -179,8 +179,8 @@ function leave(
 ): HeartbeatResult | GroupError {
   const group = shareGroupOf(context.state, groupId)
   if (group === undefined) {
-    const why = hasGroup(context, groupId) ? 'is not a share group' : 'not found'
-    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} ${why}.`)
+    if (hasGroup(context, groupId)) return otherGroupType(`Group ${groupId} is not a share group.`)
+    return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
   }
   if (!group.members.has(memberId)) return unknownMember(groupId, memberId)
   reportLeave(context, group, { memberId }, 'left')

@@ -4,7 +4,7 @@ import { retireClassicGroup } from '../consumer/upgrade.ts'
 import type { StreamsHeartbeatRequest } from '../messages.ts'
 import { checkMemberEpoch } from '../modern/member-epoch.ts'
 import { validateMemberId, STATIC_LEAVE_EPOCH } from '../modern/named-member.ts'
-import { type GroupError, groupError } from '../modern/group-error.ts'
+import { type GroupError, groupError, otherGroupType } from '../modern/group-error.ts'
 import { type GroupContext, append, findGroup, hasGroup } from '../shard-state.ts'
 import { stopTimers } from './sessions.ts'
 import {
@@ -27,10 +27,8 @@ import { reportLeave } from '../group-events.ts'
 export function existingGroup(context: GroupContext, groupId: string): StreamsGroup | GroupError {
   const group = streamsGroupOf(context.state, groupId)
   if (group !== undefined) return group
-  const message = hasGroup(context, groupId)
-    ? `Group ${groupId} is not a streams group.`
-    : `Group ${groupId} not found.`
-  return groupError(errors.GROUP_ID_NOT_FOUND, message)
+  if (hasGroup(context, groupId)) return otherGroupType(`Group ${groupId} is not a streams group.`)
+  return groupError(errors.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
 }
 
 /** Returns the member that the request refers to, or an error if it is unknown or fenced. */

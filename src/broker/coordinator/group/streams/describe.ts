@@ -18,7 +18,11 @@ export function describeStreamsGroups(
   return groupIds.map((groupId) => {
     const group = existingGroup(context, groupId)
     return 'errorCode' in group
-      ? { ...emptyDescription(groupId), ...group }
+      ? {
+          ...emptyDescription(groupId),
+          errorCode: group.errorCode,
+          errorMessage: group.errorMessage,
+        }
       : describe(context, group)
   })
 }
