@@ -21,7 +21,7 @@ export interface OutgoingRecord extends Omit<NewRecord, 'timestamp' | 'offsetDel
 
 export interface ProduceOptions extends Pick<
   ProducerOptions,
-  'acks' | 'compression' | 'codecs' | 'failsWholeBatch'
+  'acks' | 'compression' | 'codecs' | 'failsWholeBatch' | 'isIdempotent'
 > {
   /** Receives the results as they arrive, for a caller that needs them after a failure too. */
   readonly results?: ProduceResult[]
@@ -36,8 +36,8 @@ export interface ProduceResult {
 
 /**
  * Appends `records` to a topic with a temporary producer, which retries transient errors for the
- * request timeout. It is not idempotent, so it does not repeat a request whose response was lost.
- * Rejects with KafkaError, PeerError or ClientError.
+ * request timeout. Unless `isIdempotent` is set, it does not repeat a request whose response was
+ * lost. Rejects with KafkaError, PeerError or ClientError.
  */
 export async function produce(
   client: Client,
@@ -57,7 +57,7 @@ export async function produce(
   const isFatal = (error: Error, failingMs: number): boolean =>
     failingMs >= client.requestTimeoutMs ||
     !client.isTransient(error) ||
-    (error instanceof PeerError && error.code !== 'CONNECT_FAILED')
+    (options.isIdempotent !== true && error instanceof PeerError && error.code !== 'CONNECT_FAILED')
   const own = { isIdempotent: false, maxPendingBytes: Infinity, roundRobinStart: now % length }
   return deliver(
     new Producer({ client, isFatal, failsWholeBatch: true, ...own, ...options }),

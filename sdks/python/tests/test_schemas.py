@@ -1,7 +1,9 @@
 """Records with Avro, Protobuf and JSON schemas."""
 
+import json
 from datetime import datetime, timezone
 from decimal import Decimal
+from urllib.request import Request, urlopen
 from uuid import UUID
 
 import pytest
@@ -87,3 +89,13 @@ def test_waits_for_the_values_that_it_produces(kafka: Kafka) -> None:
     assert kafka.wait_for("t", key=b"7", decoded=payment).offset == 3
     with pytest.raises(WaitTimeout):
         kafka.wait_for("t", key="8", decoded=payment, timeout=0)
+
+
+def test_uses_the_subject_of_the_topic_except_for_text(kafka: Kafka) -> None:
+    schema = {"type": "record", "name": "User", "fields": [{"name": "id", "type": "long"}]}
+    body = json.dumps({"schema": json.dumps(schema)}).encode()
+    url = f"{kafka.schema_registry_url}/subjects/users-value/versions"
+    urlopen(Request(url, body, {"Content-Type": "application/json"})).close()
+    kafka.produce_many("users", [{"id": ID}, "poison"])
+    encoded, text = kafka.records("users")
+    assert (encoded.decoded(), text.value) == ({"id": ID}, "poison")

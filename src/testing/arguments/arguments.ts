@@ -1,14 +1,12 @@
 // Validates the arguments that tests pass to the fixture, because plain JavaScript and HTTP callers
 // have no type checker. A failed check throws a StartFailure that describes the invalid value.
-import { isPromise } from '../../../base/built-in-types.ts'
+import { isMap, isObject, isPromise, tagOf } from '../../../base/built-in-types.ts'
 import { shortened } from '../../../base/printable.ts'
-import { apis } from '../../../protocol/api/index.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
 import { closestMatch } from '../../../base/nearest.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { TopicDeclaration } from './start-options.ts'
-import { type Content, headerPairs, type AnyRecordToSend } from '../records/record.ts'
-import type { ApiName } from '../requests/request-log.ts'
+import { type Content, headerPairs, type RecordToSend } from '../records/record.ts'
 import type { WaitOptions } from '../waits/waits.ts'
 
 const RECORD_FIELDS = [
@@ -24,9 +22,11 @@ const RECORD_FIELDS = [
 const MAX_SHOWN_CHARACTERS = 80
 
 /** Formats a value for an error message. */
-function formatValue(value: unknown): string {
+export function formatValue(value: unknown): string {
   if (typeof value === 'function') return 'a function'
   if (isPromise(value)) return 'a promise'
+  if (isMap(value)) return 'a Map'
+  if (tagOf(value) === '[object Set]') return 'a Set'
   if (typeof value === 'bigint' || typeof value === 'symbol') return String(value)
   let text: string
   try {
@@ -43,17 +43,19 @@ export function rejectValue(what: string, value: unknown, expected: string): nev
   throw usageFailure(`Invalid ${what}: expected ${expected}, got ${formatValue(value)}.`)
 }
 
-/**
- * Throws an error for an unknown name. `message` is followed by the closest known name. If none is
- * close, it is followed by all known names, or by a link to the docs if there are more than ten.
- */
-export function rejectName(message: string, name: string, known: readonly string[]): never {
+/** Throws an error for an unknown name, with the closest known name or else with the `hint`. */
+export function rejectName(
+  message: string,
+  name: string,
+  known: readonly string[],
+  hint = `expected one of ${known.join(', ')}`,
+): never {
   const near = closestMatch(name, known)
-  const few =
-    known.length > 10
-      ? 'see docs/reference/compatibility.md'
-      : `expected one of ${known.join(', ')}`
-  throw usageFailure(`${message}: ${near === undefined ? few : `did you mean ${near}?`}`)
+  throw usageFailure(`${message}: ${near === undefined ? hint : `did you mean ${near}?`}`)
+}
+
+export function checkObject(what: string, given: unknown): void {
+  if (!isPlain(given)) rejectValue(what, given, 'an object')
 }
 
 export function checkFields(what: string, given: unknown, known: readonly string[]): void {
@@ -82,19 +84,16 @@ export function checkGroupName(group: unknown): void {
     rejectValue('group ID', group, 'a non-empty string')
 }
 
-export function checkApi(api: unknown): asserts api is ApiName {
-  const names = apis.map(({ name }) => name)
-  if (!names.includes(api as string))
-    rejectName(
-      `Unknown Kafka API ${typeof api === 'string' ? api : formatValue(api)}`,
-      String(api),
-      names,
-    )
-}
-
-export function checkTopics(topics: unknown): void {
-  if (!isPlain(topics)) rejectValue('topics', topics, 'an object such as { orders: 1 }')
+/** Validates the topics, and returns them by name. A topic in a list has one partition. */
+export function checkTopics(topics: unknown = {}): Readonly<Record<string, TopicDeclaration>> {
+  if (Array.isArray(topics)) {
+    for (const name of topics) checkTopicName(name)
+    return Object.fromEntries(topics.map((name: string) => [name, 1]))
+  }
+  if (!isPlain(topics))
+    rejectValue('topics', topics, "names such as ['orders'], or an object such as { orders: 3 }")
   for (const [name, topic] of Object.entries(topics)) checkTopic(name, topic)
+  return topics as Readonly<Record<string, TopicDeclaration>>
 }
 
 /** Validates a topic declaration, and returns it with all configuration values as strings. */
@@ -123,14 +122,8 @@ export function checkTopic(name: string, topic: unknown): TopicDeclaration {
   return { partitions: partitions as number, config: Object.fromEntries(values) }
 }
 
-export function checkRecord(record: unknown): AnyRecordToSend {
+export function checkRecord(record: unknown): RecordToSend {
   if (typeof record === 'string') return { value: record }
-  if (Array.isArray(record)) {
-    throw usageFailure(
-      'produce does not take an array. Pass each record as an argument: produce(topic, ' +
-        '...records).',
-    )
-  }
   if (!isPlain(record))
     rejectValue('record', record, 'a string or an object such as { key, value }')
   const wrong = Object.keys(record).find((name) => !RECORD_FIELDS.includes(name))
@@ -153,7 +146,7 @@ export function checkRecord(record: unknown): AnyRecordToSend {
     throw usageFailure('A record needs a value. Pass null to send a tombstone.')
   checkPart('value', value, record['valueSchema'])
   checkPart('key', key ?? null, record['keySchema'])
-  const pairs = isPlain(headers) ? headerPairs(headers as AnyRecordToSend['headers']) : headers
+  const pairs = isObject(headers) ? headerPairs(headers as RecordToSend['headers']) : headers
   if (!isPairList(pairs)) {
     rejectValue('headers', headers, "an object such as { trace: '7' }, or [name, value] pairs")
   }
@@ -165,7 +158,7 @@ export function checkRecord(record: unknown): AnyRecordToSend {
   if (timestamp !== undefined && !Number.isInteger(timestamp)) {
     rejectValue('timestamp', timestamp, 'milliseconds since the epoch, such as Date.now()')
   }
-  return record as unknown as AnyRecordToSend
+  return record as unknown as RecordToSend
 }
 
 function checkPart(part: string, content: unknown, schema: unknown): void {
@@ -205,8 +198,8 @@ function checkContent(what: string, content: unknown): asserts content is Conten
   }
 }
 
-export function checkWait(options: unknown): void {
-  checkFields('wait options', options, ['timeoutMs', 'signal'])
+export function checkWait(options: unknown, more: readonly string[] = []): void {
+  checkFields('wait options', options, ['timeoutMs', 'signal', ...more])
   const { timeoutMs, signal } = options as WaitOptions
   if (timeoutMs !== undefined && !(typeof timeoutMs === 'number' && timeoutMs >= 0)) {
     rejectValue('timeoutMs', timeoutMs, 'a number of milliseconds')
@@ -225,11 +218,7 @@ export function checkMatch(result: unknown): boolean {
   )
 }
 
+/** Excludes a Map or a Set, whose entries are not properties and would be ignored. */
 function isPlain(value: unknown): value is Readonly<Record<string, unknown>> {
-  return (
-    typeof value === 'object' &&
-    value !== null &&
-    !Array.isArray(value) &&
-    !ArrayBuffer.isView(value)
-  )
+  return isObject(value) && !ArrayBuffer.isView(value) && !(Symbol.iterator in value)
 }

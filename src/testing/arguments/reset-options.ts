@@ -1,5 +1,6 @@
 // The options of a reset.
-import { ignoredArgument } from './ignored-input.ts'
+import { checkFields, rejectValue } from './arguments.ts'
+import { isFromRunner } from './extra-arguments.ts'
 
 /** Options of reset. */
 export interface ResetOptions {
@@ -10,13 +11,9 @@ export interface ResetOptions {
   readonly finished?: boolean | undefined
 }
 
-/** Returns a warning for any other argument, which earlier releases accepted. */
-export function ignoredByReset(options: unknown): string[] {
-  const isValid =
-    typeof options === 'object' &&
-    options !== null &&
-    Object.entries(options).every(
-      ([name, value]) => name === 'finished' && typeof (value ?? false) === 'boolean',
-    )
-  return isValid ? [] : ignoredArgument('reset()', options, 'only { finished: true }')
+export function checkResetOptions(options: unknown): void {
+  if (isFromRunner(options)) return
+  checkFields('reset options', options, ['finished'])
+  const { finished = false } = options as { readonly finished?: unknown }
+  if (typeof finished !== 'boolean') rejectValue('finished', finished, 'true or false')
 }

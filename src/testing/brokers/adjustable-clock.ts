@@ -18,13 +18,26 @@ const MAX_SESSION_MS = 3_600_000
 export class AdjustableClock implements Clock {
   readonly #systemClock: Clock
   #aheadMs = 0
+  #recordsAheadMs = 0
   #monotonicAheadMs = 0
   readonly #timers = new Set<PendingTimer>()
   /** The tasks that run at the end of the current tick. */
   readonly #tickTasks = new Set<{ readonly run: () => void }>()
 
+  /**
+   * The clock of the fixture's own producers. It is ahead of real time only by the advance since
+   * the last reset, so that their timestamps in later tests match those of the application.
+   */
+  readonly ofRecords: Clock
+
   constructor(machine: Clock) {
     this.#systemClock = machine
+    this.ofRecords = {
+      now: () => machine.now() + this.#recordsAheadMs,
+      monotonic: () => machine.monotonic(),
+      at: (deadline, run) => machine.at(deadline, run),
+      endOfTurn: (run) => machine.endOfTurn(run),
+    }
   }
 
   now(): number {
@@ -58,6 +71,11 @@ export class AdjustableClock implements Clock {
   /** Advances wall-clock time. */
   advance(ms: number): void {
     this.#aheadMs += ms
+    this.#recordsAheadMs += ms
+  }
+
+  resetRecordTime(): void {
+    this.#recordsAheadMs = 0
   }
 
   /**

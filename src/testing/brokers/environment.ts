@@ -20,6 +20,7 @@ import { createLogger, type Logger } from '../../../base/logger.ts'
 import { InsideNetwork } from '../../net/inside-network.ts'
 import type { Warning } from '../../telemetry/finding.ts'
 import { AdjustableClock } from './adjustable-clock.ts'
+import type { RunBroker } from './run-broker.ts'
 import { FoldedLines } from '../waits/timeout-report.ts'
 import { type HazardHooksClass, TestInterceptor } from '../interceptor/interceptor.ts'
 import { clientProcesses } from '../../platform/client-process.ts'
@@ -51,6 +52,8 @@ export class TestEnvironment {
   readonly traffic: TestInterceptor
   /** Shows a warning to the user, although the fixture's log is silent by default. */
   showWarning = (warning: string): void => process.emitWarning(warning, 'SamsaWarning')
+  /** Present if the application may use the broker of `samsa run` instead of these. */
+  runBroker: RunBroker | undefined
   readonly #warnings = new Set<string>()
   /** The broker's most recent log lines since the last reset. */
   readonly lines = new FoldedLines()
@@ -71,7 +74,6 @@ export class TestEnvironment {
       (socket) => this.network.isInside(socket),
       () => this.detectors.disturb(),
       { HazardRunner, clock: this.clock },
-      (warning) => this.warnOnce(warning),
     )
     this.detectors = detectors ?? new FindingDetectors(this.#timers)
     this.#configSources = configSources

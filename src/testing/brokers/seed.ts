@@ -57,6 +57,14 @@ export class FixtureSeed {
     return this.#seed.topics.some(({ name }) => name === topic)
   }
 
+  recordCountOf(topic: string): number {
+    return this.#seed.topics.find(({ name }) => name === topic)?.data?.records.length ?? 0
+  }
+
+  get subjects(): string[] {
+    return this.#seed.schemas.map(({ subject }) => subject)
+  }
+
   get topics(): string[] {
     return this.#seed.topics.map(({ name }) => name)
   }
@@ -74,7 +82,7 @@ export class FixtureSeed {
         warn: (message) => instruments.warnOnce(message),
       },
       random: systemRandom(),
-      nowMs: instruments.clock.now(),
+      nowMs: instruments.machineClock.now(),
       registry: registry?.serve,
       isDurable: broker.dataDirectory !== null,
       syncMetadata: () => nodes?.syncMetadata(),

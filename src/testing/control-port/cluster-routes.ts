@@ -1,9 +1,14 @@
 // The control port's routes for additional clusters.
+import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import { EMBEDDED_FIELDS, splitEmbeddedFields } from './embedded-layout.ts'
 import { fields, textIn } from './request-fields.ts'
 import { count, object, type Route, text, topicDeclarations } from './route.ts'
-import { addressesOf, mqttUrl, schemaRegistryUrl } from './status-routes.ts'
+import { addressesOf, mqttUrl, schemaRegistryUrl, usedTopicsOf } from './status-routes.ts'
+
+const USE_FIRST =
+  'Every option except the topics starts a second broker. Pass these options to `samsa run` ' +
+  "instead, or pass the fixture's bootstrap servers to the application."
 
 const cluster = object({
   name: text,
@@ -37,6 +42,12 @@ export const clusterRoutes: readonly Route[] = [
         mqtt: { type: 'boolean' },
         mqttRoutes: { type: 'array', items: text },
         mqttPort: count,
+        replacesFirst: {
+          type: 'boolean',
+          description:
+            'The test watches this cluster instead of the first. Its reads fail if its ' +
+            'application evidently uses the first',
+        },
         ...EMBEDDED_FIELDS,
       },
       ['name'],
@@ -45,13 +56,17 @@ export const clusterRoutes: readonly Route[] = [
       ...cluster,
       properties: { ...cluster.properties, ignoredConfig: { type: 'array', items: text } },
     },
-    run: async (_, { body, clusters, origin }) => {
+    run: async (first, { body, clusters, origin }) => {
       const known = ['topics', 'seed', 'brokers', 'config', 'users', 'tls', 'schemaRegistry']
       known.push('port', 'schemaRegistryPort', ...Object.keys(EMBEDDED_FIELDS))
       known.push('mqtt', 'mqttRoutes', 'mqttPort')
-      const { name, ...given } = fields(body, ['name', ...known])
+      const { name, replacesFirst, ...given } = fields(body, ['name', 'replacesFirst', ...known])
       const { options, layout, ignoredConfig } = splitEmbeddedFields(given)
       const { kafka } = await clusters.start(textIn(name, 'name'), options, layout)
+      if (replacesFirst === true) {
+        const usedTopics = async (sinceMs: number) => usedTopicsOf(first, sinceMs)
+        fixtureOf(kafka).cluster.running().instruments.runBroker = { usedTopics, advice: USE_FIRST }
+      }
       const ignored = ignoredConfig.length > 0 && { ignoredConfig }
       return { ...clusterJson(origin, textIn(name, 'name'), kafka), ...ignored }
     },

@@ -6,7 +6,7 @@
 // body has the nesting limit of json-nesting.ts.
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import { isTooDeep, TOO_DEEP } from '../../../base/json-nesting.ts'
-import { isError, tagOf } from '../../../base/built-in-types.ts'
+import { isError, isObject } from '../../../base/built-in-types.ts'
 import { systemClock } from '../../../base/clock.ts'
 import { ClientError, KafkaError } from '../../client/errors.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
@@ -23,12 +23,13 @@ import { mayBeJson, crossOriginError } from '../../net/cross-origin.ts'
 import { openPort } from '../../net/open-port.ts'
 import { routeFinder } from '../../net/rest/routes.ts'
 import { BASIC_CHALLENGE, hasToken } from '../../net/token.ts'
+import { rejectName } from '../arguments/arguments.ts'
 import { routes } from './control-routes.ts'
 import { type ControlRequest, Lines, type Route } from './route.ts'
 import type { Clusters } from './clusters.ts'
-import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import { openApi } from './open-api.ts'
+import { ParallelWorkers } from './parallel-workers.ts'
 import { WaitTimeout } from '../waits/waits.ts'
 
 export interface ControlPort {
@@ -62,12 +63,13 @@ export async function openControlPort(
   token?: string,
 ): Promise<ControlPort & { wasUsed(): boolean }> {
   let wasUsed = false
+  const workers = new ParallelWorkers()
   // Idle connections stay open. Otherwise a client could send a POST just as the server closes the
   // connection, and would not retry it. Java then fails with 'header parser received no bytes'.
   const server = httpServer({ clock: systemClock(), keepsIdle: true }, (request, response) => {
     wasUsed = true
     if (token === undefined || hasToken(request, token)) {
-      void serve(target, request, response, version)
+      void serve(target, request, response, { version, workers })
     } else fail(response, 401, TOKEN_REQUIRED, BASIC_CHALLENGE)
   })
   return {
@@ -89,7 +91,7 @@ async function serve(
   target: ControlTarget | Promise<ControlTarget>,
   request: IncomingMessage,
   response: ServerResponse,
-  version: string,
+  { version, workers }: { readonly version: string; readonly workers: ParallelWorkers },
 ): Promise<void> {
   const signal = disconnectSignal(request, response)
   try {
@@ -114,10 +116,10 @@ async function serve(
       origin: `http://${request.headers.host}`,
     }
     const kafka =
-      cluster === undefined ? kafkaFor(known, request) : (await clusters.named(cluster)).kafka
-    const result = await found.route.run(await kafka, requested)
-    for (const warning of ignoredInput(found.route, requested))
-      fixtureOf(await kafka).warnOnce(warning)
+      cluster === undefined ? await kafkaFor(known, request) : (await clusters.named(cluster)).kafka
+    rejectUnknownInput(found.route, requested)
+    workers.observe(request, found.route, kafka)
+    const result = await found.route.run(kafka, requested)
     if (result instanceof Lines) await respondWithLines(response, result)
     else respond(response, result)
   } catch (error) {
@@ -129,22 +131,20 @@ async function serve(
   }
 }
 
-/** Returns a warning for each query parameter and body field that the route has ignored. */
-function ignoredInput(route: Route, { query, body }: ControlRequest): string[] {
-  const unknown = (kind: string, names: readonly string[], known: object = {}): string[] =>
-    names
-      .filter((name) => !Object.hasOwn(known, name))
-      .map(
-        (name) =>
-          `Ignoring the unknown ${kind} ${JSON.stringify(name)} of ${route.method} ${route.path}. See /openapi.json.`,
-      )
+/** Throws StartFailure for a query parameter or a body field that the route would ignore. */
+function rejectUnknownInput(route: Route, { query, body }: ControlRequest): void {
+  const check = (kind: string, names: Iterable<string>, known: object = {}): void => {
+    for (const name of names) {
+      if (Object.hasOwn(known, name)) continue
+      const message = `Unknown ${kind} ${name} of ${route.method} ${route.path}`
+      rejectName(message, name, Object.keys(known), 'see /openapi.json')
+    }
+  }
+  check('query parameter', query.keys(), route.query)
   // A route whose schema lists no properties validates its body itself.
   const properties = route.body === undefined ? {} : route.body['properties']
-  const hasFields = properties !== undefined && tagOf(body) === '[object Object]'
-  return [
-    ...unknown('query parameter', [...query.keys()], route.query),
-    ...(hasFields ? unknown('body field', Object.keys(body as object), properties as object) : []),
-  ]
+  if (properties !== undefined && isObject(body))
+    check('field', Object.keys(body), properties as object)
 }
 
 /** Splits off the prefix /clusters/NAME, under which every route is also available. */

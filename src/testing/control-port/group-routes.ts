@@ -47,7 +47,9 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/groups/wait',
-    summary: 'Wait until all groups with running members have no lag at the same time',
+    summary:
+      'Wait until all groups have no lag at the same time, including those that have left ' +
+      'since the last reset without committing what they received',
     body: object({ timeoutMs }),
     run: (kafka, { body, signal }) =>
       kafka.waitForNoLag({ signal, ...timeoutIn(fields(body, ['timeoutMs'])['timeoutMs']) }),

@@ -5,7 +5,6 @@ import { usageFailure } from '../../../base/start-failure.ts'
 import { PARTITIONERS } from '../../client/partitioner.ts'
 import { isPairList } from '../arguments/arguments.ts'
 import {
-  type AnyRecordToSend,
   type Content,
   type HeaderPair,
   headerPairs,
@@ -65,7 +64,8 @@ export const newRecord = object(
     key: { description: 'Sent in the same way as the value (default: no key)' },
     value: {
       description:
-        'A string is sent unchanged, null is a tombstone, and any other value is sent as JSON',
+        'A string is sent unchanged, and null is a tombstone. Any other value is encoded with ' +
+        'the subject TOPIC-value if it exists, and otherwise as JSON',
     },
     keyBase64: text,
     valueBase64: text,
@@ -119,7 +119,7 @@ interface GivenRecord extends Partial<RecordToSend> {
   readonly headersBase64?: unknown
 }
 
-export function recordsFrom({ body, bodyText }: ControlRequest): AnyRecordToSend[] {
+export function recordsFrom({ body, bodyText }: ControlRequest): RecordToSend[] {
   let sources: readonly { readonly text: string }[] | undefined
   return (Array.isArray(body) ? body : [body]).map((given, i) => {
     let record = recordFrom(given)
@@ -131,7 +131,7 @@ export function recordsFrom({ body, bodyText }: ControlRequest): AnyRecordToSend
       const json = memberText(sources[i]!.text, part)
       record = {
         ...record,
-        [part]: hasSchema ? new JsonSource(json) : withoutOptionalEscapes(json),
+        [part]: new JsonSource(withoutOptionalEscapes(json)),
       }
     }
     return record
@@ -145,7 +145,7 @@ function withoutOptionalEscapes(json: string): string {
   )
 }
 
-function recordFrom(given: unknown): AnyRecordToSend {
+function recordFrom(given: unknown): RecordToSend {
   const record: GivenRecord = fields(given, Object.keys(newRecord.properties))
   const { keyBase64, valueBase64, headersBase64, key, value, ...rest } = record
   if (value === undefined && valueBase64 === undefined) {

@@ -1,5 +1,6 @@
 // The control port's routes that produce, read and wait for records.
 import { memberText, parseExact } from '../../../base/exact-json.ts'
+import { nthMatch } from '../arguments/record-wait.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import { containsFields } from '../records/contains-fields.ts'
@@ -73,17 +74,22 @@ export const recordRoutes: readonly Route[] = [
     run: async (kafka, request) => {
       const { path, query, signal } = request
       const wanted = criteriaFrom(request)
-      const minMatches = (wanted['count'] as number | undefined) ?? 1
-      let found = 0
       const options = { signal, ...timeoutIn(wanted['timeoutMs']) }
-      const matches = (record: KafkaRecord, all: readonly KafkaRecord[]): boolean => {
-        if (all.length === 1) found = 0
-        return matchesRecord(record, wanted) && ++found >= minMatches
-      }
+      const isMatch = (record: KafkaRecord): boolean => matchesRecord(record, wanted)
+      const { matches, shortfall } = nthMatch(
+        path['topic']!,
+        isMatch,
+        (wanted['count'] as number | undefined) ?? 1,
+      )
       const source = query.get('filter')
       const filter = () =>
         source === null ? filterOfFields(wanted) : { ...filterOfSource(source), isRemote: true }
-      const wait = { matches, filter: query.get('trace') === 'false' ? undefined : filter }
+      const wait = {
+        matches,
+        // With a filter, the caller counts the matches.
+        shortfall: source === null ? shortfall : undefined,
+        filter: query.get('trace') === 'false' ? undefined : filter,
+      }
       return recordJson(
         await fixtureOf(kafka).waits.forRecord(path['topic']!, wait, options),
         query,

@@ -1,4 +1,6 @@
-// The control port's routes for the addresses of a broker.
+// The control port's routes for the addresses and the state of a broker.
+import { rejectOwnData } from '../brokers/own-data.ts'
+import { topicsUsedSince } from '../brokers/run-broker.ts'
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TestKafka } from '../kafka.ts'
 import { count, object, type Route, text } from './route.ts'
@@ -19,6 +21,10 @@ export const statusRoutes: readonly Route[] = [
     summary: "Get the bootstrap servers and the broker's current time",
     query: {
       topics: { enum: ['true'], description: 'Also list the topics, without internal ones' },
+      usedSince: {
+        ...count,
+        description: 'Also list the topics that clients have used since this time, in milliseconds',
+      },
     },
     response: object({
       bootstrapServers: text,
@@ -26,12 +32,27 @@ export const statusRoutes: readonly Route[] = [
       mqttUrl,
       now: count,
       topics: { type: 'array', items: text },
+      usedTopics: { type: 'array', items: text },
     }),
     run: (kafka, { query }) => ({
       ...addressesOf(kafka),
       now: kafka.clock.now(),
       ...(query.get('topics') === 'true' && { topics: fixtureOf(kafka).topicNames() }),
+      ...(query.has('usedSince') && {
+        usedTopics: usedTopicsOf(kafka, Number(query.get('usedSince'))),
+      }),
     }),
+  },
+  {
+    method: 'POST',
+    path: '/attach',
+    summary:
+      'Check that a fixture may reset this broker. It may not if the data directory has records ' +
+      'beyond the seed, unless the broker has had a reset since it started',
+    run: (kafka) => {
+      const { cluster } = fixtureOf(kafka)
+      return rejectOwnData(cluster.running(), cluster.client())
+    },
   },
   {
     method: 'GET',
@@ -49,6 +70,10 @@ export const statusRoutes: readonly Route[] = [
     run: (kafka, { query }) => kafka.clientSettings(Object.fromEntries(query)),
   },
 ]
+
+export function usedTopicsOf(kafka: TestKafka, sinceMs: number): string[] {
+  return topicsUsedSince(fixtureOf(kafka).cluster.running().instruments.traffic, sinceMs)
+}
 
 export function addressesOf(kafka: TestKafka): Readonly<Record<string, string>> {
   const registry = kafka.hasSchemaRegistry && { schemaRegistryUrl: kafka.schemaRegistryUrl }

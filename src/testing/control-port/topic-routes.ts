@@ -32,7 +32,7 @@ export const topicRoutes: readonly Route[] = [
     body: object({ topics: topicDeclarations, keepRecords }, ['topics']),
     run: (kafka, { body }) => {
       const { topics, ...options } = fields(body, ['topics', 'keepRecords'])
-      return kafka.declareTopics(topics as TopicDeclarations, options)
+      return kafka.declareTopics((topics ?? null) as TopicDeclarations, options)
     },
   },
   {

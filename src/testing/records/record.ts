@@ -134,33 +134,28 @@ export interface RecordToSend {
   readonly key?: Content
   /** The value, or null for a tombstone. */
   readonly value: Content
-  /** Encodes the key with this schema, in Confluent's wire format. */
+  /** Like `valueSchema`, for the key and the subject TOPIC-key. */
   readonly keySchema?: SchemaChoice
-  /** Encodes the value with this schema, in Confluent's wire format. Null stays a tombstone. */
+  /**
+   * Encodes the value with this schema, in Confluent's wire format. Null stays a tombstone.
+   * Default: the subject TOPIC-value if it exists, unless the value is a string or bytes.
+   */
   readonly valueSchema?: SchemaChoice
-  readonly headers?: Readonly<Record<string, string | Uint8Array>>
+  /** An object, or [name, value] pairs, in which a name can occur several times. */
+  readonly headers?: Readonly<Record<string, HeaderPair[1]>> | readonly HeaderPair[]
   /** The target partition. Default: chosen by the key's hash, or round-robin without a key. */
   readonly partition?: number
   /**
-   * The timestamp in milliseconds since the epoch. Default: the current time on the broker's clock.
+   * The timestamp in milliseconds since the epoch. Default: the current time, plus what
+   * `clock.advance` has added since the last reset.
    */
   readonly timestamp?: number
   /** The key's hash: 'murmur2' (Java, the default), 'crc32' (librdkafka) or 'fnv1a' (Sarama). */
   readonly partitioner?: Partitioner
 }
 
-/** A record whose headers are [name, value] pairs, so that a name can occur several times. */
-export interface RecordWithHeaderList extends Omit<RecordToSend, 'headers'> {
-  readonly headers: readonly HeaderPair[]
-}
-
-/** A header may also be null, like that of a received record. */
-export type AnyRecordToSend = Omit<RecordToSend, 'headers'> & {
-  readonly headers?: Readonly<Record<string, HeaderPair[1]>> | readonly HeaderPair[]
-}
-
 /** Returns the parts that must be encoded. As in Confluent's serializers, null is not encoded. */
-export function partsWithSchema(record: AnyRecordToSend): RecordPart[] {
+export function partsWithSchema(record: RecordToSend): RecordPart[] {
   return PARTS.filter(
     (part) => record[`${part}Schema`] !== undefined && (record[part] ?? null) !== null,
   )
@@ -168,7 +163,7 @@ export function partsWithSchema(record: AnyRecordToSend): RecordPart[] {
 
 export type HeaderPair = readonly [name: string, value: string | Uint8Array | null]
 
-export function headerPairs(headers: AnyRecordToSend['headers'] = []): readonly HeaderPair[] {
+export function headerPairs(headers: RecordToSend['headers'] = []): readonly HeaderPair[] {
   if (isMap(headers)) return [...headers] as HeaderPair[]
   return Array.isArray(headers) ? headers : Object.entries(headers)
 }
@@ -178,7 +173,7 @@ export function headerPairs(headers: AnyRecordToSend['headers'] = []): readonly 
  * key.
  */
 export function toProducerRecord(
-  record: AnyRecordToSend,
+  record: RecordToSend,
   now: number,
   nextPartition: () => number,
 ): OutgoingRecord {
@@ -203,6 +198,12 @@ export function bytesOf(content: Content | undefined): Uint8Array | null {
   }
   if (isArrayBuffer(content)) return new Uint8Array(content)
   return Buffer.from(typeof content === 'string' ? content : jsonOf(content))
+}
+
+/** Whether the content is neither a string, nor bytes, nor null. */
+export function isStructured(content: Content | undefined): boolean {
+  if (content === null || content === undefined || typeof content === 'string') return false
+  return !ArrayBuffer.isView(content) && !isArrayBuffer(content)
 }
 
 export function isArrayBuffer(value: unknown): value is ArrayBufferLike {

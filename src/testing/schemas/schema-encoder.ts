@@ -1,11 +1,13 @@
-// Encodes the keys and values for which a test names a schema, in Confluent's wire format.
+// Encodes the keys and values that have a schema, in Confluent's wire format.
 import { isError } from '../../../base/built-in-types.ts'
 import type { RecordWriter } from '../../addons/registry/bundled-formats.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 import {
-  type AnyRecordToSend,
+  type RecordToSend,
+  isStructured,
   NO_REGISTRY,
+  PARTS,
   partsWithSchema,
   type SchemaChoice,
 } from '../records/record.ts'
@@ -29,8 +31,11 @@ export class JsonSource {
  */
 export async function encodeRecords(
   started: StartedCluster,
-  records: readonly AnyRecordToSend[],
-): Promise<readonly AnyRecordToSend[]> {
+  topic: string,
+  given: readonly RecordToSend[],
+): Promise<readonly RecordToSend[]> {
+  const subjects = new Set(started.registry?.subjects())
+  const records = given.map((record) => withDefaultSchemas(record, topic, subjects))
   if (records.every((record) => partsWithSchema(record).length === 0)) return records
   const { jsonTextOf } = await import('../../addons/registry/bundled-formats.ts')
   const writers = new Map<string, RecordWriter>()
@@ -38,8 +43,8 @@ export async function encodeRecords(
   for (const [i, record] of records.entries()) {
     for (const part of partsWithSchema(record)) {
       const content = record[part]
-      const given = record[`${part}Schema`]!
-      const choice = typeof given === 'string' ? { subject: given } : given
+      const schema = record[`${part}Schema`]!
+      const choice = typeof schema === 'string' ? { subject: schema } : schema
       try {
         const name = JSON.stringify(choice)
         if (!writers.has(name)) writers.set(name, await writerOf(started, choice))
@@ -54,6 +59,23 @@ export async function encodeRecords(
     }
   }
   return encoded
+}
+
+/** As in a seed, content that would be sent as JSON gets the topic's subject, if that exists. */
+function withDefaultSchemas(
+  given: RecordToSend,
+  topic: string,
+  subjects: ReadonlySet<string>,
+): RecordToSend {
+  let record = given
+  for (const part of PARTS) {
+    const content = record[part]
+    if (record[`${part}Schema`] !== undefined || !isStructured(content)) continue
+    const subject = `${topic}-${part}`
+    if (subjects.has(subject)) record = { ...record, [`${part}Schema`]: subject }
+    else if (content instanceof JsonSource) record = { ...record, [part]: content.text }
+  }
+  return record
 }
 
 async function writerOf(

@@ -3,9 +3,13 @@
 // round's folder. The writes are synchronous, so that they also work while the process exits.
 import { mkdtempSync, renameSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { json } from 'node:stream/consumers'
+import { asError } from '../../../base/built-in-types.ts'
 import { type Alarm, systemClock } from '../../../base/clock.ts'
 import { codeOf } from '../../../storage/fs/fs-error.ts'
 import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
+import { DirectHttpClient } from '../../net/direct-http.ts'
+import type { RunBroker } from '../brokers/run-broker.ts'
 import type { Finding, Warning } from '../../telemetry/finding.ts'
 import type { HazardReport, HazardRule } from '../hazards/hazard.ts'
 import { SendPlan, type SendSetup } from '../hazards/sends/send-plan.ts'
@@ -100,6 +104,24 @@ export function observationsOf(
 export function enclosingRound(text = process.env[ROUND_VARIABLE]): EnclosingRound | undefined {
   if (text?.startsWith(`{"format":${ROUND_FORMAT},`) !== true) return undefined
   return JSON.parse(text) as EnclosingRound
+}
+
+/** Returns the broker of the enclosing `samsa run`, or undefined if there is none. */
+export function enclosingBroker(): RunBroker | undefined {
+  const url = process.env['SAMSA_CONTROL_URL']
+  if (url === undefined || enclosingRound() === undefined) return undefined
+  const control = new DirectHttpClient(url, {}, asError)
+  const usedTopics = async (sinceMs: number): Promise<readonly string[]> => {
+    const { body } = await control.send('GET', `/status?usedSince=${sinceMs}`)
+    return ((await json(body)) as { readonly usedTopics?: string[] }).usedTopics ?? []
+  }
+  return {
+    // A test may block sockets, or outlive the run. Neither must fail a call of its own fixture.
+    usedTopics: (sinceMs) => usedTopics(sinceMs).catch(() => []),
+    advice:
+      'Use remoteKafka() from samsa/testing/remote to control the broker of `samsa run`, or pass ' +
+      'kafka.bootstrapServers to the application.',
+  }
 }
 
 /** Reports the observations of one fixture, from its start until `leave` is called. */

@@ -21,7 +21,7 @@ const SETTINGS = [
 export type FaultyBridge = Awaited<ReturnType<typeof prepareBridge>>
 
 export async function prepareBridge(isFive = true) {
-  const faults = new Faults({ warn() {}, completeFetches() {}, groupsOfFetch: () => [] })
+  const faults = new Faults({ completeFetches() {}, groupsOfFetch: () => [] })
   /** The topics whose partition 0 has no leader. */
   const offline = new Set<string>()
   /** The topics that the bridge may not describe. */

@@ -1,4 +1,4 @@
-// The fixture either uses its input or warns that it does not.
+// The fixture either uses its input or rejects it.
 import { writeFileSync } from 'node:fs'
 import path from 'node:path'
 import { expect, onTestFinished, test, vi } from 'vitest'
@@ -47,25 +47,64 @@ test.each(['local', 'remote'])(
   },
 )
 
-test.each(['local', 'remote'])('a %s fixture warns once about an extra argument', async (kind) => {
+test.each(['local', 'remote'])('a %s fixture rejects input that it would ignore', async (kind) => {
   const started = await start({ topics: { t: 1 } })
   const kafka = started[kind]
-  await kafka.reset({ keepRecords: true })
-  await kafka.reset({ keepRecords: true })
-  await kafka.records('t', { partition: 2 })
-  expect(started.warnings).toEqual([
-    'Ignoring an extra argument: reset() takes only { finished: true }.',
-    'Ignoring an extra argument: records(topic) takes no options.',
-  ])
+  const config = new Map([['retention.ms', '1']])
+  await kafka.produce('t', 'kept')
+  for (const [call, message] of [
+    [() => kafka.reset({ keepRecords: true }), 'Unknown field keepRecords in the reset options'],
+    [() => kafka.reset(true), 'Invalid reset options'],
+    [() => kafka.saveState({ topics: ['t'] }), 'Too many arguments: expected saveState().'],
+    [() => kafka.records('t', () => true), 'Too many arguments: expected records(topic).'],
+    [() => kafka.createTopic('c', 3, {}), 'expected createTopic(name, { partitions, config }).'],
+    [() => kafka.createTopic('c', { config }), 'got a Map'],
+    [() => kafka.declareTopics(new Map([['c', 1]])), 'got a Map'],
+    [() => kafka.waitFor('t', () => true, { timeout: 1 }), 'did you mean timeoutMs?'],
+    [() => kafka.waitForNoLag({ timeout: 1 }), 'did you mean timeoutMs?'],
+    [() => kafka.faults.add({ api: 'Produce', group: 'g', then: 'hang' }), 'cannot have a group'],
+  ] as const)
+    await expect((async () => call())()).rejects.toThrow(message)
+  expect(await kafka.records('t')).toHaveLength(1)
+  await expect(kafka.records('c')).rejects.toThrow('topic c')
+  expect(started.warnings).toEqual([])
 })
 
-test('warns about a Map of topics or of their configuration', async () => {
-  const { local, warnings } = await start({ topics: new Map([['t', 1]]) })
-  await local.declareTopics({ t: { config: new Map([['retention.ms', '1']]) as never } })
-  expect(warnings).toEqual([
-    expect.stringContaining('Map in topics'),
-    expect.stringContaining('Map in config'),
-  ])
+test.for(['local', 'remote'])(
+  'a %s fixture ignores the arguments of a runner and of map',
+  async (kind, context) => {
+    const started = await start({ topics: { t: 1 } })
+    const kafka = started[kind]
+    class TestContext {
+      name = 'test'
+    }
+    for (const passed of [context, context.task.file, new TestContext(), {}])
+      await kafka.reset(passed)
+    for (const passed of [context, context.task.file, new TestContext()])
+      await kafka.saveState(passed)
+    expect(await Promise.all(['t'].map(kafka.records.bind(kafka)))).toEqual([[]])
+    expect(started.warnings).toEqual([])
+  },
+)
+
+test.each(['topics', 'config', 'users'])('rejects a Map as the option %s', async (name) => {
+  await expect(startKafka({ [name]: new Map([['a', '1']]) })).rejects.toThrow('got a Map')
+})
+
+test.each(['local', 'remote'])('a %s fixture takes lists, and waits for a count', async (kind) => {
+  const kafka = (await start({ topics: ['a'] }))[kind]
+  await kafka.declareTopics(['b'])
+  await kafka.reset()
+  expect([await kafka.records('a'), await kafka.records('b')]).toEqual([[], []])
+  const third = kafka.waitFor('a', { count: 3, timeoutMs: 60_000 })
+  await kafka.produce('a', ['1', { key: 'k', value: '2' }], '3', [{ key: 'k', value: '4' }])
+  expect((await third).value).toBe('3')
+  const hasKey = ({ key }) => key === 'k'
+  expect((await kafka.waitFor('a', hasKey, { count: 2 })).value).toBe('4')
+  await expect(kafka.waitFor('a', hasKey, { count: 3, timeoutMs: 1000 })).rejects.toThrow(
+    'Only 2 of 3 records in topic a matched within 1000 ms.',
+  )
+  await expect(kafka.waitFor('a', { count: 0 })).rejects.toThrow('Invalid count')
 })
 
 test('warns once about the ACLs and replicas that a seed cannot have', async () => {
@@ -94,13 +133,10 @@ test('the control port stores and compares all digits of a number', async () => 
   expect(await post('/topics/t/wait', '{"json":{"id":9007199254740992},"timeoutMs":50}')).toBe(408)
 })
 
-test('the control port warns about ignored query parameters and body fields', async () => {
-  const { local, post, warnings } = await start()
+test('the control port rejects unknown query parameters and body fields', async () => {
+  const { local, post } = await start()
   await local.produce('t', 'a')
-  expect(await post('/topics/t/wait?key=nope&decode=true', '{}')).toBe(200)
-  expect(await post('/reset', '{"after":"test","keepRecords":true}')).toBe(204)
-  expect(warnings).toEqual([
-    expect.stringContaining('query parameter "key" of POST /topics/{topic}/wait'),
-    expect.stringContaining('body field "keepRecords" of POST /reset'),
-  ])
+  expect(await post('/topics/t/wait?key=nope&decode=true', '{}')).toBe(400)
+  expect(await post('/reset', '{"keepRecords":true}')).toBe(400)
+  expect(await local.records('t')).toHaveLength(1)
 })

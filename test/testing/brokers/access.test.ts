@@ -164,6 +164,6 @@ test.each([
   ],
 ])('startKafka(%j) fails and says what is expected', async (options, sentence) => {
   await expect(startKafka(options as StartKafkaOptions)).rejects.toMatchObject({
-    sentence: typeof sentence === 'string' ? sentence : expect.stringMatching(sentence),
+    message: typeof sentence === 'string' ? sentence : expect.stringMatching(sentence),
   })
 })

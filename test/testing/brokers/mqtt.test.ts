@@ -157,3 +157,22 @@ test('shows doubtful routes and dead letters once, at the level that `samsa run`
     expect.stringMatching(/^Sending a message from up to the dead-letter topic/),
   ])
 })
+
+test('the port and produce() are ahead by the advance since the last reset', async () => {
+  const { kafka, connect } = await started({ topics: ['readings', 'orders'] })
+  const device = await connect()
+  const daysAhead = async () => {
+    await device.publish('up/1', 'x')
+    await kafka.produce('orders', 'x')
+    const records = await Promise.all(
+      ['readings', 'orders'].map((topic) => kafka.waitFor(topic, { timeoutMs: 60_000 })),
+    )
+    return records.map(({ timestamp }) =>
+      Math.abs(Math.round((timestamp - Date.now()) / 86_400_000)),
+    )
+  }
+  await kafka.clock.advance('8d')
+  expect(await daysAhead()).toEqual([8, 8])
+  await kafka.reset()
+  expect(await daysAhead()).toEqual([0, 0])
+})

@@ -44,6 +44,24 @@ describe.each(['in-process', 'remote'])('%s', (kind) => {
     kafka = kind === 'remote' ? remoteKafka({ controlUrl, bootstrapServers: '' }) : local
   })
 
+  test("encodes an object with the topic's subject, and leaves strings and bytes alone", async () => {
+    await register('users-value', {
+      type: 'record',
+      name: 'U',
+      fields: [{ name: 'n', type: 'int' }],
+    })
+    await register('users-key', 'int')
+    await kafka.produce('users', { key: 7, value: { n: 1 } }, '{"n":2}', {
+      value: Buffer.from('x'),
+    })
+    const [encoded, ...others] = await kafka.records('users')
+    expect([encoded.decodedKey(), encoded.decoded()]).toEqual([7, { n: 1 }])
+    expect(others.map(({ value }) => value)).toEqual(['{"n":2}', 'x'])
+    await expect(kafka.produce('users', { value: { m: 1 } })).rejects.toThrow('subject users-value')
+    await kafka.produce('orders', { key: 7, value: { n: 1 } })
+    expect(await kafka.records('orders')).toMatchObject([{ key: '7', value: '{"n":1}' }])
+  })
+
   test.each([
     ['avro', 'feffffffffffffffff0104ff00'],
     ['protobuf', '0008ffffffffffffffff7f1202ff00'],

@@ -180,18 +180,17 @@ test('a Fetch rule affects a waiting fetch, and only the group that it names', a
   await kafka.reset()
 })
 
-test('each rule counts all matching requests, and one that cannot fire gets a warning', async () => {
+test('each rule counts all matching requests', async () => {
   const { kafka, connected, warnings } = await application()
   const then = { error: 'NOT_ENOUGH_REPLICAS' } as const
   for (const nth of [1, 2]) kafka.faults.add({ api: 'Produce', nth, then })
-  kafka.faults.add({ api: 'Produce', group: 'billing', then })
   await (await connected('producer')).send({ topic: 'orders', messages: [{ value: 'a' }] })
   expect(kafka.requests('Produce').map(({ error }) => error)).toEqual([
     then.error,
     then.error,
     null,
   ])
-  expect(warnings).toEqual([expect.stringContaining('never fires')])
+  expect(warnings).toEqual([])
 })
 
 test('stores a new commit of a consumer that had finished before the reset', async () => {
@@ -223,15 +222,6 @@ fullTest('names a group whose rebalance has not ended', async () => {
   await kafka.reset()
   expect(warnings).toEqual([expect.stringContaining('the rebalance of group replies')])
   await Promise.all([client.close(), joining])
-})
-
-test('waitForNoLag() warns if no consumer has a group', async () => {
-  const { kafka, warnings } = await application()
-  const client = plainClient(kafka)
-  await client.send(Fetch, { maxWaitMs: 0, minBytes: 0, topics: [], forgottenTopicsData: [] })
-  await kafka.waitForNoLag()
-  expect(warnings).toEqual([expect.stringContaining('only consumers without a group')])
-  await client.close()
 })
 
 test('a response lists a topic once if a rule fails only one of its partitions', async () => {

@@ -181,8 +181,9 @@ class Kafka:
     ) -> None:
         """Produces one record, and creates the topic if it does not exist.
 
-        Strings and bytes are sent unchanged, and other keys and values as JSON. The value None is a
-        tombstone. `timestamp` is in milliseconds since the epoch (default: the broker's time).
+        Strings and bytes are sent unchanged. Other values are encoded with the subject TOPIC-value
+        if it exists, and otherwise as JSON, and keys likewise. The value None is a tombstone.
+        `timestamp` is in milliseconds since the epoch (default: now, plus this test's advance).
         `partitioner="crc32"` chooses the same partition for a key as confluent-kafka does.
 
         `value_schema="orders-value"` encodes the value with that subject's latest schema, and
@@ -301,7 +302,8 @@ class Kafka:
     ) -> None:
         """Waits until the group has committed all records of its topics.
 
-        Without a group, waits until all groups with running members have finished together.
+        Without a group, waits until all groups have finished together, including those that have
+        left during this test without committing what they received.
         """
         if group is None:
             wait_ms = timeout_to_ms(timeout)
@@ -369,7 +371,12 @@ class Kafka:
         self._lease.reset(finished)
 
     def stop(self) -> None:
-        """Releases the broker. Does nothing if it was already released."""
+        """Releases a broker from `start_kafka`. Does nothing if it was already released."""
+        if self._lease.is_shared and self._lease.is_open():
+            raise SamsaError(
+                "pytest releases this broker at the end of the fixture's scope, so stop() cannot "
+                "stop it. For an outage, call stop_broker(1)."
+            )
         release_lease(self._lease)
 
     def __enter__(self) -> "Kafka":
@@ -396,7 +403,7 @@ class Kafka:
                 else:
                     print(note, file=sys.stderr)
         finally:
-            self.stop()
+            release_lease(self._lease)
 
     def __repr__(self) -> str:
         return f"<Kafka {self.bootstrap_servers}>"

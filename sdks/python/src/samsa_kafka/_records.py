@@ -142,8 +142,10 @@ def record_to_json(record: NewRecord) -> dict[str, object]:
         elif schema is not None:
             fields[name] = schema_json(content)
             fields[f"{name}Schema"] = schema_json(schema)
+        elif isinstance(content, str | bytes | bytearray | memoryview):
+            fields[f"{name}Base64"] = _encode(content)
         else:
-            fields[f"{name}Base64"] = _encode(f"record {name}", content)
+            fields[name] = _checked_json(f"record {name}", content)
     if record.headers is not None:
         fields["headersBase64"] = [
             (name, _encode_header(name, content)) for name, content in header_pairs(record.headers)
@@ -193,20 +195,17 @@ def _encode_header(name: str, content: object) -> str | None:
         return None
     if not isinstance(content, str | bytes | bytearray | memoryview):
         raise TypeError(f"Invalid header {name}: expected str or bytes, got {content!r}.")
-    return _encode(f"header {name}", content)
+    return _encode(content)
 
 
-def _encode(name: str, content: object) -> str:
-    if isinstance(content, bytes | bytearray | memoryview):
-        return base64.b64encode(bytes(content)).decode()
-    text = content if isinstance(content, str) else _to_json(name, content)
-    return base64.b64encode(text.encode()).decode()
+def _encode(content: str | bytes | bytearray | memoryview) -> str:
+    data = content.encode() if isinstance(content, str) else bytes(content)
+    return base64.b64encode(data).decode()
 
 
-def _to_json(name: str, content: object) -> str:
-    # The broker must not parse and serialize the value, because it would round large integers.
+def _checked_json(name: str, content: object) -> object:
     try:
-        return json.dumps(content, separators=(",", ":"), ensure_ascii=False, allow_nan=False)
+        return json.loads(json.dumps(content, allow_nan=False))
     except (TypeError, ValueError) as error:
         raise TypeError(
             f"Cannot send the {name} as JSON: {error}. Serialize it to str or bytes first."

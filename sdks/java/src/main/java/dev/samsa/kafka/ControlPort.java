@@ -27,6 +27,8 @@ final class ControlPort {
   /** Added to the timeout of a wait, which the broker extends while a hazard holds records back. */
   static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(60);
   private static final int MAX_COUNTERS = 1000;
+  private static final boolean IS_FORK = System.getProperty("org.gradle.test.worker") != null
+      || System.getProperty("surefire.test.class.path") != null;
 
   private final String url;
   private final String token;
@@ -221,6 +223,10 @@ final class ControlPort {
     connection.setUseCaches(false);
     connection.setConnectTimeout((int) RESPONSE_TIMEOUT.toMillis());
     connection.setReadTimeout((int) Math.min(timeoutMs, Integer.MAX_VALUE));
+    if (IS_FORK) {
+      // The broker rejects the resets of parallel forks that share it.
+      connection.setRequestProperty("Samsa-Worker", String.valueOf(ProcessHandle.current().pid()));
+    }
     if (token != null) {
       connection.setRequestProperty("Authorization", "Bearer " + token);
     }

@@ -36,7 +36,16 @@ final class FixtureSource {
     if (options.isEmpty() && !isFirstRetired && current.isFirstTaken().compareAndSet(false, true)) {
       return onFirstCluster(current, topics);
     }
-    return onNewCluster(current.control(), topics, options);
+    Map<String, Object> all = new LinkedHashMap<>(options);
+    if (isExternal() && !current.isFirstTaken().get()) {
+      // The application may have the first cluster's address from the environment.
+      all.put("replacesFirst", true);
+    }
+    return onNewCluster(current.control(), topics, all);
+  }
+
+  private synchronized boolean isExternal() {
+    return process == null;
   }
 
   /**
@@ -55,9 +64,12 @@ final class FixtureSource {
     return kafka.controlUrl().equals(host.control().url());
   }
 
-  private static TestKafka onFirstCluster(Host host, Map<String, Object> topics) {
+  private TestKafka onFirstCluster(Host host, Map<String, Object> topics) {
     ControlPort control = host.control();
     try {
+      if (isExternal()) {
+        control.post("/attach", null);
+      }
       control.post("/declared-topics", Map.of("topics", topics));
       control.post("/reset", Map.of("after", "suite"));
       return new TestKafka(control.below(""), () -> {

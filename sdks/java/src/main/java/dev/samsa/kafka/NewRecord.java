@@ -11,7 +11,8 @@ import java.util.Objects;
  * NewRecord.of("7", order).header("source", "web")}. It is immutable: each method returns a copy.
  *
  * <p>A key or value that is a String or a byte[] is sent unchanged. Maps, collections, Java
- * records, numbers and booleans are sent as JSON. A {@link SchemaValue} is encoded with its schema.
+ * records, numbers and booleans are encoded with the subject TOPIC-key or TOPIC-value if it exists,
+ * and otherwise as JSON. A {@link SchemaValue} is encoded with its own schema.
  */
 public final class NewRecord {
   private final Map<String, Object> fields;
@@ -58,7 +59,7 @@ public final class NewRecord {
     return with("partitioner", Objects.requireNonNull(name, "name"));
   }
 
-  /** Sets the timestamp. Default: the current time on the broker's clock. */
+  /** Sets the timestamp. Default: the current time, plus the clock's advance since the reset. */
   public NewRecord timestamp(Instant timestamp) {
     return with("timestamp", timestamp.toEpochMilli());
   }
@@ -89,8 +90,9 @@ public final class NewRecord {
     } else if (content == null || content instanceof CharSequence) {
       fields.put(field, Objects.toString(content, null));
     } else {
-      // Serialize here, because the broker's JSON parser would round large integers.
-      fields.put(field, JsonWriter.write(content));
+      String json = JsonWriter.write(content);
+      // The control port would send a JSON string, such as that of a UUID, without its quotes.
+      fields.put(field, json.startsWith("\"") ? json : new JsonWriter.Serialized(json));
     }
   }
 }

@@ -47,6 +47,15 @@ class SchemaTest {
   }
 
   @Test
+  void usesTheSubjectOfTheTopicExceptForText(TestKafka kafka) {
+    new ControlPort(kafka.schemaRegistryUrl(), null, () -> "")
+        .post("/subjects/counts-value/versions", Map.of("schema", "\"long\""));
+    kafka.produce("counts", NewRecord.of(Long.MAX_VALUE), NewRecord.of("poison"));
+    assertEquals(Long.MAX_VALUE, kafka.records("counts").get(0).decoded());
+    assertEquals("poison", kafka.records("counts").get(1).value());
+  }
+
+  @Test
   void explainsWhatItCannotConvert(TestKafka kafka) {
     SchemaValue incomplete = SchemaValue.of("avro", Map.of("id", 1));
     assertFails(SamsaException.class, "subject avro", () -> kafka.produce("t", "7", incomplete));

@@ -1,0 +1,38 @@
+// The arguments of `waitFor`, which the fixture and `remoteKafka` share.
+import { isObject } from '../../../base/built-in-types.ts'
+import type { Matches, WantedRecord } from '../waits/topic-reader.ts'
+import type { RecordWaitOptions, WaitOptions } from '../waits/waits.ts'
+import { checkInteger, checkMatch, checkWait, rejectValue } from './arguments.ts'
+
+interface RecordWait extends WantedRecord {
+  /** The text of the predicate, or '' if every record matches. */
+  readonly source: string
+  readonly options: WaitOptions
+}
+
+/** Takes the arguments of `waitFor`, whose predicate may be omitted. Throws StartFailure. */
+export function recordWaitOf(topic: string, second: unknown, third: unknown): RecordWait {
+  const isOptions = isObject(second) && third === undefined
+  const predicate = isOptions ? undefined : second
+  const given = isOptions ? second : (third ?? {})
+  if (predicate !== undefined && typeof predicate !== 'function')
+    rejectValue('second argument of waitFor', predicate, 'a predicate function or options')
+  checkWait(given, ['count'])
+  const { count = 1, ...options } = given as RecordWaitOptions
+  const matches = (predicate as Matches | undefined) ?? (() => true)
+  return { ...nthMatch(topic, matches, count), source: predicate?.toString() ?? '', options }
+}
+
+export function nthMatch(topic: string, matches: Matches, count: number): WantedRecord {
+  checkInteger('count', count, 1)
+  let found = 0
+  return {
+    matches: (record, all) => {
+      // After a failover, the topic is read again from its start.
+      if (all.length === 1) found = 0
+      return checkMatch(matches(record, all)) && ++found >= count
+    },
+    shortfall: () =>
+      found === 0 ? undefined : `Only ${found} of ${count} records in topic ${topic} matched`,
+  }
+}

@@ -1,0 +1,87 @@
+// waitForNoLag() without a group, when no running group accounts for the test's records.
+import { expect, test } from 'vitest'
+import { systemClock } from '../../../base/clock.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { connectClient, consume } from '../../../src/client/index.ts'
+import { tcpNetwork } from '../../../src/net/tcp-network.ts'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
+import { application, PATIENT } from '../reset/application.ts'
+
+const BRIEFLY = { timeoutMs: 300 }
+const NO_RESTART = { retries: 0, restartOnFailure: async () => false }
+
+/** Starts a consumer of orders, and resolves when it has closed after its first record. */
+async function readOne({ connected }, groupId: string, work = async () => {}) {
+  const consumer = await connected('consumer', { groupId, maxWaitTimeInMs: 50, retry: NO_RESTART })
+  await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+  const ended = new Promise((resolve) => {
+    consumer.on(consumer.events.CRASH, resolve)
+    consumer.on(consumer.events.END_BATCH_PROCESS, resolve)
+  })
+  await consumer.run({ eachMessage: work })
+  await ended
+  await consumer.disconnect()
+}
+
+const crash = () => Promise.reject(new Error('bug'))
+
+test('waits for a crashed group, also beside one with the same client ID', async () => {
+  const app = await application()
+  const { kafka } = app
+  await app.consume('audit')
+  await kafka.produce('orders', 'a')
+  await readOne(app, 'billing', crash)
+  await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow(
+    /group billing have left without committing .* waitForNoLag\(group\)/,
+  )
+  await kafka.waitForNoLag('audit', PATIENT)
+  const waiting = kafka.waitForNoLag(PATIENT)
+  await readOne(app, 'billing')
+  await waiting
+})
+
+test('does not wait for a crashed group in a teardown or in the next test', async () => {
+  const app = await application()
+  const { kafka } = app
+  const { waits } = fixtureOf(kafka)
+  await kafka.produce('orders', 'a')
+  await readOne(app, 'billing', crash)
+  await kafka.produce('invoices', 'unread')
+  waits.testBodyEnded()
+  await kafka.waitForNoLag(PATIENT)
+  waits.testStarts()
+  await kafka.waitForNoLag(PATIENT)
+})
+
+test('does not wait for a reader that has committed and closed, or for its output', async () => {
+  const app = await application()
+  const { kafka } = app
+  const producer = await app.connected('producer')
+  await kafka.produce('orders', 'a')
+  await readOne(app, 'reader', () =>
+    producer.send({ topic: 'invoices', messages: [{ value: 'b' }] }),
+  )
+  await kafka.waitForNoLag(PATIENT)
+  await app.consume('billing', { fromBeginning: true })
+  await kafka.produce('orders', 'c')
+  await kafka.waitForNoLag(PATIENT)
+})
+
+test('without any group, waits until a client has read the records of the test', async () => {
+  const { kafka, warnings } = await application()
+  await kafka.waitForNoLag(PATIENT)
+  await kafka.produce('orders', 'a')
+  await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read orders-0@0')
+  const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
+  const client = await connectClient({
+    network: tcpNetwork(),
+    clock: systemClock(),
+    bootstrap,
+    clientId: 'app',
+  })
+  for await (const batch of consume(client, 'orders', { codecs: new Codecs() }))
+    expect(batch).toHaveLength(1)
+  await client.close()
+  await kafka.waitForNoLag(PATIENT)
+  expect(warnings).toEqual([])
+})
