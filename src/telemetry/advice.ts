@@ -30,7 +30,9 @@ const TRUST_BROKER = "Configure the client with a truststore that trusts the bro
 
 /** Advice for the cause of a closed connection, or for one of an error's causes. */
 const BY_CAUSE: Partial<Readonly<Record<NonNullable<RejectedRequest['cause']>, string>>> = {
-  http: "This port serves the Kafka protocol, not HTTP. Open the console's URL in the browser instead.",
+  http:
+    "This port serves the Kafka protocol, not HTTP. Open the console's URL in the browser " +
+    'instead.',
   'unexpected-tls':
     'This port does not use TLS. Set security.protocol to PLAINTEXT, or to SASL_PLAINTEXT if ' +
     'the port requires authentication. Or connect to a TLS port.',

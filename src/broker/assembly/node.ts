@@ -54,8 +54,7 @@ export function nodeOf(
   const { partitions, groups, shareStates, links, maintenance, replicas } = deps
   const { nodeId: id, clusterId } = identity
   const metadata = metadataForHandlers(deps.metadata, scheduler)
-  const takesMetrics = env.telemetry !== undefined && hasDevelopmentShortcuts(config)
-  const ofClients = takesMetrics ? handlersWithMetrics : handlers
+  const ofClients = clientHandlers(env)
   const like = config.get('samsa.like')
   const quotaEnv = { ...env, nodeId: id, metadata }
   const node: Node = {
@@ -115,6 +114,11 @@ export function nodeOf(
     imageCache: imageCache(),
   }
   return node
+}
+
+function clientHandlers({ telemetry, config }: BrokerEnvironment): typeof handlers {
+  const takesMetrics = telemetry !== undefined && hasDevelopmentShortcuts(config)
+  return takesMetrics ? handlersWithMetrics : handlers
 }
 
 function fetchSessionsOf({ config, clock, random }: BrokerEnvironment): FetchSessionCache {
