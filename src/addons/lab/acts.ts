@@ -1,5 +1,5 @@
 // The actions that a user can perform in the lab, and their descriptions. Actions are plain data
-// that is stored in shared links, so their field names and values must not change.
+// that is stored in shared links, which learners keep.
 import { ownValue } from '../../../base/own-value.ts'
 import { type Concepts, EVERYTHING } from './concepts.ts'
 import { t } from './language.ts'

@@ -321,11 +321,10 @@ const EMPTY = emptyView()
  */
 export function firstStepShowing(
   lessons: readonly Pick<Lesson, 'steps'>[],
-  ...names: readonly string[]
+  term: string,
 ): { readonly lesson: number; readonly step: number } | undefined {
-  const isNamed = ({ shows }: Step): boolean => shows.some((name) => names.includes(name))
-  const isMarked = ({ text }: Step): boolean =>
-    text.some((each) => names.some((name) => each.includes(`[${name}]`)))
+  const isNamed = ({ shows }: Step): boolean => shows.includes(term)
+  const isMarked = ({ text }: Step): boolean => text.some((each) => each.includes(`[${term}]`))
   for (const isThere of [isNamed, isMarked]) {
     for (const [lesson, { steps }] of lessons.entries()) {
       const step = steps.findIndex(isThere)

@@ -68,8 +68,13 @@ export class Learner {
 
   /** Restores all links and nodes, and checks that the cluster recovers from any earlier action. */
   async recover(): Promise<void> {
-    const links = [...this.lab.view.cuts.keys()].map((link) => `mend ${link.replace('>', ' to ')}`)
-    const does = [...links, ...NODES.flatMap((id) => [`resume node ${id}`, `free node ${id}`])]
+    const links = [...this.lab.view.cuts.keys()].map(
+      (link) => `restore the link from ${link.replace('>', ' to ')}`,
+    )
+    const does = [
+      ...links,
+      ...NODES.flatMap((id) => [`resume node ${id}`, `free the disk of node ${id}`]),
+    ]
     const step = { title: 'The cluster recovers', does, checks: [] }
     await playSteps(this.lab, [step], this.#hear)
     // A node may still be stopping, or may fail only now because its disk was full.

@@ -82,7 +82,7 @@ const put = async (url, body) => (await fetch(url, { method: 'PUT', body })).sta
 
 test('keeps progress across ports and does not overwrite it with invalid input', async () => {
   const context = withBuiltLab({ environment: { HOME: '/home/ann' } })
-  const bookmarks = { last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
+  const bookmarks = { format: 2, last: '01-log', steps: { '01-log': 2 }, finished: ['02'] }
   await whileServing(context, async (url) => {
     expect(await (await fetch(url)).json()).toEqual({ steps: {}, finished: [] })
     expect(await put(url, JSON.stringify(bookmarks))).toBe(204)

@@ -1,25 +1,28 @@
 // Saves the learner's progress in the browser, and also in a file if `samsa learn` serves the page.
-import { type Bookmarks, NO_BOOKMARKS, readBookmarks } from '../bookmarks.ts'
+import { type Bookmarks, migrateBookmarks, NO_BOOKMARKS, readBookmarks } from '../bookmarks.ts'
 
 const KEY = 'samsa.lab'
 const BOOKMARKS_URL = 'bookmarks.json'
 
+type Home = 'file' | 'browser' | 'nowhere'
+
 export class BookmarkStore {
   now: Bookmarks
-  readonly #storage: 'file' | 'browser' | 'nowhere'
+  readonly #storage: Home
   /** Serializes the requests, so that the newest state is written last. */
   #lastRequest: Promise<unknown> = Promise.resolve()
 
-  private constructor(home: 'file' | 'browser' | 'nowhere', now: Bookmarks | undefined) {
+  private constructor(home: Home, now: Bookmarks) {
     this.#storage = home
-    this.now = now ?? NO_BOOKMARKS
+    this.now = now
   }
 
-  static async open(home: 'file' | 'browser' | 'nowhere'): Promise<BookmarkStore> {
-    if (home === 'nowhere') return new BookmarkStore(home, undefined)
+  static async open(home: Home, lessonNames: readonly string[]): Promise<BookmarkStore> {
+    if (home === 'nowhere') return new BookmarkStore(home, NO_BOOKMARKS)
     const filed = home === 'file' ? await loadFromFile() : undefined
     // The file stays empty if it is not writable, so fall back to the browser's copy.
-    return new BookmarkStore(home, filed?.last === undefined ? loadFromBrowser() : filed)
+    const saved = filed?.last === undefined ? loadFromBrowser() : filed
+    return new BookmarkStore(home, migrateBookmarks(saved ?? NO_BOOKMARKS, lessonNames))
   }
 
   change(what: Partial<Bookmarks>): void {

@@ -17,7 +17,8 @@ import { bestLanguage, inLanguage, setPageLanguage } from './page-language.ts'
 async function open(library: Library, root: HTMLElement): Promise<void> {
   const urlOptions = readUrlOptions()
   const home = library.keepsBookmarks === true ? 'file' : 'browser'
-  const bookmarks = await BookmarkStore.open(urlOptions.form === 'embed' ? 'nowhere' : home)
+  const names = library.lessons.map(({ name }) => name)
+  const bookmarks = await BookmarkStore.open(urlOptions.form === 'embed' ? 'nowhere' : home, names)
   const language = bestLanguage(library, [urlOptions.language, bookmarks.now.language])
   setPageLanguage(library, language)
   if (urlOptions.form === 'handout') {
