@@ -1,14 +1,14 @@
 // The browser's side of web.ts. It receives the application's state, and runs the page's header.
 
 /** Calls `render` with each new state, unless the user has paused the page. */
-export function onState(render, route = '/events') {
+export function onState(render) {
   const status = document.querySelector('#status')
   const pause = document.querySelector('#pause')
   const show = (text) => (status.textContent = status.dataset.state = text)
   let events
 
   function connect() {
-    events = new EventSource(route)
+    events = new EventSource('/events')
     events.addEventListener('open', () => show('Live'))
     events.addEventListener('error', () => show('Disconnected'))
     events.addEventListener('message', ({ data }) => {

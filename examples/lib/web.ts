@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import path from 'node:path'
 import { proxyToApi } from './api-proxy.ts'
-import { hasForeignOrigin, isForeignAction, isLocalHost } from './origin.ts'
+import { hasForeignOrigin, isLocalHost } from './origin.ts'
 import { choosePort } from './ports.ts'
 
 const UPDATE_INTERVAL_MS = 250
@@ -35,12 +35,6 @@ export interface Page {
   folder: URL
   /** Returns the data that the page shows. */
   state(): unknown
-  /** The route that sends `state`. Default: /events. */
-  stateRoute?: string
-  /** Further event streams by route. Each function returns the data to send. */
-  streams?: Record<string, () => unknown>
-  /** Lets any Host and Origin read the page, as a proxy sends them. */
-  allowsAnyHost?: boolean
   /** The URL of the service that receives the requests below /api. */
   api?: string
   /** Handles the application's own routes, and returns undefined for all others. */
@@ -74,17 +68,12 @@ export async function servePage(page: Page): Promise<string> {
     return { status: 200, body: await readFile(file), headers: { 'content-type': type } }
   }
 
-  const streams = new Map(Object.entries(page.streams ?? {}))
-  streams.set(page.stateRoute ?? '/events', () => page.state())
-
   const server = createServer((request, response) => {
     const send = ({ status, body, headers }: WebResponse) =>
       response.writeHead(status, { 'content-type': 'text/plain', ...headers }).end(body)
-    const isAllowed = page.allowsAnyHost ? !isForeignAction(request) : isFromOwnPage(request)
-    const getState = streams.get(request.url ?? '')
-    if (!isAllowed) send({ status: 403, body: 'Open this page on localhost.' })
+    if (!isFromOwnPage(request)) send({ status: 403, body: 'Open this page on localhost.' })
     else if (page.api && request.url?.startsWith('/api/')) proxyToApi(request, response, page.api)
-    else if (getState) sendUpdates(getState, response)
+    else if (request.url === '/events') sendUpdates(() => page.state(), response)
     else route(request).then(send, (error: Error) => send({ status: 503, body: error.message }))
   })
   const port = await choosePort('PAGE_PORT', 8080)

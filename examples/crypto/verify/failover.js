@@ -6,7 +6,7 @@ import { readTopic } from '../../lib/samsa.js'
 import { TOPICS } from '../src/topics.ts'
 
 export async function checkFailover({ pageUrl, programs, startServices }, workspace) {
-  const active = async () => (await pageState(`${pageUrl}/page`)).collector
+  const active = async () => (await pageState(pageUrl)).collector
   const isActive = (title, name) => check(title, active, (collector) => collector?.name === name)
   const rounds = async () => (await readTopic(TOPICS.means)).filter(({ key }) => key === 'BTC/USD').map(({ value }) => value)
 

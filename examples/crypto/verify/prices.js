@@ -28,14 +28,11 @@ export async function checkPrices({ exchangesUrl, pageUrl }, influx) {
     await check(`best prices of ${pair}, without the exchanges that have closed`, look, expected)
   }
 
-  const board = async () => (await pageState(`${pageUrl}/page`)).pairs.filter((row) => row.exchanges === 42 && row.predicted > 0).length
+  const board = async () => (await pageState(pageUrl)).pairs.filter((row) => row.exchanges === 42 && row.predicted > 0).length
   await check('the page gets each pair with its prediction', board, Object.keys(PAIRS).length)
 
-  const charts = async () => (await pageState(`${pageUrl}/page`)).pairs.filter(({ history }) => history.length > 0).length
+  const charts = async () => (await pageState(pageUrl)).pairs.filter(({ history }) => history.length > 0).length
   await check('the page gets the history of each pair', charts, Object.keys(PAIRS).length)
-  const isComplete = (row) => row.time > 0 && row.low_exchange && row.prediction?.naive_error > 0 && row.history[0]?.length === 2
-  const rows = async () => (await pageState(pageUrl)).filter(isComplete).length
-  await check('/events has a complete row for each pair', rows, Object.keys(PAIRS).length)
   await check('no round is partly written', partialRounds, [])
 
   const policies = async () => (await influx.query('show retention policies')).map(({ duration, default: isDefault }) => [duration, isDefault])

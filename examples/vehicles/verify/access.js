@@ -16,7 +16,6 @@ import { samsa } from '../../lib/samsa.js'
 import { connectProducer } from '../../lib/service.ts'
 import { CLIENT_SECRET, clientToken, readClient } from '../src/clients.ts'
 import { kafkaOf } from '../src/kafka.ts'
-import { findIsoCodes } from '../src/places.ts'
 import { authorize, call, logIn, pageClient, redeem } from '../src/simulation/browser.ts'
 import { CARS } from '../src/simulation/driving.ts'
 import { checkNow, get, sorted } from './tools.js'
@@ -138,10 +137,7 @@ export async function checkRoles(tokens) {
 }
 
 export async function checkPlaces({ dan }) {
-  const folder = findIsoCodes()
-  const countries = folder
-    ? JSON.parse(readFileSync(`${folder}/iso_3166-1.json`, 'utf8'))['3166-1'].map(({ alpha_2: code }) => code)
-    : iso31661.map(({ alpha2 }) => alpha2)
+  const countries = iso31661.map(({ alpha2 }) => alpha2)
   const codes = async (path) => sorted((await get(dan, path)).map(({ code }) => code))
   await checkNow('lists all countries', await codes('/countries'), sorted(countries))
   await checkNow(

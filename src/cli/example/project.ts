@@ -15,16 +15,6 @@ const PROJECT_PROGRAM = 'npx --no-install samsa'
 const CODE = /\.(ts|js|sh)$/
 /** A project that has run in place keeps its topics and passwords here. */
 const DATA_FOLDER = 'data'
-/** Replaces the example's own run.sh, which works only inside Samsa. */
-const RUN_SCRIPT = `#!/usr/bin/env bash
-# Runs the project, and first installs its dependencies if they are missing.
-#   run.sh            The same as npm start
-#   run.sh --verify   The same as npm run verify
-set -e
-cd "$(dirname "$0")"
-node --import tsx -e '' 2>/dev/null || npm install --include=dev >&2
-exec node --disable-warning=TimeoutNegativeWarning --import tsx src/main.ts "$@"
-`
 
 /** Returns the files of the project. `root` is the folder of Samsa's package. */
 export function projectFiles(root: string, example: Example): Files {
@@ -33,7 +23,6 @@ export function projectFiles(root: string, example: Example): Files {
   const files = readFiles(folder, copiedNames(folder, example))
   addLibrary(files, readFiles(path.join(root, 'examples', 'lib')))
   if (example.script !== undefined) files.set('package.json', manifestOf(example, files, samsa))
-  else if (isVerifiable(folder)) files.set('run.sh', Buffer.from(RUN_SCRIPT))
   rewrite(files, /^README\.md$/, (text) => movedReadme(text, example))
   files.set('.gitignore', Buffer.from(`node_modules/\n/${DATA_FOLDER}/\n`))
   dependOnSamsa(files, root)

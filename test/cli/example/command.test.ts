@@ -135,15 +135,6 @@ test("a TypeScript project has no shell scripts and none of Samsa's verification
   expect(names.filter((name) => /\.sh$|verify|checks/.test(name))).toEqual([])
 })
 
-test.each(['reviews', 'crypto', 'vehicles'])(
-  'run.sh in a copy of %s runs its start command',
-  (name) => {
-    const files = projectFiles(root, exampleNamed(name))
-    const { scripts } = JSON.parse(String(files.get('package.json')))
-    expect(String(files.get('run.sh'))).toContain(`\nexec ${scripts.start} "$@"\n`)
-  },
-)
-
 test.each(['README.md', 'lib'])('copy writes nothing if the file %s exists', async (name) => {
   const folder = temporaryFolder({ [name]: 'mine' })
   const { code, error } = await example(['copy', 'activity', folder])

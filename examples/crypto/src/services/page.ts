@@ -6,7 +6,6 @@ import { Influx } from '../../../lib/influx-client.ts'
 import { createServiceClient, handleExit, logWarning } from '../../../lib/service.ts'
 import { servePage } from '../../../lib/web.ts'
 import { activeCollector, quotesOf } from '../board.ts'
-import { readFeed } from '../feed.ts'
 import { addRecords, HISTORY_MS, type PriceRange, readHistory } from '../history.ts'
 import { openTables } from '../tables.ts'
 import { TOPICS } from '../topics.ts'
@@ -17,7 +16,6 @@ handleExit()
 const influx = Influx.fromEnvironment()
 const { tables } = await openTables('page', ['best', 'predictions', 'listings'])
 let history = new Map<string, PriceRange[]>()
-let feed: object[] = []
 /** Says why InfluxDB is not used. */
 let notice = process.env['NOTICE']
 
@@ -32,9 +30,6 @@ await servePage({
       .toSorted(([a], [b]) => a.localeCompare(b))
       .map(([pair, quote]) => ({ pair, ...quote, history: history.get(pair) ?? [] })),
   }),
-  stateRoute: '/page/events',
-  streams: { '/events': () => feed },
-  allowsAnyHost: true,
   api: `http://localhost:${process.env['GATEWAY_PORT'] ?? 8081}`,
   handle: async () => undefined,
 })
@@ -51,7 +46,6 @@ async function followHistory(database: Influx): Promise<never> {
   for (; ; await sleep(REFRESH_MS)) {
     try {
       history = await readHistory(database)
-      feed = await readFeed(database, history)
       notice = undefined
     } catch (error) {
       const problem = `Cannot read the price history: ${(error as Error).message}`

@@ -33,7 +33,6 @@ let problem: string | undefined
 await servePage({
   folder: new URL('../../public/', import.meta.url),
   state: () => ({ ...state, mapUrl, databaseName, problem }),
-  allowsAnyHost: true,
   api: process.env['API'] ?? 'http://localhost:8081',
   handle: findVerdict,
 })

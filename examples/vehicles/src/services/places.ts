@@ -2,12 +2,12 @@
 import { connectProducer, handleExit } from '../../../lib/service.ts'
 import { serveApi } from '../api.ts'
 import { kafkaOf } from '../kafka.ts'
-import { changesTo, findIsoCodes, loadPlaces, placeRoutes } from '../places.ts'
+import { changesTo, loadPlaces, placeRoutes } from '../places.ts'
 import { portOf } from '../settings.ts'
 import { openTables, saverOf } from '../tables.ts'
 
 handleExit()
-const list = loadPlaces(findIsoCodes())
+const list = loadPlaces()
 const { places } = await openTables('places')
 const save = saverOf(await connectProducer(kafkaOf()), 'places', places)
 await save(...changesTo(places, list))

@@ -120,7 +120,7 @@ async function checkPrices(run: Run, number: number): Promise<void> {
     number === 1,
   )
   await eventually(async () => {
-    const { pairs } = await pageState(`${page}/page`)
+    const { pairs } = await pageState(page)
     assert.deepEqual(
       pairs.map(({ pair, low, exchanges }) => [pair, low, exchanges]),
       expected,

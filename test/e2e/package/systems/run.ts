@@ -13,7 +13,7 @@ import { isJunk } from './junk.ts'
 
 const WAIT_MS = 240_000
 /** Debian's places, below /usr. */
-const SERVERS = ['lib/postgresql', 'sbin/mosquitto', 'bin/influxd', 'share/iso-codes']
+const SERVERS = ['lib/postgresql', 'sbin/mosquitto', 'bin/influxd']
 const PORTS =
   'KAFKA CONSOLE PAGE REGISTRY API DATABASE GATEWAY EXCHANGES INFLUX INFLUX_BACKUP ' +
   'MQTT LOGIN USERS DEVICES PLACES'

@@ -167,7 +167,7 @@ async function useWallets(page: Page, run: Run): Promise<void> {
   await page.getByRole('button', { name: 'Set alarm' }).click()
   await shows(form('alarm'), /alarms Stored .* best-prices .* inboxes The alarm has arrived/)
   await shows(form('Wallet'), /BTC 70 .*BTC\/USD fell below 1,000,000/)
-  const state = JSON.stringify(await pageState(new URL('/page', page.url()).href))
+  const state = JSON.stringify(await pageState(new URL(page.url()).origin))
   for (const text of [await page.content(), state]) assert.ok(!text.includes(ann.slice(4)))
   await auditFully(page)
 
