@@ -150,6 +150,4 @@ export interface WebAccess {
   readonly network: Network
   readonly clock: Clock
   readonly environment: Readonly<Record<string, string | undefined>>
-  /** Calls the runtime's `fetch`. Resolves with undefined unless the status is 2xx. */
-  fetchText(url: string, timeoutMs: number, signal?: AbortSignal): Promise<string | undefined>
 }

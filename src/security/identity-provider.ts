@@ -1,13 +1,8 @@
 // Reads keys (JWKS) and tokens from the URLs of an OAuth identity provider.
 //
-// If the JWKS URL fails with Kafka's settings, but works with Node's fetch, for example because of
-// its CAs or its proxy, Apache Kafka fails to start. Samsa loads the keys, and logs a warning if a
-// truststore or another TLS option is set.
-//
 // A private CA can be named in the login module's trust store options (its key store options work
 // too), in KAFKA_OPTS as -Djavax.net.ssl.trustStore and -Djavax.net.ssl.trustStorePassword, or in
 // NODE_EXTRA_CA_CERTS.
-import type { Logger } from '../../base/logger.ts'
 import type { WebAccess } from '../net/network.ts'
 import { type CallResponse, callRest, type RestCall } from '../net/rest/call.ts'
 import type { ClientTls } from '../net/tls-network.ts'
@@ -20,7 +15,6 @@ export interface Transport extends Pick<WebAccess, 'network' | 'clock'> {
 
 interface KeyLoader extends Pick<Transport, 'stopped'> {
   readonly webAccess?: () => WebAccess
-  readonly log: Logger
 }
 
 export type Settings = ReadonlyMap<string, string>
@@ -28,13 +22,9 @@ export type Settings = ReadonlyMap<string, string>
 const REQUEST_TIMEOUT_MS = 10_000
 const MAX_REDIRECTS = 20
 
-/**
- * Returns the text of a JWKS. Earlier releases used only the runtime's `fetch`, so a set-up may rely
- * on its CAs, its proxy, its decompression or a test's mock of it. It cannot apply TLS settings, so
- * it is tried last if there are any, and first otherwise.
- */
+/** Returns the text of a JWKS. */
 export async function loadKeys(
-  { webAccess, log, stopped }: KeyLoader,
+  { webAccess, stopped }: KeyLoader,
   address: string,
   options: Settings,
   read: ReadFile,
@@ -43,30 +33,11 @@ export async function loadKeys(
   if (url.protocol === 'file:') return textInFile(url, read)
   const web = webAccess?.()
   if (web === undefined) throw new Error('this broker cannot fetch HTTP URLs')
-  if (url.protocol === 'data:') return (await web.fetchText(address, REQUEST_TIMEOUT_MS)) ?? ''
-  const settings = withJvmTruststore(options, web)
-  const hasTlsSettings = [...settings.keys()].some((name) => name.startsWith('ssl.'))
-  const tryFetch = () =>
-    unlessStopped(web.fetchText(address, REQUEST_TIMEOUT_MS, stopped), stopped).catch(
-      () => undefined,
-    )
-  const fetched = hasTlsSettings ? undefined : await tryFetch()
-  if (fetched !== undefined) return fetched
-  try {
-    const tls = { ...providerTls(settings, read), checksHost: true }
-    const { status, body } = await callProvider({ ...web, stopped }, url, { method: 'GET', tls })
-    if (status >= 300) throw new Error(`the server responded with HTTP status ${status}`)
-    if (!body.trim().startsWith('{')) throw new Error('the response is not a JSON object')
-    return body.trim()
-  } catch (error) {
-    const text = hasTlsSettings ? await tryFetch() : undefined
-    if (text === undefined) throw error
-    log.warn(
-      `Loaded ${shownUrl(address)} with Node's fetch, because a request with Kafka's settings ` +
-        `failed: ${(error as Error).message}`,
-    )
-    return text
-  }
+  const tls = { ...providerTls(withJvmTruststore(options, web), read), checksHost: true }
+  const { status, body } = await callProvider({ ...web, stopped }, url, { method: 'GET', tls })
+  if (status >= 300) throw new Error(`the server responded with HTTP status ${status}`)
+  if (!body.trim().startsWith('{')) throw new Error('the response is not a JSON object')
+  return body.trim()
 }
 
 /** Sends a request. Only GET follows redirects, because a token request carries a secret. */

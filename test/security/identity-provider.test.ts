@@ -5,7 +5,6 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:https'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
 import path from 'node:path'
-import { gzipSync } from 'node:zlib'
 import { beforeEach, expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { systemRandom } from '../../base/random.ts'
@@ -26,8 +25,6 @@ const { publicKey, privateKey } = generateKeyPairSync('ed25519')
 const KEYS = JSON.stringify({ keys: [publicKey.export({ format: 'jwk' })] })
 const { broker: pem, caCertificate } = ownCertificates(['127.0.0.1'], Date.now())
 const TRUST = 'ssl.truststore.location="ca.pem"'
-const MOCKED_FETCH = `globalThis.fetch = async () => new Response('${KEYS}')`
-const MOCKED = { NODE_OPTIONS: `--import=data:text/javascript;base64,${btoa(MOCKED_FETCH)}` }
 let provider: string
 
 function signedToken(): string {
@@ -43,8 +40,6 @@ beforeEach(async () => {
     const location = { '/moved': 'keys', '/loop': '/loop', '/to-token': '/token' }[url]
     const body = { '/keys': KEYS, '/token': JSON.stringify({ access_token: signedToken() }) }[url]
     if (location) response.writeHead(307, { location }).end()
-    else if (url === '/gzip') response.setHeader('content-encoding', 'gzip').end(gzipSync(KEYS))
-    else if (url === '/other-keys') response.end('{"keys":[]}')
     else response.writeHead(body ? 200 : 404).end(body)
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
@@ -92,17 +87,11 @@ async function logIn(broker, login = loginWith({ username: 'ann' }), token = sig
   return 'accepted'
 }
 
-sampledTest(7).each([
+sampledTest(3).each([
   ['/keys', TRUST, {}],
   ['/moved', TRUST, {}],
   ['/keys', '', { KAFKA_OPTS: '-Xmx1g -Djavax.net.ssl.trustStore=ca.pem' }],
   ['/keys', '', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
-  ['/keys', 'ssl.truststore.location="missing.pem"', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
-  ['/keys', '', { NODE_TLS_REJECT_UNAUTHORIZED: '0' }],
-  ['/none', '', MOCKED],
-  ['/other-keys', '', { ...MOCKED, NODE_EXTRA_CA_CERTS: 'ca.pem' }],
-  ['/gzip', '', { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
-  ['/gzip', TRUST, { NODE_EXTRA_CA_CERTS: 'ca.pem' }],
 ])('loads the JWKS from %s with the options %j (case %#)', async (url, options, env) => {
   expect(await logIn(await start(BROKER, options, keysAt(url), env))).toBe('accepted')
 })
@@ -117,6 +106,12 @@ fullTest.each([
   const broker = await start(BROKER, options, keysAt(url))
   await expect(logIn(broker)).rejects.toThrow(/authentication failed/i)
   await expect.poll(broker.printed, PATIENT).toMatch(message)
+})
+
+test('does not trust other CAs than those of its truststore', async () => {
+  const options = 'ssl.truststore.location="other.pem"'
+  const broker = await start(BROKER, options, keysAt('/keys'), { NODE_EXTRA_CA_CERTS: 'ca.pem' })
+  await expect(logIn(broker)).rejects.toThrow(/authentication failed/i)
 })
 
 fullTest('warns of a missing JWKS file at startup', async () => {

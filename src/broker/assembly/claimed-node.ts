@@ -185,7 +185,9 @@ async function securityOf(
   image: () => MetadataImage | undefined,
 ): Promise<Security> {
   if (!needsSecurity(env.config)) {
-    const users = await optionalScramUsers(env, inspection)
+    // A secure listener may be added later, when it is too late to create the users.
+    const security = env.config.get('samsa.scram.users') ? await loadSecurity(env) : undefined
+    const users = security?.initialScramUsers(env, inspection) ?? []
     const networks = { toControllers: env.network, toBrokers: env.network }
     return { securityByListener: new Map(), certificates: undefined, ...networks, users }
   }
@@ -198,27 +200,6 @@ async function securityOf(
     certificates,
     ...networks,
     users: security.initialScramUsers(env, inspection),
-  }
-}
-
-/**
- * Returns the users for a node without a secure listener, because one may be added when it is too
- * late to create them. The node does not need them yet, so an unusable value is only a warning.
- */
-async function optionalScramUsers(
-  env: BrokerEnvironment,
-  inspection: Inspection,
-): Promise<ScramUser[]> {
-  if (!env.config.get('samsa.scram.users')) return []
-  try {
-    const users = (await loadSecurity(env)).initialScramUsers(env, inspection)
-    // Throws if samsa.release.version is too old for SCRAM users.
-    configuredFeatures(env.config, users.length > 0)
-    return users
-  } catch (error) {
-    if (!(error instanceof StartFailure)) throw error
-    env.log.warn(`No SCRAM users are created. ${error.message}`)
-    return []
   }
 }
 

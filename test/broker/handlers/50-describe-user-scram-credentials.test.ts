@@ -70,8 +70,8 @@ test.each([
     'needs a later release',
     ['samsa.scram.users=SCRAM-SHA-256=[name=ann,password=secret]', 'samsa.release.version=3.4'],
   ],
-])('without a secure listener, a start only warns if samsa.scram.users %s', async (_, set) => {
-  const { lines } = await BrokerHarness.start({ set })
-  expect(lines).toContainEqual(expect.stringMatching(/WARN.*samsa.scram.users/))
-  expect(lines.join()).not.toContain('secret')
+])('even without a secure listener, a start fails if samsa.scram.users %s', async (_, set) => {
+  const failure = await BrokerHarness.start({ set }).catch((error) => error)
+  expect(failure).toMatchObject({ name: 'StartFailure', message: expect.stringMatching(/scram/i) })
+  expect(failure.message).not.toContain('secret')
 })
