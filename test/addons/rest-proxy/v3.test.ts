@@ -53,24 +53,6 @@ describe('resources', () => {
     ]).toEqual([40403, 40403])
   })
 
-  test('PATCH accepts the fields of a topic that it does not have to change', async () => {
-    const { sendRequest } = await proxied()
-    const configs = [{ name: 'retention.ms', value: 1000 }]
-    const created = { topic_name: 't', replication_factor: 1, configs }
-    const described = await sendRequest('POST ~/topics', created)
-    const patch = (body, count) =>
-      sendRequest('PATCH ~/topics/t', { ...body, partitions_count: count })
-    for (const [i, body] of [created, described, { replicas_assignments: { 0: [1] } }].entries())
-      expect(await patch(body, i + 5)).toMatchObject({ partitions_count: i + 5 })
-    for (const body of [
-      { topic_name: 'u' },
-      { validateOnly: true },
-      { replicas_assignments: { 0: [2] } },
-      { configs: [{ name: 'retention.ms', value: 5 }] },
-    ])
-      expect(await patch(body, 9)).toBe(400)
-  })
-
   test('validates, creates, expands, configures and deletes a topic', async () => {
     const { sendRequest, whole, bench } = await proxied()
     const configs = [{ name: 'cleanup.policy', value: 'compact' }]

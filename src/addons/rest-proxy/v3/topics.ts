@@ -11,7 +11,6 @@ import type { Client, TopicMetadata } from '../../../client/client.ts'
 import { flagOf, json, type ServedResponse } from '../../../net/rest/exchange.ts'
 import { byText, findTopic, isTopicName, requirePartition, requireTopic } from '../call.ts'
 import { NO_CONTENT, offsetRange, type PartitionMetadata, reject } from '../call.ts'
-import { configsOf } from '../configs.ts'
 import { Fields } from '../fields.ts'
 import { check } from '../errors.ts'
 import { type Cluster, type ClusterCall, type ClusterRoutes, listOf } from './resources.ts'
@@ -41,10 +40,10 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     return json(topicOf(call.cluster, topic!))
   },
   'PATCH /topics/{topic}': async ({ request, client, cluster }, name) => {
-    const body = Fields.of(request.body)
+    const body = Fields.of(request.body).only('partitions_count', 'validate_only')
     const validateOnly = body.flag('validate_only') ?? false
     const count = body.requireInteger('partitions_count')
-    await rejectOtherChanges({ client, cluster }, name, body)
+    await requireTopic(client, name, NO_TOPIC)
     check((await increasePartitions(client, [name], count, { validateOnly }))[0]!, `topic ${name}`)
     if (!validateOnly)
       await awaitMetadata(client, name, (topic) => (topic?.partitions.length ?? 0) >= count)
@@ -92,34 +91,6 @@ export const TOPIC_ROUTES: ClusterRoutes = {
     if (found === undefined) reject(404, `The broker ${broker} has no replica of ${name}-${id}.`)
     return json(replicaOf(call.cluster, name, partition, found))
   },
-}
-
-/** The body of a PATCH may repeat the topic's description, or the request that created it. */
-async function rejectOtherChanges(
-  { client, cluster }: Pick<ClusterCall, 'client' | 'cluster'>,
-  name: string,
-  body: Fields,
-): Promise<void> {
-  const topic = await requireTopic(client, name, NO_TOPIC)
-  body.only('validate_only', 'replicas_assignments', ...Object.keys(topicOf(cluster, topic)))
-  const replicasOf = (index: number) => topic.partitions[index]?.replicaNodes ?? []
-  // In a description, `configs` is a link.
-  const configs = Array.isArray(body.json('configs')) ? body.objects('configs')! : []
-  const [current] = await configsOf(client, configs.length > 0 ? [{ kind: 'topic', name }] : [])
-  const isSame = {
-    topic_name: (body.text('topic_name') ?? name) === name,
-    replication_factor: [-1, replicasOf(0).length].includes(
-      body.integer('replication_factor', -1) ?? -1,
-    ),
-    replicas_assignments: assignmentsIn(body.object('replicas_assignments')).every(
-      ({ partitionIndex, brokerIds }) => replicasOf(partitionIndex).join() === brokerIds.join(),
-    ),
-    configs: configs.every((one) =>
-      current!.some((own) => own.name === one.text('name') && own.value === one.text('value')),
-    ),
-  }
-  const [changed] = Object.entries(isSame).find(([, same]) => !same) ?? []
-  if (changed) reject(400, `PATCH only adds partitions, and cannot change ${changed}. Omit it.`)
 }
 
 async function describeTopics(
