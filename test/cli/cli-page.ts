@@ -89,8 +89,7 @@ This page lists every \`samsa\` command and its options. \`samsa COMMAND --help\
 information, and \`samsa --version\` prints the version.
 
 If the description of an option starts with the name of an action, such as "create:", the option
-applies only to that action. Other actions reject it or print a warning. An action that destroys data
-always rejects it.
+applies only to that action. Other actions reject it.
 
 A command that generates files in a folder may replace its own earlier output. If another file has such
 a name, the command either fails, or renames that file to NAME.bak and says so.

@@ -78,14 +78,12 @@ export const clusterDeclaration = {
       type: 'string',
       value: 'DIR',
       actions: ['start'],
-      isStrict: true,
       doc: 'Load topics, records, schemas, users, ACLs and group offsets from a seed folder',
     },
     'schema-registry-port': {
       type: 'string',
       value: 'N',
       actions: ['start'],
-      isStrict: true,
       doc: 'Serve a schema registry on port N of localhost',
     },
     host: {
@@ -100,32 +98,27 @@ export const clusterDeclaration = {
       type: 'string',
       value: 'FOLDER',
       actions: ['hand-over'],
-      isStrict: true,
       doc: 'Migrate in place to the Apache Kafka installation in FOLDER',
     },
     back: {
       type: 'boolean',
       actions: ['hand-over'],
-      isStrict: true,
       doc: 'Migrate in place from Apache Kafka back to Samsa',
     },
     plan: {
       type: 'string',
       value: 'HOST,...',
       actions: ['hand-over'],
-      isStrict: true,
       doc: 'Write the scripts and files for a migration to these machines',
     },
     'dry-run': {
       type: 'boolean',
       actions: ['hand-over'],
-      isStrict: true,
       doc: 'Run the checks without changing anything',
     },
     force: {
       type: 'boolean',
       actions: ['hand-over'],
-      isStrict: true,
       doc: 'Continue despite risks, such as topics with only one replica',
     },
     'console-port': { ...CONSOLE_OPTIONS['console-port'], actions: ['start', 'hand-over'] },
@@ -168,7 +161,7 @@ export async function cluster(
   const [action = '', ...nodes] = operands
   const directory = options['data-dir'] ?? DEFAULT_DIRECTORY
   checkOperands(action, nodes)
-  checkActionOptions(context, clusterDeclaration, { action, options })
+  checkActionOptions(clusterDeclaration, action, options)
   try {
     if (action === 'status') return await status(context, directory, options)
     if (action === 'start') return await start({ unsecured, context }, directory, options)

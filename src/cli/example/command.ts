@@ -26,7 +26,7 @@ export const exampleDeclaration = {
     copy: 'Copy the example NAME to DIR (default: ./NAME). Never overwrites a file',
   },
   options: {
-    json: { type: 'boolean', actions: ['list'], isStrict: true, doc: 'Print the list as JSON' },
+    json: { type: 'boolean', actions: ['list'], doc: 'Print the list as JSON' },
   },
   examples: [
     'samsa example',
@@ -45,7 +45,7 @@ export async function example(context: CommandContext, words: readonly string[])
     const hint = isName ? ` Did you mean 'samsa example run ${action}'?` : ''
     throw usageFailure(`Unknown action '${action}': expected list, run or copy.${hint}`)
   }
-  checkActionOptions(context, exampleDeclaration, { action, options })
+  checkActionOptions(exampleDeclaration, action, options)
   if (action === 'run') return run(context, exampleNamed(name), words.slice(end))
   if (action === 'copy') copy(context, exampleNamed(name), folder)
   else if (name === undefined) list(context, options.json)

@@ -68,20 +68,17 @@ export const exerciseDeclaration = {
       type: 'string',
       value: 'N',
       actions: ['check'],
-      isStrict: true,
       doc: 'Run one scenario of a stage, by its number or a part of its title (default: all)',
     },
     'random-seed': {
       type: 'string',
       value: 'N',
       actions: ['check'],
-      isStrict: true,
       doc: "Repeat the requests of a broker's stress scenario (default: a new seed)",
     },
     keep: {
       type: 'boolean',
       actions: ['check'],
-      isStrict: true,
       doc: "Keep a broker's data directories, and print their paths",
     },
     port: {
@@ -124,7 +121,7 @@ export async function exercise(context: CommandContext, words: readonly string[]
   if (!Object.hasOwn(exerciseDeclaration.actions, action)) {
     throw usageFailure(`Unknown action '${action}': expected list, start, check or run.`)
   }
-  checkActionOptions(context, exerciseDeclaration, { action, options })
+  checkActionOptions(exerciseDeclaration, action, options)
   if (action === 'check' && 'topics' in targetNamed(name)) rejectCourseOptions(options)
   if (action === 'check' || action === 'run') {
     const chosen = targetNamed(name)

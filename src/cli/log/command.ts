@@ -60,7 +60,6 @@ export const logDeclaration = {
     'segments-only': {
       type: 'boolean',
       actions: ['verify'],
-      isStrict: true,
       doc: 'Check only the .log and .index files, such as those of a broker that you wrote',
     },
     notes: {
@@ -71,7 +70,6 @@ export const logDeclaration = {
     cut: {
       type: 'boolean',
       actions: ['repair'],
-      isStrict: true,
       doc: 'Truncate corrupt logs. Without this option, only report what would be lost',
     },
     json: { type: 'boolean', doc: 'Print one JSON object per line' },
@@ -127,7 +125,7 @@ export async function log(context: CommandContext, words: readonly string[]): Pr
   const max = integerOption('--max', options.max) ?? Infinity
   const from = integerOption('--from', options.from) ?? 0
   const partition = integerOption('--partition', options.partition)
-  checkActionOptions(context, logDeclaration, { action, options, destroysData: options.cut })
+  checkActionOptions(logDeclaration, action, options)
   const place = resolveLogPath(context, path, { topic: options.topic, partition })
   const isLive = await isLocked(context, place.dataDirectory)
   if (isLive) {

@@ -17,8 +17,6 @@ export interface OptionDeclaration {
   readonly doc: string
   /** The actions that use the option (default: all). See `checkActionOptions`. */
   readonly actions?: readonly string[]
-  /** With any other action, the option is an error and not a warning. */
-  readonly isStrict?: true
   /** Starts a section of the help, which has this option and those after it. */
   readonly heading?: string
 }

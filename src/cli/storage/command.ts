@@ -136,7 +136,7 @@ export async function storage(context: CommandContext, words: readonly string[])
     const { options, operands } = parseArguments(storageDeclaration, words)
     const action = operands[0]!
     if (Object.hasOwn(storageDeclaration.actions, action)) {
-      checkActionOptions(context, storageDeclaration, { action, options })
+      checkActionOptions(storageDeclaration, action, options)
     }
     return await runAction(context, action, options)
   } catch (error) {

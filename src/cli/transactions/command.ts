@@ -71,7 +71,7 @@ export async function transactions(
     throw usageFailure(`The ${action} action requires a transactional ID.`)
   }
   const destroysData = action === 'abort'
-  checkActionOptions(context, transactionsDeclaration, { action, options, destroysData })
+  checkActionOptions(transactionsDeclaration, action, options)
   const output = { all: options.all, json: options.json, now: context.clock.now() }
   return withClient(
     withCommandConfig(context, options['command-config']),

@@ -4,14 +4,12 @@ import { COMMANDS, runCommand } from '../../../src/cli/commands.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import { fakeContext } from '../fake-context.ts'
 
-const DESTRUCTIVE = [
+const LINES = [
   'topics delete t',
   'groups delete g',
   'groups reset g --to-latest',
   'log repair /d --cut',
   'transactions abort x',
-]
-const HARMLESS = [
   'topics list',
   'topics create t',
   'groups list',
@@ -25,7 +23,7 @@ const HARMLESS = [
 ]
 const declarations = await Promise.all(COMMANDS.map(async (command) => command.declaration?.()))
 
-test.each([...DESTRUCTIVE, ...HARMLESS])('samsa %s reports each misplaced option', async (line) => {
+test.each(LINES)('samsa %s rejects each misplaced option', async (line) => {
   const [command, action] = line.split(' ')
   const { options } = declarations.find((one) => one?.name === command)!
   const misplaced = Object.entries(options).filter(
@@ -36,15 +34,11 @@ test.each([...DESTRUCTIVE, ...HARMLESS])('samsa %s reports each misplaced option
     const context = fakeContext({ network: () => Promise.reject(new StartFailure('Offline.')) })
     return { code: await runCommand(context, [...line.split(' '), ...words]), ...context.printed }
   }
-  const plain = await run()
-  for (const [name, { type, value, isStrict }] of misplaced) {
+  for (const [name, { type, value }] of misplaced) {
     const argument = value?.includes('=') ? '=a=1' : '=1'
     const result = await run(`--${name}${type === 'string' ? argument : ''}`)
-    expect(result).toEqual(
-      isStrict || DESTRUCTIVE.includes(line)
-        ? { code: 2, out: '', error: expect.stringContaining(`does not take --${name},`) }
-        : { ...plain, error: expect.stringContaining(`ignores --${name},`) },
-    )
+    const error = expect.stringContaining(`does not take --${name},`)
+    expect(result).toEqual({ code: 2, out: '', error })
   }
 })
 
