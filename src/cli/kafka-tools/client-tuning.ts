@@ -5,7 +5,7 @@ import { RANGE, ROUND_ROBIN } from '../../client/assignor.ts'
 import type { GroupMemberOptions } from '../../client/group-member.ts'
 import type { Client, ConsumerOptions, ProducerOptions } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import type { ToolOptions } from './options.ts'
+import { ToolFailure, type ToolOptions } from './options.ts'
 
 /** The properties that both producer tools read. */
 export const PRODUCER_PROPERTIES = (
@@ -24,9 +24,11 @@ const BATCH_SIZE = 16_384
 const DELIVERY_TIMEOUT_MS = 120_000
 const HEARTBEAT_INTERVAL_MS = 3000
 const MAX_INT = 2 ** 31 - 1
-const BOOLEANS = { true: true, false: false }
+/** Java reads these as a long. No timer here needs more than MAX_INT milliseconds. */
+const LONG_PROPERTIES = ['linger.ms', 'metadata.max.age.ms']
+const ASSIGNORS = { RangeAssignor: RANGE, RoundRobinAssignor: ROUND_ROBIN }
 
-/** Reads properties. A bad value causes only a warning, because earlier releases ignored it. */
+/** Reads properties. Throws ToolFailure for a value that Java's client rejects. */
 export class Tuning {
   readonly #properties: ReadonlyMap<string, string>
   readonly #options: ToolOptions
@@ -39,22 +41,35 @@ export class Tuning {
   integer(key: string): number | undefined {
     const text = this.#properties.get(key)?.trim()
     if (text === undefined) return undefined
-    if (/^\d+$/.test(text) && Number(text) <= MAX_INT) return Number(text)
-    this.#options.warn(`Ignoring ${key}=${text}: expected an integer from 0 to ${MAX_INT}.`)
-    return undefined
+    const isInRange = Number(text) <= MAX_INT || LONG_PROPERTIES.includes(key)
+    if (/^\+?\d+$/.test(text) && isInRange) return Math.min(Number(text), MAX_INT)
+    throw invalidValue(key, text, `expected an integer from 0 to ${MAX_INT}`)
   }
 
-  /** Takes the first supported entry of a list. Class names are compared without their package. */
-  #choice<Value>(key: string, choices: Readonly<Record<string, Value>>): Value | undefined {
-    const text = this.#properties.get(key)
+  #boolean(key: string): boolean | undefined {
+    const text = this.#properties.get(key)?.trim()
     if (text === undefined) return undefined
-    const names = Object.keys(choices)
-    for (const entry of text.toLowerCase().split(',')) {
-      const name = names.find((one) => one.toLowerCase() === entry.trim().split('.').at(-1))
-      if (name !== undefined) return choices[name]
-    }
-    this.#options.warn(`Ignoring ${key}=${text}: expected ${names.join(' or ')}.`)
-    return undefined
+    if (/^(true|false)$/i.test(text)) return text.toLowerCase() === 'true'
+    throw invalidValue(key, text, 'expected true or false')
+  }
+
+  /**
+   * Returns the supported entries of a list of Java classes, which are compared without their
+   * package. Warns if there is none, because Java's client may have classes that Samsa lacks.
+   */
+  #classes<Value>(key: string, supported: Readonly<Record<string, Value>>): Value[] {
+    const text = this.#properties.get(key)
+    if (text === undefined) return []
+    const names = Object.keys(supported)
+    const found = text
+      .toLowerCase()
+      .split(',')
+      .flatMap((entry) =>
+        names.filter((one) => one.toLowerCase() === entry.trim().split('.').at(-1)),
+      )
+    if (found.length === 0)
+      this.#options.warn(`Ignoring ${key}=${text}: expected ${names.join(' or ')}.`)
+    return found.map((name) => supported[name]!)
   }
 
   producer(
@@ -64,7 +79,7 @@ export class Tuning {
   ): ProducerOptions {
     const size = this.integer('batch.size')
     const max = this.integer('max.request.size')
-    const rotates = this.#choice('partitioner.class', { RoundRobinPartitioner: true })
+    const [rotates] = this.#classes('partitioner.class', { RoundRobinPartitioner: true })
     const timeoutMs = this.integer('delivery.timeout.ms') ?? DELIVERY_TIMEOUT_MS
     const reported = new Set<string>()
     return {
@@ -73,9 +88,9 @@ export class Tuning {
       batchBytes: max === undefined ? size : Math.min(max, size ?? BATCH_SIZE),
       maxRecordBytes: max,
       stickyBytes: rotates ? 0 : (size ?? BATCH_SIZE),
-      ignoresKeys: rotates ?? this.#choice('partitioner.ignore.keys', BOOLEANS),
+      ignoresKeys: rotates ?? this.#boolean('partitioner.ignore.keys'),
       roundRobinStart: rotates ? 0 : randomBelow(context.random, 2 ** 20),
-      isIdempotent: this.#choice('enable.idempotence', BOOLEANS) ?? true,
+      isIdempotent: this.#boolean('enable.idempotence') ?? true,
       retries: this.integer('retries'),
       metadataMaxAgeMs: this.integer('metadata.max.age.ms'),
       isFatal: (error, failingMs) => failingMs >= timeoutMs || client.isMisadvertised(error),
@@ -90,7 +105,7 @@ export class Tuning {
 
   consumer(): Partial<ConsumerOptions> {
     return {
-      createsTopics: this.#choice('allow.auto.create.topics', BOOLEANS) ?? true,
+      createsTopics: this.#boolean('allow.auto.create.topics') ?? true,
       fetchMaxBytes: this.integer('fetch.max.bytes'),
       fetchMaxWaitMs: this.integer('fetch.max.wait.ms'),
       fetchMinBytes: this.integer('fetch.min.bytes'),
@@ -104,7 +119,11 @@ export class Tuning {
     const sessionMs = Number(this.#properties.get('session.timeout.ms')) || Infinity
     if (given !== undefined && given < sessionMs) return given
     if (given !== undefined)
-      this.#options.warn('Ignoring heartbeat.interval.ms: expected less than session.timeout.ms.')
+      throw invalidValue(
+        'heartbeat.interval.ms',
+        `${given}`,
+        'expected less than session.timeout.ms',
+      )
     return sessionMs > 0 && sessionMs < 3 * HEARTBEAT_INTERVAL_MS ? sessionMs / 3 : undefined
   }
 
@@ -115,14 +134,16 @@ export class Tuning {
       if (this.#properties.has(key))
         this.#options.warn(`${key} has no effect with group.protocol=${protocol}.`)
     }
+    const [assignor, ...fallbackAssignors] = this.#classes(strategy, ASSIGNORS)
     return {
       instanceId: this.#properties.get('group.instance.id') || undefined,
       sessionTimeoutMs: this.integer(session),
-      assignor: this.#choice(strategy, { RangeAssignor: RANGE, RoundRobinAssignor: ROUND_ROBIN }),
-      // Earlier releases always used the range assignor, so its groups stay open to this member.
-      fallbackAssignors: this.#properties.get(strategy)?.includes('RoundRobin')
-        ? [RANGE, ROUND_ROBIN]
-        : [],
+      assignor,
+      fallbackAssignors,
     }
   }
+}
+
+function invalidValue(key: string, text: string, rule: string): ToolFailure {
+  return new ToolFailure(`Invalid value ${text} for configuration ${key}: ${rule}`)
 }

@@ -143,8 +143,8 @@ function checkTopicOptions(context: CommandContext, options: ToolOptions): void 
 }
 
 /**
- * Warns about an option that has no effect. Apache Kafka's tool rejects such a command line, but
- * released versions of Samsa accepted it, so existing scripts must keep working.
+ * Warns about an option that has no effect. Apache Kafka's tool rejects such a command line: see
+ * "Ignored options" in docs/reference/kafka-scripts.md.
  */
 function warnIgnored(context: CommandContext, what: string, why: string): void {
   context.error(

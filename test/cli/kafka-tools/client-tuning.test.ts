@@ -79,12 +79,12 @@ test('linger.ms collects the records of a slow test, and does not delay its end'
   expect((await batches()).length).toBeLessThanOrEqual(2)
 })
 
-test('applies enable.idempotence, max.request.size and retries, and warns about bad values', async () => {
+test('applies enable.idempotence, max.request.size and retries, and warns about an unknown class', async () => {
   const { tool, batches } = await start()
   const { error } = await tool(
-    `producer --topic t ${SET} enable.idempotence=false ${SET} partitioner.class=my.Own --batch-size x`,
+    `producer --topic t ${SET} enable.idempotence=false ${SET} partitioner.class=my.Own ${SET} metadata.max.age.ms=9000000000`,
   )
-  expect(error).toMatch(/Ignoring batch.size=x[^]*Ignoring partitioner.class=my.Own/)
+  expect(error).toMatch(/^[^\n]*Ignoring partitioner.class=my.Own/)
   expect((await batches())[0].producerId).toBe(-1)
   await expect(
     tool(`producer --topic t ${SET} max.request.size=200`, 'x'.repeat(200)),
@@ -93,6 +93,21 @@ test('applies enable.idempotence, max.request.size and retries, and warns about 
   await expect(tool('producer --topic t --message-send-max-retries 1')).rejects.toThrow(
     'Produce failed',
   )
+})
+
+test.each([
+  ['producer --topic t --batch-size x', 'x for configuration batch.size'],
+  [`producer --topic t ${SET} retries=-1`, '-1 for configuration retries'],
+  [`producer --topic t ${SET} enable.idempotence=no`, 'no for configuration enable.idempotence'],
+  [
+    `consumer --topic t ${SET} heartbeat.interval.ms=9000 ${SET} session.timeout.ms=9000`,
+    '9000 for configuration heartbeat.interval.ms',
+  ],
+])('%s fails and writes nothing', async (line, message) => {
+  const { tool, batches } = await start()
+  const { code, error } = await tool(line)
+  expect([code, error]).toEqual([1, expect.stringContaining(`Invalid value ${message}`)])
+  expect(await batches()).toEqual([])
 })
 
 test.each(['--transactional-id x', '--transaction-duration-ms 900', `${SET} transactional.id=x`])(

@@ -16,7 +16,7 @@ interface Difference {
 
 const DIFFERENCES: readonly Difference[] = [
   {
-    reason: 'released scripts keep running: an option of another action causes a warning',
+    reason: 'an option of another action causes a warning',
     rejectedBy: 'apache',
     lines: [
       /^(topics|configs|consumer-groups|share-groups) --(list|describe|validate-regex) /,
@@ -27,7 +27,7 @@ const DIFFERENCES: readonly Difference[] = [
     warning: /which applies only to/,
   },
   {
-    reason: 'released scripts keep running: a redundant option causes a warning',
+    reason: 'a redundant option causes a warning',
     rejectedBy: 'apache',
     lines: [
       /^topics --alter --topic t$/,
@@ -41,7 +41,7 @@ const DIFFERENCES: readonly Difference[] = [
     warning: /has no effect/,
   },
   {
-    reason: 'released scripts keep running: Samsa applies the option',
+    reason: 'Samsa applies the option',
     rejectedBy: 'apache',
     lines: [
       / --broker-list BROKER$/,
