@@ -65,7 +65,7 @@ function read(stages: readonly Stage[], areas: readonly Area[], args: readonly s
   const flag = { type: 'boolean', default: false } as const
   const text = { type: 'string' } as const
   const { values, positionals: names } = parseArgs({
-    args: args.map((word) => word.replace(/^--(changed|due)(=|$)/, '--changed=')),
+    args: args.map((word) => word.replace(/^--changed(=|$)/, '--changed=')),
     options: { seed: text, changed: text, short: flag, json: flag, list: flag },
     allowPositionals: true,
   })

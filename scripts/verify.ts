@@ -5,7 +5,6 @@
 //
 //   NAME...             Run these areas or stages (default: all)
 //   --changed[=COMMIT]  Run the stages whose inputs differ from COMMIT (default: the branch point)
-//   --due               Another name for --changed
 //   --short             Run the short form of each stage
 //   --list              Only list the areas and their stages
 //   --seed N            Repeat the run that printed this seed

@@ -164,11 +164,6 @@ describe('the runner', () => {
     expect(times('first last')).toEqual(['0:05', '>0:20', '~1:01', '>1:26'])
   })
 
-  fullTest('--due is another name for --changed', () => {
-    write('src/two/a.ts', 'changed')
-    expect(names('--due')).toEqual(['two'])
-  })
-
   test('continues after a failed stage, and exits with 1', (context) => {
     skipWithout(context, 'shell')
     write('test/one/run.sh', 'exit 1\n')

@@ -90,8 +90,8 @@ export interface LauncherStatus {
     readonly state: string
     readonly pid: number | null
     readonly votes: boolean
-    /** `Samsa`, or a name such as `Apache Kafka 4.4.0`. Launchers of earlier releases omit it. */
-    readonly program?: string
+    /** `Samsa`, or a name such as `Apache Kafka 4.4.0`. */
+    readonly program: string
     /** Apache Kafka was started manually on the node's directory, without a hand-over. */
     readonly isByHand?: true
   }[]

@@ -47,7 +47,7 @@ interface TopicScope {
   readonly partitions?: readonly number[] | undefined
 }
 
-/** `samsa groups reset --json` prints this report, so its fields must not change. */
+/** `samsa groups reset --json` prints this report, so users' scripts read its fields. */
 export interface ResetReport {
   readonly group: string
   readonly dryRun: boolean

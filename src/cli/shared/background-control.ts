@@ -1,6 +1,6 @@
 // The requests that `samsa status` and `samsa stop` send to a background broker. They reach the
-// broker only through its control socket and never signal a process ID, which could be stale. A
-// newer Samsa may talk to an older broker, so fields may be added but not changed.
+// broker only through its control socket and never signal a process ID, which could be stale. After
+// an upgrade, the new `samsa stop` may have to stop a broker of the previous release.
 import { CONTROL_SOCKET } from '../../../storage/directory/background-files.ts'
 import type { BrokerDetails } from './context.ts'
 import { localSocket } from '../../platform/local-socket.ts'

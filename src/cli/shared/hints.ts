@@ -1,6 +1,7 @@
 // Helpers for printing commands that users can copy. They use the name under which the program was
 // started, and an address that works from this machine.
-import { type FailureKind, kindOf } from '../../../base/failure-kind.ts'
+import { kindOf } from '../../../base/failure-kind.ts'
+import type { FailureKind } from '../../../base/start-failure.ts'
 import { quoteForShell } from '../../../base/shell-words.ts'
 import {
   type CommandTarget,

@@ -82,6 +82,6 @@ async function send(client: Client, about: string, password?: string): Promise<R
   }
   throw new StartFailure(
     "This broker does not report on its clients. Only a broker of 'samsa start' does, not " +
-      'Apache Kafka, a test broker or an earlier release of Samsa.',
+      'Apache Kafka or a test broker.',
   )
 }

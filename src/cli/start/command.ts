@@ -455,7 +455,7 @@ function announce(
     log.info(`[BrokerLifecycleManager id=${nodeId}] Transitioning from RECOVERY to RUNNING`)
     log.info(`[KafkaRaftServer nodeId=${nodeId}] Kafka Server started`)
   }
-  // Existing scripts wait for this line.
+  // Scripts that were written for Apache Kafka wait for this line.
   log.info(`[KafkaServer id=${nodeId}] started`)
   if (config.get('samsa.log.format') === 'json') {
     const listeners = addresses.join(', ')

@@ -172,10 +172,5 @@ function stoppedNodesOf(
 }
 
 export async function statusOf({ send }: Pick<HandOverContext, 'send'>): Promise<LauncherStatus> {
-  const status = (await send({ name: 'status' })) as LauncherStatus
-  if (status.nodes.every(({ program }) => program !== undefined)) return status
-  throw new StartFailure(
-    'The cluster was started with an earlier version of Samsa that does not support this ' +
-      'command. Stop the cluster and start it again with this version.',
-  )
+  return (await send({ name: 'status' })) as LauncherStatus
 }
