@@ -216,6 +216,7 @@ export interface BatchFault {
     | 'INVALID_RECORD'
     | 'MESSAGE_TOO_LARGE'
     | 'UNSUPPORTED_COMPRESSION_TYPE'
+    | 'UNKNOWN_SERVER_ERROR'
   readonly reason: string
 }
 

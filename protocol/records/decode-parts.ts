@@ -3,7 +3,6 @@
 // memory.
 import { type BatchFault, BatchView, checkBatch, nextBatch } from './batch.ts'
 import type { Codecs } from './compression/codecs.ts'
-import { codecFault } from './compression/decoding.ts'
 import { type DecodedRecord, decodeRecord, smallRecordBytes } from './decode.ts'
 import { RecordCursor } from './record.ts'
 import { streamRecords } from './record-stream.ts'
@@ -99,10 +98,7 @@ function* readLarge(
     if (step.done === true) {
       const { value: fault } = step
       if (fault !== undefined)
-        return {
-          error: codecFault(fault),
-          reason: 'The records of the batch cannot be decompressed.',
-        }
+        return { error: fault, reason: 'The records of the batch cannot be decompressed.' }
       if (cursor.fault !== undefined) return { error: 'INVALID_RECORD', reason: cursor.fault }
       yield { records: cursorOver(Buffer.concat(chunks), count), batch, hasMore: false }
       return undefined

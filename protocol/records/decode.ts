@@ -8,7 +8,7 @@ import {
   addSequence,
   checkBatch,
 } from './batch.ts'
-import { Codecs } from './compression/codecs.ts'
+import type { Codecs } from './compression/codecs.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
 
 export interface RecordHeader {
@@ -45,14 +45,7 @@ export function recordBytes(
 ): RecordBytes {
   const compressed = batch.buffer.subarray(batch.start + RECORD_BATCH_OVERHEAD, batch.end)
   const bytes = codecs.decompress(batch.codec, compressed, maxBytes, maxBlocks)
-  if (typeof bytes !== 'string') return bytes
-  return Codecs.lackedMemory(codecs) ? NO_MEMORY : { error: bytes, reason: CODEC_REASONS[bytes] }
-}
-
-/** Unlike the other faults, this one can disappear on the next attempt. */
-export const NO_MEMORY: BatchFault = {
-  error: 'MESSAGE_TOO_LARGE',
-  reason: 'There is not enough memory to decompress the batch.',
+  return typeof bytes === 'string' ? { error: bytes, reason: CODEC_REASONS[bytes] } : bytes
 }
 
 /**
@@ -68,7 +61,7 @@ export function smallRecordBytes(
   if (maxBytes <= budget) return recordBytes(batch, codecs, maxBytes)
   const bytes = recordBytes(batch, codecs, budget, MAX_SMALL_BLOCKS)
   const isTooLarge = !ArrayBuffer.isView(bytes) && bytes.error === 'MESSAGE_TOO_LARGE'
-  return isTooLarge && bytes !== NO_MEMORY ? undefined : bytes
+  return isTooLarge ? undefined : bytes
 }
 
 const GZIP = 1
@@ -82,6 +75,7 @@ const CODEC_REASONS = {
   MESSAGE_TOO_LARGE: 'The record batch exceeds the size limit after decompression.',
   CORRUPT_MESSAGE: 'The compressed records of the batch are corrupt.',
   UNSUPPORTED_COMPRESSION_TYPE: 'The batch uses an unknown compression type.',
+  UNKNOWN_SERVER_ERROR: 'There is not enough memory to decompress the batch.',
 } as const
 
 /**

@@ -3,7 +3,7 @@
 // only if the caller needs values.
 import { type BatchView, RECORD_BATCH_OVERHEAD } from './batch.ts'
 import { StreamingDecoder } from './compression/codecs.ts'
-import type { DecoderFault } from './compression/decoding.ts'
+import type { CodecFault } from './compression/decoding.ts'
 import { LongRecord } from './long-record.ts'
 import type { RecordCursor } from './record.ts'
 
@@ -28,7 +28,7 @@ export function* streamRecords(
   cursor: RecordCursor,
   { maxBytes, hasValues = false }: StreamOptions,
   onRecords: (decoder: StreamingDecoder) => boolean,
-): Generator<void, DecoderFault | undefined> {
+): Generator<void, CodecFault | undefined> {
   const maxBuffered = hasValues ? Infinity : MAX_BUFFERED_RECORD_BYTES
   const compressed = batch.buffer.subarray(batch.start + RECORD_BATCH_OVERHEAD, batch.end)
   const decoder = new StreamingDecoder(batch.codec, compressed, maxBytes)

@@ -15,7 +15,7 @@ import {
 } from './batch.ts'
 import { CHUNK_BYTES, type ChunkEncoder, createChunkEncoder } from './compression/chunk-encoder.ts'
 import type { Codecs } from './compression/codecs.ts'
-import type { DecoderFault } from './compression/decoding.ts'
+import type { CodecFault } from './compression/decoding.ts'
 import { putInt16, putInt32, putInt64 } from './int.ts'
 import { RecordCursor, addTimestamp } from './record.ts'
 import { streamRecords } from './record-stream.ts'
@@ -69,7 +69,7 @@ export function* rewriteRecords(
       return true
     },
   )
-  let fault: DecoderFault | undefined
+  let fault: CodecFault | undefined
   try {
     for (;;) {
       const step = steps.next()

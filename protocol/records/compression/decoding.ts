@@ -1,20 +1,20 @@
 // The types and limits that the decoders of all codecs share.
 
-/** Why bytes could not be decompressed, as the name of a Kafka error. */
-export type CodecFault = 'MESSAGE_TOO_LARGE' | 'CORRUPT_MESSAGE' | 'UNSUPPORTED_COMPRESSION_TYPE'
-/** 'UNKNOWN_SERVER_ERROR' means that a decoder could not get memory. The bytes may be valid. */
-export type DecoderFault = CodecFault | 'UNKNOWN_SERVER_ERROR'
-
-/** The public API reports output that does not fit in memory as too large. */
-export function codecFault(fault: DecoderFault): CodecFault {
-  return fault === 'UNKNOWN_SERVER_ERROR' ? 'MESSAGE_TOO_LARGE' : fault
-}
+/**
+ * Why bytes could not be decompressed, as the name of a Kafka error. 'UNKNOWN_SERVER_ERROR' means
+ * that the decoder could not get memory, and says nothing about the bytes.
+ */
+export type CodecFault =
+  | 'MESSAGE_TOO_LARGE'
+  | 'CORRUPT_MESSAGE'
+  | 'UNSUPPORTED_COMPRESSION_TYPE'
+  | 'UNKNOWN_SERVER_ERROR'
 
 /**
  * A running decoder. Each step does a bounded amount of work and yields the next chunk of output,
  * which may be empty and is valid only until the next step. It returns a fault, if any.
  */
-export type Decoding = Generator<Uint8Array, DecoderFault | undefined, void>
+export type Decoding = Generator<Uint8Array, CodecFault | undefined, void>
 
 export const NO_BYTES: Uint8Array = Buffer.alloc(0)
 /** The amount of output after which a decoder pauses, if its format allows that. */

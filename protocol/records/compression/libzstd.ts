@@ -1,5 +1,5 @@
 // Calls the reference zstd decoder, which the zstddec package has compiled to WebAssembly.
-import { type DecoderFault, MAX_IDLE } from './decoding.ts'
+import { type CodecFault, MAX_IDLE } from './decoding.ts'
 import { type Functions, instantiate, type Memory } from './wasm.ts'
 
 /** The maximum size of a block, before and after decompression. */
@@ -34,7 +34,7 @@ export class Libzstd {
   }
 
   /** Decodes a frame header or one block. The output is valid until the next call. */
-  decode(bytes: Uint8Array): Uint8Array | DecoderFault {
+  decode(bytes: Uint8Array): Uint8Array | CodecFault {
     const input = this.#address + 4 * FIELDS
     const output = input + ROOM_BYTES
     this.#heap.set(bytes, input)

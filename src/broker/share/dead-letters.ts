@@ -3,7 +3,7 @@
 // key and value are copied if the group's configuration asks for that.
 import { buildBatch, type NewRecord } from '../../../protocol/records/builder.ts'
 import { BatchView, nextBatch, RECORD_BATCH_OVERHEAD } from '../../../protocol/records/batch.ts'
-import { decodeRecords, NO_MEMORY } from '../../../protocol/records/decode.ts'
+import { decodeRecords } from '../../../protocol/records/decode.ts'
 import type { Partition } from '../partition/partition.ts'
 import { copyRead } from '../partition/shard-log.ts'
 import type { DeadLetters, DeadLetterCause } from './share-partition.ts'
@@ -140,7 +140,7 @@ export function readOriginals(partition: Partition, offset: number): OriginalBat
   const records = decodeRecords(bytes.subarray(0, size), codecs, settings.decompressedMaxBytes)
   if (isControl) return { originals, lastOffset }
   if (!Array.isArray(records)) {
-    return { originals, lastOffset, isOutOfMemory: records === NO_MEMORY }
+    return { originals, lastOffset, isOutOfMemory: records.error === 'UNKNOWN_SERVER_ERROR' }
   }
   for (const { offset: at, key, value } of records) originals.set(at, { key, value })
   return { originals, lastOffset }

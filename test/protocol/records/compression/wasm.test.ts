@@ -74,14 +74,3 @@ fullTest.each([true, false])('a broker warns once if it uses the polyfill (%s)',
   }
   expect(harness.lines.filter((line) => line.includes('ulimit -v'))).toHaveLength(isUsed ? 1 : 0)
 })
-
-test('Codecs returns only its released error names if there is no memory', async () => {
-  const { Codecs } = await import('../../../../protocol/records/compression/codecs.ts')
-  const codecs = new Codecs()
-  const frame = codecs.compress(3, Buffer.from('some text'))
-  vi.spyOn(Buffer, 'allocUnsafeSlow').mockImplementation(outOfMemory)
-  expect(codecs.decompress(3, frame, 1000)).toBe('MESSAGE_TOO_LARGE')
-  expect(Codecs.lackedMemory(codecs)).toBe(true)
-  expect(codecs.decompress(3, frame, 1)).toBe('MESSAGE_TOO_LARGE')
-  expect(Codecs.lackedMemory(codecs)).toBe(false)
-})
