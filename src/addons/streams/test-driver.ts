@@ -1,13 +1,13 @@
 // TopologyTestDriver runs a topology in memory, one record at a time, without a broker. Records
 // that the topology writes to its own input topics are fed back in, as they would be by a broker.
 //
-// The driver warns only about unreadable global rows, and about names, headers and timestamps that
-// would stop an application.
+// The driver warns only about unreadable global rows. Names, headers and timestamps that would stop
+// an application fail here too.
 import { Warnings } from '../../../base/warnings.ts'
 import { binaryString, bytesOf } from '../../../protocol/records/binary.ts'
 import { invalidTopicName } from '../../broker/controller/topic-name.ts'
+import { invalid } from './arguments.ts'
 import { isMissing, pairOf, wrongType } from './callback-results.ts'
-import { messageOf } from './errors.ts'
 import { type ErrorPolicy, requirePolicies } from './failure-policy.ts'
 import { globalRowFilter } from './global-rows.ts'
 import type { ReadOnlyKeyValueStore } from './state/key-value-store.ts'
@@ -133,9 +133,9 @@ export class TopologyTestDriver {
     this.#globalTables = topology.globalTables.map((table) => {
       return { ...table, accepts: globalRowFilter(table.source, rows) }
     })
-    for (const { name } of topology.stores()) this.#checkName('changelog', `${name}-changelog`)
+    for (const { name } of topology.stores()) checkName('changelog', `${name}-changelog`)
     for (const { topics } of [topology.whole(), ...topology.globalTables.map((one) => one.source)])
-      for (const topic of topics) this.#checkName('input', topic)
+      for (const topic of topics) checkName('input', topic)
     this.#task.start()
     this.#processUntilIdle()
   }
@@ -286,24 +286,15 @@ export class TopologyTestDriver {
   }
 
   #send({ topic, key, value, timestamp, headers }: OutgoingRecord): void {
-    this.#checkName('output', topic)
-    try {
-      checkedTimestamp(topic, timestamp)
-      checkHeaders(topic, headers)
-    } catch (error) {
-      this.#warnOfFailure(`record ${topic}`, messageOf(error))
-    }
+    checkName('output', topic)
+    checkedTimestamp(topic, timestamp)
+    checkHeaders(topic, headers)
     const bytes = (one: typeof key) => (one === null ? null : bytesOf(one))
     this.#sent.push({ topic, key: bytes(key), value: bytes(value), timestamp, headers })
   }
+}
 
-  #checkName(kind: string, topic: string): void {
-    const problem = invalidTopicName(topic)
-    if (problem !== undefined) this.#warnOfFailure(kind, `Invalid ${kind} topic: ${problem}`)
-  }
-
-  /** Does not throw, because earlier releases of the driver accepted such topologies. */
-  #warnOfFailure(cause: string, problem: string): void {
-    this.#warnings.raise(cause, `This topology would fail on a broker. ${problem}`)
-  }
+function checkName(kind: string, topic: string): void {
+  const problem = invalidTopicName(topic)
+  if (problem !== undefined) throw invalid(`Invalid ${kind} topic: ${problem}`)
 }
