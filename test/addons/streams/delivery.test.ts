@@ -171,7 +171,7 @@ test.each(SAMPLED_GUARANTEES)(
     const out = { config: { 'max.message.bytes': '100' } }
     const kafka = await cluster({ topics: { in: 1, out } })
     const { stopped } = await run(kafka, punctuating('x'.repeat(200)), { processingGuarantee })
-    expect(await stopped).toMatchObject({ type: 'MESSAGE_TOO_LARGE' })
+    expect(await stopped).toMatchObject({ code: 'MESSAGE_TOO_LARGE' })
   },
 )
 

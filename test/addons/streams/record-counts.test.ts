@@ -1,5 +1,5 @@
 // Tests the record counts of steps, and that the test driver agrees with an application.
-import { expect, test, vi } from 'vitest'
+import { expect, test } from 'vitest'
 import {
   JoinWindows,
   Serdes,
@@ -97,9 +97,7 @@ test.each([
   ['timestamp', changing({ timestamp: 1e18 })],
   ['changelog topic', (stream) => stream.groupByKey().count({ as: 'per car' })],
   ['output topic', (stream) => stream.to((key) => `cars/${key}`)],
-])('the driver warns once of an invalid %s', (what, define) => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => undefined)
-  const { pipe } = drive((builder) => define(builder.stream('in', text)))
-  for (const key of 'ab') pipe('in', key, '1')
-  expect(warn.mock.calls).toEqual([[expect.stringContaining(`Invalid ${what}`), 'SamsaWarning']])
+])('the driver fails on an invalid %s', (what, define) => {
+  const run = () => drive((builder) => define(builder.stream('in', text))).pipe('in', 'a', '1')
+  expect(run).toThrow(`Invalid ${what}`)
 })

@@ -55,9 +55,7 @@ describe.each(SAMPLED_GUARANTEES)('%s', (processingGuarantee) => {
     await send('in', [now(), now() + 2 * HOUR_MS, now()], { partition: 1 })
     await run(copyTimed, { processingGuarantee })
     const message = expect.stringMatching(/offset 1 of in-1.* out-0.*failedRecords/)
-    expect(failures).toMatchObject([
-      { code: 'INVALID_TIMESTAMP', type: 'INVALID_TIMESTAMP', message },
-    ])
+    expect(failures).toMatchObject([{ code: 'INVALID_TIMESTAMP', message }])
   })
 
   test.each([true, false])(

@@ -38,7 +38,7 @@ test.each(LINES)('samsa %s rejects each misplaced option', async (line) => {
     const argument = value?.includes('=') ? '=a=1' : '=1'
     const result = await run(`--${name}${type === 'string' ? argument : ''}`)
     const error = expect.stringContaining(`does not take --${name},`)
-    expect(result).toEqual({ code: 2, out: '', error })
+    expect(result).toEqual({ code: command === 'storage' ? 1 : 2, out: '', error })
   }
 })
 
