@@ -1,11 +1,10 @@
 // Extracts and runs the JavaScript examples in the documentation.
-import { readFileSync } from 'node:fs'
-import path from 'node:path'
 import { compileFunction } from 'node:vm'
+import { readManual } from './manual.ts'
 
 /** Returns the code of each `js` block of a page in docs/. */
 export function docExamples(page: string): string[] {
-  const text = readFileSync(path.resolve(import.meta.dirname, '../../docs', page), 'utf8')
+  const text = readManual(`docs/${page}`)
   return [...text.matchAll(/```js\n(.*?)```/gs)].map((match) => match[1]!)
 }
 

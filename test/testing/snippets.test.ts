@@ -1,6 +1,5 @@
 // Runs every snippet of the fixture's pages, and the README's fixture example, exactly as printed.
 import { deepEqual } from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import * as kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runCommand } from '../../src/cli/commands.ts'
@@ -10,6 +9,7 @@ import { openControlPort } from '../../src/testing/control-port/control-port.ts'
 import * as testing from '../../src/testing/index.ts'
 import { remoteKafka } from '../../src/testing/remote.ts'
 import { fakeContext } from '../cli/fake-context.ts'
+import { readManual } from '../support/manual.ts'
 
 type Run = () => unknown
 
@@ -79,7 +79,7 @@ const AsyncFunction = (async () => undefined).constructor as new (
 ) => (...given: unknown[]) => Promise<void>
 
 function snippets(file: string, language: string): string[] {
-  const text = readFileSync(file, 'utf8')
+  const text = readManual(file)
   return [...text.matchAll(new RegExp(`^\`\`\`${language}\\n(.*?)^\`\`\``, 'gms'))].map(
     ([, code]) => code!,
   )
@@ -100,10 +100,12 @@ const PAGES = [
 ]
 
 const all = [
-  ...PAGES.flatMap((file) => snippets(file, 'js').map((code) => ({ code, file }))),
+  ...PAGES.flatMap((file) =>
+    snippets(file, 'js').map((code, i) => ({ code, file, number: i + 1 })),
+  ),
   ...snippets('README.md', 'js')
     .filter((code) => code.includes('samsa/testing'))
-    .map((code) => ({ code, file: 'README.md' })),
+    .map((code, i) => ({ code, file: 'README.md', number: i + 1 })),
 ]
 
 test('finds snippets in all four files', () => {
@@ -111,7 +113,7 @@ test('finds snippets in all four files', () => {
   expect(all.length).toBeGreaterThan(6)
 })
 
-test.each(all)('$file: $code', async ({ code }) => {
+test.each(all)('example $number of $file', async ({ code }) => {
   const { modules, runAll } = runner()
   if (code.includes('require(')) {
     // Jest provides `test` and `expect` as globals.

@@ -1,10 +1,14 @@
 """Runs the snippets of docs/reference/python.md, and the example project."""
 
+import os
 import re
+from pathlib import Path
 
 from support import CHECKOUT, PYTEST, Project
 
-PAGE = (CHECKOUT / "docs" / "reference" / "python.md").read_text()
+# The stage released-manual sets this to a folder with the pages of a release.
+MANUAL = Path(os.environ.get("TEST_MANUAL", CHECKOUT))
+PAGE = (MANUAL / "docs" / "reference" / "python.md").read_text()
 EXAMPLE = CHECKOUT / "examples" / "testing" / "pytest"
 
 

@@ -47,7 +47,7 @@ const COMMON: ToolDeclaration['options'] = {
  */
 const COMMAND_CONFIG = 'command-config'
 
-function kindOf(tool: ToolDeclaration, typed: string): OptionKind | undefined {
+export function kindOf(tool: ToolDeclaration, typed: string): OptionKind | undefined {
   const name = ownValue(tool.aliases ?? {}, typed) ?? typed
   const kind = (tool.options[name] ?? COMMON[name])?.[0] ?? ownValue(tool.withoutEffect ?? {}, name)
   return kind ?? (name === COMMAND_CONFIG ? 'value' : undefined)

@@ -1,5 +1,4 @@
 // Tests the text formats of lessons and of shared-run URLs.
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { readAction } from '../../../src/addons/lab/acts.ts'
 import { decodeSharedRun, encodeSharedRun } from '../../../src/addons/lab/address.ts'
@@ -9,6 +8,7 @@ import { readLesson, firstStepShowing } from '../../../src/addons/lab/lesson.ts'
 import { indexOfLesson, readLibrary } from '../../../src/addons/lab/library.ts'
 import { emptyView } from '../../../src/addons/lab/tables.ts'
 import { HEADINGS, TERMS } from '../../../src/addons/ui/terms.ts'
+import { readManual } from '../../support/manual.ts'
 import { lessonFiles } from './lesson-files.ts'
 
 const OWN = lessonFiles()
@@ -87,7 +87,7 @@ describe('lessons', () => {
 })
 
 test('the actions and checks that the manual lists can be parsed', () => {
-  const manual = readFileSync('docs/reference/lesson-files.md', 'utf8')
+  const manual = readManual('docs/reference/lesson-files.md')
   const [acts, checks] = ['## Actions', '## Checks'].map((head) => {
     const block = manual.slice(manual.indexOf(head)).split('```')[1]!
     const cells = block.trim().split(/\n+| {2,}/)

@@ -1,5 +1,4 @@
 // Tests the comparison at startup in the cases that random/changed-job.test.ts does not generate.
-import { readFileSync } from 'node:fs'
 import path from 'node:path'
 import { startBroker } from 'samsa'
 import * as streams from 'samsa/streams'
@@ -23,6 +22,7 @@ import { partitionOfKey } from '../../../src/client/partitioner.ts'
 import { AT_STAGE, samsa } from './printed-command.ts'
 import { topologyOf } from '../../release/shop-application.ts'
 import { copyDirectory } from '../../support/copy-directory.ts'
+import { readManual } from '../../support/manual.ts'
 import { scratchDirectory } from '../../support/samsa-process.ts'
 import { GUARANTEES, text } from './stage.ts'
 import { DAY_MS, HOUR_MS, timed, virtualStage } from './virtual-stage.ts'
@@ -466,8 +466,8 @@ test.each(['classic', 'streams'] as const)(
     const stage = await virtualStage({ in: 1, out: 1 }, [
       'group.streams.initial.rebalance.delay.ms=0',
     ])
-    const guide = new URL('../../../docs/add-ons/streams-running.md', import.meta.url)
-    const [, commands] = /### Start again.*?```sh\n(.*?)\n```/s.exec(readFileSync(guide, 'utf8'))!
+    const guide = readManual('docs/add-ons/streams-running.md')
+    const [, commands] = /### Start again.*?```sh\n(.*?)\n```/s.exec(guide)!
     const totals = (builder) =>
       write(
         input(builder)

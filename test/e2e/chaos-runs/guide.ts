@@ -5,6 +5,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { readManual } from '../../support/manual.ts'
 import { type Check, reportedRun, samsa } from './samsa-run.ts'
 
 /** The results of a run in which one test changed. The page shows only the explanation. */
@@ -33,7 +34,7 @@ export function guideChecks(): Check[] {
 }
 
 function checksOf(page: string): Check[] {
-  const text = readFileSync(page, 'utf8')
+  const text = readManual(page)
   const blocks = [...text.matchAll(/^```js\n(\/\/ (.+)\n[^]*?)^```/gm)]
   assert.equal(blocks.length, text.match(/^```js$/gm)!.length, 'each snippet names its file')
   const files = new Map(blocks.map(([, code, name]) => [name!, code!]))

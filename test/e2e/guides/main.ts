@@ -7,6 +7,7 @@ import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync }
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parseArgs, stripVTControlCharacters } from 'node:util'
+import { readManual } from '../../support/manual.ts'
 import { runProgram } from '../../support/program.ts'
 import { Subprocess } from '../../support/subprocess.ts'
 import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
@@ -53,19 +54,24 @@ if (names.includes('python')) runProgram(process.execPath, ['scripts/stage-runti
 
 for (const name of names) {
   try {
-    await follow(name)
-    console.log(`ok      ${[name, ...toolVersions(name)].join(', ')}`)
+    if (await follow(name)) console.log(`ok      ${[name, ...toolVersions(name)].join(', ')}`)
   } catch (error) {
-    console.log(`FAILED  ${name}: ${String(error)}`)
-    process.exitCode = 1
+    fail(name, String(error))
   }
 }
 
-async function follow(name: string): Promise<void> {
+function fail(title: string, details: string): void {
+  console.log(`FAILED  ${title}\n${details.replaceAll(/^/gm, '    ')}`)
+  process.exitCode = 1
+}
+
+/** Returns whether all output was as printed. Throws if a command has the wrong exit code. */
+async function follow(name: string): Promise<boolean> {
   const project = path.join(scratch, name)
   mkdirSync(project)
   const exitCodes: (number | null)[] = []
-  const page = readFileSync(PAGES[name], 'utf8')
+  let isAsPrinted = true
+  const page = readManual(PAGES[name])
   const linked = page.includes('#add-samsa-to-a-project') ? ADD_SAMSA : ''
   for (const step of stepsOf(page)) {
     if (step.kind === 'install') {
@@ -80,11 +86,15 @@ async function follow(name: string): Promise<void> {
       const wrapper = name === 'testcontainers' ? ISOLATED : []
       const { exitCode, output } = await shell(project, step.command, wrapper)
       const missing = missingLine(step.output, output)
-      assert.ok(missing === undefined, `${output}\nThe output above lacks this line:\n${missing}`)
+      if (missing !== undefined) {
+        fail(`${name} does not print: ${missing.trim()}`, output)
+        isAsPrinted = false
+      }
       exitCodes.push(exitCode)
     }
   }
   assert.deepEqual(exitCodes, [0, 1], 'the test must pass, and then fail with the bug')
+  return isAsPrinted
 }
 
 function toolVersions(name: string): string[] {

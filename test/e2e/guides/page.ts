@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import path from 'node:path'
+import { readManual } from '../../support/manual.ts'
 
 export type Step =
   | { readonly kind: 'install'; readonly script: string }
@@ -32,7 +33,7 @@ export function stepsOf(page: string): Step[] {
 
 /** Returns the text below a heading of a page, up to the next heading. */
 export function section(page: string, heading: string): string {
-  const sections = readFileSync(page, 'utf8').split(/^##+ /m)
+  const sections = readManual(page).split(/^##+ /m)
   return sections.find((one) => one.startsWith(`${heading}\n`))!
 }
 

@@ -3,10 +3,11 @@
 // Usage: npx tsx test/e2e/guides/recipes.ts [RECIPE...], with the names in RECIPES
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { parse } from 'yaml'
+import { readManual } from '../../support/manual.ts'
 import { runProgram } from '../../support/program.ts'
 import { downloadNode, NEWEST_MAJOR } from '../node-versions/download.ts'
 import { packSamsa } from '../package/pack.ts'
@@ -14,7 +15,7 @@ import { ISOLATE, requireIsolation } from '../testcontainers/suites.ts'
 import { applyToFiles, firstBlock, section, stepsOf } from './page.ts'
 
 const RECIPES = { dev, playwright, ci, breakpoint }
-const GUIDE = stepsOf(readFileSync('docs/guides/nodejs.md', 'utf8'))
+const GUIDE = stepsOf(readManual('docs/guides/nodejs.md'))
 const PRODUCER = `import { Kafka } from 'kafkajs'
   const brokers = [process.env.KAFKA_BOOTSTRAP_SERVERS ?? 'localhost:9092']
   const producer = new Kafka({ brokers }).producer()
@@ -40,7 +41,7 @@ for (const name of names) {
     RECIPES[name]()
     console.log(`ok      ${name}`)
   } catch (error) {
-    console.log(`FAILED  ${name}: ${String(error)}`)
+    console.log(`FAILED  ${name}\n${String(error)}`)
     process.exitCode = 1
   }
 }

@@ -16,6 +16,7 @@ import {
 } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
+import { readManual } from '../../support/manual.ts'
 import { programOutput } from '../../support/program.ts'
 import { checkHookOrders } from './hook-order.ts'
 import { checkResets } from './resets.ts'
@@ -81,7 +82,7 @@ async function installed(home: string, packages: readonly string[]): Promise<voi
 
 /** Returns the first JavaScript snippet of a page that contains `text`. */
 function snippetWith(page: string, text: string): string {
-  const snippets = [...readFileSync(page, 'utf8').matchAll(/^```js\n(.*?)^```/gms)]
+  const snippets = [...readManual(page).matchAll(/^```js\n(.*?)^```/gms)]
   return snippets.find(([, code]) => code!.includes(text))![1]!
 }
 

@@ -2,15 +2,16 @@
 // docs/reference/nodejs-clients.md. Usage: npx tsx test/e2e/guides/node-clients/main.ts
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { applyToFiles, type Step, stepsOf } from '../page.ts'
+import { readManual } from '../../../support/manual.ts'
 import { installClients } from './install.ts'
 
 const { modules, env } = installClients()
-const guide = stepsOf(readFileSync('docs/guides/nodejs.md', 'utf8'))
-const sections = readFileSync('docs/reference/nodejs-clients.md', 'utf8').split(/^#+ /m)
+const guide = stepsOf(readManual('docs/guides/nodejs.md'))
+const sections = readManual('docs/reference/nodejs-clients.md').split(/^#+ /m)
 const under = (heading) => stepsOf(sections.find((one) => one.startsWith(`${heading}\n`))!)
 const edit = (name, from, to): Step => ({ kind: 'edit', name, from, to })
 
@@ -55,7 +56,7 @@ function check(title: string, steps: readonly Step[], expected: RegExp): void {
     assert.ok(expected.test(output) && status === (expected === PASSED ? 0 : 1), output)
     console.log(`ok      ${title}`)
   } catch (error) {
-    console.log(`FAILED  ${title}: ${String(error)}`)
+    console.log(`FAILED  ${title}\n${String(error)}`)
     process.exitCode = 1
   } finally {
     rmSync(project, { recursive: true, force: true })
