@@ -2,7 +2,7 @@
 //
 // A marker is the metadata of an offset that a reserved group commits for partition 0. The broker
 // therefore replicates it, and removes it with the topic. The group exists only until all
-// topics are complete. This is a stored format: see docs/reference/stored-formats.md.
+// topics are complete. This is a stored format: see test/release/README.md.
 import { errors } from '../../../protocol/errors.ts'
 import { Coordinator, deleteGroup } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
