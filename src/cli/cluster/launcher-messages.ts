@@ -16,7 +16,7 @@ export function readyText(
   const [first] = nodes
   const rows = nodes
     .map(
-      ({ id, address, program = SAMSA }) =>
+      ({ id, address, program }) =>
         `  node ${id}     ${address}${program === SAMSA ? '' : `  ${program}`}\n`,
     )
     .join('')

@@ -39,7 +39,6 @@ import {
   type PlanOptions,
   programName,
   readPlan,
-  SAMSA,
   isVotingNode,
   writePlan,
 } from './plan.ts'
@@ -606,7 +605,7 @@ export class Launcher {
       queryNodes: (query) => {
         if (query.about !== 'programs') return this.#nodes.query(query)
         for (const id of nodeIds(this.#plan)) this.#nodes.adopt(id)
-        const nodes = this.#status().nodes.map(({ id, program = SAMSA }) => ({ id, program }))
+        const nodes = this.#status().nodes.map(({ id, program }) => ({ id, program }))
         return Promise.resolve([{ nodes }])
       },
       host: '127.0.0.1',

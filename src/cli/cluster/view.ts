@@ -271,10 +271,10 @@ export function renderView(
   if (view.controller !== null && (lack !== undefined || view.controller.id < 0))
     head.push('Leaders and in-sync replicas show the last known state, which may be outdated')
   const isKnown = view.controller !== null || partitions.length > 0
-  const isMixed = status.nodes.some(({ program = SAMSA }) => program !== SAMSA)
+  const isMixed = status.nodes.some(({ program }) => program !== SAMSA)
   const nodes = table([
     ['node', 'address', 'state', 'pid', 'leads', 'in sync', isMixed ? 'program' : ''],
-    ...status.nodes.map(({ id, address, state, pid, votes, program = SAMSA }) => {
+    ...status.nodes.map(({ id, address, state, pid, votes, program }) => {
       const own = partitions.filter(({ replicas }) => replicas.includes(id))
       const leads = own.filter((partition) => partition.leader === id).length
       const inSync = own.filter((partition) => partition.inSync.includes(id)).length

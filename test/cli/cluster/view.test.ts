@@ -18,6 +18,7 @@ function view(change: {
     state,
     pid: state === 'killed' ? null : 100 + i,
     votes: true,
+    program: 'Samsa',
   }))
   return {
     status: { clusterId: 'c', directory: './samsa-cluster', nodes },
