@@ -197,7 +197,7 @@ export async function describeForReset<Group extends string | { state: string } 
   return describe()
 }
 
-/** Returns undefined if the broker lacks this query, as Apache Kafka and Samsa 0.5.0 do. */
+/** Returns undefined if the broker lacks this query, as Apache Kafka does. */
 async function wouldEvictAll(client: Client, groupId: string): Promise<boolean | undefined> {
   const resource = { resourceType: RESOURCE_BROKER, resourceName: EVICTION_PREVIEW + groupId }
   const draft = { resources: [{ ...resource, configurationKeys: null }] }

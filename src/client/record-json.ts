@@ -1,6 +1,6 @@
 // The JSON form of a record, which `samsa consume --json` prints and `samsa produce --json` reads.
 // Text is a JSON string, other bytes are { "base64": "..." }, and headers are [name, value] pairs,
-// so that a record keeps every byte. Fields may be added to this format, but never changed.
+// so that a record keeps every byte. Users keep dumps in this format.
 import { memberText } from '../../base/exact-json.ts'
 import {
   isTooDeep,

@@ -73,7 +73,7 @@ export const runDeclaration = {
       type: 'boolean',
       doc:
         'Exit with code 1 after a warning: the command used no broker, its commits look wrong, ' +
-        'no hazard fired, or a hazard changed what it wrote (default: only print the warning)',
+        'or a hazard changed what it wrote (default: only print the warning)',
     },
     report: {
       type: 'string',

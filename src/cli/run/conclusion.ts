@@ -25,6 +25,7 @@ export function conclude(context: CommandContext, request: Run, progress: Progre
   if (exitCode !== 0) return { outcome: 'failed', exitCode }
   if (rounds.some(({ outcome }) => outcome === 'failed' || outcome === 'inconclusive'))
     return FAILED
+  if (progress.chaos !== undefined && !hasTried(rounds)) return FAILED
   if (request.isStrict && hasStrictWarning(progress)) {
     context.error(notice('Exiting with code 1 because of --strict.'))
     return FAILED
@@ -36,11 +37,10 @@ export function conclude(context: CommandContext, request: Run, progress: Progre
   return PASSED
 }
 
-function hasStrictWarning({ calm, chaos, rounds }: Progress): boolean {
+function hasStrictWarning({ calm, chaos }: Progress): boolean {
   const { isUnused, warnings = [] } = calm!
   if (isUnused || warnings.some(failsStrictRun)) return true
-  if (chaos === undefined) return false
-  return chaos.outputWarnings.length > 0 || !hasTried(rounds)
+  return chaos !== undefined && chaos.outputWarnings.length > 0
 }
 
 function printResults(context: CommandContext, request: Run, progress: Progress): void {
@@ -77,7 +77,8 @@ function unusedText({ port = 0, tls }: { port?: number | undefined; tls?: unknow
   const secure = tls ? ' With --tls, clients must use TLS and trust the CA of this run.' : ''
   const fixed =
     port === 0
-      ? 'If your tests use a fixed address, add its port, as in --port 9092.'
+      ? 'If your tests use a fixed address, add its port, as in --port 9092, and for a schema ' +
+        'registry --schema-registry-port 8081.'
       : `Check that your tests connect to localhost:${port}.`
   return notice(
     `The command did not use Samsa's broker.${secure} ${fixed} If they read the address from ` +

@@ -69,6 +69,7 @@ export function mergeObservations(
     output: mergeOutput(all.flatMap(({ output = [] }) => output)),
     topicUses: mergeTopicUses(all.flatMap(({ topicUses = [] }) => topicUses)),
     sends: all.flatMap(({ sends = [] }) => sends),
+    received: all.reduce((sum, { received = 0 }) => sum + received, 0),
   }
 }
 

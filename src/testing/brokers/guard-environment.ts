@@ -31,7 +31,7 @@ export function guardEnvironment(started: StartedCluster, log: Logger, client: s
 
 /**
  * Chooses among the listeners of the `config` option. If none has passwords and one admits anybody,
- * the ports stay plaintext and anonymous, which released test suites rely on.
+ * the ports stay plaintext and anonymous, so that they admit the same clients.
  *
  * The first listener with PLAIN or SCRAM takes precedence, and the last resort is the first
  * listener. The ports cannot check OAUTHBEARER tokens, so they reject every client if the chosen

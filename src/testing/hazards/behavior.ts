@@ -131,6 +131,10 @@ export class HazardContext {
     return event
   }
 
+  addReceived(count: number): void {
+    this.#log.received += count
+  }
+
   /** Records a skip. Returns a function that takes it back. */
   skip(skip: HazardSkip): () => void {
     return this.#log.skip(skip)

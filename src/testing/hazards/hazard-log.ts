@@ -24,6 +24,8 @@ export function tookEffect({ kind, outcome, awaitsOriginal }: EventData): boolea
 export class HazardLog {
   readonly kind: HazardKind
   readonly options: HazardOptions
+  /** For 'redeliver': how many records the selected groups have received, without repetitions. */
+  received = 0
   #firedCount = 0
   /** Whether an event that is no longer listed took effect. */
   #hasDroppedEffect = false

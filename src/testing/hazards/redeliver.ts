@@ -22,6 +22,7 @@ import {
 import type { RecordPosition } from './hazard.ts'
 import type { PartitionRead } from './partition-read.ts'
 import type { PartitionWrite } from './partition-write.ts'
+import { ReceivedRecords } from './received-records.ts'
 import { RedeliveryOutcomes } from './redelivery-outcomes.ts'
 import { RedeliverySchedule } from './redelivery-schedule.ts'
 import {
@@ -64,6 +65,7 @@ export class Redeliver implements Behavior {
   #interruptedTrials: readonly Trial[] = []
   /** The groups whose trial was called off, each with the function that retracts its skip. */
   readonly #postponedGroups = new Map<string, () => void>()
+  readonly #received = new ReceivedRecords()
   readonly #triedClients = new Set<string>()
   #isOff = false
 
@@ -111,6 +113,7 @@ export class Redeliver implements Behavior {
   }
 
   served(read: PartitionRead): void {
+    this.#countReceived(read)
     for (const member of read.source.members) {
       const trial = this.#trials.get(member.group)
       if (trial === undefined || !this.#mayReadFor(member.group, read)) continue
@@ -138,6 +141,15 @@ export class Redeliver implements Behavior {
     else if (isJoin(arrived)) this.#onJoin(trial, arrived)
     else if (HEARTBEATS.has(api)) this.#onHeartbeat(trial, arrived)
     return undefined
+  }
+
+  #countReceived(read: PartitionRead): void {
+    const context = this.#context
+    if (read.isEmpty || !context.selectsClient(read) || !context.selectsTopic(read.topic)) return
+    for (const { group } of read.source.members) {
+      if (context.selectsGroup(group) && this.#mayReadFor(group, read))
+        context.addReceived(this.#received.add(group, read))
+    }
   }
 
   // Step 1: serve one record, and hold back the others.

@@ -67,6 +67,8 @@ export interface Observations {
   readonly output?: readonly TopicOutput[]
   readonly topicUses?: readonly TopicUse[]
   readonly sends?: readonly SendRecording[]
+  /** The number of records that the groups under 'redeliver' have received. */
+  readonly received?: number
 }
 
 export function standingHazardsOf(setup: RoundSetup, fs = nodeFileSystem()): StandingHazards {
@@ -94,6 +96,7 @@ export function observationsOf(
     output: hazards.output?.report() ?? [],
     topicUses: hazards.clients.uses,
     sends: hazards.sends?.recordings ?? [],
+    received: hazards.logs.reduce((sum, { received }) => sum + received, 0),
   }
 }
 

@@ -87,7 +87,11 @@ test('a hazard fails a wrong application, and the report says why', async () => 
 
 test('a spared client is not affected, and does not count as traffic', async () => {
   const alone = await samsaRun('--chaos --spare sh*', onFirstBroker)
-  expect(alone).toMatchObject({ exitCode: 0, runs: 1 })
+  expect(alone).toMatchObject({
+    exitCode: 1,
+    runs: 1,
+    error: expect.stringMatching('No hazard fired'),
+  })
   const withApplication = await samsaRun('--chaos --spare test-*', async (environment) => {
     const exitCode = await sendOnce(environment['KAFKA_BROKERS'], 'test-1')
     await sendOnce(environment['KAFKA_BROKERS'])
@@ -98,16 +102,43 @@ test('a spared client is not affected, and does not count as traffic', async () 
 })
 
 test('hazards and exemptions take topic patterns', async () => {
-  const exitCodeWith = async (flags: string) =>
-    (await samsaRun(`--chaos-only lost-ack ${flags}`, onFirstBroker)).exitCode
-  expect(await exitCodeWith('--chaos-topic ord*')).toBe(1)
-  expect(await exitCodeWith('--chaos-topic pay*')).toBe(0)
-  expect(await exitCodeWith('--spare-topic ord?rs')).toBe(0)
+  const resultsWith = async (flags: string) =>
+    (await samsaRun(`--chaos-only lost-ack ${flags}`, onFirstBroker)).error
+  expect(await resultsWith('--chaos-topic ord*')).toMatch(/lost-ack +FAILED/)
+  expect(await resultsWith('--chaos-topic pay*')).toMatch(/lost-ack +not tried/)
+  expect(await resultsWith('--spare-topic ord?rs')).toMatch(/lost-ack +not tried/)
 })
 
-test('--strict fails a run in which no hazard has fired', async () => {
-  const { exitCode, error } = await samsaRun('--chaos-only gaps --strict', onFirstBroker)
-  expect([exitCode, error]).toEqual([1, expect.stringMatching(/No hazard fired[^]*--strict/)])
+test('a run fails if no hazard has fired', async () => {
+  const { exitCode, error } = await samsaRun('--chaos-only gaps', onFirstBroker)
+  expect([exitCode, error]).toEqual([1, expect.stringMatching('No hazard fired')])
+})
+
+test('redeliver says which records arrived twice, and of how many', async () => {
+  const { exitCode, error } = await samsaRun('--chaos-only redeliver', async (environment) => {
+    const servers = environment['KAFKA_BROKERS']
+    for (let sent = 0; sent < 3; sent++) await sendOnce(servers)
+    const consumer = clientOf(servers).consumer({
+      groupId: 'g',
+      maxWaitTimeInMs: 50,
+      heartbeatInterval: 50,
+    })
+    await consumer.subscribe({ topic: 'orders', fromBeginning: true })
+    await new Promise<void>(
+      (resolve) =>
+        void consumer.run({
+          eachMessage: async ({ message }) => {
+            if (message.offset === '2') resolve()
+          },
+        }),
+    )
+    await consumer.disconnect()
+    return 0
+  })
+  expect([exitCode, error]).toEqual([
+    0,
+    expect.stringMatching('1 of 3 records arrived twice: orders-0@0'),
+  ])
 })
 
 test('a record that the application writes again gives a warning, even if it passes', async () => {
@@ -306,8 +337,8 @@ test('the commands in the chaos guides are valid', async () => {
   expect(commands.length).toBeGreaterThan(8)
   for (const command of commands) {
     const context = fakeContext({ run: async () => 0 })
-    // --strict fails a run in which no hazard fires.
-    const exitCode = command.includes('--strict') ? 1 : 0
+    // A chaos run in which no hazard fires fails, and an invalid command exits with code 2.
+    const exitCode = command.includes('--chaos') ? 1 : 0
     expect(await runCommand(context, command.split(' ')), context.printed.error).toBe(exitCode)
   }
 })

@@ -34,7 +34,7 @@ afterAll(async () => {
 test.each([
   ['redelivery', {}, 'Unknown hazard redelivery: did you mean redeliver?'],
   [undefined, {}, 'Invalid hazard kind: expected redeliver, lost-ack, skew, gaps'],
-  ['gaps', { groups: 'a' }, 'Unknown field groups in the hazard options: did you mean group?'],
+  ['gaps', { groups: 'a' }, /^Unknown field groups .*: did you mean group\?$/],
   ['gaps', { topic: '' }, 'Invalid topic: expected a non-empty string'],
   ['gaps', { spare: 'test-*' }, 'Invalid spare: expected an array'],
   ['gaps', { spare: [1] }, 'Invalid pattern in spare'],

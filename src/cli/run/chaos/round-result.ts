@@ -68,6 +68,8 @@ export interface Attempt {
   readonly tests?: TestCounts
   /** Present if only these tests were repeated. */
   readonly only?: readonly string[]
+  /** With 'redeliver': the number of records that the groups received, without repetitions. */
+  readonly received?: number
 }
 
 export interface TestCounts {
@@ -129,7 +131,7 @@ const MAX_EVENTS_IN_FAILURE = 3
 const MAX_EVENTS_PER_TEST = 10
 
 export function attemptOf(result: ProbedResult & Partial<Execution>): Attempt {
-  const { exitCode, durationMs, stalled = false, hazards, findings, only } = result
+  const { exitCode, durationMs, stalled = false, hazards, findings, only, received = 0 } = result
   return {
     exitCode,
     durationMs,
@@ -141,6 +143,7 @@ export function attemptOf(result: ProbedResult & Partial<Execution>): Attempt {
     findings,
     ...(result.tests.tests.length > 0 && { tests: testCounts(result) }),
     ...(only && { only }),
+    ...(received > 0 && { received }),
   }
 }
 

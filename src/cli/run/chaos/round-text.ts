@@ -1,5 +1,5 @@
 // Formats the headline of a chaos round, and the notes on what the round has and has not tried.
-import { plural } from '../../../../base/number-text.ts'
+import { joinShortened, plural } from '../../../../base/number-text.ts'
 import { tookEffect } from '../../../testing/hazards/hazard-log.ts'
 import type { HazardSkip } from '../../../testing/hazards/hazard.ts'
 import { describeMissingRedelivery } from '../../../testing/hazards/wording.ts'
@@ -30,6 +30,7 @@ export const OUTCOME_WORDS: Readonly<Record<RoundOutcome, string>> = {
 const UNCONFIRMED: readonly RoundOutcome[] = ['flaky', 'inconclusive', 'not-tried']
 /** With these outcomes, the round has tried its hazard and does not fail the run. */
 const SURVIVED: readonly RoundOutcome[] = ['passed', 'accepted', 'flaky', 'undecided']
+const MAX_NAMED_RECORDS = 3
 
 /** Lists each attempt of a repeated round, unless the repetition has confirmed the first one. */
 export function headlines(result: RoundResult, detail: Detail): string[] {
@@ -111,7 +112,12 @@ function limitsOf(result: RoundResult, detail: Detail): string[] {
     .slice(0, detail.causes)
     .map((text) => `Not tried: ${text}`)
   if (isJudgedByBroker(hazard)) return untried
-  return [...testNotes(result, lastFullAttempt), ...eventNotes(hazard, lastFullAttempt), ...untried]
+  return [
+    ...redeliveryNotes(lastFullAttempt),
+    ...testNotes(result, lastFullAttempt),
+    ...eventNotes(hazard, lastFullAttempt),
+    ...untried,
+  ]
 }
 
 /** Returns the reasons why the hazard left topics or clients out, unless `reason` has them. */
@@ -131,6 +137,17 @@ function otherSkips({ attempts, outputs = [] }: RoundResult): HazardSkip[] {
   const subjectOf = ({ topic, message }: HazardSkip): string =>
     topic === undefined ? message : maskedTopic(topic)
   return [...new Map(skips.map((skip) => [subjectOf(skip), skip])).values()]
+}
+
+/** Names the records that arrived twice, because a consumer may mishandle only the others. */
+function redeliveryNotes({ events, received }: Attempt): string[] {
+  const twice = events.filter((event) => event.kind === 'redeliver' && tookEffect(event))
+  if (twice.length === 0 || received === undefined) return []
+  const names = new Set(
+    twice.map(({ topic, partition, offset }) => `${topic}-${partition}@${offset}`),
+  )
+  const list = joinShortened([...names], MAX_NAMED_RECORDS)
+  return [`${twice.length} of ${plural(received, 'record')} arrived twice: ${list}.`]
 }
 
 /** Notes what the runner's results say about the tests that the hazard has reached. */
