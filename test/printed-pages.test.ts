@@ -3,10 +3,14 @@ import { expect, test } from 'vitest'
 import { warningsText } from '../src/cli/run/summary.ts'
 import { withLink } from '../src/cli/shared/problem-text.ts'
 import { STAGES } from '../src/grader/course/stages.ts'
-import { FINDING_KINDS, LENIENCY_KINDS, WARNING_KINDS } from '../src/telemetry/finding.ts'
-import { PROBLEM_KINDS } from '../src/telemetry/problem.ts'
 import { isPacked, read, resolves } from './support/pages.ts'
 import { listFiles } from './support/source-tree.ts'
+import {
+  FINDING_KINDS,
+  LENIENCY_KINDS,
+  WARNING_KINDS,
+  PROBLEM_KINDS,
+} from '../base/finding-kinds.ts'
 
 const SOURCE = /^(base|bin|config|docker|protocol|src|storage|sdks\/(python\/src|.*\/src\/main))\//
 const PAGE = /docs\/[\w/-]+\.md(#[\w-]+)?/g

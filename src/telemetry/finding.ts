@@ -1,16 +1,13 @@
 // A finding is a probable bug in an application, detected from its requests. The detectors are in
 // src/diagnostics/findings, and docs/reference/findings.md describes their rules.
+import {
+  type FINDING_KINDS,
+  type LENIENCY_KINDS,
+  STRICT_WARNING_KINDS,
+  type WARNING_KINDS,
+} from '../../base/finding-kinds.ts'
 import { printable } from '../../base/printable.ts'
 import { TERMINAL_COLUMNS, wrapText } from '../../base/wrap.ts'
-
-export const FINDING_KINDS = [
-  'two-partitioners',
-  'began-at-end',
-  'mistyped-topic',
-  'stuck-on-record',
-  'too-slow',
-  'commit-beyond-fetched',
-] as const
 
 export type FindingKind = (typeof FINDING_KINDS)[number]
 
@@ -33,25 +30,6 @@ export interface Finding {
   /** When it happened, in milliseconds since the epoch. Advancing a test's clock has no effect. */
   readonly timestamp: number
 }
-
-const STRICT_WARNING_KINDS = ['commit-one-behind', 'commit-moved-back'] as const
-
-export const WARNING_KINDS = [
-  ...STRICT_WARNING_KINDS,
-  'commit-never-advances',
-  'key-in-several-partitions',
-  'removed-version',
-] as const
-
-/** The warnings about requests that work only with Samsa's defaults. */
-export const LENIENCY_KINDS = [
-  'future-timestamp',
-  'short-session-timeout',
-  'old-timestamp',
-  'shortened-fetch-wait',
-  'topic-not-ready',
-  'linked-lz4-blocks',
-] as const
 
 export type WarningKind = (typeof WARNING_KINDS)[number]
 

@@ -1,29 +1,12 @@
 // The problems that `samsa start` prints and `samsa findings` lists: the broker's own faults,
 // findings, permanent and lasting client errors, and events that explain where a record went.
+import type { PROBLEM_KINDS } from '../../base/finding-kinds.ts'
 import type { Finding, FindingKind } from './finding.ts'
 import type { GroupStatus } from './group-status.ts'
 import type { Rejection } from './report.ts'
 
 /** An error or another event that has not recurred for this long is no longer a problem. */
 export const RECENT_PROBLEM_MS = 15 * 60_000
-
-/** The kinds of problems that are not findings. */
-export const PROBLEM_KINDS = [
-  'broker-fault',
-  'client-error',
-  'missing-topic',
-  'topic-auto-created',
-  'member-lost',
-  'repeated-record',
-  'skipped-records',
-  'similar-topics',
-  'shared-group',
-  'unassigned-topic',
-  'idle-member',
-  'transaction-timeout',
-  'stalled-group',
-  'open-transaction',
-] as const
 
 export interface Problem extends Omit<Finding, 'kind' | 'fix'> {
   readonly kind: FindingKind | 'old-timestamp' | (typeof PROBLEM_KINDS)[number]

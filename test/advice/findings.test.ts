@@ -2,8 +2,7 @@
 import { describe, expect, test } from 'vitest'
 import * as api from '../../protocol/api/index.ts'
 import { buildBatch } from '../../protocol/records/index.ts'
-import { FINDING_KINDS, LENIENCY_KINDS, WARNING_KINDS } from '../../src/telemetry/finding.ts'
-import { PROBLEM_KINDS, type ProblemsReport } from '../../src/telemetry/problem.ts'
+import { type ProblemsReport } from '../../src/telemetry/problem.ts'
 import { LIBRDKAFKA, type ScriptedClient, Wire } from '../diagnostics/findings/wire.ts'
 import { Consumer, Watched } from '../diagnostics/flow/watched.ts'
 import { START_TIME } from '../support/batches.ts'
@@ -18,6 +17,12 @@ import {
 } from '../support/requests.ts'
 import { TxnProducer } from '../support/txn-producer.ts'
 import { Machine } from './machine.ts'
+import {
+  FINDING_KINDS,
+  LENIENCY_KINDS,
+  WARNING_KINDS,
+  PROBLEM_KINDS,
+} from '../../base/finding-kinds.ts'
 
 const NOT_FOLLOWED = {
   'client-error': 'Its advice has the rows of client-errors.ts.',

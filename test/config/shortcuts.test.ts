@@ -3,8 +3,8 @@ import { LENIENCY_KEYS } from '../../src/config/leniencies.ts'
 import { loadConfig } from '../../src/config/load.ts'
 import { DEVELOPMENT_VALUES } from '../../src/config/profile.ts'
 import { SHORTCUTS } from '../../src/config/shortcuts.ts'
-import { LENIENCY_KINDS } from '../../src/telemetry/finding.ts'
 import { shortcutsPage } from './shortcuts-page.ts'
+import { LENIENCY_KINDS } from '../../base/finding-kinds.ts'
 
 test('the reference page lists the shortcuts', async () => {
   await expect(shortcutsPage()).toMatchFileSnapshot('../../docs/reference/shortcuts.md')

@@ -10,10 +10,10 @@ import type { DescribedTransaction } from '../../client/admin.ts'
 import type { TopicMetadata } from '../../client/index.ts'
 import type { ClientsReport, Rejection } from '../../telemetry/report.ts'
 import { adviceFor } from '../../telemetry/advice.ts'
-import { FINDING_KINDS } from '../../telemetry/finding.ts'
 import { OVER_AFTER_MS, worksOn } from '../../telemetry/permanent-errors.ts'
 import { isCausedBy, type Problem as BrokerProblem } from '../../telemetry/problem.ts'
 import type { Overview, Problem } from './contract.ts'
+import { FINDING_KINDS } from '../../../base/finding-kinds.ts'
 
 /** Half of the default transaction.timeout.ms, so a transaction is listed before it times out. */
 const OLD_TRANSACTION_MS = 30_000

@@ -1,41 +1,12 @@
 // Samsa's own keys, which have no equivalent in Apache Kafka. Among them are the limits on how much
 // memory a client or another node can make this process use. The `samsa.` prefix prevents
 // collisions with Kafka's keys.
+import { ALL_KINDS } from '../../../base/finding-kinds.ts'
 import { KAFKA_RELEASE } from '../../../base/kafka-version.ts'
-import { LENIENCY_KEYS } from '../leniencies.ts'
 import { LIKE_RULES } from '../like.ts'
 import { boolean, int, list, long, password, string } from './key.ts'
 
 const MEBIBYTE = 1_048_576
-/** The kinds in src/telemetry/finding.ts and problem.ts, which this layer cannot import. */
-const FINDING_KINDS: readonly string[] = [
-  'two-partitioners',
-  'began-at-end',
-  'mistyped-topic',
-  'stuck-on-record',
-  'too-slow',
-  'commit-beyond-fetched',
-  'commit-one-behind',
-  'commit-moved-back',
-  'commit-never-advances',
-  'key-in-several-partitions',
-  'removed-version',
-  ...LENIENCY_KEYS.keys(),
-  'broker-fault',
-  'client-error',
-  'missing-topic',
-  'topic-auto-created',
-  'member-lost',
-  'repeated-record',
-  'skipped-records',
-  'similar-topics',
-  'shared-group',
-  'unassigned-topic',
-  'idle-member',
-  'transaction-timeout',
-  'stalled-group',
-  'open-transaction',
-]
 
 export const samsaKeys = {
   'samsa.cluster.id': string(null, {
@@ -82,9 +53,9 @@ export const samsaKeys = {
       'fixture and `samsa run` show as findings.',
   }),
   'samsa.findings.ignore': list('', {
-    pattern: new RegExp(`^(${FINDING_KINDS.join('|')})(:(client|group|topic)=((?!:\\w+=).)+)*$`),
+    pattern: new RegExp(`^(${ALL_KINDS.join('|')})(:(client|group|topic)=((?!:\\w+=).)+)*$`),
     shape:
-      `a kind (${FINDING_KINDS.join(', ')}), optionally followed by :client=PATTERN, ` +
+      `a kind (${ALL_KINDS.join(', ')}), optionally followed by :client=PATTERN, ` +
       ':group=PATTERN or :topic=PATTERN',
     doc:
       'Findings and warnings to leave out, such as `began-at-end:topic=audit-*`: each is a kind, ' +

@@ -6,10 +6,11 @@
 // as a notice, or as a warning for timestamps in 1970.
 import { type Clock, isoTime } from '../../../base/clock.ts'
 import { startOf } from '../../../base/printable.ts'
+import type { LENIENCY_KINDS } from '../../../base/finding-kinds.ts'
 import { BatchView } from '../../../protocol/records/index.ts'
 import { isAcceptedBy, LENIENCY_KEYS } from '../../config/leniencies.ts'
 import { topicConfig } from '../../config/topic.ts'
-import { type LENIENCY_KINDS, MAX_FINDINGS, type Warning } from '../../telemetry/finding.ts'
+import { MAX_FINDINGS, type Warning } from '../../telemetry/finding.ts'
 import { MAX_NAME_LENGTH, TOOLS } from '../consumers/peer.ts'
 import { RESOURCE_TOPIC } from '../../broker/controller/image.ts'
 import type {

@@ -1,7 +1,7 @@
 // The control port's routes that report what the broker has seen.
-import { FINDING_KINDS } from '../../telemetry/finding.ts'
 import type { ApiName } from '../requests/request-log.ts'
 import { count, Lines, object, type Route, text, toAsyncIterable } from './route.ts'
+import { FINDING_KINDS } from '../../../base/finding-kinds.ts'
 
 const finding = object(
   {

@@ -1,10 +1,14 @@
 // Tests samsa.findings.ignore.
 import { expect, test } from 'vitest'
 import { brokerKeys } from '../../../src/config/keys/index.ts'
-import { FINDING_KINDS, LENIENCY_KINDS, WARNING_KINDS } from '../../../src/telemetry/finding.ts'
 import { startKafka } from '../../../src/testing/index.ts'
 import { Wire } from './wire.ts'
-import { PROBLEM_KINDS } from '../../../src/telemetry/problem.ts'
+import {
+  FINDING_KINDS,
+  LENIENCY_KINDS,
+  WARNING_KINDS,
+  PROBLEM_KINDS,
+} from '../../../base/finding-kinds.ts'
 
 const BEYOND = 'commit-beyond-fetched'
 
