@@ -5,7 +5,7 @@ import { MAX_SHOWN_INACTIVE, omissionNote } from './group-status.ts'
 
 /** Replaces the old groups and clients that have no warning with one note, which `advice` follows. */
 export function summarizeOld(report: FlowReport, advice?: string): FlowReport {
-  const { clients, groups = [], omittedGroups = 0 } = report
+  const { clients, groups, omittedGroups } = report
   const oldGroups = new Set(groups.flatMap(({ group, isOld }) => (isOld ? group : [])))
   const lastAt = ({ reads, writes }: FlowClient): number =>
     maxOf([...reads, ...writes].map((one) => one.lastAt ?? 0))

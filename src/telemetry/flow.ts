@@ -17,10 +17,9 @@ export interface FlowReport {
   readonly topics: readonly FlowTopic[]
   /** Sorted by name, without Samsa's own clients. */
   readonly clients: readonly FlowClient[]
-  /** Absent in earlier releases. */
-  readonly groups?: readonly GroupStatus[]
+  readonly groups: readonly GroupStatus[]
   /** The number of groups that `groups` leaves out. */
-  readonly omittedGroups?: number
+  readonly omittedGroups: number
   /** Sentences on what the report omits or cannot tell apart. */
   readonly notes: readonly string[]
 }

@@ -99,7 +99,7 @@ export function isOver({ error, lastAt }: Rejection, now: number): boolean {
 
 /** Whether a client still fails with this error, and has for too long to expect a recovery. */
 export function isLasting(rejection: Rejection, now: number): boolean {
-  const { error, cause, api, isUsual, lastAt, failingSince = lastAt } = rejection
+  const { error, cause, api, isUsual, lastAt, failingSince } = rejection
   if (now - lastAt >= OVER_AFTER_MS || (isUsual && !UNAVAILABLE.test(error ?? ''))) return false
   // A client that sends a Kafka request is no port scanner, and its next attempt will fail too.
   if (cause === 'missing-sasl') return true

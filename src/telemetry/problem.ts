@@ -29,12 +29,12 @@ export interface ProblemsReport {
   readonly since: number
   /** Oldest first. */
   readonly problems: readonly Problem[]
-  /** The warnings about past events whose cause has ended. Absent in earlier releases. */
-  readonly resolved?: readonly Problem[]
-  readonly groups?: readonly GroupStatus[]
+  /** The warnings about past events whose cause has ended. */
+  readonly resolved: readonly Problem[]
+  readonly groups: readonly GroupStatus[]
   /** The number of groups that `groups` leaves out. */
-  readonly omittedGroups?: number
-  readonly forgotten?: Forgotten
+  readonly omittedGroups: number
+  readonly forgotten: Forgotten
 }
 
 /**
@@ -43,7 +43,7 @@ export interface ProblemsReport {
  */
 export type Forgotten = Readonly<Partial<Record<Problem['kind'] | 'all', number | undefined>>>
 
-export interface Diagnosis extends Required<Omit<ProblemsReport, 'since'>> {
+export interface Diagnosis extends Omit<ProblemsReport, 'since'> {
   /** Says whether the application has recovered from a recorded event. */
   readonly recovery: {
     fromFinding(finding: Finding): boolean

@@ -43,7 +43,7 @@ export class RejectionHistory {
     const firstAt = before?.firstAt ?? now
     const count = (before?.count ?? 0) + 1
     const isRetry = before && now - before.lastAt < MAX_RETRY_PAUSE_MS && !this.hasRecovered(before)
-    const failingSince = isRetry ? before.failingSince! : now
+    const failingSince = isRetry ? before.failingSince : now
     const entry = { ...rejected, count, firstAt, lastAt: now, failingSince }
     this.#entries.set(key, entry)
     this.#recoveries.set(entry, hasRecovered)

@@ -59,9 +59,8 @@ export interface ClientsReport {
   /** The monotonic time of this report in milliseconds, for computing rates from the counts. */
   readonly at: number
   readonly connections: readonly ConnectionReport[]
-  readonly refusals: readonly Rejection[]
-  /** Absent in the report of a node that runs an earlier release. */
-  readonly findings?: readonly ListedFinding[]
+  readonly refusals: readonly ListedRejection[]
+  readonly findings: readonly ListedFinding[]
   readonly pushed: readonly PushedReport[]
 }
 
@@ -100,10 +99,13 @@ export interface Rejection extends RejectedRequest {
   /** The wall-clock times of the first and last occurrence, in milliseconds. */
   readonly firstAt: number
   readonly lastAt: number
-  /** The time of the first occurrence since a pause or a recovery. Absent in earlier releases. */
-  readonly failingSince?: number
-  /** Whether the list of problems has a warning for it. Earlier releases may omit it. */
-  readonly isWarning?: boolean
+  /** The time of the first occurrence since a pause or a recovery. */
+  readonly failingSince: number
+}
+
+export interface ListedRejection extends Rejection {
+  /** Whether the list of problems has a warning for it. */
+  readonly isWarning: boolean
 }
 
 export interface Subject {

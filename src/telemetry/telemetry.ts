@@ -203,7 +203,7 @@ export class Telemetry {
   }
 
   hasWorkedAfter(rejection: Rejection): boolean {
-    const { error, client, lastAt, failingSince = lastAt } = rejection
+    const { error, client, lastAt, failingSince } = rejection
     // After an error about one request, such as a large record, the next success proves nothing.
     const wasBlocked =
       lastAt - failingSince >= LASTING_MS || /AUTHORIZATION|SEQUENCE/.test(error ?? '')

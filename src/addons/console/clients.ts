@@ -25,7 +25,7 @@ export async function describeClients(session: ClusterSession): Promise<ClientsI
     ),
     at,
     refusals: rejections.toSorted((one, other) => other.lastAt - one.lastAt),
-    findings: reports.flatMap(({ findings = [] }) => findings).toReversed(),
+    findings: reports.flatMap(({ findings }) => findings).toReversed(),
     since: minOf(reports.map(({ startedAt }) => startedAt)),
   }
 }

@@ -6,7 +6,7 @@ import type { GroupStatus } from '../../telemetry/group-status.ts'
 import type { ResetTarget } from '../../client/reset-target.ts'
 import type {
   ListedFinding,
-  Rejection as ClientRejection,
+  ListedRejection as ClientRejection,
   SegmentReport,
 } from '../../telemetry/report.ts'
 import type { FlowCalls } from './flow-contract.ts'

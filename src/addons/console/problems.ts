@@ -69,7 +69,7 @@ export function clientProblems(reports: readonly ClientsReport[], now: number): 
     now - rejection.lastAt >= OVER_AFTER_MS && connections.some((one) => worksOn(one, rejection))
   return reports
     .flatMap(({ refusals }) => refusals)
-    .filter((one) => one.isWarning === true && !isResolved(one))
+    .filter((one) => one.isWarning && !isResolved(one))
     .toSorted((one, other) => other.lastAt - one.lastAt)
     .map((rejection) => clientError(rejection, now))
 }

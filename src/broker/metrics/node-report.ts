@@ -14,6 +14,7 @@ import type {
   ClientsReport,
   PartitionSegments,
   QueryAbout,
+  ListedRejection,
   Rejection,
   Reports,
   SegmentsReport,
@@ -72,7 +73,7 @@ async function diagnosisOf(node: Node): Promise<Diagnosis | undefined> {
 }
 
 /** An error is routine once its cause has ended, as for a topic that is looked up and created. */
-function errorsOf({ node, telemetry }: ReportSources, diagnosis?: Diagnosis): Rejection[] {
+function errorsOf({ node, telemetry }: ReportSources, diagnosis?: Diagnosis): ListedRejection[] {
   const { topicsByName, brokers } = node.metadata.image()
   const problems =
     diagnosis?.problems ??

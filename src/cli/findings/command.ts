@@ -28,7 +28,7 @@ export const findingsDeclaration = {
 export async function findings(context: CommandContext, words: readonly string[]): Promise<number> {
   const { options } = parseArguments(findingsDeclaration, words)
   const report = await inquire(context, options, 'problems')
-  const { since, problems, resolved = [], groups = [], omittedGroups = 0, consoleUrl } = report
+  const { since, problems, resolved, groups, omittedGroups, consoleUrl } = report
   const all = [...problems, ...(await checkAdvertised(context, options))]
   const linked = all.map((problem) => withLink(problem, consoleUrl))
   const warnings = linked.filter(({ severity }) => severity === 'warning')

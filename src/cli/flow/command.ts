@@ -49,7 +49,7 @@ export function onlyTopics(report: FlowReport, operands: readonly string[]): Flo
   const reading = new Set(clients.flatMap(({ group, reads }) => (reads.length > 0 ? [group] : [])))
   return {
     ...report,
-    groups: (report.groups ?? []).filter(({ group }) => reading.has(group)),
+    groups: report.groups.filter(({ group }) => reading.has(group)),
     topics: report.topics.filter(({ name }) => names.includes(name)),
     clients: clients.filter(
       ({ writes, reads, problems }) =>

@@ -16,7 +16,7 @@ const LABEL_WIDTH = 14
 const SEE_MORE = 'To see more, name a topic or group, or use --json or --mermaid.'
 
 export function flowText(report: FlowReport, { hidesOld = true } = {}): string {
-  const { topics, clients, groups = [], notes } = hidesOld ? summarizeOld(report, SEE_MORE) : report
+  const { topics, clients, groups, notes } = hidesOld ? summarizeOld(report, SEE_MORE) : report
   const shown = new Set(topics.flatMap(({ problems }) => problems.map(({ message }) => message)))
   const fixes = new Set<string>()
   const ofTopics = topics.map((topic) =>

@@ -57,7 +57,8 @@ export interface ProblemLogOptions {
   readonly listCommand: string
 }
 
-export type ListedProblems = Omit<ProblemsReport, 'since'>
+export type ListedProblems = Pick<ProblemsReport, 'problems'> &
+  Partial<Pick<ProblemsReport, 'resolved' | 'forgotten'>>
 
 interface FloodWindow {
   readonly first: Problem

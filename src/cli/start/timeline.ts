@@ -31,7 +31,7 @@ export async function startWithTimeline<Options extends { log: Logger }, Broker 
     }
     if (timeline === undefined) return own
     const clients = (await broker.report?.({ about: 'clients' })) as Reports['clients']
-    return (await timeline).handle(query, clients.findings ?? [])
+    return (await timeline).handle(query, clients.findings)
   }
   return { ...broker, report }
 }

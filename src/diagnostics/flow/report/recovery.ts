@@ -80,7 +80,7 @@ export class Recovery {
   }
 
   #hasSucceeded(rejection: Rejection): boolean {
-    const { api, client, subject, lastAt, failingSince = lastAt } = rejection
+    const { api, client, subject, lastAt, failingSince } = rejection
     const { node, traffic } = this.#survey
     const topic = node.metadata.image().topicsByName.get(subject.topic ?? '')
     // Creating another topic is a remedy only if the name was the error.

@@ -89,7 +89,7 @@ function ClientErrors({ facts: { refusals, since }, withUsual }: ClientErrorsPro
 }
 
 function ClientErrorItem({ of }: { readonly of: ClientErrorInfo }) {
-  const { error, message, api, client, advice, lastAt, isUsual, isWarning = !isUsual } = of
+  const { error, message, api, client, advice, lastAt, isWarning } = of
   return (
     <li class={isWarning ? '' : 'usual'}>
       <p class="refused-what">
