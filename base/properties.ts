@@ -25,9 +25,11 @@ export function parseProperties(text: string): Property[] {
 
 /** Escapes a value for a properties file, which Java reads as ISO 8859-1. */
 export function propertyValue(text: string): string {
-  return text
-    .replaceAll('\\', '\\\\')
-    .replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+  return text.replaceAll(/^ |\\|[^ -~]/g, (unit) => {
+    if (unit === ' ' || unit === '\\') return `\\${unit}`
+    if (unit === '\n') return '\\n'
+    return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
+  })
 }
 
 /**

@@ -14,6 +14,7 @@ import {
 } from './environment.ts'
 import { textOf } from '../../base/file-text.ts'
 import { usageFailure } from '../../base/start-failure.ts'
+import { propertyValue } from '../../base/properties.ts'
 
 /**
  * Returns a file's text, an empty string for a binary file, or undefined if the file does not
@@ -91,10 +92,9 @@ export function bitnamiClientFiles(environment: Environment, read: ReadText): Ma
   const variables: Variables = { ...withoutIgnored(environment) }
   takeSecrets(variables, read)
   const properties = new BitnamiVariables(variables, read).take()
-  const lines = Array.from(
-    properties,
-    ([name, value]) => `${name}=${escapePropertyValue(value)}\n`,
-  ).join('')
+  const lines = Array.from(properties, ([name, value]) => `${name}=${propertyValue(value)}\n`).join(
+    '',
+  )
   for (const name of ['producer.properties', 'consumer.properties']) {
     const path = FOLDERS[0] + name
     const old = read(path) ?? ''
@@ -106,15 +106,6 @@ export function bitnamiClientFiles(environment: Environment, read: ReadText): Ma
     if (text !== old) files.set(path, text)
   }
   return files
-}
-
-/** Escapes a value for a properties file, which Java reads as Latin-1. */
-function escapePropertyValue(value: string): string {
-  return value.replace(/^ |\\|[^ -~]/g, (character) => {
-    if (character === ' ' || character === '\\') return `\\${character}`
-    if (character === '\n') return '\\n'
-    return `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`
-  })
 }
 
 /** The directory in which the Apache and Confluent images expect mounted secrets. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { parseProperties } from '../../base/properties.ts'
+import { propertyValue, parseProperties } from '../../base/properties.ts'
 
 function pairs(text: string): [string, string][] {
   return parseProperties(text).map(({ name, value }) => [name, value])
@@ -43,4 +43,14 @@ test('ignores a backslash at the end of the file', () => {
 
 test('records the line number of each entry', () => {
   expect(parseProperties('\na=1\\\n 2\nb=3').map(({ line }) => line)).toEqual([2, 4])
+})
+
+test.each([
+  ['C:\\data', 'C:\\\\data'],
+  ['a\nb\rc', 'a\\nb\\u000dc'],
+  ['  a b ', '\\  a b '],
+  ['größe 😀', 'gr\\u00f6\\u00dfe \\ud83d\\ude00'],
+])('escapes the value %j so that Java reads it unchanged', (value, escaped) => {
+  expect(propertyValue(value)).toBe(escaped)
+  expect(parseProperties(`key=${escaped}`)).toEqual([{ name: 'key', value, line: 1 }])
 })

@@ -17,6 +17,7 @@ import { isWildcard } from '../../config/listeners.ts'
 import { effectiveValue, staticLayers } from '../../config/layers.ts'
 import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { propertyValue } from '../../../base/properties.ts'
 import { rejectUnsupported } from '../../config/supported.ts'
 import type { Address } from '../../net/network.ts'
 import { bracketIpv6, shellWord } from '../shared/hints.ts'
@@ -439,11 +440,6 @@ export function pidFile(directory: string, id: number): string {
   return `${dataDirectory(directory, id)}.pid`
 }
 
-/** Escapes backslashes and line breaks for a properties file. */
-function escapeProperty(assignment: string): string {
-  return assignment.replaceAll('\\', '\\\\').replaceAll('\n', '\\n').replaceAll('\r', '\\r')
-}
-
 export function isVotingNode({ first, voters, joined = [] }: ClusterPlan, id: number): boolean {
   return id < first + voters || joined.includes(id)
 }
@@ -486,7 +482,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     ...quorum,
     `samsa.cluster.id=${plan.clusterId}`,
     // The path is absolute, because a node may be started manually from any directory.
-    `log.dirs=${plan.hasUnescapedPaths === true ? data : escapeProperty(directoryEntry(data))}`,
+    `log.dirs=${plan.hasUnescapedPaths === true ? data : propertyValue(directoryEntry(data))}`,
     'samsa.profile=development',
     ...Object.entries(shortcutValues(['cluster'], hasShortcuts)).map((entry) => entry.join('=')),
     `default.replication.factor=${copies}`,
@@ -496,7 +492,7 @@ export function settingsOf(plan: ClusterPlan, directory: string, id: number): st
     `transaction.state.log.min.isr=${inSync}`,
     `share.coordinator.state.topic.replication.factor=${copies}`,
     `share.coordinator.state.topic.min.isr=${inSync}`,
-    ...[...(plan.secure?.set ?? []), ...plan.set].map(escapeProperty),
+    ...[...(plan.secure?.set ?? []), ...plan.set].map((one) => propertyValue(one.trimStart())),
   ]
   return `# Written by samsa cluster start: change it with --set there.\n${settings.join('\n')}\n`
 }

@@ -2,6 +2,7 @@
 // temporary files.
 import type { ClientSettings } from '../../testing/brokers/access.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { propertyValue } from '../../../base/properties.ts'
 
 export interface LoginVariables {
   readonly variables: Readonly<Record<string, string>>
@@ -31,8 +32,7 @@ export function loginVariables(
   const folder = machine.temporary()
   const forget = (): void => folder.remove()
   const properties = `${folder.path}/client.properties`
-  // Escape the values, because a line break would end them.
-  const lines = Object.entries(java).map(([key, value]) => `${key}=${escapeProperty(value)}\n`)
+  const lines = Object.entries(java).map(([key, value]) => `${key}=${propertyValue(value)}\n`)
   machine.writePrivateFile(properties, lines.join(''))
   const variables = { ...Object.fromEntries(found), KAFKA_CLIENT_PROPERTIES: properties }
   const caCertificate = librdkafka['ssl.ca.pem']
@@ -40,8 +40,4 @@ export function loginVariables(
   const file = `${folder.path}/ca.pem`
   machine.writePrivateFile(file, caCertificate)
   return { variables: { ...variables, KAFKA_SSL_CA_LOCATION: file }, forget }
-}
-
-function escapeProperty(value: string): string {
-  return value.replaceAll('\\', '\\\\').replaceAll('\n', '\\n')
 }

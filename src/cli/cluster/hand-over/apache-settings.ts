@@ -187,7 +187,7 @@ export function settingsText(
 }
 
 function linesOf(settings: readonly (readonly [string, string])[]): string {
-  const key = (name: string): string => propertyValue(name).replaceAll(/[ =:]/g, '\\$&')
+  const key = (name: string): string => propertyValue(name).replaceAll(/(?<!^\\) |[=:]/g, '\\$&')
   return settings.map(([name, value]) => `${key(name)}=${propertyValue(value)}\n`).join('')
 }
 
