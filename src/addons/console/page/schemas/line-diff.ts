@@ -1,4 +1,5 @@
-// Compares two texts line by line with Myers' algorithm, and folds long unchanged passages.
+// Compares two texts line by line, and folds long unchanged passages.
+import { diffArrays } from 'diff'
 
 export interface DiffLine {
   readonly kind: 'same' | 'added' | 'removed'
@@ -10,10 +11,7 @@ export interface DiffSection {
   readonly lines: readonly DiffLine[]
 }
 
-/**
- * The edit limit, because the search needs memory quadratic in the number of edits. With more
- * edits, the diff shows all lines as replaced.
- */
+/** The edit limit, because the search takes time quadratic in the number of edits. */
 const MAX_EDITS = 2000
 /** The number of unchanged lines that stay visible on each side of a change. */
 const CONTEXT_LINES = 6
@@ -27,56 +25,22 @@ const MIN_FOLDED_LINES = 4
 export function diffLines(before: string, after: string): DiffLine[] {
   const old = before.split('\n')
   const current = after.split('\n')
-  const rounds = search(old.map(withoutComma), current.map(withoutComma))
-  if (rounds === undefined) {
-    return [
-      ...old.map((text): DiffLine => ({ kind: 'removed', text })),
-      ...current.map((text): DiffLine => ({ kind: 'added', text })),
-    ]
-  }
-  const lines: DiffLine[] = []
-  let x = old.length
-  let y = current.length
-  for (const round of rounds.toReversed()) {
-    const { isAddition, start } = stepTo(round, x - y)
-    for (; x > start; x--) lines.push({ kind: 'same', text: current[--y]! })
-    if (round.length === 0) break
-    if (isAddition) lines.push({ kind: 'added', text: current[--y]! })
-    else lines.push({ kind: 'removed', text: old[--x]! })
-  }
-  return lines.toReversed()
+  const changes = diffArrays(old, current, {
+    comparator: (one, other) => withoutComma(one) === withoutComma(other),
+    maxEditLength: MAX_EDITS,
+  })
+  if (changes === undefined) return [...linesOf('removed', old), ...linesOf('added', current)]
+  return changes.flatMap(({ added, removed, value }) =>
+    linesOf(added ? 'added' : removed ? 'removed' : 'same', value),
+  )
+}
+
+function linesOf(kind: DiffLine['kind'], texts: readonly string[]): DiffLine[] {
+  return texts.map((text) => ({ kind, text }))
 }
 
 function withoutComma(line: string): string {
   return line.endsWith(',') ? line.slice(0, -1) : line
-}
-
-/**
- * Returns the state before each round, or undefined if there are too many edits. Round N allows N
- * edits, and holds the furthest line of `old` that it reaches on the diagonals -N, -N + 2, … N.
- */
-function search(old: readonly string[], current: readonly string[]): Int32Array[] | undefined {
-  const rounds = [new Int32Array(0)]
-  for (let edits = 0; edits <= MAX_EDITS; edits++) {
-    const round = new Int32Array(edits + 1)
-    for (let i = 0; i <= edits; i++) {
-      const diagonal = 2 * i - edits
-      let x = stepTo(rounds[edits]!, diagonal).start
-      while (x < old.length && old[x] === current[x - diagonal]) x++
-      if (x >= old.length && x - diagonal >= current.length) return rounds
-      round[i] = x
-    }
-    rounds.push(round)
-  }
-  return undefined
-}
-
-/** Returns the best edit that leads from the previous round to a diagonal, and where it ends. */
-function stepTo(previous: Int32Array, diagonal: number): { isAddition: boolean; start: number } {
-  const i = (diagonal + previous.length) / 2
-  const byAddition = previous[i] ?? -1
-  const byRemoval = (previous[i - 1] ?? -1) + 1
-  return { isAddition: byAddition >= byRemoval, start: Math.max(byAddition, byRemoval) }
 }
 
 /** Splits a diff into sections, and marks the unchanged ones that are far from any change. */
