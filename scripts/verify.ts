@@ -14,5 +14,5 @@ import { verify } from './verify-runner.ts'
 import { AREAS } from './verify-stages/areas.ts'
 import { STAGES } from './verify-stages.ts'
 
-unpackReleasedData()
+await unpackReleasedData()
 process.exitCode = await verify(STAGES, AREAS, process.argv.slice(2))

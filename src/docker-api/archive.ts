@@ -39,35 +39,20 @@ export function uploadTooLarge(): RestError {
  * Returns the regular files of a ustar, pax or GNU archive, with their paths below `directory`.
  * Throws RestError if the archive is malformed or contains links or devices.
  */
-export function filesIn(tar: Buffer, directory: string): ArchivedFile[] {
-  const files: ArchivedFile[] = []
-  let longName: string | undefined
-  for (let at = 0; at < tar.length;) {
-    const header = tar.subarray(at, at + BLOCK_BYTES)
-    if (header.every((byte) => byte === 0)) break
-    if (header.length < BLOCK_BYTES) throw malformedArchive('it is truncated')
-    if (octal(header, 148, 8) !== checksumOf(header))
-      throw malformedArchive('a header checksum is wrong')
-    const size = octal(header, 124, 12)
-    const bytes = tar.subarray(at + BLOCK_BYTES, at + BLOCK_BYTES + size)
-    if (bytes.length < size) throw malformedArchive('it is truncated')
-    at += BLOCK_BYTES * (1 + Math.ceil(size / BLOCK_BYTES))
-    const type = textAt(header, 156, 1) || '0'
-    if (type === 'x') longName = paxPath(bytes) ?? longName
-    else if (type === 'L') longName = textAt(bytes, 0, size)
-    else if (type !== 'g') {
-      const file = resolveEntryPath(directory, longName ?? nameIn(header))
-      longName = undefined
-      if (type === '0') files.push({ path: file, bytes })
-      else if (type !== '5') {
-        throw new RestError(
-          400,
-          `Samsa cannot copy ${file}, which is a link or a device. Copy regular files only.`,
-        )
-      }
-    }
-  }
-  return files
+export async function filesIn(tar: Buffer, directory: string): Promise<ArchivedFile[]> {
+  const { unpackTar } = await import('../../base/bundled-tar.ts')
+  const entries = await unpackTar(tar, { strict: true }).catch((error: Error) => {
+    throw malformedArchive(error.message.replace(/\.$/, ''))
+  })
+  return entries.flatMap(({ header, data }) => {
+    const file = resolveEntryPath(directory, header.name)
+    if (header.type === 'directory') return []
+    if (data !== undefined) return { path: file, bytes: Buffer.from(data.buffer) }
+    throw new RestError(
+      400,
+      `Samsa cannot copy ${file}, which is a link or a device. Copy regular files only.`,
+    )
+  })
 }
 
 /** Returns the size of an upload for the limit. A directory counts as if it had its own header. */
@@ -83,45 +68,6 @@ function resolveEntryPath(directory: string, name: string): string {
     throw malformedArchive(`a path is longer than ${MAX_PATH_LENGTH} characters`)
   }
   return path.posix.join('/', directory, name)
-}
-
-function nameIn(header: Buffer): string {
-  // GNU archives have the magic "ustar  ", and use the prefix field for other data.
-  const prefix = textAt(header, 257, 6) === 'ustar' ? textAt(header, 345, 155) : ''
-  return `${prefix}/${textAt(header, 0, 100)}`
-}
-
-/** Returns the path among pax records, each of which has the form "LENGTH KEY=VALUE\n". */
-function paxPath(records: Buffer): string | undefined {
-  let found: string | undefined
-  for (let at = 0; at < records.length;) {
-    const prefix = /^\d{1,9} /.exec(records.toString('latin1', at, at + 10))?.[0] ?? ''
-    const length = Number(prefix)
-    if (length <= prefix.length || at + length > records.length) {
-      throw malformedArchive('a pax header is invalid')
-    }
-    const record = records.toString('utf8', at + prefix.length, at + length - 1)
-    if (record.startsWith('path=')) found = record.slice('path='.length)
-    at += length
-  }
-  return found
-}
-
-/** The checksum field itself counts as spaces. */
-function checksumOf(header: Buffer): number {
-  return header.reduce((sum, byte, i) => sum + (i >= 148 && i < 156 ? 0x20 : byte), 0)
-}
-
-function octal(header: Buffer, at: number, length: number): number {
-  const digits = textAt(header, at, length).trim()
-  if (!/^[0-7]+$/.test(digits)) throw malformedArchive('a header is invalid')
-  return Number.parseInt(digits, 8)
-}
-
-function textAt(bytes: Buffer, at: number, length: number): string {
-  const field = bytes.subarray(at, at + length)
-  const end = field.indexOf(0)
-  return field.toString('utf8', 0, end === -1 ? length : end)
 }
 
 function malformedArchive(reason: string): RestError {

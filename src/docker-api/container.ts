@@ -8,7 +8,7 @@ import { writeFile } from '../../storage/fs/whole-file.ts'
 import { StartFailure } from '../../base/start-failure.ts'
 import type { Network } from '../net/network.ts'
 import { RestError } from '../net/rest/exchange.ts'
-import { type ArchivedFile, decompress, filesIn, unpackedBytes, uploadTooLarge } from './archive.ts'
+import type { ArchivedFile } from './archive.ts'
 import { ContainerLog } from './container-log.ts'
 import { ContainerNetwork } from './container-network.ts'
 import type { ContainerSpec } from './container-spec.ts'
@@ -131,14 +131,10 @@ export class Container {
   }
 
   /**
-   * Stores the files of a tar archive. If the start script is among them, resolves only when the
+   * Stores the files of an upload. If the start script is among them, resolves only when the
    * server is ready, because some Kafka modules do not wait for it themselves.
    */
-  upload(archive: Buffer, directory: string, maxBytes: number): Promise<void> {
-    const tar = decompress(archive, maxBytes)
-    const files = filesIn(tar, directory)
-    const size = unpackedBytes(tar, files)
-    if (size > maxBytes) throw uploadTooLarge()
+  upload(files: readonly ArchivedFile[], size: number): Promise<void> {
     this.#uploadedBytes += size
     for (const file of files) this.#store(file)
     return this.#change(() => this.#exitOnFailure(() => this.#launchIfDue()))

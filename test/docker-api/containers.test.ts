@@ -34,7 +34,7 @@ test('the broker is ready when the upload of the start script is answered', asyn
     const portCheck = ['/bin/sh', '-c', 'nc -vz -w 1 localhost 9092']
     expect(await docker.exec(id, portCheck)).toMatchObject({ exitCode: 1 })
     const text = `export KAFKA_ADVERTISED_LISTENERS="PLAINTEXT://localhost:${port}"`
-    await docker.upload(id, gzipSync(tar({ name: SCRIPT, text })))
+    await docker.upload(id, gzipSync(await tar({ name: SCRIPT, text })))
     const { brokers } = await withClient(port, (client) => client.metadata(null))
     expect(brokers).toMatchObject([{ host: 'localhost', port }])
     expect(await docker.exec(id, portCheck)).toMatchObject({ exitCode: 0 })
@@ -229,7 +229,7 @@ test('rejects what it cannot serve, and prints the reason', async () => {
   const { notices } = await runWithDocker(async (docker) => {
     const { id } = await docker.kafka()
     const voters = { KAFKA_CONTROLLER_QUORUM_VOTERS: '1@a:9094,2@b:9094' }
-    const properties = tar({ name: 'mnt/shared/config/server.properties' })
+    const properties = await tar({ name: 'mnt/shared/config/server.properties' })
     for (const [{ status, json }, expected, reason] of [
       [await docker.call('GET /images/library/postgres:16/json'), 400, 'image library/postgres:16'],
       [await docker.call('POST /images/create?fromImage=redis&tag=7'), 400, 'image redis:7'],

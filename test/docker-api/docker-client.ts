@@ -117,7 +117,7 @@ export class Docker {
     const port = await this.start(id)
     const listeners = `PLAINTEXT://localhost:${port},BROKER://$(hostname -i | cut -d' ' -f1):9093`
     const text = `#!/bin/bash\nexport KAFKA_ADVERTISED_LISTENERS=${listeners}\n${lines}\n`
-    return { id, port, ...(await this.upload(id, tar({ name: SCRIPT, text }))) }
+    return { id, port, ...(await this.upload(id, await tar({ name: SCRIPT, text }))) }
   }
 
   /** Like `launch`, but the broker must start. */

@@ -103,7 +103,7 @@ test('commands, start scripts and uploads do not reach a shell or the disk', asy
     }
     const exported = await docker.launch({}, {}, `export KAFKA_BROKER_RACK=$(touch ${marker})`)
     expect(exported.json.message).toMatch('KAFKA_BROKER_RACK needs a shell')
-    const archive = tar({ name: 'long', type: 'L', text: marker }, { name: 'a', text: 'x' })
+    const archive = await tar({ name: marker, text: 'x' })
     expect((await docker.upload(id, archive)).status).toBe(200)
   })
   expect(readdirSync(directory)).toEqual([])
@@ -175,7 +175,7 @@ test('a path in a variable names an uploaded file, and never a host file', async
   await onEachTransport(async (docker) => {
     expect((await docker.launch(variables)).json.message).toMatch(`${file} does not exist`)
     const { Id } = (await docker.create(variables, { Cmd: null })).json
-    await docker.upload(Id, tar({ name: 'long', type: 'L', text: file }, { name: 'a', text }))
+    await docker.upload(Id, await tar({ name: file, text }))
     expect((await docker.call(`POST /containers/${Id}/start`)).status).toBe(204)
   })
 })
@@ -207,13 +207,13 @@ test('a dynamic configuration cannot name a host file', async (context) => {
   ]
   await onEachTransport(async (docker) => {
     const { Id } = (await docker.create(variables, { Cmd: null })).json
-    await docker.upload(Id, tar({ name: 'first.pem', text }))
+    await docker.upload(Id, await tar({ name: 'first.pem', text }))
     await docker.start(Id)
     expect(await docker.exec(Id, alter)).toMatchObject({ exitCode: 1 })
     expect(
       (await docker.call(`GET /containers/${Id}/archive?path=${encodeURIComponent(file)}`)).status,
     ).toBe(501)
-    await docker.upload(Id, tar({ name: 'long', type: 'L', text: file }, { name: 'a', text }))
+    await docker.upload(Id, await tar({ name: file, text }))
     expect(await docker.exec(Id, alter)).toMatchObject({ exitCode: 0 })
   })
 })
@@ -221,7 +221,9 @@ test('a dynamic configuration cannot name a host file', async (context) => {
 fullTest(
   'limits the uploads of all containers together, until a container is removed',
   async () => {
-    const archive = gzipSync(tar({ name: 'zeros', text: Buffer.alloc(33 * MIB) }), { level: 1 })
+    const archive = gzipSync(await tar({ name: 'zeros', text: Buffer.alloc(33 * MIB) }), {
+      level: 1,
+    })
     await runWithDocker(async (docker) => {
       const [first, second] = [(await docker.create()).json.Id, (await docker.create()).json.Id]
       expect((await docker.upload(first, archive)).status).toBe(200)
@@ -234,13 +236,10 @@ fullTest(
 )
 
 test('counts the directories that an upload creates against the limit', async () => {
-  const entries = Array.from({ length: 300 }, (_, i) => [
-    { name: 'long', type: 'L', text: `${i}/${'d/'.repeat(500)}file` },
-    { name: 'file' },
-  ])
+  const entries = Array.from({ length: 300 }, (_, i) => ({ name: `${i}/${'d/'.repeat(500)}file` }))
   await runWithDocker(async (docker) => {
     const { Id } = (await docker.create()).json
-    expect((await docker.upload(Id, tar(...entries.flat()))).status).toBe(413)
+    expect((await docker.upload(Id, await tar(...entries))).status).toBe(413)
   })
 })
 
@@ -249,7 +248,7 @@ test('rejects malformed requests, and keeps serving', async () => {
     const { id } = await docker.kafka()
     for (const { status } of [
       await docker.upload(id, Buffer.from('not an archive')),
-      await docker.upload(id, tar({ name: 'a' }, { name: 'a/b' })),
+      await docker.upload(id, await tar({ name: 'a' }, { name: 'a/b' })),
       await docker.call('POST /containers/create', '{'),
       await docker.call('POST /containers/create', '[]'),
       await docker.call('GET /containers/json?filters=1'),

@@ -36,7 +36,7 @@ async function start(docker: Docker, Cmd: readonly string[], Env: readonly strin
   return {
     id,
     portOf,
-    upload: (name: string, text: string) => docker.upload(id, tar({ name, text })),
+    upload: async (name: string, text: string) => docker.upload(id, await tar({ name, text })),
     log: async () =>
       demultiplexed((await docker.call(`GET /containers/${id}/logs?stdout=1`)).bytes).stdout,
     http: (

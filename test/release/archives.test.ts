@@ -8,40 +8,40 @@ import { writeTarGz } from './tar.ts'
 const archiveOf = (...names: string[]) =>
   writeTarGz(names.map((name) => ({ name, bytes: Buffer.from(name), isExecutable: false })))
 
-function unpacked(...names: string[]) {
+async function unpacked(...names: string[]) {
   const root = fs.mkdtempSync(path.join(tmpdir(), 'samsa-archives-'))
   onTestFinished(() => fs.rmSync(root, { recursive: true }))
   const data = path.join(root, 'test/release/abc/data')
   fs.mkdirSync(path.dirname(data), { recursive: true })
-  fs.writeFileSync(`${data}.tar.gz`, archiveOf(...names))
-  unpackReleasedData(root)
+  fs.writeFileSync(`${data}.tar.gz`, await archiveOf(...names))
+  await unpackReleasedData(root)
   return { root, data }
 }
 
-test('packing an unpacked directory gives the same archive', () => {
-  const { data } = unpacked('data/a/b', 'data/c')
-  expect(fs.readFileSync(pack(data))).toEqual(archiveOf('data/a/b', 'data/c'))
+test('packing an unpacked directory gives the same archive', async () => {
+  const { data } = await unpacked('data/a/b', 'data/c')
+  expect(fs.readFileSync(await pack(data))).toEqual(await archiveOf('data/a/b', 'data/c'))
 })
 
-test('a changed archive replaces the old files', () => {
-  const { root, data } = unpacked('data/a/b', 'data/c')
-  fs.writeFileSync(`${data}.tar.gz`, archiveOf('data/d'))
-  unpackReleasedData(root)
+test('a changed archive replaces the old files', async () => {
+  const { root, data } = await unpacked('data/a/b', 'data/c')
+  fs.writeFileSync(`${data}.tar.gz`, await archiveOf('data/d'))
+  await unpackReleasedData(root)
   expect(fs.readdirSync(data)).toEqual(['d'])
 })
 
-test('a deleted directory is unpacked again', () => {
-  const { root, data } = unpacked('data/a')
+test('a deleted directory is unpacked again', async () => {
+  const { root, data } = await unpacked('data/a')
   fs.rmSync(data, { recursive: true })
-  unpackReleasedData(root)
+  await unpackReleasedData(root)
   expect(fs.readFileSync(path.join(data, 'a'), 'utf8')).toBe('data/a')
 })
 
-test('rejects a file outside the directory, and the next run repairs the partial result', () => {
-  const { root, data } = unpacked('data/a')
-  fs.writeFileSync(`${data}.tar.gz`, archiveOf('data/b', 'other/c'))
-  expect(() => unpackReleasedData(root)).toThrow('has a file outside it: other/c')
-  fs.writeFileSync(`${data}.tar.gz`, archiveOf('data/a'))
-  unpackReleasedData(root)
+test('rejects a file outside the directory, and the next run repairs the partial result', async () => {
+  const { root, data } = await unpacked('data/a')
+  fs.writeFileSync(`${data}.tar.gz`, await archiveOf('data/b', 'other/c'))
+  await expect(unpackReleasedData(root)).rejects.toThrow('has a file outside it: other/c')
+  fs.writeFileSync(`${data}.tar.gz`, await archiveOf('data/a'))
+  await unpackReleasedData(root)
   expect(fs.readdirSync(data)).toEqual(['a'])
 })

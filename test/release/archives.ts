@@ -17,7 +17,7 @@ const EXTENSION = '.tar.gz'
 const ROOT = path.resolve(import.meta.dirname, '../..')
 
 /** Writes the archive next to the directory, and returns its path. Empty directories are omitted. */
-export function pack(directory: string): string {
+export async function pack(directory: string): Promise<string> {
   const { dir: parent, base } = path.parse(path.resolve(directory))
   const entries = filesIn(parent, base).map((name) => ({
     name,
@@ -25,7 +25,7 @@ export function pack(directory: string): string {
     isExecutable: (statSync(path.join(parent, name)).mode & 0o100) !== 0,
   }))
   const archive = path.join(parent, base + EXTENSION)
-  writeFileSync(archive, writeTarGz(entries))
+  writeFileSync(archive, await writeTarGz(entries))
   return archive
 }
 
@@ -35,7 +35,7 @@ export function pack(directory: string): string {
  * A stamp with the archive's hash is written last, so the next run completes an interrupted one.
  * Concurrent runs need no lock: a file appears atomically, and a correct file is never deleted.
  */
-export function unpackReleasedData(root = ROOT): void {
+export async function unpackReleasedData(root = ROOT): Promise<void> {
   const releases = path.join(root, 'test', 'release')
   // The stamps are stored elsewhere, because tests expect only the release's files in a directory.
   const cache = path.join(root, '.cache', 'release-data')
@@ -50,7 +50,7 @@ export function unpackReleasedData(root = ROOT): void {
       if (hasBytes(stamp, hash) && existsSync(path.join(parent, name))) continue
       mkdirSync(cache, { recursive: true })
       rmSync(stamp, { force: true })
-      unpack(readTarGz(archive), parent, name, cache)
+      unpack(await readTarGz(archive), parent, name, cache)
       writeFileSync(stamp, hash)
     }
   }

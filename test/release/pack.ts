@@ -3,5 +3,5 @@
 //   npx tsx test/release/pack.ts [test/release/COMMIT/NAME...]
 import { pack, unpackReleasedData } from './archives.ts'
 
-for (const directory of process.argv.slice(2)) console.log(pack(directory))
-unpackReleasedData()
+for (const directory of process.argv.slice(2)) console.log(await pack(directory))
+await unpackReleasedData()

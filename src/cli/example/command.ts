@@ -47,7 +47,7 @@ export async function example(context: CommandContext, words: readonly string[])
   }
   checkActionOptions(exampleDeclaration, action, options)
   if (action === 'run') return run(context, exampleNamed(name), words.slice(end))
-  if (action === 'copy') copy(context, exampleNamed(name), folder)
+  if (action === 'copy') await copy(context, exampleNamed(name), folder)
   else if (name === undefined) list(context, options.json)
   else throw usageFailure(`Unexpected argument '${name}'. Run 'samsa example --help' for usage.`)
   return 0
@@ -120,8 +120,8 @@ function helpOf(name: string, source: string): string {
   return `Usage: ${command} [OPTIONS]\n${entries.join('\n')}\n`
 }
 
-function copy(context: CommandContext, chosen: Example, folder = chosen.name): void {
-  writeNewFiles(folder, projectFiles(packageRoot(context, 'the examples'), chosen))
+async function copy(context: CommandContext, chosen: Example, folder = chosen.name): Promise<void> {
+  writeNewFiles(folder, await projectFiles(packageRoot(context, 'the examples'), chosen))
   const needs = chosen.needs.length > 0 ? `It needs ${chosen.needs.join(', ')}.\n` : ''
   context.out(
     `Copied ${chosen.name} to ${folder}. Its README.md explains the code.\n${needs}\n` +

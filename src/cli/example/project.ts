@@ -17,7 +17,7 @@ const CODE = /\.(ts|js|sh)$/
 const DATA_FOLDER = 'data'
 
 /** Returns the files of the project. `root` is the folder of Samsa's package. */
-export function projectFiles(root: string, example: Example): Files {
+export async function projectFiles(root: string, example: Example): Promise<Files> {
   const samsa = samsaManifest(root)
   const folder = path.join(root, 'examples', example.name)
   const files = readFiles(folder, copiedNames(folder, example))
@@ -25,7 +25,7 @@ export function projectFiles(root: string, example: Example): Files {
   if (example.script !== undefined) files.set('package.json', manifestOf(example, files, samsa))
   rewrite(files, /^README\.md$/, (text) => movedReadme(text, example))
   files.set('.gitignore', Buffer.from(`node_modules/\n/${DATA_FOLDER}/\n`))
-  dependOnSamsa(files, root)
+  await dependOnSamsa(files, root)
   return files
 }
 

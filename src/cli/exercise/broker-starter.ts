@@ -14,13 +14,17 @@ const HOW_TO_RUN_SAMSA = /^Run these commands in a project (?:.+\n)+/m
 const MARKER = /^( *)(\/\/|#) Stage (\d):/
 
 /** `root` is the folder of Samsa's package, and `templates` that of the exercises. */
-export function typescriptStarter(templates: string, { stage }: Stage, root: string): Files {
+export async function typescriptStarter(
+  templates: string,
+  { stage }: Stage,
+  root: string,
+): Promise<Files> {
   const files = readFiles(path.join(templates, 'manifests', 'broker'))
   for (const [name, content] of readFiles(path.join(templates, 'broker', 'typescript'))) {
     files.set(`src/${name}`, Buffer.from(withoutStagesFrom(stage, content.toString())))
   }
   files.set('.gitignore', Buffer.from('node_modules/\n'))
-  dependOnSamsa(files, root)
+  await dependOnSamsa(files, root)
   return files
 }
 

@@ -151,7 +151,7 @@ export async function exercise(context: CommandContext, words: readonly string[]
     const chosen = exerciseNamed(name)
     const { language, dir } = options
     const starter = { language, folder: dir ?? starterFolderOf(chosen) }
-    if ('stage' in chosen) writeBrokerStarter(context, chosen, starter)
+    if ('stage' in chosen) await writeBrokerStarter(context, chosen, starter)
     else writeStarter(context, chosen, starter)
   }
   return 0

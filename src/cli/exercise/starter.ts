@@ -84,16 +84,16 @@ export function writeStarter(
 }
 
 /** Writes the chapters, and a broker in which the earlier stages are solved. */
-export function writeBrokerStarter(
+export async function writeBrokerStarter(
   context: CommandContext,
   stage: Stage,
   { language, folder }: StarterOptions,
-): void {
+): Promise<void> {
   const check = withProgramName(`samsa exercise check ${stage.name} --`, context.programAnywhere)
   let project: Files = new Map([['protocol.json', protocolJson()]])
   let commands = `${check} YOUR COMMAND`
   if (language === 'typescript') {
-    project = typescriptStarter(templates(), stage, packageRoot(context, 'samsa/protocol'))
+    project = await typescriptStarter(templates(), stage, packageRoot(context, 'samsa/protocol'))
     commands = `npm install\n${check} node --import tsx src/main.ts`
   } else if (language === 'python') {
     project = pythonStarter(templates(), stage.stage)

@@ -115,8 +115,8 @@ test.each(EXAMPLES)('no command in a copy of $name can download another `samsa`'
   expect(downloads.map(([name]) => name)).toEqual([])
 })
 
-test('a copy keeps the labels in the diagram of its README', () => {
-  const files = projectFiles(
+test('a copy keeps the labels in the diagram of its README', async () => {
+  const files = await projectFiles(
     root,
     EXAMPLES.find(({ name }) => name === 'vehicles'),
   )
@@ -151,14 +151,14 @@ test('copy does not write through a dangling link', async (context) => {
   expect(readdirSync(folder)).toEqual(['package.json'])
 })
 
-test('an installed Samsa puts itself into the copy as a tarball', (context) => {
+test('an installed Samsa puts itself into the copy as a tarball', async (context) => {
   skipWithout(context, 'shell')
   skipWithoutPrograms(context, 'tar', 'gzip')
   const installed = temporaryFolder({ 'package.json': JSON.stringify(manifest), LICENSE: '' })
   for (const name of ['bin', 'examples/lib', 'examples/testing']) {
     copyDirectory(path.join(root, name), path.join(installed, name))
   }
-  const files = projectFiles(installed, exampleNamed('testing'))
+  const files = await projectFiles(installed, exampleNamed('testing'))
   const tarball = `vendor/samsa-${manifest.version}.tgz`
   expect(String(files.get('package.json'))).toContain(`"samsa": "file:${tarball}"`)
   expect(String(files.get('jest/package.json'))).toContain(`"samsa": "file:../${tarball}"`)

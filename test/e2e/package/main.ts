@@ -202,13 +202,16 @@ async function checkNotices(): Promise<void> {
     'mqtt-packet',
     'bl',
     'cross-spawn',
+    'modern-tar',
+    '@exodus/bytes',
+    'diff',
     'preact',
     'acorn',
     'buffer',
     'kafkajs',
     'mqtt',
   ]) {
-    const licence = name === 'yaml' ? 'ISC' : 'MIT'
+    const licence = { yaml: 'ISC', diff: 'BSD-3-Clause' }[name] ?? 'MIT'
     assert.match(notices, new RegExp(`^${name} \\d.*\\(${licence}\\)$`, 'm'))
   }
   const site = path.join(scratch, 'site')
@@ -228,7 +231,14 @@ async function checkExamples(): Promise<void> {
 
 /** A plain start that loaded one of these files would fail from here on. */
 function removeLazyLibraries(): void {
-  for (const name of ['jose.cjs', 'yaml.cjs', 'search.cjs', 'mqtt-packet.cjs', 'cross-spawn.cjs']) {
+  for (const name of [
+    'jose.cjs',
+    'yaml.cjs',
+    'search.cjs',
+    'mqtt-packet.cjs',
+    'cross-spawn.cjs',
+    'tar.cjs',
+  ]) {
     rmSync(path.join(home, 'node_modules', 'samsa', 'dist', name))
   }
 }

@@ -29,14 +29,14 @@ export function samsaManifest(root: string): SamsaManifest {
 }
 
 /** Replaces the dependency `samsa` in every package.json of the project. */
-export function dependOnSamsa(files: Files, root: string): void {
+export async function dependOnSamsa(files: Files, root: string): Promise<void> {
   const samsa = samsaManifest(root)
   // A clone stays in place, so npm can link to it, unless npm would read its path as a URL. The
   // tarball or Git commit of an installed Samsa may be gone, so the project gets a copy.
   const isLinked = existsSync(path.join(root, 'src')) && !/[#%?]/.test(root)
   const tarball = `vendor/samsa-${samsa.version}.tgz`
   const packed = ['package.json', ...samsa.files.filter((name) => !name.startsWith('!'))]
-  if (!isLinked) files.set(tarball, tarballOf(readFiles(root, packed)))
+  if (!isLinked) files.set(tarball, await tarballOf(readFiles(root, packed)))
   rewrite(files, /(^|\/)package\.json$/, (text, name) => {
     const target = isLinked ? root : path.relative(path.dirname(name), tarball)
     const dependency = JSON.stringify(`file:${target.replaceAll(path.sep, '/')}`)
