@@ -1,48 +1,18 @@
-// Decodes a configuration file, detecting its encoding. Java reads properties files as Latin-1 with
-// \u escapes, but most editors write UTF-8, and some on Windows write UTF-16.
+// Decodes configuration and lesson files. Java reads properties files as Latin-1 with \u escapes,
+// but most editors write UTF-8, and some on Windows write UTF-16 with a byte order mark.
+import { isUtf8 } from 'node:buffer'
+import { textLibrary } from './text-library.cjs'
 
 /**
  * Returns the decoded text without a byte order mark, or undefined if it contains a NUL character,
- * which indicates a binary file.
+ * which indicates a binary file or UTF-16 without a mark.
  */
 export function textOf(bytes: Uint8Array): string | undefined {
-  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const isBigEndian = isUtf16BigEndian(buffer)
-  const text =
-    isBigEndian === undefined ? decodeUtf8OrLatin1(buffer) : decodeUtf16(buffer, isBigEndian)
-  return text.includes('\0') ? undefined : text.replace(/^\uFEFF/, '')
+  const text = textLibrary().legacyHookDecode(bytes, isUtf8(bytes) ? 'utf-8' : 'latin1')
+  return text.includes('\0') ? undefined : text
 }
 
-/**
- * Returns true for big-endian UTF-16, false for little-endian UTF-16 and undefined for anything
- * else. Without a byte-order mark, it looks for the zero byte of the first character, since keys
- * are ASCII.
- */
-export function isUtf16BigEndian(buffer: Buffer): boolean | undefined {
-  if (buffer.length % 2 !== 0 || buffer.length === 0) return undefined
-  const mark = buffer.readUInt16BE(0)
-  if (mark === 0xfe_ff || mark === 0xff_fe) return mark === 0xfe_ff
-  if (buffer[0] === 0 && buffer[1] !== 0) return true
-  return buffer[0] !== 0 && buffer[1] === 0 ? false : undefined
-}
-
-function decodeUtf16(buffer: Buffer, isBigEndian: boolean): string {
-  return (isBigEndian ? Buffer.from(buffer).swap16() : buffer).toString('utf16le')
-}
-
-/**
- * Decodes UTF-8, and falls back to Latin-1 for each line that is not valid UTF-8. A stray byte
- * therefore affects only its own line.
- */
-function decodeUtf8OrLatin1(buffer: Buffer): string {
-  return utf8(buffer) ?? buffer.toString('latin1').split('\n').map(decodeLine).join('\n')
-}
-
-function decodeLine(latin1: string): string {
-  return utf8(Buffer.from(latin1, 'latin1')) ?? latin1
-}
-
-function utf8(bytes: Buffer): string | undefined {
-  const text = bytes.toString('utf8')
-  return Buffer.from(text).equals(bytes) ? text : undefined
+/** Returns the encoding that the byte order mark at the start names, or null without a mark. */
+export function markedEncoding(start: Uint8Array): 'utf-8' | 'utf-16le' | 'utf-16be' | null {
+  return textLibrary().getBOMEncoding(start)
 }

@@ -11,7 +11,7 @@ export interface Property {
 /** Returns the entries in file order, including duplicate keys. */
 export function parseProperties(text: string): Property[] {
   const entries: Property[] = []
-  for (const logical of logicalLines(text.replace(/^\uFEFF/, ''))) {
+  for (const logical of logicalLines(text)) {
     const end = keyEnd(logical.text)
     const rest = logical.text.slice(end).replace(/^[ \t\f]*[=:]?[ \t\f]*/, '')
     entries.push({

@@ -17,7 +17,6 @@ test.each([
   ['key=a\\\\b', 'key', 'a\\b'],
   ['key=\\u00e9\\t\\n', 'key', 'é\t\n'],
   ['key=\\q', 'key', 'q'],
-  ['\uFEFFkey=value', 'key', 'value'],
 ])('parses %j as one entry', (text, name, value) => {
   expect(pairs(text)).toEqual([[name, value]])
 })

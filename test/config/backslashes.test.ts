@@ -12,7 +12,7 @@ test.each([
   ['\\\\server\\share', '\\servershare', '//server/share'],
   ['C\\:\\my\\ logs', 'C:my logs', 'C:/my logs'],
 ])('keeps the value of log.dirs=%s, and prints a line that works', (written, read, meant) => {
-  const { warnings, logDirectories } = load(`\uFEFFlog.dirs=${written}\r\nnum.partitions=2\r\n`)
+  const { warnings, logDirectories } = load(`log.dirs=${written}\r\nnum.partitions=2\r\n`)
   expect(logDirectories).toEqual([read])
   const [, line] = /forward slashes: (.*)/.exec(warnings.join())!
   expect(load(line!)).toMatchObject({ warnings: [], logDirectories: [meant] })

@@ -21,7 +21,7 @@ const FENCE = /^ {0,3}(`{3,}(?=[^`]*$)|~{3,})/
 const MARKERS = /^\s*(?:(?:[-*+\u2022>]|\d+[.)]|\[[ x]\])\s+)*/
 
 export function linesOf(file: string): Line[] {
-  const texts = file.replace(/^\uFEFF/, '').split(/\r*\n|\r/)
+  const texts = file.split(/\r*\n|\r/)
   let closesAt = -1
   return texts.map((text, i): Line => {
     if (i <= closesAt) return { text, kind: i < closesAt ? 'code' : 'fence' }

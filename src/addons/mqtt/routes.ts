@@ -156,14 +156,11 @@ export function parseRoute(text: string, where: string): Route {
  * a route whose filter is '#'.
  */
 export function parseRouteFile(text: string, name: string): AnyRoute[] {
-  return text
-    .replace(/^\uFEFF/, '')
-    .split(/\r\n|\r|\n/)
-    .flatMap((line, index) => {
-      const trimmed = line.trim()
-      if (trimmed === '' || (trimmed.startsWith('#') && !/^#\s*=>/.test(trimmed))) return []
-      return [parseAnyRoute(line, `${name}, line ${index + 1}`)]
-    })
+  return text.split(/\r\n|\r|\n/).flatMap((line, index) => {
+    const trimmed = line.trim()
+    if (trimmed === '' || (trimmed.startsWith('#') && !/^#\s*=>/.test(trimmed))) return []
+    return [parseAnyRoute(line, `${name}, line ${index + 1}`)]
+  })
 }
 
 /** A matching route and the text that each of its wildcards matched. */

@@ -1,8 +1,9 @@
 // Decides when enough of a stream has arrived to detect its layout. A file's layout is detected
 // from its first 64 KiB, but a running program can take hours to write that much.
+import { markedEncoding } from '../../../base/file-text.ts'
 import { csvHeadIn } from './csv.ts'
 import { firstItemIn } from './dump-detection.ts'
-import { HEADER_SEARCH_BYTES, encodingOf } from './file-format.ts'
+import { HEADER_SEARCH_BYTES } from './file-format.ts'
 import type { RecordForm } from './form.ts'
 import { hasClearHead } from './table-head.ts'
 
@@ -33,8 +34,7 @@ export function completeLines(bytes: Buffer, form: RecordForm): Buffer | undefin
 }
 
 function decoderOf(bytes: Buffer, form: RecordForm): InstanceType<typeof TextDecoder> {
-  const detected = encodingOf(bytes)
-  return new TextDecoder(detected === 'utf-8' ? form.encoding : detected)
+  return new TextDecoder(markedEncoding(bytes) ?? form.encoding)
 }
 
 function startsWithRecords(text: string): boolean {

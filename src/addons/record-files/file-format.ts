@@ -1,4 +1,4 @@
-// Detects the encoding of a record file, and whether it is JSON Lines, a JSON array or CSV.
+// Detects whether a record file is JSON Lines, a JSON array or CSV.
 //
 // The name in keyField or timestampField is case-sensitive only if several fields match it.
 import { type CsvHead, csvHeadIn } from './csv.ts'
@@ -58,11 +58,4 @@ export function layoutOf(name: string, beginning: string): Layout {
   const isNamedLines = /\.(jsonl|ndjson)$/i.test(name)
   const mayBeArray = (isNamedLines ? /^\s*\[ *[{\r\n]/ : /^\s*\[/).test(beginning)
   return { head, mayBeArray }
-}
-
-/** Detects UTF-8 or UTF-16. Spreadsheets use UTF-16 when saving as "Unicode text". */
-export function encodingOf([first, second]: Uint8Array): string {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return 'utf-16le'
-  if ((first === 0xfe && second === 0xff) || (first === 0 && second !== 0)) return 'utf-16be'
-  return 'utf-8'
 }

@@ -1,5 +1,6 @@
 // Reads a record file in any format, chunk by chunk. Seed folders, `samsa produce --format` and the
 // console's import all use it.
+import { markedEncoding } from '../../../base/file-text.ts'
 import type * as Formats from '../registry/bundled-formats.ts'
 import { DumpWatcher, isKcatDump } from './dump-detection.ts'
 import { canDetectLayout, completeLines } from './early-layout.ts'
@@ -16,7 +17,7 @@ import { jsonItems, type JsonLayout, startsAsOneArray, valueEntry } from './valu
 import { AvroBlocks, isAvroFile } from './avro-file.ts'
 import { type FileRecord, recordOfEntry } from './file-record.ts'
 import { likelyForm, ownCsvParser, ownJsonReader } from './own-format.ts'
-import { chunkDecoder, fileEncoding, hasUtf8Mark } from './text-decoding.ts'
+import { chunkDecoder, fileEncoding } from './text-decoding.ts'
 
 export interface ReadOptions extends TableOptions, Pick<JsonLayout, 'maxRecordBytes'> {
   /** The file's name, or an empty string for standard input. */
@@ -87,7 +88,7 @@ function textReader(start: Buffer, isEntireFile: boolean, options: ReadOptions):
   const form = { ...options.form, format }
   const parse = parserOf({ beginning, isWhole: isEntireFile, isBinary }, { ...options, form })
   const decode = chunkDecoder(encoding)
-  let skipped = isBinary && hasUtf8Mark(start) ? 3 : 0
+  let skipped = isBinary && markedEncoding(start) === 'utf-8' ? 3 : 0
   return function* (chunk, isLast) {
     const pieces = isBinary ? [chunk.toString('latin1', skipped)] : decode(chunk, isLast)
     skipped = 0

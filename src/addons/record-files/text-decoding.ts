@@ -1,22 +1,31 @@
 // Decodes the chunks of a record file. A legacy code page is used only if it is declared, because a
 // wrong guess would corrupt the text.
 import { isAscii, isUtf8 } from 'node:buffer'
+import { markedEncoding } from '../../../base/file-text.ts'
 import { ImportFormatError } from './fields.ts'
-import { encodingOf } from './file-format.ts'
 
 /** Returns the encoding of a file. A byte order mark takes precedence over the declaration. */
 export function fileEncoding(beginning: Buffer, declared: string | undefined): string {
-  const detected = encodingOf(beginning)
-  if (declared === undefined || detected !== 'utf-8' || hasUtf8Mark(beginning)) return detected
-  const isWide = declared.startsWith('utf-')
-  if (isWide || isAscii(beginning) || !startsAsUtf8(beginning)) return declared
+  const marked = markedEncoding(beginning)
+  if (marked !== null) return marked
+  if (declared?.startsWith('utf-16') === true) return declared
+  rejectUnmarkedUtf16(beginning)
+  if (declared === undefined) return 'utf-8'
+  if (declared === 'utf-8' || isAscii(beginning) || !startsAsUtf8(beginning)) return declared
   throw new ImportFormatError(`The file is declared as ${declared}, but is UTF-8.`, undefined, {
     encoding: 'utf-8',
   })
 }
 
-export function hasUtf8Mark(bytes: Buffer): boolean {
-  return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf
+/** Such a file can be valid UTF-8, and every record would then have NUL characters. */
+function rejectUnmarkedUtf16([first, second]: Buffer): void {
+  if (second === undefined || (first === 0) === (second === 0)) return
+  throw new ImportFormatError(
+    'The file looks like UTF-16 without a byte order mark. Save the file as UTF-8, or declare its ' +
+      'encoding.',
+    undefined,
+    { encoding: first === 0 ? 'utf-16be' : 'utf-16le' },
+  )
 }
 
 function startsAsUtf8(bytes: Buffer): boolean {
@@ -66,7 +75,10 @@ function utf8Decoder(): Decode {
       do end--
       while (end > 0 && end > bytes.length - 4 && bytes[end]! >> 6 === 2)
     }
-    const complete = bytes.subarray(isFirst && end >= 3 && hasUtf8Mark(bytes) ? 3 : 0, end)
+    const complete = bytes.subarray(
+      isFirst && end >= 3 && markedEncoding(bytes) === 'utf-8' ? 3 : 0,
+      end,
+    )
     isFirst &&= end === 0
     rest = Buffer.from(bytes.subarray(end))
     return { text: complete.toString(), isValid: isUtf8(complete) }

@@ -5,6 +5,7 @@ import { notice } from '../shared/notice.ts'
 import type { FileOutput } from '../shared/user-files.ts'
 import { type ClusterPlan, nodeIds, settingsFile, settingsOf } from './plan.ts'
 import { settingsIn } from './hand-over/apache-settings.ts'
+import { textOf } from '../../../base/file-text.ts'
 
 /** Warns of the values that were edited into the files of `before`. Returns them as key=value. */
 export function warnOfEdits(
@@ -16,7 +17,7 @@ export function warnOfEdits(
   return nodeIds(before).flatMap((id) => {
     const file = settingsFile(directory, id)
     const generated = [before, after].map((plan) => settingsIn(settingsOf(plan, directory, id)))
-    const edits = [...settingsIn(readFile(fs, file)?.toString() ?? '')]
+    const edits = [...settingsIn(textOf(readFile(fs, file) ?? Buffer.alloc(0)) ?? '')]
       .filter(([key, value]) => generated.every((settings) => settings.get(key) !== value))
       // The absolute path also differs after the directory was moved or copied.
       .filter(([key, value]) => key !== 'log.dirs' || !value.endsWith(`node${id}`))

@@ -9,6 +9,7 @@ import { join } from '../../../storage/fs/path.ts'
 import { readFile } from '../../../storage/fs/whole-file.ts'
 import { inspectDirectory, type Inspection } from '../../broker/lifecycle/inspect-directory.ts'
 import { parseProperties } from '../../../base/properties.ts'
+import { textOf } from '../../../base/file-text.ts'
 import { JaasError, parseJaasConfig } from '../../security/jaas.ts'
 import { type ClusterPlan, SECURE_LISTENER } from './plan.ts'
 
@@ -57,7 +58,7 @@ export function formerPort(found: Inspection, id: number, listener: string): num
  * file, or undefined if the file has no valid credentials.
  */
 function serverJaasConfig(fs: FileSystem, clientFile: string): string | undefined {
-  const properties = parseProperties(readFile(fs, clientFile)?.toString() ?? '')
+  const properties = parseProperties(textOf(readFile(fs, clientFile) ?? Buffer.alloc(0)) ?? '')
   const text = properties.findLast(({ name }) => name === 'sasl.jaas.config')?.value
   if (text === undefined) return undefined
   try {

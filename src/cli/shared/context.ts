@@ -133,7 +133,8 @@ export function readText(context: CommandContext, path: string): string {
   const text = textOf(bytes)
   if (text !== undefined) return text
   throw usageFailure(
-    `Cannot read ${path}: its encoding is not UTF-8, UTF-16 or Latin-1. Save it as UTF-8.`,
+    `Cannot read ${path}: its encoding is not UTF-8, Latin-1, or UTF-16 with a byte order mark. ` +
+      'Save it as UTF-8.',
   )
 }
 

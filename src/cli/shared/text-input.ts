@@ -1,38 +1,30 @@
-// Normalizes standard input to UTF-8, because editors and PowerShell may write other encodings. It
-// removes a byte order mark and converts UTF-16. Other bytes pass through unchanged.
-import { isUtf16BigEndian } from '../../../base/file-text.ts'
+// Reads standard input, to which editors and PowerShell may add a byte order mark. The mark is
+// removed, and UTF-16 with a mark becomes UTF-8. All other bytes pass through unchanged.
+import { markedEncoding } from '../../../base/file-text.ts'
 
-const UTF8_BOM = Buffer.from([0xef, 0xbb, 0xbf])
+const UTF8_MARK_BYTES = 3
 
 export async function* utf8Input(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  let first: Buffer | undefined = Buffer.alloc(0)
-  let convert = (chunk: Uint8Array): Uint8Array => chunk
+  let start = Buffer.alloc(0)
+  let convert: ((chunk: Uint8Array) => Uint8Array) | undefined
   for await (const chunk of input) {
-    if (first === undefined) {
+    if (convert !== undefined) {
       yield convert(chunk)
       continue
     }
-    first = Buffer.concat([first, chunk])
-    if (isUndecided(first)) continue
-    convert = converterFor(first)
-    yield convert(first.subarray(0, 3).equals(UTF8_BOM) ? first.subarray(3) : first)
-    first = undefined
+    start = Buffer.concat([start, chunk])
+    const encoding = markedEncoding(start)
+    // A mark may be incomplete. It has no ASCII byte, so a typed line is never delayed.
+    if (encoding === null && start.length < UTF8_MARK_BYTES && start.every((byte) => byte > 0x7f))
+      continue
+    convert = encoding === null || encoding === 'utf-8' ? (bytes) => bytes : transcoder(encoding)
+    yield convert(encoding === 'utf-8' ? start.subarray(UTF8_MARK_BYTES) : start)
   }
-  // The input is too short to hold a byte order mark and any data.
-  if (first !== undefined && first.length > 0) yield first
+  if (convert === undefined && start.length > 0) yield start
 }
 
-/** Whether more bytes are needed to detect the encoding. A typed line is never delayed. */
-function isUndecided(start: Buffer): boolean {
-  if (start.length === 1) return start[0] !== 0x0a
-  return start.length < UTF8_BOM.length && start.equals(UTF8_BOM.subarray(0, start.length))
-}
-
-function converterFor(start: Buffer): (chunk: Uint8Array) => Uint8Array {
-  const isBigEndian = isUtf16BigEndian(start.subarray(0, 2))
-  if (isBigEndian === undefined) return (chunk) => chunk
-  // The streaming decoder handles characters that are split across chunks, and drops the byte order
-  // mark.
-  const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : 'utf-16le')
+/** The streaming decoder joins characters that are split across chunks, and drops the mark. */
+function transcoder(encoding: string): (chunk: Uint8Array) => Uint8Array {
+  const decoder = new TextDecoder(encoding)
   return (chunk) => Buffer.from(decoder.decode(chunk, { stream: true }))
 }

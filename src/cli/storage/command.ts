@@ -13,6 +13,7 @@ import { type BrokerConfig, loadConfig } from '../../config/load.ts'
 import { parseProperties } from '../../../base/properties.ts'
 import { rewrapFailure } from '../../../base/failure-kind.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { textOf } from '../../../base/file-text.ts'
 import { inspectDirectory } from '../../broker/lifecycle/inspect-directory.ts'
 import { METADATA_VERSION, supportsScram } from '../../broker/controller/features.ts'
 import {
@@ -218,7 +219,7 @@ function info(context: CommandContext, config: BrokerConfig): number {
       problems.push(`${directory} is not formatted.`)
       continue
     }
-    const entries = parseProperties(bytes.toString('utf8'))
+    const entries = parseProperties(textOf(bytes) ?? '')
     const facts = new Map(entries.map(({ name, value }) => [name, value]))
     first ??= facts
     if (first.get('cluster.id') !== facts.get('cluster.id')) {

@@ -100,7 +100,6 @@ test('reads the CSV variants that spreadsheets save', async () => {
     'semicolons.csv': rows,
     'marked.csv': `\uFEFF${rows}`,
     'unicode.tsv': Buffer.concat([Buffer.from([0xff, 0xfe]), wide]),
-    'unmarked.tsv': wide,
     'high-first.tsv': Buffer.concat([Buffer.from([0xfe, 0xff]), Buffer.from(wide).swap16()]),
   }
   for (const [name, bytes] of Object.entries(forms)) {

@@ -105,7 +105,7 @@ test.each([
 })
 
 test('a route file allows comments and CRLF, and errors name the line', () => {
-  const text = '\uFEFF# cars\r\nvehicles/+ => cars\r\n\r\n#old/+ => old\r\n# => rest\r\n'
+  const text = '# cars\r\nvehicles/+ => cars\r\n\r\n#old/+ => old\r\n# => rest\r\n'
   const filters = parseRouteFile(text, 'routes.txt').map(({ filter }) => filter)
   expect(filters).toEqual(['vehicles/+', '#'])
   expect(() => parseRouteFile('a => b\n\nc d', 'routes.txt')).toThrow(

@@ -95,10 +95,13 @@ const dump = fc
   .tuple(
     fc.array(record, { minLength: 1, maxLength: 4 }),
     fc.constantFrom(...WRITERS),
-    fc.constantFrom('', '\uFEFF'),
-    fc.constantFrom('utf8', 'utf16le'),
+    fc.constantFrom(
+      ['', 'utf8'] as const,
+      ['\uFEFF', 'utf8'] as const,
+      ['\uFEFF', 'utf16le'] as const,
+    ),
   )
-  .map(([records, write, mark, encoding]) => {
+  .map(([records, write, [mark, encoding]]) => {
     const encode = (all) => Buffer.from(mark + write(all), encoding)
     return { records, encode, bytes: encode(records) }
   })
@@ -114,6 +117,20 @@ test('restores the records of every dump', async () => {
     RUNS,
   )
 })
+
+test.each(['utf-16le', 'utf-16be'])(
+  'reads %s without a mark only if it is declared',
+  async (encoding) => {
+    const bytes = Buffer.from('{"value":"é"}\n', 'utf16le')
+    if (encoding === 'utf-16be') bytes.swap16()
+    const refused = read(bytes, {}, 100)
+    await expect(refused).rejects.toMatchObject({
+      message: expect.stringContaining('UTF-16 without a byte order mark'),
+      fix: { encoding },
+    })
+    expect(await read(bytes, { encoding }, 100)).toMatchObject({ records: [{ value: 'é' }] })
+  },
+)
 
 test('restores a dump that is longer than the sample from which its layout is detected', async () => {
   await fc.assert(

@@ -16,6 +16,7 @@ import {
 } from '../../../broker/controller/features.ts'
 import { levelAtStart, levelOfRelease } from '../../../broker/controller/releases.ts'
 import { StartFailure, usageFailure } from '../../../../base/start-failure.ts'
+import { textOf } from '../../../../base/file-text.ts'
 import type { Address } from '../../../net/network.ts'
 import {
   addressText,
@@ -242,7 +243,7 @@ export function writeMove(place: ClusterDirectory & FileOutput, move: Move): str
 }
 
 function hasSameListeners(found: Buffer | undefined, text = ''): boolean {
-  const before = settingsIn(found?.toString() ?? '')
+  const before = settingsIn((found && textOf(found)) ?? '')
   const after = settingsIn(text)
   const keys = ['listeners', 'controller.quorum.bootstrap.servers']
   return keys.every((key) => before.get(key) === after.get(key))
