@@ -41,7 +41,9 @@ export function uploadTooLarge(): RestError {
  */
 export async function filesIn(tar: Buffer, directory: string): Promise<ArchivedFile[]> {
   const { unpackTar } = await import('../../base/bundled-tar.ts')
-  const entries = await unpackTar(tar, { strict: true }).catch((error: Error) => {
+  // Testcontainers for Python omits the two empty blocks at the end, which Docker accepts.
+  const closed = Buffer.concat([tar, Buffer.alloc(2 * BLOCK_BYTES)])
+  const entries = await unpackTar(closed, { strict: true }).catch((error: Error) => {
     throw malformedArchive(error.message.replace(/\.$/, ''))
   })
   return entries.flatMap(({ header, data }) => {

@@ -34,15 +34,20 @@ test("keeps a path with .. inside the container's root", async () => {
 const valid = await tar({ name: 'a', text: 'x'.repeat(600) })
 
 test('reads an archive that its writer has not closed, and one with extra padding', async () => {
-  for (const archive of [valid.subarray(0, -1024), Buffer.concat([valid], 10_240)]) {
+  for (const archive of [
+    valid.subarray(0, -1024),
+    valid.subarray(0, -512),
+    Buffer.concat([valid], 10_240),
+  ]) {
     expect(await unpacked(archive)).toEqual([['/a', 'x'.repeat(600)]])
   }
 })
 
 test.for([
   ['text', Buffer.from('not an archive '.repeat(100)), 'cannot read the uploaded archive'],
-  ['a truncated header', valid.subarray(0, 100), 'truncated'],
+  ['a truncated header', valid.subarray(0, 100), 'cannot read the uploaded archive'],
   ['truncated content', valid.subarray(0, 1000), 'truncated'],
+  ['a missing block of content', valid.subarray(0, 1024), 'truncated'],
   ['a wrong checksum', Buffer.concat([Buffer.from('b'), valid.subarray(1)]), 'checksum'],
   ['a long path', await tar({ name: `${'a/'.repeat(600)}a` }), 'longer'],
   [

@@ -123,11 +123,7 @@ test.each(['utf-16le', 'utf-16be'])(
   async (encoding) => {
     const bytes = Buffer.from('{"value":"é"}\n', 'utf16le')
     if (encoding === 'utf-16be') bytes.swap16()
-    const refused = read(bytes, {}, 100)
-    await expect(refused).rejects.toMatchObject({
-      message: expect.stringContaining('UTF-16 without a byte order mark'),
-      fix: { encoding },
-    })
+    expect((await read(bytes, {}, 100)).error).toContain('UTF-16 without a byte order mark')
     expect(await read(bytes, { encoding }, 100)).toMatchObject({ records: [{ value: 'é' }] })
   },
 )

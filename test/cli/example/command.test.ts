@@ -107,13 +107,16 @@ test.each(EXAMPLES)('a copy of $name has every file and package that it uses', a
   expect(missing).toEqual([])
 })
 
-test.each(EXAMPLES)('no command in a copy of $name can download another `samsa`', (chosen) => {
-  const files = [...projectFiles(root, chosen)]
-  const downloads = files.filter(([, content]) =>
-    /npx samsa [a-z]|'npx samsa'/.test(content.toString()),
-  )
-  expect(downloads.map(([name]) => name)).toEqual([])
-})
+test.each(EXAMPLES)(
+  'no command in a copy of $name can download another `samsa`',
+  async (chosen) => {
+    const files = [...(await projectFiles(root, chosen))]
+    const downloads = files.filter(([, content]) =>
+      /npx samsa [a-z]|'npx samsa'/.test(content.toString()),
+    )
+    expect(downloads.map(([name]) => name)).toEqual([])
+  },
+)
 
 test('a copy keeps the labels in the diagram of its README', async () => {
   const files = await projectFiles(
@@ -130,8 +133,8 @@ test('run tells the example how the user runs Samsa', async () => {
   expect(names).toEqual(['pnpm exec samsa'])
 })
 
-test("a TypeScript project has no shell scripts and none of Samsa's verification", () => {
-  const names = [...projectFiles(root, exampleNamed('smart-meter')).keys()]
+test("a TypeScript project has no shell scripts and none of Samsa's verification", async () => {
+  const names = [...(await projectFiles(root, exampleNamed('smart-meter'))).keys()]
   expect(names.filter((name) => /\.sh$|verify|checks/.test(name))).toEqual([])
 })
 

@@ -20,6 +20,8 @@ function reportWith(name: string): FlowReport {
       { ...client, id: 'a', name, group: null, writes: [traffic], reads: [] },
       { ...client, id: 'b', name: 'b', group: 'b', writes: [], reads: [{ ...traffic, lag: 4 }] },
     ],
+    groups: [],
+    omittedGroups: 0,
     notes: [],
   }
 }
