@@ -13,7 +13,7 @@ const RESULTS = new RegExp(
   [
     '^samsa: Results',
     ' {2}\\S+ +FAILED .*, reached 1 of 1 test',
-    ' {4}CHANGED .*',
+    ' {4}CHANGED .*(?:\\n {6}\\| .*)*',
     '(?<explanation>[^]*?) {4}(?:Probable fix:|If the client is) [^]*',
     ' {2}calm +passed [^]*',
     'samsa: .*: 1 failed\\b.* 1 test changed\\.$',
