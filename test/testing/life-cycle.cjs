@@ -7,17 +7,20 @@ const { Kafka, logLevel } = require('kafkajs')
 const PATIENT = { timeoutMs: 50_000 }
 const REJECT = { api: 'Produce', then: { error: 'INVALID_RECORD' } }
 
-module.exports = function lifeCycle({ describe, it, before, useKafka }) {
-  /** Runs `first` as a test, `between` before the next reset, and `second` as the next test. */
-  const scenario = (title, options, { first, between, second }) =>
+module.exports = function lifeCycle({ describe, it, before, after, useKafka }) {
+  /** Runs `first` as a test, `between` before the next reset, and `setUp` before `second`. */
+  const scenario = (title, options, { first, between, setUp, second }) =>
     describe(title, () => {
       const kafka = useKafka({ topics: { orders: 1, invoices: 1 }, ...options })
       let state
-      describe('first', () => void it('runs', () => first(kafka, (state = {}))))
-      describe('second', () => {
-        before(async () => {
+      describe('first', () => {
+        it('runs', () => first(kafka, (state = {})))
+        after(async () => {
           await between?.(kafka, state)
         })
+      })
+      describe('second', () => {
+        if (setUp) before(() => setUp(kafka))
         it('runs', async () => {
           try {
             await second?.(kafka, state)
@@ -34,10 +37,8 @@ module.exports = function lifeCycle({ describe, it, before, useKafka }) {
     {},
     {
       first: blockHandler,
-      between: (_, { release }) => void setTimeout(() => release(), 100),
+      between: releaseSoon,
       async second(kafka, state) {
-        // A stalled machine can exceed the reset's time limit, which the reset must then report.
-        if (await hasTimedOut(kafka)) return
         assert.ok(state.isHandled)
         assert.deepEqual(await kafka.records('invoices'), [])
       },
@@ -75,19 +76,20 @@ module.exports = function lifeCycle({ describe, it, before, useKafka }) {
     'each class keeps its own set-up',
     {},
     {
-      first: (kafka) => kafka.saveState(),
-      between: (kafka) => send(kafka).then(() => kafka.saveState()),
+      first: send,
+      setUp: send,
       second: async (kafka) => assert.equal((await kafka.records('invoices')).length, 1),
     },
   )
   const assuming = { assumeFinished: true }
   scenario('a passed test skips the wait if the suite assumes that it has finished', assuming, {
     first: blockHandler,
-    second: async (kafka) => assert.equal(await hasTimedOut(kafka), false),
+    second: (_, state) => assert.equal(state.isHandled, undefined),
   })
   scenario('a failed test never skips the wait', assuming, {
     first: (kafka, state) => blockHandler(kafka, state).then(() => assert.fail('on purpose')),
-    second: async (kafka) => assert.equal(await hasTimedOut(kafka), true),
+    between: releaseSoon,
+    second: (_, state) => assert.equal(state.isHandled, true),
   })
 }
 
@@ -123,6 +125,6 @@ async function blockHandler(kafka, state) {
   await received
 }
 
-async function hasTimedOut(kafka) {
-  return (await kafka.diagnostics()).includes('stopped waiting')
+function releaseSoon(_, { release }) {
+  setTimeout(() => release(), 100)
 }

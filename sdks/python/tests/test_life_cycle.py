@@ -192,7 +192,9 @@ def test_faults_of_a_wider_fixture_stay(project: Project) -> None:
     assert "2 passed" in run(project, tests)
 
 
-@pytest.mark.parametrize("save", ["save_state()", "declare_current_topics(keep_records=True)"])
+@pytest.mark.parametrize(
+    "save", ["bootstrap_servers", "save_state()", "declare_current_topics(keep_records=True)"]
+)
 def test_classes_have_their_own_set_up(project: Project, save: str) -> None:
     """each class keeps its own set-up"""
     tests = f"""
@@ -274,23 +276,8 @@ def test_the_set_up_of_a_class_never_skips_the_wait(project: Project) -> None:
     assert WAITED in run(project, tests, "samsa_assume_finished = true")
 
 
-def test_a_failure_explains_a_fixture_that_ran_before_the_reset(project: Project) -> None:
+def test_a_record_of_a_background_task_belongs_to_the_set_up(project: Project) -> None:
     tests = """
-        import pytest
-
-        @pytest.fixture
-        def order(send): send()
-
-        def test_deleted(tmp_path, order, kafka): kafka.wait_for("orders", timeout=0)
-        def test_other_cause(tmp_path, kafka, order): assert False
-    """
-    output = run(project, tests, code=1).partition("short test summary")[0]
-    assert output.count("Possible cause") == output.count("has the parameter kafka.") == 1
-
-
-@pytest.mark.parametrize("saves", [False, True])
-def test_a_record_of_a_background_task_needs_a_saved_state(project: Project, saves: bool) -> None:
-    tests = f"""
         import asyncio, pytest
 
         @pytest.fixture(scope="module")
@@ -302,11 +289,11 @@ def test_a_record_of_a_background_task_needs_a_saved_state(project: Project, sav
         @pytest.fixture(scope="module")
         def app(kafka_module, event_loop):
             event_loop.call_soon(kafka_module.produce, "orders", "started")
-            if {saves}: kafka_module.save_state()
 
-        def test_first(app, kafka): kafka.wait_for("orders", timeout=0)
+        @pytest.mark.parametrize("repetition", range(2))
+        def test_finds(app, kafka, repetition): kafka.wait_for("orders", timeout=0)
     """
-    assert ("call save_state()" in run(project, tests, code=int(not saves))) != saves
+    assert "2 passed" in run(project, tests)
 
 
 def test_consumer_continues_after_saved_records_although_it_has_reconnected() -> None:

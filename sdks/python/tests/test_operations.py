@@ -49,8 +49,12 @@ def use_everything(kafka: Kafka) -> None:
     kafka.move_leader("orders", 0, to=1)
     kafka.stop_broker(1)
     kafka.restart_broker(1)
-    for is_running in (True, False):
-        kafka._lease.cluster.note_running_test(is_running)
+    # Only the pytest plugin sends these.
+    cluster = kafka._lease.cluster
+    cluster.enter(_clusters.Step(("session",)))
+    cluster.call("POST", "/running-test", {"runner": "pytest"})
+    cluster.call("POST", "/teardown")
+    cluster.call("DELETE", "/running-test")
 
 
 def test_the_package_calls_every_operation(
@@ -62,6 +66,8 @@ def test_the_package_calls_every_operation(
     connection.close()
     operations = [f"{method.upper()} {path}" for path in paths for method in paths[path]]
     assert "POST /reset" in operations
+    # The package discards a saved state by ending its scope.
+    operations.remove("DELETE /saved-state")
 
     calls = set()
     request = Connection.send

@@ -35,7 +35,7 @@ export function shareGroups(
     },
     rulesOf: (groupId) => rulesOf(nodeNow(), groupId),
     resetOf: (groupId) => nodeNow().groupConfig(groupId)['share.auto.offset.reset'],
-    startsAtEarliest: (groupId) => survivors?.hasShareGroup(groupId) === true,
+    fixedStartOf: (groupId, { topic, index }) => survivors?.shareStartOf(groupId, topic, index),
     searches: { add: (steps) => nodeNow().partitions.largeBatches.add(steps) },
   })
   const limits = () => ({

@@ -17,6 +17,8 @@ export interface LogTriggerDeps {
   readonly maintenance: { readonly retention: Retention; readonly cleaner: LogCleaner }
   /** Set for a test fixture, which clears the replicas on all brokers together. */
   readonly mayClearReplicas: boolean
+  /** Whether a test fixture wants the replica's records to stay, although its offsets go. */
+  keepsRecords?(partition: Partition): boolean
   isRunning(): boolean
   /**
    * Wakes the requests that wait for the partition. Called after its log is cleared, rolled or
@@ -80,7 +82,7 @@ async function clearAll(deps: LogTriggerDeps, partitions: readonly Partition[]):
   for (const partition of partitions) {
     const { topic: name, topicId: id } = partition
     topics.set(name, { name, id })
-    if (partition.log.logEndOffset === 0) continue
+    if (partition.log.logEndOffset === 0 || deps.keepsRecords?.(partition) === true) continue
     const failure = partition.clear()
     deps.wakeWaiters(partition)
     if (failure !== undefined) throw failure

@@ -18,7 +18,9 @@ export interface FixtureHooks {
     /** Keeps the ID of a running producer from expiring, because only the broker's time passes. */
     hasTransactionalId(transactionalId: string): boolean
     /** Overrides share.auto.offset.reset, which could skip the first records after a reset. */
-    hasShareGroup(groupId: string): boolean
+    shareStartOf(groupId: string, topic: string, partition: number): number | undefined
+    /** Exempts a replica from `logs.clear()`, because a reset would write the same records again. */
+    keepsRecords(replica: object): boolean
   }
   /** The fixture restarts a node only after it has stopped, so its old session need not expire. */
   readonly ownsAllNodes?: boolean

@@ -43,6 +43,8 @@ export interface LedPartition extends SharePartitionKey {
   readonly earlierStart?: ShareState | undefined
   /** Returns the log end offset. */
   endOffset(): number
+  /** Returns the offset before which a test fixture has completed all records. */
+  fixedStart?(): number | undefined
   /** Finds the group's start offset, for when the stored state has none. */
   findStart(found: (offset: number | PersisterError) => void): void
   /**
@@ -188,6 +190,14 @@ export class ShareLeader {
   release(memberId: string): void {
     const change = this.#records?.release(memberId) ?? null
     if (change !== null) this.#write(change)
+  }
+
+  /** Call it before a read. A fixture's reset leaves the start offset at 0, as for an empty log. */
+  skipToFixedStart(): void {
+    const start = this.#partition.fixedStart?.() ?? 0
+    if (this.records === undefined || this.records.startOffset >= start) return
+    this.#records!.logStartMoved(start)
+    this.#write(this.#records!.rewriteState())
   }
 
   /** Called when the records below `offset` have been deleted. */

@@ -16,8 +16,8 @@ import { startOffsetFor } from './start-offset.ts'
 export interface SharePartitionManagerOptions extends ShareLeaderDependencies {
   /** Returns the group's `share.auto.offset.reset` setting. */
   resetOf(groupId: string): string
-  /** Whether the group starts at the first record despite that setting. */
-  startsAtEarliest?(groupId: string): boolean
+  /** Returns the offset at which the group starts despite that setting, and never before. */
+  fixedStartOf?(groupId: string, partition: Partition): number | undefined
   /** The queue that runs long offset searches in time slices. */
   readonly searches: Pick<SliceQueue, 'add'>
 }
@@ -90,6 +90,7 @@ export class SharePartitionManager {
         },
         earlierStart,
         endOffset: () => partition.log.logEndOffset,
+        fixedStart: () => this.#options.fixedStartOf?.(groupId, partition),
         findStart: (found) => this.#findStart(groupId, partition, found),
         mayStartAdvance: () => this.#options.resetOf(groupId) !== 'earliest',
         lost: () => {
@@ -123,9 +124,11 @@ export class SharePartitionManager {
     partition: Partition,
     found: (offset: number | PersisterError) => void,
   ): void {
+    const fixed = this.#options.fixedStartOf?.(groupId, partition)
+    if (fixed !== undefined) return found(Math.max(fixed, partition.log.logStartOffset))
     const steps = startOffsetFor(
       partition,
-      this.#options.startsAtEarliest?.(groupId) ? 'earliest' : this.#options.resetOf(groupId),
+      this.#options.resetOf(groupId),
       this.#options.clock.now(),
     )
     const next = (): IteratorResult<void, number> => steps.next()

@@ -56,9 +56,11 @@ export const timeoutMs = {
   ...count,
   description: 'Wait at most this many milliseconds (default: 4000)',
 }
-export const owner = {
+export const scope = {
   ...text,
-  description: 'Names the fixture, if several save a state or keep records',
+  description:
+    'The scope with which the effect ends (default: that of the running set-up, or else the ' +
+    'outermost one). See POST /scopes',
 }
 export const object = (
   properties: Readonly<Record<string, Schema>>,

@@ -2,7 +2,7 @@
 import { fixtureOf } from '../fixture/fixture.ts'
 import type { TopicDeclarations } from '../reset/declared-topics.ts'
 import { fields, textIn } from './request-fields.ts'
-import { count, object, owner, type Route, text, topicDeclarations } from './route.ts'
+import { count, object, type Route, scope, text, topicDeclarations } from './route.ts'
 
 const keepRecords = {
   type: 'boolean',
@@ -41,11 +41,14 @@ export const topicRoutes: readonly Route[] = [
     summary:
       'Make a reset empty the topics that exist now instead of deleting them. The response ' +
       'lists these topics',
-    query: { owner },
+    query: { scope },
     body: object({ keepRecords }),
     response: object({ topics: topicDeclarations }),
     run: async (kafka, { body, query }) => ({
-      topics: await fixtureOf(kafka).declareCurrentTopics(query.get('owner') ?? '', fields(body)),
+      topics: await fixtureOf(kafka).declareCurrentTopics(
+        fields(body),
+        query.get('scope') ?? undefined,
+      ),
     }),
   },
 ]

@@ -1,11 +1,11 @@
-// Chooses the likeliest guess about what the set-up or an earlier test has done to a failed test.
+// Chooses the likeliest guess about what an earlier test has done to a failed test.
 import { plural } from '../../../base/number-text.ts'
 import { printable } from '../../../base/printable.ts'
 import type { StartedCluster } from '../brokers/started.ts'
 import type { Write } from '../clients/journal.ts'
 import type { TestHistory } from '../reset/test-history.ts'
+import { deletedTopics, recordsOfLastTest, topicsOfEarlierTests } from './earlier-tests.ts'
 import { lateOutput } from './late-output.ts'
-import { Removed } from './removed.ts'
 import type { Survey } from './survey.ts'
 import { names } from './wording.ts'
 
@@ -23,22 +23,20 @@ export interface GuessSource {
 export function likeliestGuess(source: GuessSource): string {
   const { started, history, survey, isTimeout } = source
   if (survey.journal.isFull) return ''
-  const removed = new Removed(started, history)
   const guess =
-    removed.beforeTeardown() ??
+    deletedTopics(started, history) ??
     stoppedConsumer(source) ??
-    removed.fromSetUp() ??
     leftOverConsumer(source) ??
     lateOutput(survey, history.unfinished) ??
-    removed.fromLastTest() ??
+    recordsOfLastTest(started, history) ??
     (isTimeout ? undefined : sharedRecords(source)) ??
-    removed.fromAnyEarlierUse()
+    topicsOfEarlierTests(started, history)
   return marked(guess)
 }
 
 /** Like `likeliestGuess`, for a hook that has failed after the tests. */
 export function teardownGuess(started: StartedCluster, history: TestHistory): string {
-  return marked(new Removed(started, history).beforeTeardown())
+  return marked(deletedTopics(started, history))
 }
 
 function marked(guess: string | undefined): string {
@@ -57,10 +55,10 @@ function stoppedConsumer({ started, history, survey }: GuessSource): string | un
     return isStuck && openedAt < survey.journal.since
   })
   if (peer === undefined) return undefined
-  const { afterReset, skipResets } = history.terms
+  const { beforeEach, skipResets } = history.terms
   return (
     `client ${peer.name} got OFFSET_OUT_OF_RANGE because the reset had emptied its topic, and has ` +
-    `fetched nothing since. Start its consumer in ${afterReset}, or ${skipResets}.`
+    `fetched nothing since. Start its consumer in ${beforeEach}, or ${skipResets}.`
   )
 }
 

@@ -41,18 +41,27 @@ export class DeclaredTopics {
   updateLayouts(image: MetadataImage): void {
     const layouts = new Map<string, TopicLayout>()
     for (const [name, declaration] of Object.entries(this.all())) {
-      const { partitions, config } = settingsOfTopic(name, declaration)
-      const entries = Object.entries(config)
       const layout = [this.#layouts.get(name), layoutOf(image, name)].find(
-        (candidate) =>
-          candidate?.replicas.length === partitions &&
-          candidate.config.size === entries.length &&
-          entries.every(([key, value]) => candidate.config.get(key) === value),
+        (candidate) => candidate !== undefined && matchesDeclaration(candidate, name, declaration),
       )
       if (layout !== undefined) layouts.set(name, layout)
     }
     this.#layouts = layouts
   }
+}
+
+export function matchesDeclaration(
+  layout: TopicLayout,
+  name: string,
+  declaration: TopicDeclaration,
+): boolean {
+  const { partitions, config } = settingsOfTopic(name, declaration)
+  const entries = Object.entries(config)
+  return (
+    layout.replicas.length === partitions &&
+    layout.config.size === entries.length &&
+    entries.every(([key, value]) => layout.config.get(key) === value)
+  )
 }
 
 /** Returns the current layouts of those topics that exist. */

@@ -1,4 +1,4 @@
-// Returns topics to their layouts, and empties them. A topic stays in place if possible, because
+// Returns topics to their layouts. A topic stays in place if possible, because
 // clients handle a new topic ID badly.
 import { isDeepStrictEqual } from 'node:util'
 import { errors } from '../../../protocol/errors.ts'
@@ -12,12 +12,7 @@ import {
 } from '../../client/admin.ts'
 import type { Client } from '../../client/client.ts'
 import { KafkaError } from '../../client/errors.ts'
-import {
-  imageOf,
-  runningBrokers,
-  runningInternals,
-  type StartedCluster,
-} from '../brokers/started.ts'
+import { imageOf, runningInternals, type StartedCluster } from '../brokers/started.ts'
 import { until } from '../waits/waits.ts'
 import { settingsOfTopic, type TopicDeclarations } from './declared-topics.ts'
 
@@ -68,8 +63,8 @@ export async function restoreLayouts(
   return [...moved, ...others].map(([name]) => name)
 }
 
-/** Deletes the topics without a layout, and empties the others. */
-export async function emptyTopics(
+/** Deletes the topics without a layout, and restores the layouts of the others. */
+export async function restoreTopics(
   started: StartedCluster,
   client: Client,
   layouts: Layouts,
@@ -80,7 +75,6 @@ export async function emptyTopics(
     names.filter((name) => !layouts.has(name) && !isInternalTopic(name)),
   )
   await restoreLayouts(started, client, layouts)
-  await Promise.all(runningBrokers(started).map(({ logs }) => logs.clear()))
 }
 
 export async function restoreMetadata(

@@ -1,5 +1,5 @@
 // Checks in each runner that the broker stops after the hooks of its block and before the next
-// block, wherever a hook is and however it ends.
+// block, wherever a hook is and however it ends, and that each test starts from its set-up.
 import assert from 'node:assert/strict'
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
@@ -23,36 +23,34 @@ interface Runner extends RunnerTraits {
   readonly words: readonly string[]
 }
 
-const IMPORT = `import hookOrder from './hook-order.cjs'`
-const REQUIRE = `const hookOrder = require('./hook-order.cjs')`
-const IN_ORDER = { later: ['below', 'between'], warns: true } as const
+const IMPORT = `import hookOrder from './hook-order.cjs'\nimport randomSuite from './random-suite.cjs'`
+const REQUIRE = `const hookOrder = require('./hook-order.cjs'), randomSuite = require('./random-suite.cjs')`
 
 const NODE: Runner = {
   ...RUNNERS.node,
-  ...IN_ORDER,
+  warns: true,
   // With --test, the runner would prefix the lines.
   words: [],
-  head: `${RUNNERS.node.head}\n${IMPORT}\nimport { after } from 'node:test'
-    const api = { describe, it: test, after: (run, timeout) => after(run, { timeout }) }`,
+  head: `${RUNNERS.node.head}\n${IMPORT}\nimport { after, before, beforeEach } from 'node:test'
+    const api = { describe, it: test, before, beforeEach, after: (run, timeout) => after(run, { timeout }) }`,
 }
 const JEST: Runner = {
   ...RUNNERS.jest,
-  ...IN_ORDER,
-  head: `${RUNNERS.jest.head}\n${REQUIRE}\nconst api = { describe, it, after: afterAll }`,
+  warns: true,
+  head: `${RUNNERS.jest.head}\n${REQUIRE}\nconst api = { describe, it, before: beforeAll, beforeEach, after: afterAll }`,
 }
 
 function mocha(...flags: string[]): Runner {
   const head = `${MOCHA.head}\n${REQUIRE}
-    const api = { describe, it, after: (run, ms) => after(function () { this.timeout(ms); return run() }) }`
-  return { ...MOCHA, ...IN_ORDER, head, words: [...MOCHA.words, ...flags] }
+    const api = { describe, it, before, beforeEach, after: (run, ms = 60000) => after(function () { this.timeout(ms); return run() }) }`
+  return { ...MOCHA, warns: true, head, words: [...MOCHA.words, ...flags] }
 }
 
 function vitest(sequence: 'stack' | 'list'): Runner {
-  const head = `${RUNNERS.vitest.head}\n${IMPORT}\nimport { afterAll, beforeAll } from 'vitest'
-    const api = { describe, it: test, before: beforeAll, after: afterAll }`
+  const head = `${RUNNERS.vitest.head}\n${IMPORT}\nimport { afterAll, beforeAll, beforeEach } from 'vitest'
+    const api = { describe, it: test, before: beforeAll, beforeEach, after: afterAll }`
   const words = [...RUNNERS.vitest.words, `--sequence.hooks=${sequence}`]
-  const later = sequence === 'stack' ? (['above'] as const) : IN_ORDER.later
-  return { ...RUNNERS.vitest, head, words, later: [...later, 'returned'], warns: false }
+  return { ...RUNNERS.vitest, head, words, warns: false }
 }
 
 /** `home` is a project with Samsa, kafkajs and the runners. `nodes` are the binaries for node:test. */
@@ -62,6 +60,7 @@ export async function checkHookOrders(
   step: (text: string) => void,
 ): Promise<void> {
   copyFileSync('test/testing/runners/hook-order.cjs', path.join(home, 'hook-order.cjs'))
+  copyFileSync('test/testing/reset/random-suite.cjs', path.join(home, 'random-suite.cjs'))
   const port = await freePorts(2)
   const versionOf = (name: string): string =>
     JSON.parse(readFileSync(path.join(home, 'node_modules', name, 'package.json'), 'utf8')).version
@@ -73,6 +72,8 @@ export async function checkHookOrders(
       run(home, node, runner, [hookCase(position, 'throws', 'left')])
     }
     step(`the broker stops after the hooks of its block in ${name}`)
+    runRandomSuites(home, node, runner)
+    step(`each test of generated suites sees exactly its enclosing set-ups in ${name}`)
   }
   for (const node of nodes) check(`node:test of ${node}`, NODE, [], node)
   check(`Jest ${versionOf('jest')}`, JEST)
@@ -88,17 +89,30 @@ export async function checkHookOrders(
 function run(home: string, node: string, runner: Runner, cases: readonly HookCase[]): void {
   const topLevel = cases.length === 1 ? 'describe: (_, body) => body()' : ''
   const call = `hookOrder({ ...api, useKafka, ${topLevel} }, ${JSON.stringify(cases)})`
-  writeFileSync(path.join(home, runner.file), `${runner.head}\n${call}`)
+  const { status, output } = runFile(home, node, runner, call)
+  checkHookOrder(output, cases, runner)
+  // Node.js 26 exits with 0 if a top-level after hook throws, so this checks the report instead.
+  if (cases.some(({ outcome }) => outcome === 'throws')) assert.match(output, /on purpose/)
+  else assert.equal(status, 0, output)
+}
+
+function runRandomSuites(home: string, node: string, runner: Runner): void {
+  const call = `for (const seed of [1, 2, 3, 4]) for (const variant of ['in order', 'reversed', 'alone'])
+      randomSuite({ ...api, useKafka, reports: true }, seed, variant)`
+  const { status, output } = runFile(home, node, runner, call)
+  assert.equal(status, 0, output)
+  assert.match(output, /^PASSED$/m)
+  assert.doesNotMatch(output, /SamsaWarning/)
+}
+
+function runFile(home: string, node: string, runner: Runner, body: string) {
+  writeFileSync(path.join(home, runner.file), `${runner.head}\n${body}`)
   const { status, error, stdout, stderr } = spawnSync(node, [...runner.words, runner.file], {
     cwd: home,
     env: localEnvironment(),
     encoding: 'utf8',
     timeout: 300_000,
   })
-  const output = stdout + stderr
-  assert.equal(error, undefined, `The runner did not exit:\n${output}`)
-  checkHookOrder(output, cases, runner)
-  // Node.js 26 exits with 0 if a top-level after hook throws, so this checks the report instead.
-  if (cases.some(({ outcome }) => outcome === 'throws')) assert.match(output, /on purpose/)
-  else assert.equal(status, 0, output)
+  assert.equal(error, undefined, `The runner did not exit:\n${stdout}${stderr}`)
+  return { status, output: stdout + stderr }
 }

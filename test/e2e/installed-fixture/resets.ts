@@ -68,9 +68,9 @@ const LIFE_CYCLES = [
   [
     'Vitest',
     vitest,
-    `import lifeCycle from './life-cycle.cjs'\nimport { it, beforeAll as before } from 'vitest'`,
+    `import lifeCycle from './life-cycle.cjs'\nimport { it, afterAll as after, beforeAll as before } from 'vitest'`,
   ],
-  ['Jest', jest, `${REQUIRE}, before = beforeAll`],
+  ['Jest', jest, `${REQUIRE}, before = beforeAll, after = afterAll`],
   ['Mocha', MOCHA, REQUIRE],
 ] as const
 
@@ -91,13 +91,15 @@ export function checkResets(home: string, step: (text: string) => void): void {
     const { status, output } = run(runner, tests && suite(tests))
     assert.equal(status, 0, output)
     assert.equal(output.split('Concurrent tests share').length - 1, warnings, output)
-    assert.doesNotMatch(output, /outside a test/)
     step(`the hooks handle ${name}`)
   }
   copyFileSync('test/testing/life-cycle.cjs', path.join(home, 'life-cycle.cjs'))
   const titles = JSON.parse(readFileSync('test/testing/life-cycle.json', 'utf8'))
   for (const [name, runner, imports] of LIFE_CYCLES) {
-    const { output } = run(runner, `\n${imports}\nlifeCycle({ describe, it, before, useKafka })`)
+    const { output } = run(
+      runner,
+      `\n${imports}\nlifeCycle({ describe, it, before, after, useKafka })`,
+    )
     assert.deepEqual(output.match(/(?<=^PASSED ).*/gm), titles, output)
     assert.match(output, /Tests:? .*\b1 failed|\b1 failing/)
     step(`${name} passes the scenarios of a test's life cycle`)

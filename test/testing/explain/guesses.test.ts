@@ -1,4 +1,4 @@
-// Tests the guesses about the set-up and earlier tests, their advice, and their silence.
+// Tests the guesses about earlier tests, their advice, and their silence.
 import { expect, test } from 'vitest'
 import { stepUntil } from '../../support/until.ts'
 import { PATIENT } from '../reset/application.ts'
@@ -11,101 +11,16 @@ function guessesOfWait(kafka, topic: string, matches = () => true): Promise<stri
   return kafka.waitFor(topic, matches, { timeoutMs: 0 }).catch((error) => guessesIn(error.message))
 }
 
-test("names the set-up's records to a test that has looked for them", async () => {
-  const { kafka, run, warnings } = await suite(TOPICS)
-  await kafka.produce('orders', 'a', 'b')
-  const guess = only(/deleted 2 records in orders that the set-up .* at the end of beforeAll\.$/)
-  expect(await run(() => kafka.records('orders'))).toEqual(guess)
-  expect(await run(() => kafka.records('invoices'))).toEqual([])
-  await run(async () => expect(await guessesOfWait(kafka, 'orders')).toEqual(guess))
-  expect(warnings).toEqual([])
-})
-
-test('has no guess once the set-up saves its state or keeps its records', async () => {
-  for (const keep of ['saveState', 'declareCurrentTopics']) {
-    const { kafka, run } = await suite(TOPICS)
-    await kafka.produce('orders', 'a')
-    await (keep === 'saveState' ? kafka.saveState() : kafka[keep]({ keepRecords: true }))
-    const read = async () => expect(await kafka.records('orders')).toHaveLength(1)
-    expect([await run(read), await run(read)]).toEqual([[], []])
-  }
-})
-
-test('does not advise saveState() to a later set-up, which would change all later tests', async () => {
-  const { kafka, run, send, consume } = await suite(TOPICS)
-  await run()
-  await send('orders')
-  expect(await run(() => consume('billing', { fromBeginning: true }))).toEqual(
-    only(/1 record in orders .* in a beforeEach hook below useKafka\(\)\.$/),
-  )
-  expect(await run(() => kafka.produce('orders', 'own'))).toEqual([])
-})
-
-test('does not blame a warm-up record for the failure of a test with its own input', async () => {
-  const { kafka, run, send } = await suite(TOPICS)
-  await send('invoices')
-  await kafka.waitFor('invoices')
-  const guesses = await run(async () => {
-    await kafka.produce('orders', 'a')
-    await kafka.records('invoices')
-  })
-  expect(guesses).toEqual([])
-})
-
-test('blames the output of a warm-up only if the test has no input', async () => {
-  const { kafka, run, send, consume } = await suite(TOPICS)
-  await consume('billing', { work: () => send('invoices') })
-  await kafka.produce('orders', 'warm-up')
-  await kafka.waitForNoLag('billing', PATIENT)
-  const read = () => kafka.records('invoices')
-  expect(await run(() => kafka.produce('other', 'a').then(read))).toEqual([])
-  expect(await run(read)).toEqual(only(/1 record in invoices/))
-})
-
-test('names a topic of the set-up that is missing or has lost its settings', async () => {
-  const { kafka, run, createTopic, connected, send } = await suite()
-  await createTopic('orders', 1, { 'retention.ms': '9000000' })
-  const missing = only(/deleted topic orders, which the set-up had created\. .*o keep it/)
-  expect(await run(async () => (await connected('admin')).listTopics())).toEqual(missing)
-  expect(await run(() => kafka.records('orders').catch(() => {}))).toEqual(missing)
-  expect(await run(() => send('orders'))).toEqual(only(/automatically, without its retention\.ms/))
-  expect(await run(() => send('other'))).toEqual([])
-})
-
-test("names the set-up's schemas if the registry has not found something", async () => {
-  const { kafka, run } = await suite({ ...TOPICS, schemaRegistry: true })
-  const register = () =>
-    fetch(`${kafka.schemaRegistryUrl}/subjects/orders-value/versions`, {
-      method: 'POST',
-      headers: { 'content-type': 'application/json' },
-      body: JSON.stringify({ schema: '"string"' }),
-    })
-  const produce = () => kafka.produce('orders', { value: 'a', valueSchema: 'orders-value' })
-  await register()
-  expect(await run()).toEqual([])
-  expect(await run(() => produce().catch(() => {}))).toEqual(
-    only(/schemas that the set-up had registered for orders-value\. .*saveState/),
-  )
-  expect(await run(() => register().then(produce))).toEqual([])
-  await register()
-  await kafka.saveState()
-  expect(await run(produce)).toEqual([])
-})
-
 test('names what the previous test has left for this one', async () => {
-  const { kafka, run, createTopic, connected, send } = await suite(TOPICS)
+  const { kafka, run, send } = await suite(TOPICS)
   const read = () => kafka.records('orders')
   await run(() => kafka.produce('orders', 'a'))
-  expect(await run(read)).toEqual(only(/deleted 1 record in orders from the previous test/))
+  expect(await run(read)).toEqual(only(/deleted the previous test's records in orders/))
   await run(() => kafka.produce('orders', 'a').then(read))
-  expect(await run(read)).toEqual(only(/from the previous test/))
+  expect(await run(read)).toEqual(only(/the previous test's records/))
   // The application may have failed to write this time.
   await run(() => send('orders').then(read))
   expect(await run(read)).toEqual([])
-  await run(() => createTopic('prices', 2))
-  expect(await run(async () => (await connected('admin')).listTopics())).toEqual(
-    only(/deleted topic prices from the previous test/),
-  )
 })
 
 test('advises reset: false to a test that uses only its own clients and an earlier topic', async () => {
@@ -132,7 +47,7 @@ test('names the records of earlier tests if no reset runs, but not those of the 
     only(/saw 1 record in orders from earlier tests, because only the kafka fixture resets/),
   )
   expect(await run(() => kafka.records('invoices'), { reset: false })).toEqual([])
-  expect(await run(writeAndRead)).toEqual(only(/1 record in orders that the set-up had written/))
+  expect(await run(writeAndRead)).toEqual([])
 })
 
 test("names an earlier test's consumer in the group of this test's consumer", async () => {
@@ -200,7 +115,7 @@ test('records() of a missing topic names the topics option', async () => {
 
 test('has no guess beside a proven cause', async () => {
   const { kafka, run, connected } = await suite(TOPICS)
-  await kafka.produce('invoices', 'of the set-up')
+  await run(() => kafka.produce('invoices', 'of a test'))
   await run(async () => {
     kafka.faults.add({ api: 'Produce', then: { error: 'MESSAGE_TOO_LARGE' } })
     const producer = await connected('producer')

@@ -1,13 +1,9 @@
-// Tests the records that an application sends before the first reset: how to keep them, and what a
-// timeout says if they were deleted.
+// Tests the records that declareCurrentTopics() keeps.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { Kafka, logLevel } from 'kafkajs'
 import { expect, onTestFinished, test } from 'vitest'
 import { startKafka } from '../../../src/testing/index.ts'
-
-const HINT = /a reset deleted 1 record in status that the set-up had written\..*saveState\(\)/
 
 async function started(options = {}) {
   const kafka = await startKafka(options)
@@ -15,8 +11,6 @@ async function started(options = {}) {
   return kafka
 }
 
-const timeoutOf = (kafka, topic) =>
-  kafka.waitFor(topic, () => false, { timeoutMs: 0 }).catch((error) => error.message)
 const valuesOf = async (kafka, topic) => (await kafka.records(topic)).map(({ value }) => value)
 
 test.each([1, 3])('each reset restores the kept records (%i brokers)', async (brokers) => {
@@ -31,7 +25,6 @@ test.each([1, 3])('each reset restores the kept records (%i brokers)', async (br
     await kafka.reset()
     expect(await kafka.records('status')).toEqual(before)
   }
-  expect(await timeoutOf(kafka, 'status')).not.toMatch(HINT)
   await kafka.declareTopics({ status: 3 }, { keepRecords: true })
   await kafka.reset()
   expect(await kafka.records('status')).toEqual(before)
@@ -52,24 +45,6 @@ test("keeping records does not duplicate the seed's", async () => {
   expect(await valuesOf(kafka, 'orders')).toEqual(['a', 'b', 'c'])
 })
 
-test('a timeout says that a reset deleted records of the topic', async () => {
-  const kafka = await started({ topics: { status: 1, other: 1 } })
-  const client = new Kafka({ ...kafka.clientSettings().kafkajs, logLevel: logLevel.NOTHING })
-  const producer = client.producer()
-  await producer.connect()
-  await producer.send({ topic: 'status', messages: [{ value: 'up' }] })
-  await producer.disconnect()
-  expect(await kafka.diagnostics()).not.toMatch(HINT)
-  await kafka.reset()
-  expect(await timeoutOf(kafka, 'other')).not.toMatch(HINT)
-  await kafka.produce('status', 'from the first test')
-  expect(await timeoutOf(kafka, 'status')).toMatch(HINT)
-  await kafka.reset()
-  expect(await timeoutOf(kafka, 'status')).toMatch(HINT)
-  await kafka.produce('status', 'from the second test')
-  expect(await timeoutOf(kafka, 'status')).not.toMatch(HINT)
-})
-
 test('rejects a misspelled option', async () => {
   const kafka = await started()
   await expect(kafka.declareCurrentTopics({ keepRecord: true } as never)).rejects.toThrow(
@@ -81,13 +56,4 @@ test('concurrent declarations of the same topic both succeed', async () => {
   const kafka = await started()
   await Promise.all([kafka.declareTopics({ pages: 1 }), kafka.declareTopics({ pages: 1 })])
   expect(await kafka.records('pages')).toEqual([])
-})
-
-test('a timeout does not mention the records of an earlier test', async () => {
-  const kafka = await started({ topics: { status: 1 } })
-  await kafka.reset()
-  await kafka.produce('status', 'from the first test')
-  await kafka.reset()
-  expect(await timeoutOf(kafka, 'status')).not.toMatch(HINT)
-  expect(await kafka.diagnostics('status')).not.toMatch(HINT)
 })

@@ -1,4 +1,5 @@
-// Calls a fixture as a test runner's hooks do, so that one test can play a whole suite.
+// Calls a fixture as a test runner's hooks do, so that one test can play a whole suite. Whatever
+// precedes the first `run` is the set-up.
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import type { Runner } from '../../../src/testing/reset/runner-terms.ts'
 import { application } from './application.ts'
@@ -6,10 +7,12 @@ import { application } from './application.ts'
 export async function suite(options = {}, runner: Runner = 'jest') {
   const parts = await application({ topics: {}, ...options })
   const fixture = fixtureOf(parts.kafka)
+  const scopes = ['file']
+  fixture.scopes.enter({ runner, scopes, setUp: 'file' })
   /** Runs a test, and resolves with the guesses that it would get if it had failed. */
   const run = async (body: () => unknown = () => {}, { reset = true } = {}) => {
-    if (reset) await fixture.reset({ runner })
-    else fixture.startTest(runner)
+    await (reset ? fixture.reset({ runner, scopes }) : fixture.enter({ runner, scopes }))
+    if (!reset) fixture.startTest(runner)
     await body()
     const report = fixture.reports.facts()
     if (reset) await fixture.endTest()

@@ -294,3 +294,13 @@ function plainClient(kafka) {
   const bootstrap = [{ host: '127.0.0.1', port: Number(kafka.bootstrapServers.split(':')[1]) }]
   return new Client({ network: tcpNetwork(), clock: systemClock(), bootstrap })
 }
+
+test('the broker does not blame a client for a topic that a reset has deleted', async () => {
+  const { kafka, connected } = await application()
+  const producer = await connected('producer')
+  const send = () => producer.send({ topic: 'events', messages: [{ value: 'a' }] })
+  await send()
+  await kafka.reset()
+  await send()
+  expect(await kafka.diagnostics()).not.toContain('Stop that client')
+})

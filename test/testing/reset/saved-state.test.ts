@@ -120,7 +120,7 @@ fullTest(
     await kafka.declareCurrentTopics({ keepRecords: true })
     await kafka.clock.advance('1d')
     await kafka.reset()
-    expect(await contents('orders')).toEqual([`0:${value}`, `1:${value}`])
+    expect(await contents('orders')).toEqual([`0:${value}`, `2:${value}`])
     await expect(kafka.produce('orders', value + value)).rejects.toThrow('MESSAGE_TOO_LARGE')
   },
 )

@@ -44,24 +44,6 @@ fullTest('waits for set-up that has written since the end of a finished test', a
   expect(warnings).toEqual([expect.stringContaining('assumeFinished')])
 })
 
-test.each([
-  ['the startup', 'startup', true],
-  ['a test', 'test', false],
-] as const)('reports deleted records that no consumer got: %s', async (_, after, isReported) => {
-  const { kafka, consume } = await application()
-  await consume('billing')
-  const fault = kafka.faults.add({ api: 'Fetch', then: 'hang' })
-  await stepUntil(() => fault.fired > 0)
-  await kafka.produce('orders', 'a')
-  await fixtureOf(kafka).reset({ after })
-  const note = /1 record in orders that the set-up had written.*saveState\(\)/
-  expect(note.test(await kafka.diagnostics())).toBe(isReported)
-  await kafka.reset()
-  await kafka.produce('orders', 'b')
-  await kafka.waitForNoLag('billing', PATIENT)
-  expect(await kafka.diagnostics()).not.toMatch(note)
-})
-
 test('a hazard ends with its test, and is listed until the reset', async () => {
   const { kafka, connected, contents } = await application()
   const hazard = kafka.hazards.add('lost-ack')

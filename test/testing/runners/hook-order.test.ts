@@ -35,7 +35,7 @@ test('node:test stops the broker after the hooks of its block, even if one fails
   ]
   const { status, output } = runInNode(`const limited = (run, timeout) => after(run, { timeout })
     hookOrder({ describe, it, after: limited, useKafka }, ${JSON.stringify(cases)})`)
-  checkHookOrder(output, cases, { later: ['below'], warns: true })
+  checkHookOrder(output, cases, { warns: true })
   expect(output).toContain('Await its disconnect in an afterAll or after hook of the block')
   expect(status).toBe(1)
 })
@@ -92,12 +92,12 @@ test('does not blame a missing await if node:test ends a file during a reset', (
 test.each([
   ['fails', '', true],
   ['ignores the error', '.catch(() => {})', false],
-])('explains a hook that deletes a topic after a reset, if it %s', (_, handler, isExplained) => {
+])("explains a hook that deletes an earlier test's topic, if it %s", (_, handler, isExplained) => {
   const { output } = runInNode(`import { Kafka, logLevel } from 'kafkajs'
     const kafka = useKafka()
     describe('inner', () => {
       let admin
-      before(async () => {
+      it('creates', async () => {
         admin = new Kafka({ brokers: [kafka.bootstrapServers], logLevel: logLevel.NOTHING }).admin()
         await admin.createTopics({ topics: [{ topic: 'orders' }] })
       })

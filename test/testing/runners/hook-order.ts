@@ -40,25 +40,21 @@ export function allHookCases(positions: readonly HookCase['position'][], fixedPo
 }
 
 export interface RunnerTraits {
-  /** The positions of the hooks that the runner calls after the fixture's own. */
-  readonly later: readonly HookCase['position'][]
   readonly warns: boolean
 }
 
 export function checkHookOrder(output: string, cases: readonly HookCase[], runner: RunnerTraits) {
   const lines = output.split(/\r?\n/)
-  for (const { name, position, client, port } of cases) {
-    const freesPortEarly = port !== 0 && runner.later.includes(position)
+  for (const { name, client } of cases) {
     const expected = [
       'the test passes',
-      `the hook has ${freesPortEarly ? 'no' : 'a'} broker`,
+      'the hook has a broker',
       ...(cases.length > 1 ? ['the port is closed'] : []),
     ].map((fact) => `${name}: ${fact}`)
     const facts = lines.filter((line) => line.startsWith(`${name}: `))
     assert.deepEqual(facts, expected, `Unexpected facts:\n${facts.join('\n')}\n\n${output}`)
     const warnings = lines.filter((line) => line.includes(`kafkajs in group ${name}. `))
-    const count =
-      runner.warns && (client === 'left' || (freesPortEarly && client !== 'none')) ? 1 : 0
+    const count = runner.warns && client === 'left' ? 1 : 0
     assert.equal(warnings.length, count, `Expected ${count} warnings for ${name} in:\n${output}`)
   }
 }

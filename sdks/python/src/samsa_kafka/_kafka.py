@@ -356,8 +356,8 @@ class Kafka:
     def save_state(self) -> None:
         """Saves the topics, records, offsets, schemas, users, ACLs, quotas and configuration.
 
-        Every reset returns to them, until this fixture stops or its pytest scope ends. The users,
-        ACLs and configuration stay after that, unless an older saved state replaces them.
+        Every reset returns to them, until this fixture stops or its pytest scope ends. A pytest
+        fixture needs no such call, because resets return to what it has left.
         """
         self._lease.save_state()
 
@@ -367,6 +367,8 @@ class Kafka:
         Undeclared topics, offsets, schemas and faults are removed. Clients stay connected, and
         their consumers receive every later record. The clock does not move back. Pass
         `finished=True` if the application has no work left, to skip the wait for it.
+
+        In pytest, it returns to the end of the finished set-ups that enclose the call.
         """
         self._lease.reset(finished)
 

@@ -125,12 +125,16 @@ export interface RestoredOffset {
   readonly topic: string
   readonly partition: number
   readonly offset: number
+  readonly metadata: string
 }
 
 /** Stores an offset that a test fixture has saved, even if the group has members. */
-export function restoreOffset(context: GroupContext, { offset, ...key }: RestoredOffset): void {
+export function restoreOffset(
+  context: GroupContext,
+  { offset, metadata, ...key }: RestoredOffset,
+): void {
   const times = { commitTimestamp: context.environment.now, expireTimestamp: -1 }
-  const value = { offset, leaderEpoch: -1, metadata: '', topicId: ZERO_UUID, ...times }
+  const value = { offset, leaderEpoch: -1, metadata, topicId: ZERO_UUID, ...times }
   append(context, { kind: 'offset', ...key, producerId: -1, value })
 }
 

@@ -221,6 +221,7 @@ export class DelayedShareFetch implements ShareWaiter, ParkedRequest {
       this.#leaders.set(session, leader)
       leader.addWaiter(this)
     }
+    leader.skipToFixedStart()
     return leader.failure === null ? { partition, leader } : leader.failure.errorCode
   }
 

@@ -118,37 +118,21 @@ class SpringLifeCycleTest {
   @Test
   void eachClassAddsItsOwnRecordsToThoseOfTheContext() {
     run(Tea.class, Coffee.class, Prices.class, Tea.class);
-    assertAdvice(NeedsTea.class, "@BeforeAll methods of Tea");
-  }
-
-  @SpringJUnitConfig(Empty.class)
-  @SamsaKafka(keepStartupRecords = true)
-  static class NeedsTea {
-    @Test
-    void test(TestKafka kafka) {
-      assertEquals(3, kafka.records("prices").size());
-    }
   }
 
   @SpringJUnitConfig(Empty.class)
   @SamsaKafka(keepStartupRecords = true)
   static class Prices {
-    private static boolean hasSent;
-
     @BeforeAll
     static void inherited(TestKafka kafka) {
-      if (!hasSent) {
-        kafka.produce("prices", "once");
-      }
-      hasSent = true;
       kafka.produce("prices", "always");
     }
 
     @RepeatedTest(2)
     void test(TestKafka kafka) {
-      List<String> all = List.of("once", "always", getClass().getSimpleName());
+      List<String> all = List.of("always", getClass().getSimpleName());
       assertEquals(
-          getClass() == Prices.class ? all.subList(0, 2) : all,
+          getClass() == Prices.class ? all.subList(0, 1) : all,
           kafka.records("prices").stream().map(KafkaRecord::value).toList());
       kafka.produce("prices", "of a test");
     }
@@ -170,22 +154,12 @@ class SpringLifeCycleTest {
 
   @Test
   void aLaterClassKeepsItsTopicButNotThatOfAnEarlierTest() {
-    run(CreatesInTest.class, CreatesInSetUp.class);
-    assertAdvice(CreatesAgain.class, "lasts as long as the Spring context");
-  }
-
-  @SpringJUnitConfig(Empty.class)
-  @SamsaKafka
-  static class CreatesAgain {
-    @Test
-    void test(TestKafka kafka) {
-      kafka.createTopic("of-class", 1);
-    }
+    run(CreatesInTest.class, CreatesInSetUp.class, CreatesInSetUp.class);
   }
 
   @Test
   void beforeAllCanSaveTheRecordsOfAnExtension() {
-    run(LeavesRecord.class, SavesRecord.class, SavesRecord.class);
+    run(LeavesRecord.class, SavesRecord.class, FindsSavedRecord.class);
   }
 
   @SpringJUnitConfig(Empty.class)
@@ -194,6 +168,15 @@ class SpringLifeCycleTest {
     @Test
     void test(TestKafka kafka) {
       kafka.produce("rates", "of a test");
+    }
+  }
+
+  @SpringJUnitConfig(Empty.class)
+  @SamsaKafka(topics = "rates")
+  static class FindsSavedRecord {
+    @Test
+    void test(TestKafka kafka) {
+      assertEquals(1, kafka.records("rates").size());
     }
   }
 

@@ -91,6 +91,16 @@ final class ControlPort {
     cleanUp(() -> delete("/running-test"));
   }
 
+  /** Notes that a test's body has ended. */
+  void startTeardown() {
+    cleanUp(() -> post("/teardown", null));
+  }
+
+  /** Makes later resets omit the set-up and the saved state of a scope. */
+  void leave(String scope) {
+    cleanUp(() -> delete("/scopes?scope=" + encode(scope)));
+  }
+
   /** Ends faults, hazards and outages. */
   void endTest() {
     cleanUp(() -> post("/end-test", null));

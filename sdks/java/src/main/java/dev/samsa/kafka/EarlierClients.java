@@ -4,7 +4,9 @@ import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import javax.management.MBeanServerFactory;
+import javax.management.ObjectName;
 
 /** The Kafka clients of this JVM that were open before a fixture started, according to JMX. */
 final class EarlierClients {
@@ -29,10 +31,18 @@ final class EarlierClients {
         + String.join(", ", silent) + ". If the test uses one, create it in @BeforeEach.";
   }
 
-  private static Set<String> openIds() {
+  static boolean isAnyProducerOpen() {
+    return openClients().anyMatch(name -> name.getDomain().equals("kafka.producer"));
+  }
+
+  private static Stream<ObjectName> openClients() {
     return MBeanServerFactory.findMBeanServer(null).stream()
         .flatMap(server -> server.queryNames(null, null).stream())
-        .filter(name -> "app-info".equals(name.getKeyProperty("type")))
+        .filter(name -> "app-info".equals(name.getKeyProperty("type")));
+  }
+
+  private static Set<String> openIds() {
+    return openClients()
         .map(name -> name.getKeyProperty("id"))
         .filter(id -> id != null)
         .collect(Collectors.toSet());

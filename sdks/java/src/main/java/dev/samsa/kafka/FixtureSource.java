@@ -30,18 +30,31 @@ final class FixtureSource {
     return SHARED;
   }
 
-  /** Opens a fixture. The options are fields of POST /clusters. */
-  TestKafka open(Map<String, Object> topics, Map<String, Object> options) {
+  /**
+   * Opens a fixture. The options are fields of POST /clusters. With {@code startsSetUp}, what
+   * follows is the set-up of the fixture's scope.
+   */
+  TestKafka open(Map<String, Object> topics, Map<String, Object> options, boolean startsSetUp) {
     Host current = host();
+    // Several JVMs may share the control port.
+    String name = "java-" + ProcessHandle.current().pid() + "-"
+        + Long.toHexString(ThreadLocalRandom.current().nextLong());
+    Map<String, Object> step = startsSetUp
+        ? Map.of("runner", ManagedFixture.RUNNER, "scopes", List.of(name), "setUp", name)
+        : Map.of("scopes", List.of(name));
     if (options.isEmpty() && !isFirstRetired && current.isFirstTaken().compareAndSet(false, true)) {
-      return onFirstCluster(current, topics);
+      return onFirstCluster(current, name, topics, step);
     }
     Map<String, Object> all = new LinkedHashMap<>(options);
     if (isExternal() && !current.isFirstTaken().get()) {
       // The application may have the first cluster's address from the environment.
       all.put("replacesFirst", true);
     }
-    return onNewCluster(current.control(), topics, all);
+    TestKafka kafka = onNewCluster(current.control(), name, topics, all);
+    if (startsSetUp) {
+      kafka.control().post("/scopes", step);
+    }
+    return kafka;
   }
 
   private synchronized boolean isExternal() {
@@ -64,16 +77,18 @@ final class FixtureSource {
     return kafka.controlUrl().equals(host.control().url());
   }
 
-  private TestKafka onFirstCluster(Host host, Map<String, Object> topics) {
+  private TestKafka onFirstCluster(
+      Host host, String name, Map<String, Object> topics, Map<String, Object> step) {
     ControlPort control = host.control();
     try {
       if (isExternal()) {
         control.post("/attach", null);
       }
       control.post("/declared-topics", Map.of("topics", topics));
-      control.post("/reset", Map.of("after", "suite"));
-      return new TestKafka(control.below(""), () -> {
+      control.post("/reset", step);
+      return new TestKafka(control.below(""), name, () -> {
         control.endTest();
+        control.leave(name);
         host.isFirstTaken().set(false);
       });
     } catch (RuntimeException error) {
@@ -83,10 +98,7 @@ final class FixtureSource {
   }
 
   private static TestKafka onNewCluster(
-      ControlPort control, Map<String, Object> topics, Map<String, Object> options) {
-    // Several JVMs may share the control port.
-    String name = "java-" + ProcessHandle.current().pid() + "-"
-        + Long.toHexString(ThreadLocalRandom.current().nextLong());
+      ControlPort control, String name, Map<String, Object> topics, Map<String, Object> options) {
     Map<String, Object> body = new LinkedHashMap<>(options);
     body.put("name", name);
     body.put("topics", topics);
@@ -97,7 +109,7 @@ final class FixtureSource {
           "[samsa] Ignoring unknown or obsolete broker properties: " + String.join(", ", ignored));
     }
     String path = "/clusters/" + name;
-    return new TestKafka(control.below(path), () -> control.delete(path));
+    return new TestKafka(control.below(path), name, () -> control.delete(path));
   }
 
   private synchronized Host host() {

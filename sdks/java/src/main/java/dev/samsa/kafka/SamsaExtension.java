@@ -3,8 +3,11 @@ package dev.samsa.kafka;
 import dev.samsa.kafka.probe.SourceLine;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
@@ -68,11 +71,15 @@ final class SamsaExtension
   @Override
   public void beforeAll(ExtensionContext context) {
     FixtureFields.inject(context.getRequiredTestClass(), null, () -> fixtureOf(context).kafka());
-    // The reset before the set-up must not delete what later extensions produce.
-    AnnotationSupport.findAnnotatedMethods(
-            context.getRequiredTestClass(), BeforeAll.class, HierarchyTraversalMode.TOP_DOWN)
-        .stream().findFirst()
-        .ifPresent(first -> startSetUp(context, first, true));
+    // Loading a Spring context here would be too early if the set-up prepares its environment.
+    ManagedFixture fixture = startedFixtureOf(context);
+    if (fixture == null || isParallel(context)) {
+      return;
+    }
+    // Later extensions belong to the set-up too. With kept records, that costs a redelivery.
+    if (!fixture.keepsRecords() || hasBeforeAllMethod(context.getRequiredTestClass())) {
+      startSetUp(context, fixture);
+    }
   }
 
   /** Injects again, because @DirtiesContext can replace the fixture after beforeAll. */
@@ -86,25 +93,33 @@ final class SamsaExtension
         context.getRequiredTestClass(),
         context.getTestInstance().orElse(null),
         () -> fixtureOf(context).kafka());
-    startSetUp(context, method.getExecutable(), false);
-    invocation.proceed();
+    ManagedFixture fixture = startedFixtureOf(context);
+    if (fixture == null) {
+      invocation.proceed();
+    } else if (isParallel(context)) {
+      setUpInTurn(invocation, context, fixture);
+    } else {
+      startSetUp(context, fixture);
+      invocation.proceed();
+    }
   }
 
-  private static void startSetUp(ExtensionContext context, Method method, boolean isEarly) {
-    // Loading a Spring context here would be too early if the method prepares its environment.
-    ManagedFixture fixture = startedFixtureOf(context);
-    if (fixture != null && (!isEarly || fixture.mayKeepExtensionRecords())) {
-      fixture.ran(() -> false);
-      // Parallel classes on one broker cannot each have their own set-up.
-      if (!Boolean.parseBoolean(context.getConfigurationParameter(PARALLEL).orElse(""))) {
-        context.getStore(NAMESPACE).put(context.getRequiredTestClass(), new Use(fixture));
-        if (isEarly) {
-          fixture.beforeExtensions(context.getRequiredTestClass(), method);
-        } else {
-          fixture.beforeSetUp(context.getRequiredTestClass(), method);
-        }
-      }
+  /** Parallel classes on one broker take turns, with their set-ups as with their tests. */
+  private static void setUpInTurn(
+      Invocation<Void> invocation, ExtensionContext context, ManagedFixture fixture)
+      throws Throwable {
+    fixture.kafka().testLock().lock();
+    try {
+      startSetUp(context, fixture);
+      invocation.proceed();
+      fixture.afterSetUp(classesOf(context, fixture));
+    } finally {
+      fixture.kafka().testLock().unlock();
     }
+  }
+
+  private static void startSetUp(ExtensionContext context, ManagedFixture fixture) {
+    fixture.beforeSetUp(classesOf(context, fixture));
   }
 
   @Override
@@ -162,6 +177,10 @@ final class SamsaExtension
   public void afterTestExecution(ExtensionContext context) {
     // Report now, before the test's teardown adds its own requests to the diagnostics.
     reportFailure(context);
+    Use use = context.getStore(NAMESPACE).get(Key.PREPARED, Use.class);
+    if (use != null && !use.fixture().kafka().isClosed()) {
+      use.fixture().kafka().control().startTeardown();
+    }
   }
 
   @Override
@@ -188,10 +207,9 @@ final class SamsaExtension
   /** After a nested class with its own fixture, gives the enclosing classes theirs back. */
   @Override
   public void afterAll(ExtensionContext context) {
-    Use use = context.getStore(NAMESPACE).get(context.getRequiredTestClass(), Use.class);
-    if (use != null && !use.fixture().kafka().isClosed()) {
-      use.fixture().ran(() -> false);
-      use.fixture().afterClass(context.getRequiredTestClass());
+    ManagedFixture fixture = startedFixtureOf(context);
+    if (fixture != null && !fixture.kafka().isClosed()) {
+      fixture.afterClass(context.getUniqueId());
     }
     ExtensionContext parent = context.getParent().orElseThrow();
     if (annotationOf(context).isEmpty() || ownerOf(parent).isEmpty()) {
@@ -218,7 +236,7 @@ final class SamsaExtension
     for (Object instance : context.getRequiredTestInstances().getAllInstances()) {
       FixtureFields.inject(instance.getClass(), instance, fixture::kafka);
     }
-    fixture.beforeTest();
+    fixture.beforeTest(classesOf(context, fixture));
   }
 
   /** Attaches the broker's diagnostics to the test's failure, so that every report shows them. */
@@ -235,7 +253,7 @@ final class SamsaExtension
       return;
     }
     try {
-      String advice = use.fixture().advice(failure);
+      String advice = use.fixture().advice();
       // The message of a timeout already includes the diagnostics.
       if (!(failure instanceof WaitTimeoutException)) {
         failure.addSuppressed(new BrokerDiagnostics(kafka.diagnostics() + advice));
@@ -264,6 +282,26 @@ final class SamsaExtension
         .map(one -> one.getDisplayName() + " > ")
         .orElse("");
     return name + " > " + parent + context.getDisplayName();
+  }
+
+  /** A fixture that is not Spring's has the same scope as the class that has the annotation. */
+  private static ManagedFixture.Classes classesOf(ExtensionContext context, ManagedFixture fixture) {
+    ExtensionContext owner = fixture.getClass() == ManagedFixture.class
+        ? ownerOf(context).orElseThrow() : null;
+    List<String> ids = new ArrayList<>(classContexts(context)
+        .takeWhile(one -> one != owner).map(ExtensionContext::getUniqueId).toList());
+    Collections.reverse(ids);
+    return new ManagedFixture.Classes(ids, isParallel(context));
+  }
+
+  private static boolean isParallel(ExtensionContext context) {
+    return Boolean.parseBoolean(context.getConfigurationParameter(PARALLEL).orElse(""));
+  }
+
+  private static boolean hasBeforeAllMethod(Class<?> testClass) {
+    return !AnnotationSupport
+        .findAnnotatedMethods(testClass, BeforeAll.class, HierarchyTraversalMode.TOP_DOWN)
+        .isEmpty();
   }
 
   private static ManagedFixture startedFixtureOf(ExtensionContext context) {

@@ -91,8 +91,8 @@ public @interface SamsaKafka {
   boolean assumeFinished() default false;
 
   /**
-   * Whether each reset restores the records that exist before the first test, such as those that
-   * the application sends while it starts.
+   * Whether the listeners receive the records of the startup and of {@code @BeforeAll} again after
+   * each reset. By default, each test finds those records, but a running listener handles them once.
    */
   boolean keepStartupRecords() default false;
 }

@@ -5,7 +5,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.springframework.beans.factory.support.DefaultSingletonBeanRegistry;
 import org.springframework.context.ApplicationContext;
 import org.springframework.context.ConfigurableApplicationContext;
-import org.springframework.context.event.ContextRefreshedEvent;
 import org.springframework.core.env.Environment;
 import org.springframework.util.ClassUtils;
 
@@ -23,6 +22,7 @@ final class SpringFixture extends ManagedFixture {
 
   private SpringFixture(SamsaKafka annotation, Environment environment) {
     super(annotation, environment::resolvePlaceholders);
+    kafka().shareSavedStates();
   }
 
   /** Returns the fixture of a context or of its ancestors, or null if there is none. */
@@ -36,17 +36,13 @@ final class SpringFixture extends ManagedFixture {
   static void install(ConfigurableApplicationContext context, SamsaKafka annotation) {
     SpringFixture inherited = in(context.getParent());
     SpringFixture fixture = inherited == null ? register(context, annotation) : inherited;
+    // A level of a @ContextHierarchy can start after the first test.
+    fixture.continueStartup();
     SpringKafkaProperties.apply(context, fixture.kafka());
     if (HAS_SPRING_KAFKA) {
       fixture.listeners.add(new SpringListeners(context, fixture.kafka()));
       fixture.producers.add(new SpringProducers(context));
     }
-    context.addApplicationListener(event -> {
-      // KafkaAdmin has now created the topics of the NewTopic beans.
-      if (event instanceof ContextRefreshedEvent && event.getSource() == context) {
-        fixture.kafka().declareCurrentTopics();
-      }
-    });
   }
 
   private static SpringFixture register(
@@ -64,32 +60,17 @@ final class SpringFixture extends ManagedFixture {
   }
 
   @Override
-  synchronized void beforeTest() {
-    // A level of a @ContextHierarchy can start after the first test.
-    if (awaitStartup()) {
-      kafka().declareCurrentTopics();
-    }
-    super.beforeTest();
+  synchronized void beforeTest(Classes classes) {
+    super.beforeTest(classes);
     listeners.forEach(SpringListeners::awaitJoining);
   }
 
   @Override
-  boolean keepsSetUp() {
-    return resets();
-  }
-
-  @Override
-  void recordSetUp() {
-    awaitStartup();
-    // Also keep the topics that the listeners have created by subscribing to them.
-    kafka().declareCurrentTopics();
-    if (keepsRecords()) {
+  void finishSetUp() {
+    listeners.forEach(SpringListeners::awaitStartup);
+    // A flush would create the producer of an application that has sent nothing.
+    if (keepsRecords() || EarlierClients.isAnyProducerOpen()) {
       producers.forEach(SpringProducers::flush);
     }
-    super.recordSetUp();
-  }
-
-  private boolean awaitStartup() {
-    return listeners.stream().map(SpringListeners::awaitStartup).toList().contains(true);
   }
 }

@@ -38,14 +38,14 @@ final class SpringListeners {
     this.kafka = kafka;
   }
 
-  /** Waits for all listeners and returns true, on the first call only. */
-  boolean awaitStartup() {
+  /** Waits for all listeners on the first call, and later for those that have just started. */
+  void awaitStartup() {
     if (hasStarted) {
-      return false;
+      awaitJoining();
+    } else {
+      hasStarted = context.isActive();
+      await(containers -> true);
     }
-    hasStarted = true;
-    await(containers -> true);
-    return true;
   }
 
   /** Waits for listeners that a test has just started. A reset covers those that have joined. */

@@ -177,64 +177,8 @@ class ExtensionTest {
     assertPasses(2, run(Map.of(), Injected.class));
   }
 
-  @Test
-  void aTimeoutNamesTheOptionThatKeepsDeletedRecords() {
-    List<TestExecutionSummary.Failure> failures = run(Map.of(), LosesStartup.class).getFailures();
-    assertEquals(2, failures.size());
-    failures.forEach(failure -> Checks.assertContains(
-        "@SamsaKafka(keepStartupRecords = true)", failure.getException().getMessage()));
-  }
-
-  @Test
-  void aFailedTestNamesTheTopicThatTheSetUpHasLost() {
-    String report = failureOf(LosesTopic.class).getSuppressed()[0].getMessage();
-    Checks.assertContains("with 1 partition instead of 3", report);
-    Checks.assertContains("or move it to the topics of @SamsaKafka.", report);
-    assertPasses(1, run(Map.of(), DeclaresTopic.class));
-  }
-
-  @SamsaKafka
-  static class LosesTopic {
-    @BeforeAll
-    static void start(TestKafka kafka) {
-      kafka.createTopic("orders", 3);
-    }
-
-    @Test
-    void spreadsRecords(TestKafka kafka) {
-      kafka.produce("orders", "a");
-      kafka.produce("orders", "b");
-      assertEquals(1, kafka.records("orders").get(1).partition());
-    }
-  }
-
-  static class DeclaresTopic extends LosesTopic {
-    @BeforeAll
-    static void declare(TestKafka kafka) {
-      kafka.declareCurrentTopics();
-    }
-  }
-
   @SamsaKafka(topics = "${app.topic:orders}")
   static class Placeholder extends Base {}
-
-  @SamsaKafka(topics = "orders")
-  static class LosesStartup {
-    @BeforeAll
-    static void start(TestKafka kafka) {
-      kafka.produce("orders", "started");
-    }
-
-    @Test
-    void waitsForAnyRecord(TestKafka kafka) {
-      kafka.waitFor("orders", Duration.ZERO);
-    }
-
-    @Test
-    void waitsForAMatch(TestKafka kafka) {
-      kafka.waitFor("orders", record -> true, Duration.ZERO);
-    }
-  }
 
   @SamsaKafka(topics = "orders", keepStartupRecords = true)
   static class KeepsStartup {

@@ -36,7 +36,7 @@ class InterruptTest {
       ControlPort control =
           new ControlPort("http://127.0.0.1:" + server.getLocalPort(), null, () -> "");
       FutureTask<Boolean> keepsFlag = new FutureTask<>(() -> {
-        TestKafka kafka = new TestKafka(control, () -> {});
+        TestKafka kafka = new TestKafka(control, "test", () -> {});
         Checks.assertFails(SamsaException.class, "was interrupted", () -> wait.accept(kafka));
         return Thread.currentThread().isInterrupted();
       });

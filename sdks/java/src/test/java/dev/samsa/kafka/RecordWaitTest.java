@@ -32,7 +32,7 @@ class RecordWaitTest {
     });
     server.start();
     String url = "http://127.0.0.1:" + server.getAddress().getPort();
-    try (TestKafka kafka = new TestKafka(new ControlPort(url, null, () -> ""), () -> {})) {
+    try (TestKafka kafka = new TestKafka(new ControlPort(url, null, () -> ""), "test", () -> {})) {
       assertEquals(2, kafka.waitForRecords("orders", 2, Duration.ofMillis(10)).size());
     } finally {
       server.stop(0);

@@ -1,0 +1,95 @@
+// Applies what a set-up has changed, from one snapshot to another, to a third state. This separates
+// a set-up from the set-ups of narrower scopes, or the tests, that have run before it.
+import { isDeepStrictEqual } from 'node:util'
+import { BatchView } from '../../../protocol/records/index.ts'
+import type { ClusterSettings } from '../../broker/controller/restore.ts'
+import type { TopicPartition } from '../../client/topic-partition.ts'
+import type { Disruptions } from './disruptions.ts'
+import type { SavedLog } from './saved-logs.ts'
+import type { SavedState, SavedTopic } from './saved-state.ts'
+
+type Merge<Value> = (base: Value, from: Value, to: Value) => Value
+
+const EMPTY_LOG: SavedLog = { start: 0, end: 0, batches: [] }
+
+export const changedDisruptions: Merge<Disruptions> = (base, from, to) => ({
+  faults: changedMap(base.faults, from.faults, to.faults),
+  hazards: changedMap(base.hazards, from.hazards, to.hazards),
+  stoppedBrokers: changedMap(base.stoppedBrokers, from.stoppedBrokers, to.stoppedBrokers),
+})
+
+export const changedSettings: Merge<ClusterSettings> = (base, from, to) => ({
+  acls: changedMap(base.acls, from.acls, to.acls),
+  quotas: changedMap(base.quotas, from.quotas, to.quotas),
+  scramCredentials: changedMap(base.scramCredentials, from.scramCredentials, to.scramCredentials),
+  delegationTokens: changedMap(base.delegationTokens, from.delegationTokens, to.delegationTokens),
+  configs: changedMap(base.configs, from.configs, to.configs, (resources, type) => {
+    const [ofBase, before] = [base, from].map(({ configs }) => configs.get(type))
+    return changedMap(ofBase, before, resources, (config, name) =>
+      changedMap(ofBase?.get(name), before?.get(name), config),
+    )
+  }),
+})
+
+export const changedState: Merge<SavedState> = (base, from, to) => {
+  const topics = changedMap(base.topics, from.topics, to.topics, (topic, name) =>
+    changedTopic(base.topics.get(name), from.topics.get(name), topic),
+  )
+  /** The new records end the log, in `to` as in the result. */
+  const moved = <Position extends TopicPartition & { readonly offset: number }>(one: Position) => {
+    const endIn = (all: SavedState['topics']) =>
+      all.get(one.topic)?.logs.get(one.partition)?.end ?? 0
+    return { ...one, offset: Math.max(0, one.offset + endIn(topics) - endIn(to.topics)) }
+  }
+  const offsets = changedMap(base.offsets, from.offsets, to.offsets, moved)
+  return {
+    topics,
+    offsets: new Map([...offsets].filter(([, { topic }]) => topics.has(topic))),
+    readers: changedMap(base.readers, from.readers, to.readers, moved),
+    schemas: changedMap(base.schemas, from.schemas, to.schemas),
+  }
+}
+
+function changedTopic(
+  base: SavedTopic | undefined,
+  from: SavedTopic | undefined,
+  to: SavedTopic,
+): SavedTopic {
+  if (from?.id !== to.id) return to
+  const logs = changedMap(base?.logs, from.logs, to.logs, (log, partition) =>
+    changedLog(base?.logs.get(partition), from.logs.get(partition), log),
+  )
+  const keepsLayout =
+    base !== undefined &&
+    isDeepStrictEqual(from.layout, to.layout) &&
+    [...logs.keys()].every((partition) => partition < base.layout.replicas.length)
+  return { id: to.id, layout: keepsLayout ? base.layout : to.layout, logs }
+}
+
+/** Appends the batches that `to` has after the end of `from`. */
+function changedLog(base = EMPTY_LOG, from = EMPTY_LOG, to: SavedLog): SavedLog {
+  const shift = base.end - from.end
+  const added = to.batches.flatMap((bytes) => {
+    const { baseOffset } = new BatchView(bytes)
+    if (baseOffset < from.end) return []
+    const copy = Uint8Array.from(bytes)
+    new BatchView(copy).setBaseOffset(baseOffset + shift)
+    return [copy]
+  })
+  const start = to.start > from.start ? Math.min(to.start, to.end + shift) : base.start
+  return { start, end: to.end + shift, batches: [...base.batches, ...added] }
+}
+
+/** `convert` returns the new value of an entry that has been added or changed. */
+function changedMap<Key, Value>(
+  base: ReadonlyMap<Key, Value> | undefined,
+  from: ReadonlyMap<Key, Value> | undefined,
+  to: ReadonlyMap<Key, Value>,
+  convert: (value: Value, key: Key) => Value = (value) => value,
+): Map<Key, Value> {
+  const result = new Map(base)
+  for (const key of from?.keys() ?? []) if (!to.has(key)) result.delete(key)
+  for (const [key, value] of to)
+    if (!isDeepStrictEqual(from?.get(key), value)) result.set(key, convert(value, key))
+  return result
+}

@@ -1,0 +1,99 @@
+// Saves and restores the positions of consumer, streams and share groups.
+import { errors } from '../../../protocol/errors.ts'
+import { Codecs } from '../../../protocol/records/index.ts'
+import { listGroups } from '../../client/admin.ts'
+import type { Client } from '../../client/client.ts'
+import { committedOffsetsAndMetadata } from '../../client/group-offsets.ts'
+import { alterShareGroupOffsets } from '../../client/share-offsets.ts'
+import { runningInternals, type StartedCluster } from '../brokers/started.ts'
+import { type LagSource, progressOf } from '../groups/group-lag.ts'
+import type { SavedOffset } from '../interceptor/restart-offsets.ts'
+import { until } from '../waits/waits.ts'
+
+export interface GroupOffset extends SavedOffset {
+  readonly metadata: string
+  /** For a share group, `offset` is the start offset. */
+  readonly isSharing: boolean
+}
+
+const FETCH_TIMEOUT_MS = 2000
+
+/** Waits until the running consumers have fetched the records, unless they are paused. */
+export async function untilFetched({ instruments }: StartedCluster, client: Client): Promise<void> {
+  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
+  const { activity, clients } = instruments.traffic
+  const haveFetched = async (): Promise<true | undefined> => {
+    for (const group of clients.groups()) {
+      const progress = await progressOf(source, group, 'upper bound')
+      if (!progress?.lags.every(({ lag, isFetched }) => lag === 0 || isFetched)) return undefined
+    }
+    return !activity.isWorking || undefined
+  }
+  await until(haveFetched, { timeoutMs: FETCH_TIMEOUT_MS })
+}
+
+export async function saveOffsets(
+  { instruments }: StartedCluster,
+  client: Client,
+): Promise<GroupOffset[]> {
+  const source = { client, codecs: new Codecs(), seen: instruments.traffic }
+  const offsets: GroupOffset[][] = []
+  for (const { groupId, groupType } of await listGroups(client)) {
+    const save = groupType.toLowerCase() === 'share' ? startOffsetsOf : positionsOf
+    offsets.push(await save(source, groupId))
+  }
+  return offsets.flat()
+}
+
+/** Call it after the logs have been restored. */
+export async function restoreOffsets(
+  started: StartedCluster,
+  client: Client,
+  offsets: readonly GroupOffset[],
+): Promise<void> {
+  const byShareGroup = new Map<string, Map<string, Map<number, number>>>()
+  for (const { isSharing, ...one } of offsets) {
+    if (!isSharing) {
+      for (const { groups } of runningInternals(started)) groups.restoreOffset(one)
+      continue
+    }
+    const topics = byShareGroup.get(one.group) ?? new Map<string, Map<number, number>>()
+    const partitions = topics.get(one.topic) ?? new Map<number, number>()
+    byShareGroup.set(one.group, topics.set(one.topic, partitions.set(one.partition, one.offset)))
+  }
+  for (const [group, topics] of byShareGroup) {
+    // The leaders ask `LiveClients` where a group with running members starts.
+    await alterShareGroupOffsets(client, group, topics).catch((error: unknown) => {
+      if ((error as { readonly errorCode?: number }).errorCode !== errors.NON_EMPTY_GROUP)
+        throw error
+    })
+  }
+}
+
+/** A running consumer has processed the records that it has fetched, even if it commits later. */
+async function positionsOf(source: LagSource, group: string): Promise<GroupOffset[]> {
+  const committed = await committedOffsetsAndMetadata(source.client, group)
+  const lags = (await progressOf(source, group, 'upper bound'))?.lags ?? []
+  const positions = [...committed].flatMap(([topic, partitions]) =>
+    Array.from(partitions, ([partition, { offset, metadata = '' }]) => {
+      return { group, topic, partition, offset, metadata, isSharing: false }
+    }),
+  )
+  const fetched = lags
+    .filter(({ isFetched, end }) => isFetched && end > 0)
+    .map(({ topic, partition, end: offset }) => {
+      const metadata = committed.get(topic)?.get(partition)?.metadata ?? ''
+      return { group, topic, partition, offset, metadata, isSharing: false }
+    })
+  // A later entry replaces an earlier one.
+  return [...positions.filter(({ offset }) => offset >= 0), ...fetched]
+}
+
+async function startOffsetsOf(source: LagSource, group: string): Promise<GroupOffset[]> {
+  const lags = (await progressOf(source, group, 'upper bound'))?.lags ?? []
+  return lags
+    .filter(({ committed }) => committed !== null)
+    .map(({ topic, partition, from: offset }) => {
+      return { group, topic, partition, offset, metadata: '', isSharing: true }
+    })
+}

@@ -1,0 +1,71 @@
+// Waits until the application has finished the records that it has received (client-activity.ts),
+// and explains a wait that has timed out.
+import { joinShortened } from '../../../base/number-text.ts'
+import { printable } from '../../../base/printable.ts'
+import { usageFailure } from '../../../base/start-failure.ts'
+import type { StartedCluster } from '../brokers/started.ts'
+import { until } from '../waits/waits.ts'
+import type { RunnerTerms } from './runner-terms.ts'
+
+const MAX_NAMES = 5
+
+/** The groups and clients for which a wait has timed out. */
+export interface Unsettled {
+  readonly names: string
+  readonly waitedMs: number
+  /** Whether their requests prove that a handler is still running. */
+  readonly isProven: boolean
+}
+
+/** `awaitsHandlers` extends the wait while requests show that a handler is running. */
+export async function untilSettled(
+  { instruments }: StartedCluster,
+  awaitsHandlers = true,
+): Promise<Unsettled | undefined> {
+  const { traffic, machineClock } = instruments
+  const { activity } = traffic
+  if (!traffic.hasHadClients) return undefined
+  // Each attempt first reads the sockets, because this process may have been busy meanwhile.
+  const isSettled = async (): Promise<true | undefined> => {
+    await new Promise<void>((resolve) => machineClock.endOfTurn(resolve))
+    if (activity.busy().length > 0) return undefined
+    traffic.completeFetches()
+    return activity.busy().length === 0 || undefined
+  }
+  const { timeoutMs, handlerTimeoutMs } = activity
+  const endsAt = machineClock.monotonic() + (awaitsHandlers ? handlerTimeoutMs : 0)
+  if (await until(isSettled, { timeoutMs })) return undefined
+  // After a handler has returned, its consumer gets the usual time to commit and fall silent.
+  while (activity.isHandling && machineClock.monotonic() < endsAt) {
+    const hasReturned = (): Promise<true | undefined> =>
+      Promise.resolve(!activity.isHandling || undefined)
+    if (!(await until(hasReturned, { timeoutMs: Math.ceil(endsAt - machineClock.monotonic()) })))
+      break
+    if (await until(isSettled, { timeoutMs })) return undefined
+  }
+  traffic.completeFetches()
+  const blocked = activity.blocked()
+  const busy = blocked.length > 0 ? blocked : activity.busy()
+  if (busy.length === 0) return undefined
+  const names = printable(joinShortened(busy, MAX_NAMES))
+  const isProven = blocked.length > 0
+  return { names, isProven, waitedMs: isProven ? handlerTimeoutMs : timeoutMs }
+}
+
+export function blockedHandlerFailure({ names, waitedMs }: Unsettled): Error {
+  return usageFailure(
+    `A handler of ${names} was still running after ${waitedMs / 1000} s, so its output could ` +
+      'reach the next test. If a test blocks the handler on purpose, release it or disconnect ' +
+      'its consumer before that test ends.',
+  )
+}
+
+/** Only a reset passes `terms`, because only its wait can be skipped. */
+export function unsettledWarning({ names, waitedMs }: Unsettled, terms?: RunnerTerms): string {
+  return (
+    `${terms ? 'reset()' : 'saveState()'} stopped waiting for ${names} after ${waitedMs} ms, so ` +
+    'unfinished work may affect the next test. Let the application finish first, for example with ' +
+    'waitForNoLag(), and close the consumers that a test no longer polls.' +
+    (terms ? ` If every test waits for its last output, ${terms.skipWait}.` : '')
+  )
+}
