@@ -8,7 +8,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 
-from samsa_kafka import Kafka, SamsaError
+from samsa_kafka import Kafka, SamsaError, WaitTimeout
 from support import PYTEST, SAMSA, Project
 
 
@@ -16,6 +16,19 @@ def test_stop_names_the_method_for_an_outage(kafka: Kafka) -> None:
     with pytest.raises(SamsaError, match="stop_broker"):
         kafka.stop()
     kafka.produce("orders", "still usable")
+
+
+@pytest.fixture
+def waiting_teardown(kafka: Kafka) -> Iterator[None]:
+    yield
+    kafka.wait_for_no_lag()
+
+
+@pytest.mark.usefixtures("waiting_teardown")
+def test_waits_for_an_unread_record_except_in_the_teardown(kafka: Kafka) -> None:
+    kafka.produce("orders", "unread")
+    with pytest.raises(WaitTimeout, match="no client has read orders-0@0"):
+        kafka.wait_for_no_lag(timeout=0.1)
 
 
 def test_a_marker_does_not_hide_the_application_under_samsa_run(project: Project) -> None:

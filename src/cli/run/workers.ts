@@ -1,12 +1,11 @@
 // Gives each parallel test worker of `samsa run` its own broker. All workers inherit the same
 // address, so each connection is routed by looking up the process that opened it.
-import { isError } from '../../../base/built-in-types.ts'
+import { asError } from '../../../base/built-in-types.ts'
 import { startOf } from '../../../base/printable.ts'
 import type { Socket } from '../../net/network.ts'
 import type { Cluster, Clusters } from '../../testing/control-port/clusters.ts'
-import { fixtureOf } from '../../testing/fixture/fixture.ts'
+import { type Fixture, fixtureOf } from '../../testing/fixture/fixture.ts'
 import type { TestKafka } from '../../testing/kafka.ts'
-import type { TopicDeclaration } from '../../testing/arguments/start-options.ts'
 import type { StartKafkaOptions } from '../../testing/arguments/start-options.ts'
 import type { Accept, ConnectionRouter } from '../../net/shared-port.ts'
 import type { Connection, Program, Programs } from '../../platform/programs.ts'
@@ -30,6 +29,8 @@ const WORKERS: readonly RegExp[] = [
 /** Matches Django's test command with several processes, but not a shell that runs it. */
 const DJANGO_RUNNER =
   /^(?!\S*sh ).*(?:manage\.py|django-admin|-m django) test (?:.* )?--parallel(?![ =]1(?: |$))/
+
+const HAS_NON_WORKER = 'a process other than a worker is connected to it'
 
 /**
  * Finds the worker among a process and its ancestors. If workers are nested, it returns the
@@ -56,23 +57,14 @@ function isDjangoWorker([program, parent, grandparent]: readonly Program[]): boo
   return (isFork || isSpawned) && DJANGO_RUNNER.test(parent.command)
 }
 
-/** The state of the first broker before the first worker connected. */
-export interface InitialState {
-  readonly topics: Readonly<Record<string, TopicDeclaration>>
-  /**
-   * Whether records were produced. Tests may rely on those records, so all workers then share the
-   * first broker.
-   */
-  readonly hasRecords: boolean
-}
+/** The first broker's state before the first worker connected, if a program may have changed it. */
+type InitialState = Awaited<ReturnType<Fixture['copyState']>> | undefined
 
 export interface WorkersOptions {
   readonly programs: Programs
   readonly clusters: Clusters
   /** Extra options for the brokers of additional workers. */
   readonly own: StartKafkaOptions
-  /** Called once, before the first worker is served. */
-  before(): Promise<InitialState>
   /**
    * Returns the port of the first broker's schema registry. Connections to it are also routed per
    * worker.
@@ -86,8 +78,8 @@ export interface WorkersOptions {
 
 /**
  * Routes connections to the broker of their worker. The first worker uses the first broker, so
- * nothing changes if there is only one worker. Later workers share that broker if it already held
- * records, or if another process is connected to it, such as a server under test.
+ * nothing changes if there is only one worker. Later workers get a copy of the state in which the
+ * first found it. They share it if another process is connected, such as a server under test.
  */
 export class Workers implements ConnectionRouter {
   readonly #options: WorkersOptions
@@ -106,7 +98,10 @@ export class Workers implements ConnectionRouter {
    */
   readonly #runners = new Set<number>()
   #initialState: Promise<InitialState> | undefined
+  #whyNoCopy: string | undefined
   #firstPid = 0
+  /** Whether a process other than a worker has connected, such as a script that writes records. */
+  #hasHadOthers = false
   #mustShare = false
   #hasWarned = false
 
@@ -143,6 +138,7 @@ export class Workers implements ConnectionRouter {
 
   async #clusterOf(programs: readonly Program[]): Promise<Cluster | undefined> {
     const worker = workerAmong(programs)
+    this.#hasHadOthers ||= worker === undefined
     if (worker === undefined) return undefined
     const id = `${worker.pid} ${worker.startTime}`
     const known = this.#clusterByWorker.get(id)
@@ -152,7 +148,7 @@ export class Workers implements ConnectionRouter {
     this.#clusterByWorker.set(id, home)
     home.catch((error: unknown) => {
       this.#clusterByWorker.delete(id)
-      this.#options.print(isError(error) ? error.message : String(error))
+      this.#options.print(asError(error).message)
     })
     return home
   }
@@ -160,15 +156,13 @@ export class Workers implements ConnectionRouter {
   async #assignCluster(worker: Program, pid: number): Promise<Cluster | undefined> {
     if (this.#initialState === undefined) {
       this.#firstPid = pid
-      this.#initialState = this.#options.before()
+      this.#initialState = this.#copyFirst()
       await this.#initialState
       return undefined
     }
-    const { topics, hasRecords } = await this.#initialState
-    if (hasRecords) this.#share('it had records before the first worker connected')
-    else if (!this.#mustShare && (await this.#hasNonWorker())) {
-      this.#share('a process other than a worker is connected to it')
-    }
+    const state = await this.#initialState
+    if (this.#whyNoCopy !== undefined) this.#share(this.#whyNoCopy)
+    else if (!this.#mustShare && (await this.#hasNonWorker())) this.#share(HAS_NON_WORKER)
     if (this.#mustShare) return undefined
     await this.#stopOrphanedClusters()
     const name = `worker-${worker.pid}`
@@ -176,10 +170,24 @@ export class Workers implements ConnectionRouter {
     const cluster = await this.#options.clusters.start(name, this.#options.own)
     fixtureOf(this.#options.clusters.first).trace.belongsTo(this.#firstPid)
     fixtureOf(cluster.kafka).trace.belongsTo(pid)
-    for (const [topic, declaration] of Object.entries(topics)) {
-      await cluster.kafka.createTopic(topic, declaration)
-    }
+    if (state !== undefined) await fixtureOf(cluster.kafka).loadState(state)
     return cluster
+  }
+
+  /** Never rejects, because a single worker needs no copy. */
+  async #copyFirst(): Promise<InitialState> {
+    if (!this.#hasHadOthers) return undefined
+    // A copy would wait for that process to finish its records, and block it meanwhile.
+    if (await this.#hasNonWorker()) {
+      this.#whyNoCopy = HAS_NON_WORKER
+      return undefined
+    }
+    try {
+      return await fixtureOf(this.#options.clusters.first).copyState()
+    } catch (error) {
+      this.#whyNoCopy = `its state cannot be copied (${asError(error).message})`
+      return undefined
+    }
   }
 
   #share(reason: string): void {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { afterEach, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
-import { connectClient } from '../../../src/client/index.ts'
+import { connectClient, produce } from '../../../src/client/index.ts'
 import { runCommand } from '../../../src/cli/commands.ts'
 // Imported up front so that loading does not count against a test's timeout.
 import '../../../src/cli/run/command.ts'
@@ -128,27 +128,32 @@ test('an exited server does not force sharing, and a late server causes a warnin
   )
 })
 
-test('workers share a broker with seeded records, but not with records left by a test suite', async () => {
-  const produce = async ({ sendRequest, connect, as }, isReset) => {
-    const { produce } = await import('../../../src/client/index.ts')
-    const seeder = await as([SERVER], connect)
-    if (isReset) await sendRequest('POST', '/reset')
-    await produce(seeder, 'orders', [
-      { key: null, value: Buffer.from('a'), headers: [], timestamp: 1 },
-    ])
-    await seeder.close()
-    const ports = [await as(gw(11), connect), await as(gw(12), connect)].map(portOf)
-    return new Set(await Promise.all(ports)).size
-  }
-  const { error } = await inRun(async (run) => {
-    run.ended.add(SERVER.pid)
-    expect(await produce(run, false)).toBe(1)
-  })
-  expect(error).toContain('share the first broker, because it had records')
-  await inRun(async (run) => {
-    run.ended.add(SERVER.pid)
-    expect(await produce(run, true)).toBe(2)
-  })
+test('each worker gets a copy of the records that a script has written', async () => {
+  const { error } = await inRun(
+    async ({ sendRequest, connect, as, ended, environment }) => {
+      const script = await as([SERVER], connect)
+      const subject = async (path: string, request = {}) => {
+        const headers = { 'content-type': 'application/json', connection: 'close' }
+        const url = `${environment['SCHEMA_REGISTRY_URL']}/subjects/prices-value/${path}`
+        return (await fetch(url, { headers, ...request })).json()
+      }
+      await subject('versions', { method: 'POST', body: JSON.stringify({ schema: '"int"' }) })
+      await produce(script, 'prices', [{ key: null, value: Buffer.from('4') }])
+      await script.close()
+      ended.add(SERVER.pid)
+      const price = () => sendRequest('GET', '/topics/prices/records')
+      const original = await as(gw(11), price)
+      expect(original.value).toBe('4')
+      await as(gw(11), () => sendRequest('POST', '/reset'))
+      expect(await as(gw(12), price)).toEqual(original)
+      await as(gw(12), () => sendRequest('POST', '/reset'))
+      expect(await as(gw(12), price)).toHaveProperty('error')
+      expect(await as(gw(13), price)).toEqual(original)
+      expect(await subject('versions/1')).toMatchObject({ id: 1, schema: '"int"' })
+    },
+    ['--schema-registry'],
+  )
+  expect(error).toBe('')
 })
 
 test('--shared gives all workers one broker', async () => {

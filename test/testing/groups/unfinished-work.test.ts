@@ -1,10 +1,11 @@
 // waitForNoLag() without a group, when no running group accounts for the test's records.
-import { expect, test } from 'vitest'
+import { afterEach, describe, expect, test } from 'vitest'
 import { systemClock } from '../../../base/clock.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { connectClient, consume } from '../../../src/client/index.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
+import { useKafka } from '../../../src/testing/vitest.ts'
 import { application, PATIENT } from '../reset/application.ts'
 
 const BRIEFLY = { timeoutMs: 300 }
@@ -84,4 +85,14 @@ test('without any group, waits until a client has read the records of the test',
   await client.close()
   await kafka.waitForNoLag(PATIENT)
   expect(warnings).toEqual([])
+})
+
+describe('with useKafka', () => {
+  const kafka = useKafka({ topics: ['orders'] })
+  afterEach(() => kafka.waitForNoLag(PATIENT))
+
+  test('waits for an unread record in the test, but not in afterEach', async () => {
+    await kafka.produce('orders', 'a')
+    await expect(kafka.waitForNoLag(BRIEFLY)).rejects.toThrow('no client has read')
+  })
 })

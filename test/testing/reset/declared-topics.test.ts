@@ -56,7 +56,7 @@ test('a rejected declaration leaves the earlier one in place', async () => {
   kafka = await startKafka()
   await kafka.declareTopics({ orders: 2 })
   await expect(kafka.declareTopics({ bad: { config: { nope: '1' } } })).rejects.toThrow('nope')
-  await expect(kafka.declareTopics(['orders'])).rejects.toThrow('an object such as { orders: 1 }')
+  await expect(kafka.declareTopics('orders')).rejects.toThrow("names such as ['orders']")
   await kafka.reset()
   expect(await partitionsOf('orders')).toBe(2)
 })
