@@ -55,7 +55,7 @@ export function tlsNetwork(options: TlsNetworkOptions = {}): Network {
     // Disable zero-copy: the descriptor belongs to the TCP connection, so a file would be sent
     // unencrypted.
     descriptorOf: () => -1,
-    beforeLargeRegion: () => undefined,
+    beforeLargeSend: () => undefined,
   }
   let nextId = 1
   return {

@@ -104,18 +104,23 @@ test.each(seedsOf(1, 6))(
 )
 
 test.each([
-  [64 * 1024 - 1, false],
-  [64 * 1024, true],
-])('a region of %i bytes ends the pacing of loopback listeners: %s', async (length, isLarge) => {
-  const avoid = vi.spyOn(LoopbackPacing.prototype, 'avoid')
-  onTestFinished(() => avoid.mockRestore())
-  const { server, client, close } = await connected()
-  server.send([new FileRegion(handle, 0, length, FINAL)])
-  server.end()
-  await readAll(client, [material.subarray(0, length)], seededRandom(1))
-  expect(avoid.mock.calls.length > 0).toBe(isLarge)
-  await close()
-})
+  [64 * 1024 - 1, 'a file', false],
+  [64 * 1024, 'a file', true],
+  [64 * 1024, 'memory', true],
+])(
+  'sending %i bytes from %s ends the pacing of loopback listeners: %s',
+  async (length, source, isLarge) => {
+    const avoid = vi.spyOn(LoopbackPacing.prototype, 'avoid')
+    onTestFinished(() => avoid.mockRestore())
+    const { server, client, close } = await connected()
+    const bytes = material.subarray(0, length)
+    server.send([source === 'memory' ? bytes : new FileRegion(handle, 0, length, FINAL)])
+    server.end()
+    await readAll(client, [bytes], seededRandom(1))
+    expect(avoid.mock.calls.length > 0).toBe(isLarge)
+    await close()
+  },
+)
 
 /**
  * Creates a log on disk without a tail cache. Its segments have several megabytes, and the last one
