@@ -1,4 +1,4 @@
-// Runs the `samsa` command of the current source as a process. Released programs import this file.
+// Runs the `samsa` command of the current source as a process.
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

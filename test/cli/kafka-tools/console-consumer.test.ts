@@ -151,12 +151,9 @@ test.each([
   ],
   ['--from-beginning --group a --command-property group.id=b', 'a', 'group.id=b has no effect'],
   ['--from-beginning --command-property auto.offset.reset=latest', 'a', 'latest has no effect'],
-])(
-  '%s works as in earlier releases and warns about the ignored option',
-  async (words, first, warning) => {
-    await send('both', 'a\nb\n')
-    const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
-    await reader.until(() => reader.isOver())
-    expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
-  },
-)
+])('%s runs, and warns about the ignored option', async (words, first, warning) => {
+  await send('both', 'a\nb\n')
+  const reader = launch(bench, `consumer --topic both --max-messages 1 ${words}`)
+  await reader.until(() => reader.isOver())
+  expect(reader.printed).toEqual({ out: `${first}\n`, error: expect.stringContaining(warning) })
+})

@@ -367,3 +367,17 @@ test.each(['config', 'config/kraft'])(
     expect(context.printed.error).toBe('')
   },
 )
+
+test('--no-initial-controllers gives a controller a first snapshot, so that it can join later', async () => {
+  const settings = [
+    'process.roles=broker,controller',
+    'controller.quorum.bootstrap.servers=localhost:9093',
+    'listeners=PLAINTEXT://localhost:9092,CONTROLLER://localhost:9093',
+    'controller.listener.names=CONTROLLER',
+  ]
+  const context = prepared(settings.join('\n'))
+  expect(await storage(context, [...FORMAT, '--no-initial-controllers'])).toBe(0)
+  expect(context.fs.readdir('/a/__cluster_metadata-0')).toEqual([
+    '00000000000000000000-0000000000.checkpoint',
+  ])
+})

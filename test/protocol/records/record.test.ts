@@ -232,3 +232,9 @@ describe('control batches', () => {
     expect(controlType(new BatchView(goldenBatch('none edge records').bytes))).toBeUndefined()
   })
 })
+
+test('decodeRecords returns an error for a batch with a wrong CRC', () => {
+  const batch = buildBatch([{ timestamp: 0, key: null, value: Buffer.from('a') }])
+  batch[batch.length - 2] ^= 1
+  expect(decodeRecords(batch, codecs, CAP)).toMatchObject({ error: 'CORRUPT_MESSAGE' })
+})
