@@ -84,7 +84,8 @@ def test_a_fixture_between_tests_without_a_reset_deletes_nothing(project: Projec
         def of_module(kafka_session): kafka_session.produce("t", "module")
 
         def test_first(kafka_session): kafka_session.produce("t", "test")
-        def test_second(kafka_session, of_module): assert values(kafka_session) == ["test", "module"]
+        def test_second(kafka_session, of_module):
+            assert values(kafka_session) == ["test", "module"]
         def test_with_a_reset(kafka, of_module): assert values(kafka) == ["module"]
     """
     assert "3 passed" in run(project, tests)
@@ -177,7 +178,8 @@ def test_a_running_consumer_handles_the_set_up_once(project: Project, has_group:
             settings = {{"group.id": "g", "auto.offset.reset": "earliest", "log_level": 0}}
             settings["enable.auto.commit"] = {has_group}
             consumer = Consumer({{**kafka_module.client_settings().librdkafka, **settings}})
-            consumer.subscribe(["t"]) if {has_group} else consumer.assign([TopicPartition("t", 0, 0)])
+            if {has_group}: consumer.subscribe(["t"])
+            else: consumer.assign([TopicPartition("t", 0, 0)])
             handled, stopped = queue.Queue(), threading.Event()
             def poll():
                 while not stopped.is_set():
