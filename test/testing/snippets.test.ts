@@ -3,6 +3,7 @@ import { deepEqual } from 'node:assert/strict'
 import * as kafkajs from 'kafkajs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { runCommand } from '../../src/cli/commands.ts'
+import { silentLogger } from '../../base/logger.ts'
 import * as samsa from '../../src/index.ts'
 import { Clusters } from '../../src/testing/control-port/clusters.ts'
 import { openControlPort } from '../../src/testing/control-port/control-port.ts'
@@ -37,7 +38,9 @@ function runner(moreOptions = {}) {
     last: (run) => void last.push(run),
   }
   const add = (_: string, run: Run) => void tests.push(run)
-  const useKafka = (options) => testing.kafkaInHooks(hooks, { ...options, ...moreOptions })
+  // The fixture would warn that it does not recognize this runner.
+  const log = { ...silentLogger }
+  const useKafka = (options) => testing.kafkaInHooks(hooks, { log, ...options, ...moreOptions })
   const modules = {
     kafkajs: { ...kafkajs, Kafka: QuietKafka },
     samsa,
