@@ -80,12 +80,13 @@ export function buildImage(): Image {
  */
 export function offlineBaseImage(): string {
   const manifest = JSON.parse(readFileSync('package.json', 'utf8')) as Record<string, object>
-  const dependencies = { ...manifest['dependencies'], ...manifest['optionalDependencies'] }
-  const packages = Object.entries(dependencies).map((entry) => entry.join('@'))
+  // npm skips the packages of other platforms only if they are optional.
+  const { dependencies, optionalDependencies } = manifest
+  const fetched = JSON.stringify({ dependencies, optionalDependencies })
   const script = [
     'apt-get update',
     'apt-get install --yes --no-install-recommends tini',
-    `(mkdir /tmp/fetched && cd /tmp/fetched && npm install --no-audit ${packages.join(' ')})`,
+    `(mkdir /tmp/fetched && cd /tmp/fetched && echo '${fetched}' >package.json && npm install --no-audit)`,
     'npm config set --global offline=true',
     'rm -r /tmp/fetched /etc/apt/sources.list /var/lib/apt/lists/* /var/cache/apt/*',
   ].join(' && ')
