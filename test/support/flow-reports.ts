@@ -44,7 +44,7 @@ export function flowReport(
   const topics = [...new Set([...used, ...byTopic.keys()])]
     .toSorted()
     .map((name) => ({ name, partitions: 3, offsets: 10, problems: byTopic.get(name) ?? [] }))
-  return { since: 0, at: 0, topics, clients, notes: [] }
+  return { since: 0, at: 0, topics, clients, groups: [], omittedGroups: 0, notes: [] }
 }
 
 export function names(prefix: string, length: number): string[] {
