@@ -5,65 +5,7 @@ import sys
 import pytest
 
 from samsa_kafka import Kafka
-from support import PYTEST, SAMSA, Project
-
-SET_UP = """
-    import pytest
-
-    @pytest.fixture(scope="module", autouse=True)
-    def set_up(kafka_module):
-        kafka_module.create_topic("orders", 3)
-        kafka_module.produce("prices", "tea")
-        kafka_module.faults.add("Produce", error="NOT_ENOUGH_REPLICAS"){remove}
-        {keep}
-
-    def test_without_a_reset():
-        pass
-
-    def test_reads(kafka):
-        assert kafka.wait_for("prices", timeout=0).value == "tea"
-
-    def test_writes_last(kafka):
-        kafka.produce("orders", "a")
-"""
-
-
-@pytest.mark.parametrize("prefix", [[], [SAMSA, "run", "--"]], ids=["alone", "in samsa run"])
-def test_a_reset_that_undoes_the_set_up_says_so(project: Project, prefix: list[str]) -> None:
-    project.write("test_a.py", SET_UP.format(remove="", keep=""))
-    output = project.run(*prefix, *PYTEST, "--show-capture=no", "--tb=short", "-rN", code=1)
-    words = " ".join(output.split())
-    assert "1 failed, 2 passed" in words
-    assert words.count("orders was created outside a test with 3 partitions") == 1
-    assert "call declare_current_topics() at the end of the fixture that creates it" in words
-    assert "or in a function-scoped fixture that has the parameter kafka. If only" in words
-    assert "Possible cause: a reset deleted 1 record in prices" in words
-    assert "beforeEach" not in words
-
-
-def test_the_advice_about_the_set_up_works(project: Project) -> None:
-    project.write("test_a.py", SET_UP.format(remove=".remove()", keep="kafka_module.save_state()"))
-    assert "3 passed in" in project.run(*PYTEST)
-
-
-def test_a_fixture_without_the_parameter_kafka_is_set_up(project: Project) -> None:
-    source = """
-        import pytest
-
-        @pytest.fixture
-        def prices(kafka_module{parameter}):
-            kafka_module.produce("prices", "tea")
-
-        def test_first(kafka_module, kafka):
-            pass
-
-        def test_reads(prices, kafka):
-            assert kafka.wait_for("prices", timeout=0)
-    """
-    project.write("test_a.py", source.format(parameter=""))
-    assert "fixture that has the parameter kafka" in project.run(*PYTEST, code=1)
-    project.write("test_a.py", source.format(parameter=", kafka"))
-    assert "2 passed in" in project.run(*PYTEST)
+from support import PYTEST, Project
 
 
 def test_a_failed_test_is_told_that_only_kafka_resets(project: Project) -> None:

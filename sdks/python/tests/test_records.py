@@ -225,7 +225,6 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
         "test_b.py",
         """
         import pytest
-        from samsa_kafka import WaitTimeout
 
         pytestmark = pytest.mark.samsa(topics=["status"])
 
@@ -234,9 +233,8 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
             assert kafka_module.records("status") == []
             kafka_module.produce("status", "up")
 
-        def test_deleted(application, kafka):
-            with pytest.raises(WaitTimeout, match=r"1 record in status.*save_state\\(\\)"):
-                kafka.wait_for("status", timeout=0)
+        def test_has_its_own(application, kafka):
+            assert len(kafka.records("status")) == 1
         """,
     )
     project.write(
@@ -249,11 +247,10 @@ def test_kept_records_last_as_long_as_their_fixture(project: Project) -> None:
             kafka_module.produce("status", "from a test")
 
         @pytest.mark.parametrize("attempt", [1, 2])
-        def test_no_hint(kafka, attempt):
-            with pytest.raises(WaitTimeout) as timeout:
+        def test_finds_nothing(kafka, attempt):
+            with pytest.raises(WaitTimeout):
                 kafka.wait_for("status", timeout=0)
             kafka.produce("status", "from a test")
-            assert "the set-up" not in str(timeout.value)
         """,
     )
     assert "5 passed" in project.run(*PYTEST)
