@@ -59,7 +59,8 @@ class SpringSetUpTest {
   }
 
   @Retention(RetentionPolicy.RUNTIME)
-  @SpringBootTest(classes = Billing.class, properties = "spring.kafka.producer.properties.linger.ms=50")
+  @SpringBootTest(
+      classes = Billing.class, properties = "spring.kafka.producer.properties.linger.ms=50")
   @SamsaKafka(topics = "orders")
   @interface BillingTest {}
 
@@ -127,7 +128,8 @@ class SpringSetUpTest {
 
       @BeforeAll
       static void start(TestKafka kafka) {
-        fault = kafka.faults().add(FaultRule.on("Produce").topic("of-class").error("INVALID_RECORD"));
+        fault = kafka.faults()
+            .add(FaultRule.on("Produce").topic("of-class").error("INVALID_RECORD"));
       }
 
       @RepeatedTest(2)

@@ -285,7 +285,8 @@ final class SamsaExtension
   }
 
   /** A fixture that is not Spring's has the same scope as the class that has the annotation. */
-  private static ManagedFixture.Classes classesOf(ExtensionContext context, ManagedFixture fixture) {
+  private static ManagedFixture.Classes classesOf(
+      ExtensionContext context, ManagedFixture fixture) {
     ExtensionContext owner = fixture.getClass() == ManagedFixture.class
         ? ownerOf(context).orElseThrow() : null;
     List<String> ids = new ArrayList<>(classContexts(context)

@@ -92,7 +92,7 @@ public @interface SamsaKafka {
 
   /**
    * Whether the listeners receive the records of the startup and of {@code @BeforeAll} again after
-   * each reset. By default, each test finds those records, but a running listener handles them once.
+   * each reset. By default, each test finds those records, but a listener handles them once.
    */
   boolean keepStartupRecords() default false;
 }
