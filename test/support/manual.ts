@@ -3,6 +3,8 @@
 import { readFileSync } from 'node:fs'
 import path from 'node:path'
 
+export const IS_RELEASED_MANUAL = process.env['TEST_MANUAL'] !== undefined
+
 /** `page` is a path from the root of the repository, such as `docs/guides/nodejs.md`. */
 export function readManual(page: string): string {
   const root = process.env['TEST_MANUAL'] ?? path.resolve(import.meta.dirname, '../..')

@@ -5,7 +5,8 @@ import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
-import { readManual } from '../../support/manual.ts'
+import { IS_RELEASED_MANUAL, readManual } from '../../support/manual.ts'
+import { missingLine } from '../guides/page.ts'
 import { type Check, reportedRun, samsa } from './samsa-run.ts'
 
 /** The results of a run in which one test changed. The page shows only the explanation. */
@@ -85,6 +86,8 @@ function createProject(files: ReadonlyMap<string, string>): string {
 
 function compare(page: string, command: string, printed: string, stderr: string): void {
   const actual = EXCERPTS[page](stderr)
+  // A release's page cannot show the lines that were added since, and they break no program.
+  if (IS_RELEASED_MANUAL) return assert.equal(missingLine(printed, actual), undefined, actual)
   const timeless = (text: string) => text.replaceAll(/\d+\.\d s\b/g, 'TIME')
   if (process.env['UPDATE_GUIDE'] !== '1') return assert.equal(timeless(actual), timeless(printed))
   const line = `samsa ${command}\n`
