@@ -20,7 +20,9 @@ async function start(settings: Record<string, string | number>) {
     context.signal('SIGTERM')
     return ended
   }
-  onTestFinished(async () => void (await stop()))
+  onTestFinished(async () => {
+    await stop()
+  })
   const lines = () => context.printed.out.match(/.+/g)?.map((line) => JSON.parse(line)) ?? []
   await expect.poll(lines, PATIENT).toContainEqual(expect.objectContaining({ message: 'Ready' }))
   return { lines, stop }
