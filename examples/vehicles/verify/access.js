@@ -1,5 +1,5 @@
 // Checks that the login server, the services and the broker allow authorized requests and reject all others.
-import { readFileSync, writeFileSync } from 'node:fs'
+import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import { iso31661 } from 'iso-3166'
 import {
