@@ -7,7 +7,7 @@ import type { SavedLogs } from './saved-logs.ts'
 import type { SavedState, SavedTopic } from './saved-state.ts'
 
 export interface Baseline {
-  /** What a set-up has left, and the declarations at its end. It replaces the next two fields. */
+  /** The state and the declarations at the end of a set-up. It replaces the next two fields. */
   readonly automatic?:
     | { readonly state: SavedState; readonly declared: TopicDeclarations }
     | undefined

@@ -11,7 +11,7 @@ import { changedDisruptions, changedSettings, changedState } from './merge-chang
 import type { Runner } from './runner-terms.ts'
 import type { SavedState } from './saved-state.ts'
 
-/** What follows a reset, as far as its caller knows. A program's own reset has none of this. */
+/** The test or set-up that follows a reset. A program's own reset has none of these fields. */
 export interface Step {
   readonly runner?: Runner | undefined
   /** The open scopes, outermost first. Without a runner, they start from an empty baseline. */
