@@ -4,12 +4,20 @@ import { isUtf8 } from 'node:buffer'
 import { textLibrary } from './text-library.cjs'
 
 /**
- * Returns the decoded text without a byte order mark, or undefined if it contains a NUL character,
- * which indicates a binary file or UTF-16 without a mark.
+ * Returns the decoded text without a byte order mark. Returns undefined if the text is not what its
+ * mark says, or has a NUL character, which indicates a binary file or UTF-16 without a mark.
  */
 export function textOf(bytes: Uint8Array): string | undefined {
-  const text = textLibrary().legacyHookDecode(bytes, isUtf8(bytes) ? 'utf-8' : 'latin1')
-  return text.includes('\0') ? undefined : text
+  const encoding = markedEncoding(bytes) ?? (isUtf8(bytes) ? 'utf-8' : undefined)
+  const { TextDecoder, isomorphicDecode } = textLibrary()
+  try {
+    const text = encoding
+      ? new TextDecoder(encoding, { fatal: true }).decode(bytes)
+      : isomorphicDecode(bytes)
+    return text.includes('\0') ? undefined : text
+  } catch {
+    return undefined
+  }
 }
 
 /** Returns the encoding that the byte order mark at the start names, or null without a mark. */

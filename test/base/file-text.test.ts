@@ -18,6 +18,9 @@ test.each([
   ['nothing', Buffer.alloc(0), ''],
   ['UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x61, 0, 0, 0]), undefined],
   ['UTF-16 without a byte-order mark', UTF_16, undefined],
+  ['Latin-1 after the mark of UTF-8', Buffer.from('\xEF\xBB\xBFa=\xFC\n', 'latin1'), undefined],
+  ['UTF-16 with a byte appended', Buffer.from([0xff, 0xfe, 0x61, 0, 0x0a]), undefined],
+  ['the control characters of Latin-1', Buffer.from([0x61, 0x80]), 'a\x80'],
   ['a program', Buffer.from('\x7fELF\0\0\0\x01'), undefined],
 ])('does not guess an encoding for %s', (_, bytes, text) => {
   expect(textOf(bytes)).toBe(text)

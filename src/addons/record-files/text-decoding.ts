@@ -8,7 +8,7 @@ import { ImportFormatError } from './fields.ts'
 export function fileEncoding(beginning: Buffer, declared: string | undefined): string {
   const marked = markedEncoding(beginning)
   if (marked !== null) return marked
-  if (declared?.startsWith('utf-16') === true) return declared
+  if (declared?.startsWith('utf-16') === true) return checkedByteOrder(beginning, declared)
   rejectUnmarkedUtf16(beginning)
   if (declared === undefined) return 'utf-8'
   if (declared === 'utf-8' || isAscii(beginning) || !startsAsUtf8(beginning)) return declared
@@ -26,6 +26,18 @@ function rejectUnmarkedUtf16([first, second]: Buffer): void {
     undefined,
     { encoding: first === 0 ? 'utf-16be' : 'utf-16le' },
   )
+}
+
+/** The zero byte of a line end or an ASCII character comes first only in big-endian text. */
+function checkedByteOrder(beginning: Buffer, declared: string): string {
+  const zerosAt = (parity: number): number =>
+    beginning.filter((byte, index) => byte === 0 && index % 2 === parity).length
+  const other = declared === 'utf-16be' ? 'utf-16le' : 'utf-16be'
+  const surplus = zerosAt(0) - zerosAt(1)
+  if (other === 'utf-16be' ? surplus <= 0 : surplus >= 0) return declared
+  throw new ImportFormatError(`The file is declared as ${declared}, but is ${other}.`, undefined, {
+    encoding: other,
+  })
 }
 
 function startsAsUtf8(bytes: Buffer): boolean {

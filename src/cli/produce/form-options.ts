@@ -32,7 +32,7 @@ export const FORMAT_OPTIONS = {
   decimal: text('CHAR', 'table: Read numbers with this decimal separator, a period or a comma'),
   encoding: text(
     'NAME',
-    'With --format, decode the input, as in windows-1252 (default: UTF-8 or UTF-16)',
+    'With --format, decode the input, as in windows-1252 (default: UTF-8, or by its byte order mark)',
   ),
 } as const
 

@@ -125,6 +125,8 @@ test.each(['utf-16le', 'utf-16be'])(
     if (encoding === 'utf-16be') bytes.swap16()
     expect((await read(bytes, {}, 100)).error).toContain('UTF-16 without a byte order mark')
     expect(await read(bytes, { encoding }, 100)).toMatchObject({ records: [{ value: 'é' }] })
+    const other = encoding === 'utf-16be' ? 'utf-16le' : 'utf-16be'
+    expect((await read(bytes, { encoding: other }, 100)).error).toContain(`but is ${encoding}`)
   },
 )
 
