@@ -436,9 +436,10 @@ export class Connection implements SocketEvents, BudgetHolder {
       known ??
       `a request with an invalid size of ${first.readInt32BE(0)} bytes (expected 0 to ` +
         `${maxFrameBytes})`
-    const cause =
-      known === undefined ? 'request-size' : isTlsHello(first) ? 'unexpected-tls' : 'http'
-    this.#logClosing(`the client sent ${what}`, cause)
+    const ofProtocol = isTlsHello(first) ? 'unexpected-tls' : 'http'
+    // No limit makes a negative size valid.
+    const ofSize = first.readInt32BE(0) > 0 ? 'request-size' : undefined
+    this.#logClosing(`the client sent ${what}`, known === undefined ? ofSize : ofProtocol)
     this.#splitter.drop()
     this.#state = 'stopping'
     this.#queueFlush()
