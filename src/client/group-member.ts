@@ -24,7 +24,7 @@ import type { Client } from './client.ts'
 import { KafkaError } from './errors.ts'
 import type { ConsumerGroupMetadata } from './group-offsets.ts'
 
-const SESSION_TIMEOUT_MS = 45_000
+export const SESSION_TIMEOUT_MS = 45_000
 const REBALANCE_TIMEOUT_MS = 300_000
 /**
  * Extra time to wait for a JoinGroup response, which the coordinator can delay for the whole

@@ -2,7 +2,7 @@
 import { randomBelow } from '../../../base/random.ts'
 import { Codecs } from '../../../protocol/records/index.ts'
 import { RANGE, ROUND_ROBIN } from '../../client/assignor.ts'
-import type { GroupMemberOptions } from '../../client/group-member.ts'
+import { type GroupMemberOptions, SESSION_TIMEOUT_MS } from '../../client/group-member.ts'
 import type { Client, ConsumerOptions, ProducerOptions } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ToolFailure, type ToolOptions } from './options.ts'
@@ -88,7 +88,7 @@ export class Tuning {
       batchBytes: max === undefined ? size : Math.min(max, size ?? BATCH_SIZE),
       maxRecordBytes: max,
       stickyBytes: rotates ? 0 : (size ?? BATCH_SIZE),
-      ignoresKeys: rotates ?? this.#boolean('partitioner.ignore.keys'),
+      ignoresKeys: this.#boolean('partitioner.ignore.keys') === true || rotates,
       roundRobinStart: rotates ? 0 : randomBelow(context.random, 2 ** 20),
       isIdempotent: this.#boolean('enable.idempotence') ?? true,
       retries: this.integer('retries'),
@@ -116,7 +116,7 @@ export class Tuning {
 
   #heartbeatIntervalMs(): number | undefined {
     const given = this.integer('heartbeat.interval.ms')
-    const sessionMs = Number(this.#properties.get('session.timeout.ms')) || Infinity
+    const sessionMs = Number(this.#properties.get('session.timeout.ms')) || SESSION_TIMEOUT_MS
     if (given !== undefined && given < sessionMs) return given
     if (given !== undefined)
       throw invalidValue(

@@ -104,6 +104,7 @@ test.each([
     `consumer --topic t ${SET} heartbeat.interval.ms=9000 ${SET} session.timeout.ms=9000`,
     '9000 for configuration heartbeat.interval.ms',
   ],
+  [`consumer --topic t ${SET} heartbeat.interval.ms=60000`, '60000 for configuration heartbeat'],
 ])('%s fails and writes nothing', async (line, message) => {
   const { tool, batches } = await start()
   expect((await tool(line)).out).toContain(`Invalid value ${message}`)
