@@ -115,16 +115,25 @@ def test_a_function_fixture_runs_after_the_reset_in_any_position(project: Projec
     assert "3 passed" in run(project, tests)
 
 
-def test_the_teardown_of_a_parametrized_fixture_counts(project: Project) -> None:
+def test_the_set_up_of_a_parameter_ends_with_it(project: Project) -> None:
     tests = """
-        @pytest.fixture(scope="module", params=["INVALID_RECORD", "MESSAGE_TOO_LARGE"])
-        def error(kafka_module, request):
-            fault = kafka_module.faults.add("Produce", error=request.param)
+        @pytest.fixture(scope="module", params=["json", "avro"])
+        def form(kafka_module, request):
+            kafka_module.produce("t", request.param)
             yield request.param
-            fault.remove()
+            assert values(kafka_module, "late") == ["late"]
+            kafka_module.produce("t", "teardown")
+
+        @pytest.fixture(scope="module")
+        def dependent(kafka_module, form): kafka_module.produce("t", "dependent")
+
+        @pytest.fixture(scope="module")
+        def late(kafka_module): kafka_module.produce("late", "late")
 
         @pytest.mark.parametrize("repetition", range(2))
-        def test_it(kafka, error, repetition): assert len(kafka.faults.list()) == 1
+        def test_it(kafka, form, dependent, late, repetition):
+            assert (values(kafka), values(kafka, "late")) == ([form, "dependent"], ["late"])
+            kafka.produce("t", "test")
     """
     assert "4 passed" in run(project, tests)
 
