@@ -447,7 +447,7 @@ describe('shutdown and startup', () => {
       const [outcome] = await Promise.allSettled([bench.start()])
       wasReached = bench.files.operations.length > from
       if (outcome.status === 'rejected') {
-        expect(outcome.reason).toHaveProperty('sentence')
+        expect(outcome.reason).toHaveProperty('name', 'StartFailure')
         expect(String(outcome.reason)).toMatch(/\/data.* (is )?full/)
       } else await bench.stop()
       expect(bench.files.openPaths()).toEqual([])
