@@ -17,7 +17,7 @@ export async function rejectOwnData(started: StartedCluster, client: Client): Pr
   throw usageFailure(
     `The fixture will not reset the broker that SAMSA_CONTROL_URL names, because its data ` +
       `directory ${dataDirectory} has ${found}. Unset the variable, or start a broker for the ` +
-      'tests with --memory. To delete the data, send POST /reset to the control port.',
+      'tests with samsa start --memory. To delete the data, send POST /reset to the control port.',
   )
 }
 

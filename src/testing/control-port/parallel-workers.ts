@@ -10,8 +10,8 @@ const EXCLUSIVE_PATHS = ['/reset', '/declared-topics']
 
 const SHARED =
   "Parallel test workers share this broker, and a reset would delete another worker's records. " +
-  "Run the tests in one worker, as with Vitest's --no-file-parallelism, Jest's --runInBand, " +
-  "node --test-concurrency=1 or pytest's -n 0. Or let `samsa run` give each worker its own " +
+  'Run the tests in one worker: --no-file-parallelism in Vitest, --runInBand in Jest, ' +
+  '--test-concurrency=1 in node:test, or -n 0 in pytest. Or let `samsa run` give each worker its own ' +
   'broker: see "Parallel workers" in docs/guides/control-port.md.'
 
 export class ParallelWorkers {

@@ -39,7 +39,10 @@ const STARTUP = '\0startup'
 
 export class Scopes {
   readonly #baselines = new Map<string, Baseline>()
-  readonly #choices = new Map<string, Choice>()
+  /** The scopes whose set-up has called `saveState()`. */
+  readonly #saving = new Set<string>()
+  /** The scopes with a call of `declareCurrentTopics()`, which also holds for those inside. */
+  readonly #declaring = new Set<string>()
   /** The result of each baseline that has no saved state, but declared topics and a seed. */
   readonly #results = new WeakMap<Baseline, SavedState>()
   /** The scopes that the last step has named. */
@@ -72,16 +75,19 @@ export class Scopes {
     return scope === STARTUP || scopes.includes(scope)
   }
 
-  /** Whether the running set-up has not said itself which topics and records resets restore. */
+  /** Whether no call of the user has said which topics and records of the set-up resets restore. */
   get needsState(): boolean {
-    return this.#running !== undefined && !this.#choices.has(this.#running.scope)
+    const scope = this.#running?.scope
+    if (scope === undefined || this.#saving.has(scope)) return false
+    const enclosing = this.#path.slice(0, this.#path.indexOf(scope) + 1)
+    return !enclosing.some((one) => this.#declaring.has(one))
   }
 
   /** Keeps what the running set-up has left. */
   endSetUp(to: Snapshot, declared: TopicDeclarations): void {
     const { scope, from } = this.#running!
     this.#running = undefined
-    const isSaved = this.#choices.get(scope) === 'saveState'
+    const isSaved = this.#saving.has(scope)
     const scopes = this.#withNarrower(scope)
     for (const [one, base] of scopes.map((each) => [each, this.#baselineOf(each)] as const)) {
       const left = from === undefined ? to : this.#withChanges(base, from, to, declared)
@@ -109,7 +115,7 @@ export class Scopes {
     ])
     if (open.size > MAX_SCOPES)
       throw usageFailure(`More than ${MAX_SCOPES} scopes are open. End one with DELETE /scopes.`)
-    for (const scope of [...this.#baselines.keys(), ...this.#choices.keys()])
+    for (const scope of [...this.#baselines.keys(), ...this.#saving])
       if (!open.has(scope)) this.#forget(scope)
     this.#named = scopes
     this.#path = scopes.length === 0 ? [NO_SCOPE] : path
@@ -155,8 +161,9 @@ export class Scopes {
   choose(choice: Choice, change: (old: Baseline) => Baseline, scope?: string): void {
     this.change(change, scope)
     const running = this.#running?.scope
-    if (running !== undefined && this.#choices.get(running) !== 'saveState')
-      this.#choices.set(running, choice)
+    const named = scope ?? running ?? this.#named[0]
+    if (choice === 'declareCurrentTopics' && named !== undefined) this.#declaring.add(named)
+    if (choice === 'saveState' && running !== undefined) this.#saving.add(running)
   }
 
   /** Changes the baseline of a scope, as in `choose`, and those of the scopes inside it. */
@@ -180,7 +187,8 @@ export class Scopes {
 
   #forget(scope: string): void {
     this.#baselines.delete(scope)
-    this.#choices.delete(scope)
+    this.#saving.delete(scope)
+    this.#declaring.delete(scope)
   }
 
   #baselineOf(scope: string): Baseline {

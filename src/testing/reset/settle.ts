@@ -33,8 +33,10 @@ export async function untilSettled(
     return activity.busy().length === 0 || undefined
   }
   const { timeoutMs, handlerTimeoutMs } = activity
-  const endsAt = machineClock.monotonic() + (awaitsHandlers ? handlerTimeoutMs : 0)
+  const startedAt = machineClock.monotonic()
+  const endsAt = startedAt + (awaitsHandlers ? handlerTimeoutMs : 0)
   if (await until(isSettled, { timeoutMs })) return undefined
+  const hasExtended = awaitsHandlers && activity.isHandling
   // After a handler has returned, its consumer gets the usual time to commit and fall silent.
   while (activity.isHandling && machineClock.monotonic() < endsAt) {
     const hasReturned = (): Promise<true | undefined> =>
@@ -49,7 +51,8 @@ export async function untilSettled(
   if (busy.length === 0) return undefined
   const names = printable(joinShortened(busy, MAX_NAMES))
   const isProven = blocked.length > 0
-  return { names, isProven, waitedMs: isProven ? handlerTimeoutMs : timeoutMs }
+  const waitedMs = hasExtended ? Math.round(machineClock.monotonic() - startedAt) : timeoutMs
+  return { names, isProven, waitedMs: isProven ? handlerTimeoutMs : waitedMs }
 }
 
 export function blockedHandlerFailure({ names, waitedMs }: Unsettled): Error {

@@ -16,6 +16,8 @@ const AFTER_HOOKS_MS = 20_000
 /** node:test runs all hooks of a type in one call. */
 type RunHooks = (type: string, ...rest: unknown[]) => Promise<void>
 
+type HookBody = (this: unknown, ...args: unknown[]) => unknown
+
 /** A file, describe block or test. */
 interface NodeBlock {
   /** Null for a file. */
@@ -27,6 +29,7 @@ interface NodeBlock {
   readonly hooks?: Readonly<Record<string, { readonly fn?: unknown }[] | undefined>>
   runHook?: RunHooks
   createSubtest?: (...args: unknown[]) => NodeBlock
+  createHook?: (type: string, run: HookBody, ...rest: unknown[]) => unknown
 }
 
 export interface NodeHook {
@@ -48,7 +51,22 @@ export function watchNode({ parentTest: block }: NodeHook, watcher: NodeWatcher)
       ? stopAfter(() => runHooks(type, ...rest), block, watcher.stop)
       : runHooks(type, ...rest)
   watchBlock(block, { path: [], isShared: false }, watcher)
+  if (block.parent === null) startBeforeHooks(block, () => watcher.kafka.start())
   watcher.blocks.areKnown = true
+}
+
+/** node:test runs each top-level before hook as soon as it is declared. */
+function startBeforeHooks(file: NodeBlock, start: () => Promise<void>): void {
+  const createHook = file.createHook?.bind(file)
+  if (createHook === undefined) return
+  file.createHook = (type, run, ...rest) => {
+    // A hook that takes a callback must not return a promise.
+    if (type !== 'before' || run.length > 1) return createHook(type, run, ...rest)
+    const afterStart: HookBody = function (...args) {
+      return start().then(() => run.apply(this, args))
+    }
+    return createHook(type, afterStart, ...rest)
+  }
 }
 
 interface Place {

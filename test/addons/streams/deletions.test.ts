@@ -35,18 +35,13 @@ test.each(
     { processingGuarantee: 'at_least_once', groupProtocol: 'classic' },
     { processingGuarantee: 'exactly_once_v2', groupProtocol: 'streams' },
   ] as const),
-)(
-  'a cluster reset stops the application before stale state produces a result (%o)',
-  async (options) => {
-    const { kafka, run, results, builder, streams, failed, count } = await counting(options)
-    await kafka.reset()
-    await count()
-    await soon(() => expect(failed).toHaveBeenCalledExactlyOnceWith(gone(CHANGELOG)))
-    expect(streams.state).toBe('ERROR')
-    await run(builder, options)
-    expect(await results(1)).toEqual(['a=1'])
-  },
-)
+)('a job survives a cluster reset, and no stale state produces a result (%o)', async (options) => {
+  const { kafka, results, failed, count } = await counting(options)
+  await kafka.reset()
+  await count()
+  expect(await results(1)).toEqual(['a=1'])
+  expect(failed).not.toHaveBeenCalled()
+})
 
 test.each(GUARANTEES)(
   'a deleted changelog stops the application and is not auto-created (%s)',

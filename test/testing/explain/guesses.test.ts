@@ -38,6 +38,15 @@ test('advises reset: false to a test that uses only its own clients and an earli
   expect(await run(() => send('orders').then(() => kafka.records('orders')))).toEqual([])
 })
 
+test('does not blame earlier tests for the commits of a consumer from the set-up', async () => {
+  const { kafka, run, consume } = await suite(TOPICS)
+  await consume('billing')
+  await kafka.produce('orders', 'of the set-up')
+  const hasResumed = () =>
+    kafka.requests('OffsetCommit').length > 0 && kafka.requests('Fetch').at(-1)?.error === null
+  for (const _ of [1, 2]) expect(await run(() => stepUntil(hasResumed))).toEqual([])
+})
+
 test('names the records of earlier tests if no reset runs, but not those of the set-up', async () => {
   const { kafka, run } = await suite(TOPICS, 'pytest')
   const writeAndRead = () => kafka.produce('orders', 'a').then(() => kafka.records('orders'))

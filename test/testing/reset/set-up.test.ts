@@ -102,6 +102,24 @@ test("a running consumer handles the set-up's record once, and a new one in each
   expect(handled).toEqual(['set-up', 'a', 'b'])
 })
 
+test('the followers have the saved records too, and none of their producers', async () => {
+  const { kafka, run, connected, contents } = await suite({ ...TOPICS, brokers: 3 })
+  const producer = await connected('producer', { idempotent: true })
+  const send = (value: string) => producer.send({ topic: 'orders', messages: [{ value }] })
+  await send('set-up')
+  await kafka.produce('invoices', 'set-up')
+  await run(() => send('a'))
+  await run()
+  for (const leader of [1, 2, 3]) {
+    await run(async () => {
+      for (const topic of ['orders', 'invoices']) await kafka.moveLeader(topic, 0, leader)
+      await send('b')
+      expect(await contents('orders')).toEqual(['0:set-up', '1:b'])
+      expect(await contents('invoices')).toEqual(['0:set-up'])
+    })
+  }
+})
+
 test('restores the metadata of a commit', async () => {
   const { kafka, run, connected } = await suite(TOPICS)
   await kafka.produce('orders', 'a', 'b')
@@ -209,6 +227,21 @@ test('declareCurrentTopics() empties the topics of the set-up', async () => {
   await run(async () => expect(await contents('prices')).toEqual([]))
 })
 
+test("an inner set-up does not end the redelivery of an outer one's kept records", async () => {
+  const { kafka, fixture, consume } = await suite(TOPICS)
+  await kafka.produce('orders', 'kept')
+  await kafka.declareCurrentTopics({ keepRecords: true })
+  const handled = await consume('billing', { fromBeginning: true })
+  const scopes = ['file', 'block']
+  await fixture.reset({ runner: 'jest', scopes, setUp: 'block' })
+  for (const _ of [1, 2]) {
+    await fixture.reset({ runner: 'jest', scopes })
+    handled.length = 0
+    await kafka.waitForNoLag('billing', PATIENT)
+    expect(handled).toEqual(['kept'])
+  }
+})
+
 test('an open transaction fails the tests of its block, and no others', async () => {
   const { fixture, connected, contents } = await suite(TOPICS)
   const scopes = ['file', 'block']
@@ -279,6 +312,7 @@ test.each(['a runner', 'its own resets'])(
       const { bootstrapServers } = kafka
       const job = new KafkaStreams(builder.build(), {
         applicationId: 'shop',
+        warn: () => {},
         bootstrapServers,
       })
       onTestFinished(() => job.close())

@@ -54,3 +54,21 @@ test('a paused consumer fails no reset, although it does not fetch', async () =>
   await run(() => kafka.produce('orders', 'a').then(() => paused.received))
   await expect(run()).resolves.toEqual([])
 })
+
+test('a consumer that has stopped without a commit has no running handler', async () => {
+  const { kafka, fixture, connected, send } = await suite(TOPICS)
+  const consumer = await connected('consumer', { groupId: 'billing', maxWaitTimeInMs: 20 })
+  let stopped: Promise<void> | undefined
+  const handled = signal()
+  const eachMessage = async () => {
+    await send('invoices')
+    stopped = consumer.stop()
+    handled.send()
+  }
+  await consumer.subscribe({ topic: 'orders' })
+  await consumer.run({ autoCommit: false, eachMessage })
+  await kafka.waitForGroup('billing', PATIENT)
+  await kafka.produce('orders', 'a')
+  await handled.received.then(() => stopped)
+  expect(fixture.cluster.running().instruments.traffic.activity.isHandling).toBe(false)
+})

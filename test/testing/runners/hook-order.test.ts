@@ -2,6 +2,7 @@
 // fixture-api stage of `npm run verify` runs every case in every runner.
 import { spawnSync } from 'node:child_process'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { silentLogger } from '../../../base/logger.ts'
 import { kafkaInHooks, startKafka } from '../../../src/testing/index.ts'
 import { useKafka } from '../../../src/testing/vitest.ts'
 import { fullTest } from '../../support/full-test.ts'
@@ -60,15 +61,24 @@ fullTest.each(['', 'await kafka.stop()'])(
   120_000,
 )
 
-test('advises a top-level before hook of node:test to await the start, which works', () => {
-  const { status, output } = runInNode(`const kafka = useKafka({ topics: { orders: 1 } })
-    before(() => kafka.records('orders').catch(({ message }) => console.log(message)))
-    before(async () => {
-      await kafka.start()
-      await kafka.records('orders')
+test('a top-level before hook of node:test waits for the start, and is set-up', () => {
+  const { status, output } = runInNode(`const kafka = useKafka()
+    before(() => kafka.produce('orders', kafka.bootstrapServers))
+    before((_, done) => {
+      kafka.records('orders').catch(({ message }) => console.log(message))
+      kafka.start().then(() => done())
     })
-    after(() => kafka.records('orders'))
-    it('runs', () => kafka.produce('orders', 'a'))`)
+    const has = (count) => it('runs', async () => {
+      console.log('found', (await kafka.records('orders')).length === count)
+      await kafka.produce('orders', 'of a test')
+    })
+    has(1)
+    describe('inner', () => {
+      before(() => kafka.produce('orders', 'inner'))
+      has(2)
+    })
+    has(1)`)
+  expect(output.match(/found \w+/g)).toEqual(['found true', 'found true', 'found true'])
   expect(output).toContain('begin it with `await kafka.start()`')
   expect(status, output).toBe(0)
 })
@@ -129,7 +139,7 @@ describe('Vitest', () => {
 test("stops in the fixture's own hook in an unknown runner, and explains calls outside", async () => {
   const hooks: (() => Promise<void>)[] = []
   const add = (run: () => Promise<void>): void => void hooks.push(run)
-  const kafka = kafkaInHooks({ first: add, each: add, last: add })
+  const kafka = kafkaInHooks({ first: add, each: add, last: add }, { log: { ...silentLogger } })
   expect(() => kafka.bootstrapServers).toThrow('call useKafka() or kafkaInHooks() above it')
   for (const hook of hooks) await hook()
   expect(() => kafka.bootstrapServers).toThrow('move that hook above the call')
