@@ -76,7 +76,7 @@ describe.each([true, false])('a remedy (requests are watched: %s)', (isWatched) 
   }
 
   // After this remedy the client creates no topic, so nothing shows that it was corrected.
-  const visible = cases.filter(([title]) => !title.endsWith('Use the existing topic'))
+  const visible = cases.filter(([title]) => !title.endsWith('use that topic'))
 
   test.for(visible)('%s ends the warning within a minute', async ([, row, remedy]) => {
     const app = await applicationOf(row, isWatched)

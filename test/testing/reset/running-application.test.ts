@@ -11,6 +11,7 @@ import { coordinatorOf } from '../../../src/client/admin.ts'
 import { Link } from '../../../src/client/link.ts'
 import { tcpNetwork } from '../../../src/net/tcp-network.ts'
 import { application, PATIENT } from './application.ts'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { stepUntil } from '../../support/until.ts'
 import { fullTest, sampledTest } from '../../support/full-test.ts'
 
@@ -84,7 +85,8 @@ test.each(['hang', { delay: '1h' }] as const)('ends the effect of the fault %j',
 })
 
 fullTest('names a group that does not finish, and discards its transactional commit', async () => {
-  const { kafka, consume, connected, warnings } = await application()
+  const { kafka, consume, connected } = await application()
+  fixtureOf(kafka).cluster.running().instruments.traffic.activity.handlerTimeoutMs = 2000
   const producer = await connected('producer', { transactionalId: 'billing' })
   const gates = []
   const work = async ({ offset }) => {
@@ -100,11 +102,8 @@ fullTest('names a group that does not finish, and discards its transactional com
   await consume('billing', { work, autoCommit: false })
   await kafka.produce('orders', 'old')
   await stepUntil(() => gates.length === 1)
+  await expect(kafka.reset()).rejects.toThrow('A handler of group billing was still running')
   await kafka.reset()
-  expect(warnings).toEqual([expect.stringContaining('stopped waiting for group billing')])
-  expect(await kafka.diagnostics()).toContain(warnings[0])
-  await kafka.reset()
-  expect(await kafka.diagnostics()).not.toContain('stopped waiting')
   await kafka.produce('orders', 'new')
   gates[0]()
   await stepUntil(() => gates.length === 2)
@@ -126,6 +125,7 @@ sampledTest(2).each(['commit', 'abort'])(
     const open = await begin('old')
     await kafka.reset()
     expect(warnings).toEqual([expect.stringContaining('transaction tx')])
+    expect(await kafka.diagnostics()).toContain(warnings[0])
     await open[end]()
     await (await begin('new')).commit()
     await kafka.waitFor('invoices', undefined, PATIENT)
