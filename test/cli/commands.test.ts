@@ -74,7 +74,7 @@ test('reports a file in an unknown encoding and says how to save it', async () =
   context.addFile('/server.properties', 'node.id=3\0')
   expect(await runCommand(context, ['config', '/server.properties'])).toBe(2)
   expect(context.printed.error).toBe(
-    'samsa: Cannot read /server.properties: its encoding is not UTF-8, UTF-16 or Latin-1. Save it as UTF-8.\n',
+    'samsa: Cannot read /server.properties: its encoding is not UTF-8, Latin-1, or UTF-16 with a byte order mark. Save it as UTF-8.\n',
   )
 })
 

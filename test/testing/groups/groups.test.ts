@@ -2,8 +2,8 @@
 // the end of the log.
 import { Kafka, logLevel } from 'kafkajs'
 import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import { fixtureOf } from '../../../src/testing/fixture/fixture.ts'
 import { startKafka, WaitTimeout } from '../../../src/testing/index.ts'
-import { captureWarnings } from '../capture-warnings.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 let kafka
@@ -95,9 +95,8 @@ fullTest(
     await run()
     await kafka.produce('orders', 'before')
     while (started.length < 1) await new Promise(setImmediate)
-    captureWarnings()
-    await kafka.reset()
-    expect(await kafka.diagnostics()).toContain('stopped waiting for group billing')
+    fixtureOf(kafka).cluster.running().instruments.traffic.activity.handlerTimeoutMs = 2000
+    await expect(kafka.reset()).rejects.toThrow('A handler of group billing was still running')
     kafka.faults.add({ api: 'Fetch', then: { error: 'NOT_LEADER_OR_FOLLOWER' } })
     await kafka.produce('orders', 'after')
     started[0]()

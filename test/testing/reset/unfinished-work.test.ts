@@ -33,15 +33,15 @@ fullTest('does not time out on a producer that has closed after a fault', async 
 })
 
 fullTest('waits for set-up that has written since the end of a finished test', async () => {
-  const { kafka, consume, warnings } = await application()
+  const { kafka, consume } = await application()
+  fixtureOf(kafka).cluster.running().instruments.traffic.activity.handlerTimeoutMs = 2000
   const gates = []
   await consume('billing', { work: () => new Promise((resolve) => gates.push(resolve)) })
   await fixtureOf(kafka).endTest()
   await kafka.produce('orders', 'a')
   await stepUntil(() => gates.length === 1)
-  await kafka.reset({ finished: true })
+  await expect(kafka.reset({ finished: true })).rejects.toThrow('was still running')
   gates[0]()
-  expect(warnings).toEqual([expect.stringContaining('assumeFinished')])
 })
 
 test('a hazard ends with its test, and is listed until the reset', async () => {
