@@ -248,7 +248,9 @@ fullTest('waits for a removed member whose commit has not reached the coordinato
   await client.send(OffsetCommit, { ...member, topics: [] })
   await kafka.reset()
   await client.close()
-  expect(warnings).toEqual([expect.stringContaining('stopped waiting for group billing')])
+  expect(warnings).toEqual([
+    expect.stringMatching(/stopped waiting for group billing.*assumeFinished/),
+  ])
 })
 
 test.each([
