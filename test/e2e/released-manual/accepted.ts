@@ -10,4 +10,8 @@ export const RELEASE = 'ad3478b5'
  *
  *   'Pass --limit instead of --max': ['names: samsa consume --max VALUE is missing'],
  */
-export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {}
+export const ACCEPTED: Readonly<Record<string, readonly string[]>> = {
+  'Save files as UTF-8': [
+    'names: samsa produce --encoding VALUE has the default "UTF-8, or by its byte order mark" instead of "UTF-8 or UTF-16"',
+  ],
+}
