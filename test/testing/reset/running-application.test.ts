@@ -249,7 +249,7 @@ fullTest('waits for a removed member whose commit has not reached the coordinato
   await kafka.reset()
   await client.close()
   expect(warnings).toEqual([
-    expect.stringMatching(/stopped waiting for group billing.*assumeFinished/),
+    expect.stringMatching(/stopped waiting for group billing.*has finished/),
   ])
 })
 
