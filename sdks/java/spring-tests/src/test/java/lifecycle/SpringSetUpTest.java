@@ -31,6 +31,7 @@ import org.springframework.boot.test.context.SpringBootTest;
 import org.springframework.context.annotation.Bean;
 import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.core.KafkaTemplate;
+import org.springframework.test.context.ContextConfiguration;
 
 /** Each test starts from the startup of its context and the @BeforeAll methods of its classes. */
 class SpringSetUpTest {
@@ -58,9 +59,10 @@ class SpringSetUpTest {
     }
   }
 
+  // With @SpringBootTest(classes), Spring Boot 4 gives nested classes another context and broker.
   @Retention(RetentionPolicy.RUNTIME)
-  @SpringBootTest(
-      classes = Billing.class, properties = "spring.kafka.producer.properties.linger.ms=50")
+  @SpringBootTest(properties = "spring.kafka.producer.properties.linger.ms=50")
+  @ContextConfiguration(classes = Billing.class)
   @SamsaKafka(topics = "orders")
   @interface BillingTest {}
 
