@@ -11,7 +11,6 @@ import { withServerLog } from './start/server-log.ts'
 import { LAYOUT_VARIABLE } from '../config/kafka-layout.ts'
 import { likelyTypo } from '../../base/nearest.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../base/start-failure.ts'
-import { withRunDefaults } from './shared/enclosing-run.ts'
 import { nameAndVersion } from './shared/version.ts'
 
 /** The headings under which `samsa --help` lists the commands, in this order. */
@@ -342,7 +341,9 @@ async function dispatch(context: CommandContext, words: readonly string[]): Prom
   for (const option of repeatedOptions(declaration, splitCommand(declaration, rest).own)) {
     context.error(`samsa: --${option} is repeated. Only its last value is used.\n`)
   }
-  return command.run(context, withRunDefaults(declaration, rest, context.environment))
+  if (!('bootstrap-server' in declaration.options)) return command.run(context, rest)
+  const { withDefaultCluster } = await import('./shared/default-cluster.ts')
+  return command.run(...(await withDefaultCluster(context, declaration, rest)))
 }
 
 /** Ignores a help option that belongs to a child command, as in `samsa run psql -h HOST`. */

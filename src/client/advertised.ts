@@ -10,8 +10,8 @@ interface AdvertisedProblem {
   readonly fix: string
 }
 
-/** Limits for how long a broker that hangs can delay a deletion, and anything else. */
-const IDENTIFY_TIMEOUT_MS = { all: 5000, first: 1000 }
+/** Limits for how long a broker that hangs can delay a command, and a page of the console. */
+export const IDENTIFY_TIMEOUT_MS = { all: 5000, first: 1000 }
 
 /**
  * Describes the problem if an advertised address has another cluster ID than the bootstrap address

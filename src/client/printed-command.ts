@@ -12,13 +12,15 @@ export interface CommandTarget {
   readonly bootstrap: readonly Address[]
   /** The value of --command-config, if the cluster requires TLS or SASL. */
   readonly commandConfig?: string | undefined
+  /** Names even the default address, which a command would not use if the project has a broker. */
+  readonly isExplicit?: boolean
 }
 
 /** Returns a command line with quoted words, such as `samsa topics list`, for this cluster. */
 export function printedCommand(target: CommandTarget, ...words: readonly string[]): string {
   const servers = target.bootstrap.map(formatAddress).join(',')
   const options = [
-    ...(servers === DEFAULT_ADDRESS ? [] : ['--bootstrap-server', servers]),
+    ...(servers === DEFAULT_ADDRESS && !target.isExplicit ? [] : ['--bootstrap-server', servers]),
     ...(target.commandConfig === undefined ? [] : ['--command-config', target.commandConfig]),
   ]
   // The lab runs the client in a browser, which has no `process`.

@@ -16,7 +16,7 @@ export const NOTES: Readonly<Record<string, readonly string[]>> = {
   ],
   stop: ['The command waits up to 60 seconds for a clean shutdown.'],
   completion: [
-    'The names of topics and groups come from `localhost:9092`, or from the cluster that the options earlier on the line select. Shell variables in those options are not expanded.',
+    'The names of topics and groups come from the cluster that the command would use, with the options earlier on the line. Shell variables in those options are not expanded.',
     'If the cluster does not respond within one second, no names are offered.',
   ],
   produce: [

@@ -104,7 +104,7 @@ test('the help of every command and tool fits into 80 columns', async () => {
 
 test('samsa config names the command that asks a broker which is running here', async () => {
   const context = fakeContext()
-  context.addFile('/samsa-data/meta.properties', '')
+  context.addFile('/samsa-data/meta.properties', 'version=1\ncluster.id=a\nnode.id=1\n')
   await runCommand(context, ['config'])
   expect(context.printed.error).toBe('')
   await context.fs.lock('/samsa-data')

@@ -2,6 +2,9 @@
 import { expect, onTestFinished, test } from 'vitest'
 import { systemClock } from '../../base/clock.ts'
 import { runCommand } from '../../src/cli/commands.ts'
+import { parseAddress, withClient } from '../../src/cli/shared/connection.ts'
+import { claimDataDirectory } from '../../src/config/data-directory.ts'
+import type { Network } from '../../src/net/network.ts'
 import { tcpNetwork } from '../../src/net/tcp-network.ts'
 import { startKafka } from '../../src/testing/index.ts'
 import { load, startTarget, text } from '../addons/seed/harness.ts'
@@ -17,7 +20,7 @@ async function runAt(servers: string, line: string) {
   return { code, namesCause: /another\s+cluster/.test(out + error) }
 }
 
-test('deletions and resets stop, other commands warn, and the Kafka scripts do neither', async () => {
+test('commands fail, findings reports the cause, and the Kafka scripts do not check', async () => {
   const first = await startTarget()
   await first.apply(await load({ 'seed.yaml': 'topics: {t: {records: [{value: precious}]}}' }))
   const port = await freePorts(2)
@@ -36,10 +39,15 @@ test('deletions and resets stop, other commands warn, and the Kafka scripts do n
     'groups delete g',
     'groups reset g --topic t --to-latest',
     'transactions abort x',
+    'seed /s',
+    'produce t',
+    'topics alter t --config retention.ms=1',
+    'topics create new',
+    'topics list',
+    'groups list',
   ])
     expect(await run(line), line).toEqual({ code: 1, namesCause: true })
-  for (const line of ['topics list', 'findings', 'groups list'])
-    expect(await run(line), line).toEqual({ code: 0, namesCause: true })
+  expect(await run('findings')).toEqual({ code: 0, namesCause: true })
   expect(await run('kafka topics --list')).toEqual({ code: 0, namesCause: false })
   for (const call of ['overview', 'deleteTopic', 'emptyTopic']) {
     const request = {
@@ -64,3 +72,26 @@ test.each([
   expect(await runAt(kafka.bootstrapServers, line)).toEqual({ code: 0, namesCause: false })
   expect(fault.fired).toBe(count)
 })
+
+test("a command fails if the project's foreground broker is not at the default address", async () => {
+  const kafka = await startKafka({ topics: { t: 1 } })
+  onTestFinished(() => kafka.stop())
+  const { clusterId } = await withClient(contextAt(kafka), undefined, (it) => it.metadata([]))
+  const deleteWith = async (id: string) => {
+    const context = contextAt(kafka)
+    context.addFile('samsa-data/meta.properties', `version=1\ncluster.id=${id}\nnode.id=1\n`)
+    await claimDataDirectory(context.fs, './samsa-data')
+    return [await runCommand(context, ['topics', 'delete', 't']), context.printed.error]
+  }
+  expect(await deleteWith('other')).toEqual([1, expect.stringContaining('is not the one')])
+  expect(await deleteWith(clusterId!)).toEqual([0, ''])
+})
+
+/** Returns a context in which every address leads to this broker. */
+function contextAt({ bootstrapServers }: { readonly bootstrapServers: string }) {
+  const real = tcpNetwork()
+  const connect: Network['connect'] = (_, ...rest) =>
+    real.connect(parseAddress(bootstrapServers), ...rest)
+  const network = { connect, listen: real.listen.bind(real) }
+  return fakeContext({ network: async () => network, clock: systemClock() })
+}

@@ -5,23 +5,24 @@ import { logDirectoryIn } from '../../config/load.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { shellWord } from '../shared/hints.ts'
+import { projectDirectory } from '../shared/project-broker.ts'
 
 export const DIRECTORY_OPTION = {
   'data-dir': {
     type: 'string',
     short: 'd',
     value: 'DIR',
-    doc: 'Select the background broker by its data directory (default: ./samsa-data)',
+    doc: "Select the background broker by its data directory (default: the project's samsa-data)",
   },
 } as const
 
 /**
- * Returns the directory of --data-dir, or else the directory that `samsa start` would use. Throws
+ * Returns the directory of --data-dir, or else that of the project. Throws
  * StartFailure if it holds a cluster.
  */
 export function selectedDirectory(context: CommandContext, option: string | undefined): string {
   if (option === '') throw usageFailure("Invalid value '' for --data-dir: expected a directory.")
-  const directory = option ?? logDirectoryIn(context.environment)
+  const directory = option ?? projectDirectory(context)
   if (context.fs.stat(directory)?.kind === 'file') {
     throw new StartFailure(`${directory} is a file. Pass a data directory with --data-dir.`)
   }

@@ -5,7 +5,6 @@ import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { DIRECTORY_OPTION, selectedDirectory } from './directory.ts'
 import { logPath, LogReader } from '../shared/background-log.ts'
-import { warnOfOtherDirectory } from '../shared/background-nearby.ts'
 
 export const logsDeclaration = {
   name: 'logs',
@@ -42,7 +41,6 @@ export async function logs(context: CommandContext, words: readonly string[]): P
     )
   }
   const directory = selectedDirectory(context, options['data-dir'])
-  if (options['data-dir'] === undefined) await warnOfOtherDirectory(context, directory)
   if (context.fs.stat(logPath(directory)) === undefined) {
     throw new StartFailure(
       `There is no broker log in ${directory}. Only 'samsa start --detach' writes one. Select ` +

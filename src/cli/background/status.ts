@@ -11,7 +11,7 @@ import {
 } from '../shared/background-control.ts'
 import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
 import { logPath } from '../shared/background-log.ts'
-import { warnOfOtherDirectory } from '../shared/background-nearby.ts'
+import { hintAtCluster } from '../shared/project-broker.ts'
 
 export const statusDeclaration = {
   name: 'status',
@@ -40,7 +40,7 @@ export async function status(context: CommandContext, words: readonly string[]):
   } else if ('pid' in found) context.out(describe(found, absolute))
   else context.out(withProgramName(explain(context, found.state, directory), context.program))
   if (found.state === 'stopped' && options['data-dir'] === undefined) {
-    await warnOfOtherDirectory(context, directory)
+    await hintAtCluster(context, 'status', 'shows its nodes')
   }
   return found.state === 'running' || found.state === 'foreground' ? 0 : EXIT_FAILURE
 }

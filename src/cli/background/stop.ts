@@ -6,7 +6,7 @@ import { hasSignals, isAlive } from '../../platform/signals.ts'
 import { ControlTimeout } from '../process/control-channel.ts'
 import { requestStop, STOP_TIMEOUT_MS, type StopResult } from '../shared/background-control.ts'
 import { commandFor, DIRECTORY_OPTION, isInUse, selectedDirectory } from './directory.ts'
-import { hintAtCluster, warnOfOtherDirectory } from '../shared/background-nearby.ts'
+import { hintAtCluster } from '../shared/project-broker.ts'
 
 export const stopDeclaration = {
   name: 'stop',
@@ -40,9 +40,7 @@ export async function stop(context: CommandContext, words: readonly string[]): P
       )
     }
     context.out(`No broker is running in the background in ${directory}.\n`)
-    if (options['data-dir'] !== undefined) return 0
-    await warnOfOtherDirectory(context, directory)
-    await hintAtCluster(context, 'stop', 'stops it')
+    if (options['data-dir'] === undefined) await hintAtCluster(context, 'stop', 'stops it')
     return 0
   }
   await waitForExit(context, result)

@@ -3,7 +3,7 @@
 import { listGroups } from '../../client/admin.ts'
 import type { Client } from '../../client/index.ts'
 import type { CommandContext } from '../shared/context.ts'
-import { RUN_COMMAND_CONFIG, RUN_SERVERS } from '../shared/enclosing-run.ts'
+import { defaultCluster } from '../shared/default-cluster.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { withClient } from '../shared/connection.ts'
 
@@ -35,15 +35,16 @@ async function fetchNames(
   kind: 'topics' | 'groups',
   options: ReadonlyMap<string, string>,
 ): Promise<string[]> {
-  const { [RUN_SERVERS]: ofRun, [RUN_COMMAND_CONFIG]: configOfRun, HOME } = context.environment
-  const servers = options.get('bootstrap-server') ?? (ofRun || undefined)
+  const { HOME } = context.environment
+  const servers = options.get('bootstrap-server')
   // The shell passes the words unexpanded, so the address may be a variable or a substitution.
   if (/[$`(]/.test(servers ?? '')) return []
   const typedConfig = options.get('command-config')?.replace(/^~(?=\/)/, () => HOME ?? '~')
-  const config = typedConfig ?? (ofRun && servers === ofRun ? configOfRun || undefined : undefined)
   const list = kind === 'topics' ? topicNames : groupNames
-  const quiet = { ...context, error: () => undefined }
-  return withClient(withCommandConfig(quiet, config), servers, list, { isQuiet: true })
+  const given = { 'bootstrap-server': servers, 'command-config': typedConfig }
+  const chosen = await defaultCluster({ ...context, error: () => undefined }, given)
+  const secured = withCommandConfig(chosen.context, chosen.options['command-config'])
+  return withClient(secured, chosen.options['bootstrap-server'], list, { checksCluster: false })
 }
 
 async function topicNames(client: Client): Promise<string[]> {

@@ -4,9 +4,9 @@ import { accelerator } from '../../../base/accelerator.ts'
 import { brokerKey, brokerKeyNames } from '../../config/keys/index.ts'
 import type { BrokerConfig } from '../../config/load.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
-import { runningBroker } from '../shared/background-nearby.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { projectBroker } from '../shared/project-broker.ts'
 import { shellWord, withProgramName } from '../shared/hints.ts'
 
 export const configDeclaration = {
@@ -63,9 +63,9 @@ async function noteRunningBroker(
   context: CommandContext,
   directory: string | undefined,
 ): Promise<void> {
-  const running = await runningBroker(context, directory)
+  const running = directory === undefined ? await projectBroker(context) : undefined
   if (running === undefined) return
-  const address = shellWord(running.address ?? 'HOST:PORT')
+  const address = shellWord(running.state === 'running' ? running.servers : 'HOST:PORT')
   context.error(
     'samsa: These are the values for a new start. To ask the running broker, use:\n' +
       `  ${withProgramName('samsa kafka', context.program)} configs --describe --entity-type brokers --all ` +

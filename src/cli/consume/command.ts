@@ -9,6 +9,7 @@ import { type Arguments, type CommandDeclaration, parseArguments } from '../shar
 import type { CommandContext } from '../shared/context.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONNECTION_OPTIONS, unknownTopic, withClient } from '../shared/connection.ts'
+import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { integerOption } from '../shared/option-values.ts'
 import { READING_OPTIONS, recordReader } from '../shared/record-schemas.ts'
 import { stopSignalWithHint } from '../shared/signal-exit.ts'
@@ -129,7 +130,12 @@ export async function consume(context: CommandContext, words: readonly string[])
   }
   const follow = options.follow || start === 'latest'
   const filter = await parseFilter(context, options, follow)
-  const reader = await recordReader(context, options, template?.showsKeys ?? showsKeys, filter)
+  const reader = await recordReader(
+    context,
+    await withOwnRegistry(context, options),
+    template?.showsKeys ?? showsKeys,
+    filter,
+  )
   const printer = new Printer(context, { reader, filter, json, keySeparator, template, max })
   const stopping = new AbortController()
   // A signal handler cannot run while a regular expression backtracks, so Ctrl-C would do nothing.
@@ -148,6 +154,13 @@ export async function consume(context: CommandContext, words: readonly string[])
     filter?.finish()
     return reader.finish()
   })
+}
+
+/** Decodes with the broker's own registry only for a terminal, because a pipe needs the bytes. */
+async function withOwnRegistry(context: CommandContext, options: Options) {
+  const hasSchema = options['schema-registry'] ?? options['value-schema'] ?? options['key-schema']
+  if (hasSchema !== undefined || !context.isOutputTerminal) return options
+  return { ...options, 'schema-registry': await ownRegistryUrl(context, options), isImplied: true }
 }
 
 /**

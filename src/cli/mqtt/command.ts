@@ -8,7 +8,6 @@ import { createLogger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
-import { warnOfOtherAddress } from '../shared/background-nearby.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { ROUTE_OPTIONS } from '../shared/servers/mqtt-options.ts'
 import { deadLetterTopicOf, routesOf } from '../shared/servers/mqtt-routes.ts'
@@ -78,7 +77,6 @@ export async function mqtt(context: CommandContext, words: readonly string[]): P
   const deadLetterTopic = deadLetterTopicOf(options)
   const bootstrap = bootstrapOf(options['bootstrap-server'])
   const secured = withCommandConfig(context, options['command-config'])
-  if (options['bootstrap-server'] === undefined) await warnOfOtherAddress(secured)
   const format = options.json ? 'json' : 'text'
   const log = createLogger({ level: 'info', format, clock: context.clock, write: context.out })
   const network = await context.network()

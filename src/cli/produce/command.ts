@@ -11,6 +11,7 @@ import { EXIT_FAILURE, usageFailure } from '../../../base/start-failure.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
+import { ownRegistryUrl } from '../shared/default-cluster.ts'
 import { shellWord } from '../shared/hints.ts'
 import { isLikeFile } from '../shared/misplaced-words.ts'
 import { pairOption } from '../shared/option-values.ts'
@@ -25,6 +26,7 @@ import { checkKey, warnOfKeyAsSeparator, withFixedKey } from './fixed-key.ts'
 import { generatedRecords, readKeys } from './generated-input.ts'
 import { lineRecords } from './line-input.ts'
 import { warnOfOldTimestamps } from './old-timestamps.ts'
+import { subjectWriters } from './own-subject.ts'
 import { type InputRecord, Sender } from './sender.ts'
 import { sizeLimitOf } from './size-limit.ts'
 
@@ -101,7 +103,8 @@ const WITH_FILES = { ...produceDeclaration, operands: ['TOPIC', '[FILE...]'] } a
 type Options = Arguments<typeof produceDeclaration>['options']
 
 export async function produce(context: CommandContext, words: readonly string[]): Promise<number> {
-  const { options, operands } = parseArguments(WITH_FILES, words)
+  const { options: given, operands } = parseArguments(WITH_FILES, words)
+  const { options, impliedRegistry } = await withOwnRegistry(context, given)
   const topic = operands[0]!
   if (operands[1] !== undefined) throw unexpectedArgument(options, topic, operands[1])
   const { json, 'key-separator': separator } = options
@@ -128,7 +131,10 @@ export async function produce(context: CommandContext, words: readonly string[])
     withCommandConfig(context, options['command-config']),
     options['bootstrap-server'],
     async (client: Client) => {
-      const writers = await schemaWriters(context, options, topic)
+      const writers = await (impliedRegistry === undefined
+        ? schemaWriters(context, options, topic)
+        : subjectWriters(context, impliedRegistry, topic))
+      const encoders = { writers, isImplied: impliedRegistry !== undefined }
       const applyOptions = withFixedKey(placeRecord, options.key, writers)
       // The limit applies after compression.
       const lookUpSizeLimit = async () =>
@@ -155,15 +161,29 @@ export async function produce(context: CommandContext, words: readonly string[])
         return sender.rejected === 0 ? 0 : EXIT_FAILURE
       }
       if (generation) return send(generatedRecords(context, generation, writers!, keys))
-      if (form) return send(fileRecords(context, form, { writers, lookUpSizeLimit, stop }))
+      if (form) return send(fileRecords(context, form, { encoders, lookUpSizeLimit, stop }))
       const sendLines = (input: AsyncIterable<Uint8Array>) =>
-        send(lineRecords({ ...context, input: () => input }, options, writers))
+        send(lineRecords({ ...context, input: () => input }, options, encoders))
       if (!context.isInteractive) return sendLines(context.input())
       context.error(`Each line that you type is sent to ${topic}. Press Ctrl-D to finish.\n`)
       return sendInput(context, sendLines)
     },
   )
   return stop.signal === undefined ? exitCode : exitForSignal(context, stop.signal)
+}
+
+/**
+ * The broker's own registry stands in for --schema-registry if an option needs one. Without such
+ * an option, it is only implied. A schema file alone is used without a registry.
+ */
+async function withOwnRegistry(context: CommandContext, options: Options) {
+  const hasSchema = options['schema-registry'] ?? options['value-schema'] ?? options['key-schema']
+  if (hasSchema !== undefined) return { options }
+  const url = await ownRegistryUrl(context, options)
+  const needing = ['generate', 'value-subject', 'key-subject', 'value-message'] as const
+  if (needing.some((name) => options[name] !== undefined))
+    return { options: { ...options, 'schema-registry': url } }
+  return { options, impliedRegistry: options.format === 'lines' ? undefined : url }
 }
 
 /** Returns a function that applies --partition and --header to a record. */

@@ -14,17 +14,17 @@ import type { ProducerRecord } from '../../client/index.ts'
 import { StartFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { MAX_LINE_BYTES } from '../shared/lines.ts'
-import type { SchemaWriters } from '../shared/record-schemas.ts'
 import type { DeferredStop } from './deferred-stop.ts'
 import { optionsAdvice } from './form-options.ts'
 import { encodedRecord } from './json-input.ts'
+import { type Encoders, writersForField } from './own-subject.ts'
 import type { InputRecord } from './sender.ts'
 import { timedChunks } from './slow-input.ts'
 
 const WAITING_NOTICE_MS = 3000
 
 interface FileInputOptions {
-  readonly writers: SchemaWriters | undefined
+  readonly encoders: Encoders
   readonly lookUpSizeLimit: () => Promise<number>
   readonly stop: DeferredStop
 }
@@ -36,7 +36,7 @@ interface FileInputOptions {
 export async function* fileRecords(
   context: CommandContext,
   form: RecordForm,
-  { writers, lookUpSizeLimit, stop }: FileInputOptions,
+  { encoders, lookUpSizeLimit, stop }: FileInputOptions,
 ): AsyncGenerator<Iterable<InputRecord>> {
   let sizeLimit: number | undefined
   let bytesSinceRecord = 0
@@ -47,7 +47,7 @@ export async function* fileRecords(
     form,
     formats:
       form.format === 'avro' ? await import('../../addons/registry/bundled-formats.ts') : undefined,
-    schemaTypes: form.format === 'table' ? writers?.value?.columnTypes?.() : undefined,
+    schemaTypes: form.format === 'table' ? encoders.writers?.value?.columnTypes?.() : undefined,
     maxCharacters: MAX_LINE_BYTES,
     maxRecordBytes: () => sizeLimit ?? Infinity,
     warn: (message, line) => context.error(`samsa: line ${line}: ${printableLines(message)}\n`),
@@ -64,7 +64,7 @@ export async function* fileRecords(
         hasRecord = true
         stop.release()
         bytesSinceRecord = chunk.length
-        yield { line: entry.line!, record: convert(entry, nowMs, writers) }
+        yield { line: entry.line!, record: convert(entry, nowMs, encoders) }
       }
     } catch (error) {
       if (!(error instanceof ImportFormatError)) throw error
@@ -97,11 +97,12 @@ export async function* fileRecords(
 function convert(
   entry: FileRecord | ImportFormatError,
   nowMs: number,
-  writers: SchemaWriters | undefined,
+  encoders: Encoders,
 ): ProducerRecord | Error {
   if (entry instanceof ImportFormatError) return new Error(importErrorText(entry))
   const timestamp = entry.timestamp + (entry.isRelative ? nowMs : 0)
   if (timestamp < 0) return new Error(`${negativeTimeMessage('The relative time')}.`)
+  const writers = writersForField(encoders, entry.value)
   return encodedRecord(entry, { timestamp, writers, isText: entry.isText })
 }
 

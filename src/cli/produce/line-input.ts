@@ -9,10 +9,11 @@ import type { ProducerRecord } from '../../client/index.ts'
 import { usageFailure } from '../../../base/start-failure.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { Lines } from '../shared/lines.ts'
-import { encodedLine, type SchemaWriters } from '../shared/record-schemas.ts'
+import { encodedLine } from '../shared/record-schemas.ts'
 import { utf8Input } from '../shared/text-input.ts'
 import { optionsAdvice } from './form-options.ts'
 import { jsonRecord } from './json-input.ts'
+import { type Encoders, writersForJsonLine, writersForText } from './own-subject.ts'
 import type { InputRecord } from './sender.ts'
 
 interface LineOptions {
@@ -24,7 +25,7 @@ interface LineOptions {
 export async function* lineRecords(
   context: CommandContext,
   { json, 'key-separator': written }: LineOptions,
-  writers: SchemaWriters | undefined,
+  encoders: Encoders,
 ): AsyncGenerator<InputRecord[]> {
   const separator = written && separatorIn(written)
   const textRecord = textRecordParser(separator, context.clock)
@@ -37,9 +38,11 @@ export async function* lineRecords(
     hasWarned = true
   }
   const parse = (bytes: Uint8Array): InputRecord['record'] => {
-    if (json) return jsonRecord(bytes, writers, context.clock, warnOfType)
+    if (json)
+      return jsonRecord(bytes, writersForJsonLine(encoders, bytes), context.clock, warnOfType)
     const record = textRecord(bytes)
     hasKey ||= record.key !== null
+    const writers = writersForText(encoders, record.value)
     return writers ? encodedLine(record, writers, separator) : record
   }
   const numbered = (bytes: Uint8Array) => ({ line: ++line, record: parse(bytes) })

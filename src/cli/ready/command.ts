@@ -2,13 +2,13 @@
 // that wait for a broker to start.
 import { Backoff } from '../../../base/retry.ts'
 import type { Client } from '../../client/index.ts'
-import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
+import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { DEFAULT_ADDRESS } from '../../client/printed-command.ts'
 import { type Arguments, type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { withCommandConfig } from '../shared/command-config.ts'
 import { CONFIGURATION_OPTIONS, loadConfiguration } from '../shared/configuration.ts'
 import { bootstrapOf, CONNECTION_OPTIONS, withClient } from '../shared/connection.ts'
-import { warnOfOtherAddress } from '../shared/background-nearby.ts'
+import { defaultCluster } from '../shared/default-cluster.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { localAddress } from '../shared/hints.ts'
 import { Metadata } from '../../../protocol/api/03-metadata.ts'
@@ -31,7 +31,7 @@ export const readyDeclaration = {
       ...CONNECTION_OPTIONS['bootstrap-server'],
       doc:
         'Check the broker at this address (default: the address configured by the properties ' +
-        'file and the environment)',
+        "file and the environment, or the project's background broker)",
     },
     'command-config': CONNECTION_OPTIONS['command-config'],
     port: {
@@ -65,25 +65,29 @@ export async function ready(context: CommandContext, words: readonly string[]): 
   const { options, operands } = parseArguments(readyDeclaration, words)
   const seconds = secondsToWait(options.wait)
   const minBrokers = brokerCountOf(options.brokers ?? '1')
-  const requested: Expectations =
-    options['bootstrap-server'] === undefined
-      ? await configuredExpectations(context, operands[0], options)
-      : {
-          servers: options['bootstrap-server'],
-          context: withCommandConfig(context, options['command-config']),
-          isGuest: false,
-        }
-  const { servers, isGuest } = requested
-  if (options['bootstrap-server'] === undefined && options['command-config'] !== undefined) {
+  const { 'bootstrap-server': given, 'command-config': file } = options
+  const configured =
+    given === undefined ? await configuredExpectations(context, operands[0], options) : undefined
+  const selectors = [...operands, options.port ?? [], options.set, options.override].flat()
+  const isDefault = selectors.length === 0 && configured?.servers === DEFAULT_ADDRESS
+  if (configured && !isDefault && file !== undefined) {
     context.error('samsa: Ignoring --command-config, which requires --bootstrap-server.\n')
   }
+  const expectations = async (): Promise<Expectations> => {
+    if (configured && !isDefault) return configured
+    const chosen = await defaultCluster(context, options)
+    const servers = chosen.options['bootstrap-server'] ?? DEFAULT_ADDRESS
+    if (configured?.servers === servers && file === undefined) return configured
+    return { servers, context: withCommandConfig(chosen.context, file), isGuest: false }
+  }
   // Reject an invalid address now, because the loop below would retry it.
-  bootstrapOf(servers)
-  const isDefault = (options['bootstrap-server'] ?? operands[0]) === undefined
-  if (isDefault && servers === DEFAULT_ADDRESS) await warnOfOtherAddress(context)
+  bootstrapOf(given ?? configured?.servers)
   const backoff = new Backoff(context.clock, { timeoutMs: seconds * 1000, maxMs: 200 })
   for (;;) {
     try {
+      // The project's broker may start while this command waits.
+      const requested = await expectations()
+      const { servers, isGuest } = requested
       const check = async (client: Client): Promise<number> => {
         // A controller does not serve Metadata, so it counts as ready when it responds.
         const request =
@@ -95,7 +99,8 @@ export async function ready(context: CommandContext, words: readonly string[]): 
       }
       return await withClient(requested.context, servers, check, { checksCluster: false })
     } catch (error) {
-      if (!(error instanceof StartFailure) || backoff.isOver) throw error
+      if (!(error instanceof StartFailure) || error.exitCode !== EXIT_FAILURE) throw error
+      if (backoff.isOver) throw error
     }
     await context.pause(backoff.failed())
   }

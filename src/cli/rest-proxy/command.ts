@@ -11,7 +11,7 @@ import { createLogger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { secondsToWait } from '../shared/option-values.ts'
 import { clusterLogins } from '../shared/servers/cluster-logins.ts'
-import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { localUrl, sessionKeys, awaitPortOpen } from '../shared/servers/rest-ports.ts'
@@ -61,8 +61,6 @@ export async function restProxy(
     log.warn('Ignoring unsupported settings', { keys: settings.idle.join(' ') })
   }
   const secured = withCommandConfig(context, file, settings.client)
-  if (servers === undefined && settings.servers !== undefined)
-    warnOfIgnoredServers(secured, settings.servers)
   const network = await context.network()
   const identify = await usersOf(context, { settings, file, network, own: await secured.network() })
   const stopSignal = context.stopSignal()

@@ -6,7 +6,7 @@ import { createLogger, type Logger } from '../../../base/logger.ts'
 import { type CommandDeclaration, parseArguments } from '../shared/arguments.ts'
 import { secondsToWait } from '../shared/option-values.ts'
 import { clusterLogins } from '../shared/servers/cluster-logins.ts'
-import { warnOfIgnoredServers, withCommandConfig } from '../shared/command-config.ts'
+import { withCommandConfig } from '../shared/command-config.ts'
 import { bootstrapOf, CONNECTION_OPTIONS } from '../shared/connection.ts'
 import type { CommandContext } from '../shared/context.ts'
 import { startRegistry, takePort } from '../shared/servers/registry-parts.ts'
@@ -51,8 +51,6 @@ export async function schemaRegistry(
   const log = createLogger({ clock: context.clock, write: context.log })
   warnOfIgnoredKeys(settings, log)
   const secured = withCommandConfig(context, file, settings.client)
-  if (servers === undefined && settings.servers !== undefined)
-    warnOfIgnoredServers(secured, settings.servers)
   const toCluster = { network: await secured.network(), bootstrap: bootstrapOf(settings.servers) }
   const network = await context.network()
   const cluster = await loginCluster(context, { settings, file, network }, 'registry')

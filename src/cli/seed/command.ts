@@ -52,7 +52,7 @@ export async function runSeed(context: CommandContext, words: readonly string[])
   const { options, operands } = parseArguments(seedDeclaration, words)
   const connected = withCommandConfig(context, options['command-config'])
   const use = (client: Client) => seedWith(context, client, operands[0]!, options)
-  const settings = { clientId: 'samsa-seed', destroysData: options.reload }
+  const settings = { clientId: 'samsa-seed' }
   return withClient(connected, options['bootstrap-server'], use, settings)
 }
 

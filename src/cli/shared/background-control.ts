@@ -25,6 +25,13 @@ export interface StopResult {
   readonly exitCode: number
 }
 
+/** The fields of the reply of `samsa cluster start` to `status` that other commands need. */
+interface ClusterStatus {
+  readonly nodes: readonly { readonly address: string; readonly state: string }[]
+  readonly schemaRegistryUrl?: string
+}
+
+export const CLUSTER_SOCKET = 'control.sock'
 export const STATUS_TIMEOUT_MS = 5000
 export const STOP_TIMEOUT_MS = 60_000
 
@@ -34,13 +41,26 @@ export function brokerChannel(directory: string): ControlChannel {
   return { address, owner: 'background broker' }
 }
 
+/** Like `brokerChannel`, for the launcher of a cluster. */
+export function clusterChannel(directory: string): ControlChannel {
+  const { address } = localSocket(process.platform, directory, CLUSTER_SOCKET)
+  return { address, owner: "'samsa cluster start' process" }
+}
+
+/** Returns undefined if no cluster is running. Rejects like `sendRequest`. */
+export async function requestClusterStatus(directory: string): Promise<ClusterStatus | undefined> {
+  const response = await sendRequest(
+    clusterChannel(directory),
+    { name: 'status' },
+    STATUS_TIMEOUT_MS,
+  )
+  return response as ClusterStatus | undefined
+}
+
 /** Returns undefined if no background broker is running. Rejects like `sendRequest`. */
-export async function requestStatus(
-  directory: string,
-  timeoutMs = STATUS_TIMEOUT_MS,
-): Promise<BrokerStatus | undefined> {
+export async function requestStatus(directory: string): Promise<BrokerStatus | undefined> {
   const request: BrokerRequest = { name: 'status' }
-  const response = await sendRequest(brokerChannel(directory), request, timeoutMs)
+  const response = await sendRequest(brokerChannel(directory), request, STATUS_TIMEOUT_MS)
   return response as BrokerStatus | undefined
 }
 

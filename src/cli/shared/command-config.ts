@@ -1,10 +1,8 @@
 // Implements --command-config FILE, which configures TLS and SASL with Java client properties.
-import { printable } from '../../../base/printable.ts'
 import { StartFailure, usageFailure } from '../../../base/start-failure.ts'
 import { parseProperties, withTrimmedValues } from '../../../base/properties.ts'
 import type { ClientProperties } from '../../security/client-security.ts'
 import { type CommandContext, latestText, readText } from './context.ts'
-import { notice } from './notice.ts'
 
 /**
  * Returns a context whose network uses the TLS and SASL settings in the file. `given` holds
@@ -55,18 +53,6 @@ export function withCommandConfig(
       }
     },
   }
-}
-
-/** Call this if a command connects to `used` although no --bootstrap-server was given. */
-export function warnOfIgnoredServers(context: CommandContext, used: string): void {
-  const ignored = printable(context.clientProperties?.get('bootstrap.servers') ?? '')
-  if (ignored === '' || ignored === used) return
-  context.error(
-    notice(
-      `Connecting to ${used}, and ignoring bootstrap.servers in --command-config. To use ` +
-        `that cluster, pass -b ${ignored.replaceAll(' ', '')}.`,
-    ),
-  )
 }
 
 /**

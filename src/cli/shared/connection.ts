@@ -3,25 +3,25 @@ import { errors } from '../../../protocol/errors.ts'
 import { CLOSED_BY_SERVER } from '../../client/errors.ts'
 import { Client, ClientError, KafkaError } from '../../client/index.ts'
 import { EXIT_FAILURE, StartFailure, usageFailure } from '../../../base/start-failure.ts'
-import { printedCommand } from '../../client/printed-command.ts'
+import { DEFAULT_ADDRESS, printedCommand } from '../../client/printed-command.ts'
 import type { Address } from '../../net/network.ts'
 import { PeerError } from '../../net/peer.ts'
 import { TlsClosed } from '../../net/session.ts'
 import { splitList } from './arguments.ts'
-import { hintAtCluster, warnOfOtherAddress } from './background-nearby.ts'
 import { type BrokerWait, waitForBroker } from './broker-wait.ts'
 import type { CommandContext } from './context.ts'
 import { sandboxAdvice } from '../../net/denied-sockets.ts'
-import { printable } from '../../../base/printable.ts'
-import { otherClusterProblem } from '../../client/advertised.ts'
-import { notice } from './notice.ts'
+import { IDENTIFY_TIMEOUT_MS, otherClusterProblem } from '../../client/advertised.ts'
+import { hintAtCluster } from './project-broker.ts'
 
 export const CONNECTION_OPTIONS = {
   'bootstrap-server': {
     type: 'string',
     short: 'b',
     value: 'HOST:PORT',
-    doc: 'Connect to this broker. Separate several addresses with commas (default: localhost:9092)',
+    doc:
+      'Connect to this broker. Separate several addresses with commas (default: the broker of ' +
+      "'samsa run', the project's background broker, or localhost:9092)",
   },
   'command-config': {
     type: 'string',
@@ -39,12 +39,8 @@ interface ClientSettings {
   readonly requestTimeoutMs?: number | undefined
   /** Retries the first connection. By default it is tried once. */
   readonly wait?: BrokerWait
-  /** Omits the warning that the project's own broker is not at the default address. */
-  readonly isQuiet?: boolean
-  /** Whether to check that the advertised addresses lead to this cluster. Default: unless quiet. */
+  /** Whether to fail if an advertised address leads to another cluster. Default: true. */
   readonly checksCluster?: boolean
-  /** Makes that check fail the command. By default, it only warns. */
-  readonly destroysData?: boolean
 }
 
 /**
@@ -57,30 +53,39 @@ export async function withClient<Result>(
   use: (client: Client) => Promise<Result>,
   settings: ClientSettings = {},
 ): Promise<Result> {
-  const { clientId = 'samsa-cli', requestTimeoutMs, wait, isQuiet = false } = settings
-  const { checksCluster = !isQuiet, destroysData = false } = settings
+  const { clientId = 'samsa-cli', requestTimeoutMs, wait, checksCluster = true } = settings
   const bootstrap = bootstrapOf(servers)
-  if (servers === undefined && !isQuiet) await warnOfOtherAddress(context)
   const network = await context.network()
   const { clock, commandConfig } = context
   const onOutage = ({ message }: Error): void => {
     context.error(`samsa: ${message}; retrying\n`)
     void hintAtCluster(context, 'status', 'shows whether its nodes are up')
   }
-  const cluster = { network, bootstrap, target: { bootstrap, commandConfig } }
+  const target = { bootstrap, commandConfig, isExplicit: servers !== undefined }
+  const cluster = { network, bootstrap, target }
   const client = new Client({ ...cluster, clock, clientId, requestTimeoutMs, onOutage })
   try {
     await (wait === undefined ? client.bootstrap() : waitForBroker(client, wait))
-    const other =
-      checksCluster && (await otherClusterProblem(client, destroysData ? 'all' : 'first'))
-    if (other) context.error(notice(printable(`${other.message} ${other.fix}`)))
-    if (other && destroysData) throw new StartFailure('Nothing was changed.')
+    await checkExpectedCluster(context, client)
+    const other = checksCluster && (await otherClusterProblem(client, 'all'))
+    if (other) throw new StartFailure(`${other.message} ${other.fix} Nothing was changed.`)
     return await use(client)
   } catch (error) {
     throw toStartFailure(error, bootstrap)
   } finally {
     await client.close()
   }
+}
+
+async function checkExpectedCluster({ expectedCluster }: CommandContext, client: Client) {
+  if (expectedCluster === undefined) return
+  const found = (await client.identify(IDENTIFY_TIMEOUT_MS.all))?.clusterId
+  if (found === undefined || found === expectedCluster.clusterId) return
+  throw new StartFailure(
+    `The broker at ${DEFAULT_ADDRESS} is not the one that is running in ` +
+      `${expectedCluster.directory}. Pass the address of the broker that you mean with ` +
+      '--bootstrap-server.',
+  )
 }
 
 /** Parses the addresses in --bootstrap-server or a similar option. Throws StartFailure. */

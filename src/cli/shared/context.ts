@@ -34,6 +34,8 @@ export interface CommandContext {
   readonly clientProperties?: ReadonlyMap<string, string>
   /** The path of that file. */
   readonly commandConfig?: string | undefined
+  /** The project's broker runs in the foreground, and the default address must lead to it. */
+  readonly expectedCluster?: { readonly clusterId: string; readonly directory: string }
   readonly clock: Clock
   readonly random: Random
   /** Resolves after `ms` milliseconds and keeps the process alive until then. */

@@ -24,7 +24,7 @@ export function warnOfIgnoredKeys(
       `Ignoring librdkafka's ${foreign.join(', ')}. Set the Java client's ${[...missing].join(', ')} instead.`,
     )
   }
-  // bootstrap.servers has its own warning, which depends on --bootstrap-server.
+  // default-cluster.ts checks bootstrap.servers.
   const others = names.filter(
     (name) =>
       name !== 'bootstrap.servers' &&

@@ -38,7 +38,7 @@ export async function checkAdvertised(
   options: Parameters<typeof inquire>[1],
 ): Promise<Problem[]> {
   const secured = withCommandConfig(context, options['command-config'])
-  const settings = { requestTimeoutMs: ADVERTISED_TIMEOUT_MS, isQuiet: true }
+  const settings = { requestTimeoutMs: ADVERTISED_TIMEOUT_MS, checksCluster: false }
   const find = async (client: Client) => {
     const other = await otherClusterProblem(client, 'all')
     const problem = other ?? (await advertisedProblem(client))

@@ -108,7 +108,7 @@ const ID = /^\d{1,9}$/
  */
 export async function recordReader(
   context: CommandContext,
-  options: Options,
+  options: Options & { readonly isImplied?: boolean },
   showsKeys: boolean,
   filter?: RecordFilter,
 ): Promise<RecordReader> {
@@ -144,7 +144,8 @@ export async function recordReader(
     } catch (error) {
       if (!isSchemaError(error) || (error.status ?? 404) !== 404) throw asFailure(error)
       // Not an error, because a numeric key often looks like it starts with a schema ID.
-      if (part === 'key' && error.status === 404) return undefined
+      // So may a binary value, unless the user has said that values have a schema.
+      if ((part === 'key' || options.isImplied) && error.status === 404) return undefined
       exitCode = EXIT_FAILURE
       const what = `the ${part} at offset ${record.offset} of partition ${record.partition}`
       const hint =

@@ -70,7 +70,6 @@ export async function transactions(
   if (action !== 'list' && ids.length === 0) {
     throw usageFailure(`The ${action} action requires a transactional ID.`)
   }
-  const destroysData = action === 'abort'
   checkActionOptions(transactionsDeclaration, action, options)
   const output = { all: options.all, json: options.json, now: context.clock.now() }
   return withClient(
@@ -82,7 +81,6 @@ export async function transactions(
       context.out(lines.map((line) => `${printable(line)}\n`).join(''))
       return 0
     },
-    { destroysData },
   )
 }
 

@@ -4,20 +4,16 @@ import fs from 'node:fs'
 import { tmpdir } from 'node:os'
 import path from 'node:path'
 import { afterAll, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
-import { systemClock } from '../../../base/clock.ts'
 import { requestStatus } from '../../../src/cli/shared/background-control.ts'
-import { runCommand } from '../../../src/cli/commands.ts'
 import { processOf } from '../../../src/platform/process-table.ts'
-import { thisMachine } from '../../../src/cli/process/machine.ts'
 import { MAX_SERVER_LOG_BYTES } from '../../../src/cli/start/server-log.ts'
-import { memoryNetwork } from '../../../src/net/memory-network.ts'
-import { nodeFileSystem } from '../../../storage/fs/node-fs.ts'
 import { skipWithout } from '../../support/platform.ts'
 import { samsaProgram } from '../../support/samsa-process.ts'
-import { fakeContext } from '../fake-context.ts'
 import { fullTest } from '../../support/full-test.ts'
 
 const home = fs.realpathSync(fs.mkdtempSync(path.join(tmpdir(), 'samsa-')))
+// The search for a project's broker must end here.
+fs.mkdirSync(path.join(home, '.git'))
 let program: string
 
 beforeEach(async (context) => {
@@ -90,27 +86,35 @@ fullTest.each([[[]], [['--memory']]])(
   },
 )
 
-test("commands in a subfolder name the project's broker, but keep their defaults", async () => {
+test("commands in a subfolder use the project's broker", async () => {
   const folder = newFolder()
-  const { port, data, pid } = await started(folder)
-  const sub = path.join(folder, 'sub')
-  fs.mkdirSync(sub)
-  const stopped = await samsa(sub, ['stop'])
-  expect(stopped).toMatchObject({ code: 0, error: expect.stringContaining(`pass -d ${data}.`) })
-  expect(processOf(pid)).toBeDefined()
+  const { port, hasExited } = await started(folder, ['--topic', 'orders'])
+  const sub = path.join(folder, 'src', 'sub')
+  fs.mkdirSync(sub, { recursive: true })
+  // This only reads, so a regression cannot change a real broker on port 9092.
+  expect(await samsa(sub, ['ready'])).toEqual({
+    code: 0,
+    out: `ready at localhost:${port}\n`,
+    error: '',
+  })
+  expect(await samsa(sub, ['topics'])).toEqual({ code: 0, out: 'orders\n', error: '' })
+  fs.writeFileSync(path.join(sub, 'client'), `bootstrap.servers=127.0.0.1:${port}`)
+  expect((await samsa(sub, ['topics', '--command-config', 'client'])).out).toBe('orders\n')
+  expect((await samsa(sub, ['logs'])).out).toContain(`localhost:${port}`)
 
-  // These run on an in-memory network, so that they cannot reach a real broker on port 9092.
-  const errorOf = async (...words: string[]) => {
-    const machine = { ...thisMachine(), absolute: (name) => path.resolve(sub, name) }
-    const clock = systemClock()
-    const network = async () => memoryNetwork(clock)
-    const context = fakeContext({ fs: nodeFileSystem(), machine, clock, network })
-    await runCommand(context, words)
-    return context.printed.error
-  }
-  for (const words of [['produce', 't'], ['topics', 'list'], ['ready'], ['schema-registry']]) {
-    expect(await errorOf(...words)).toContain(`pass -b localhost:${port}.`)
-    expect(await errorOf(...words, '-b', 'localhost:9092')).not.toContain('Warning')
-  }
-  for (const command of ['status', 'logs']) expect(await errorOf(command)).toContain(`-d ${data}.`)
+  const inner = path.join(folder, 'other-project')
+  fs.mkdirSync(path.join(inner, '.git'), { recursive: true })
+  expect((await samsa(inner, ['stop'])).out).toContain('No broker is running')
+
+  expect((await samsa(sub, ['status'])).code).toBe(0)
+  expect((await samsa(sub, ['stop'])).out).toBe('Stopped the broker in ../../samsa-data.\n')
+  await hasExited()
+})
+
+fullTest("a command fails if the project's broker does not respond", async () => {
+  const folder = newFolder()
+  const { pid } = await started(folder)
+  process.kill(pid, 'SIGSTOP')
+  const { code, error } = await samsa(folder, ['topics'])
+  expect([code, error]).toEqual([1, expect.stringContaining('Cannot get the address')])
 })

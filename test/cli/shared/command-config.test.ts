@@ -16,19 +16,28 @@ async function errorsWith(lines: string[], words = ['topics', 'list']) {
   return context.printed.error.replaceAll(/\s+/g, ' ')
 }
 
-test.each(['topics list', 'produce t', 'groups list'])(
-  '%s warns that it ignores bootstrap.servers, unless -b overrides it',
+test.each(['topics list', 'produce t', 'groups list', 'ready', 'console', 'schema-registry'])(
+  '%s rejects a file that names other servers, unless -b overrides it',
   async (command) => {
     const [lines, words] = [['bootstrap.servers=localhost:1, localhost:2 '], command.split(' ')]
-    expect(await errorsWith(lines, words)).toMatch(
-      /Connecting to localhost:9092, and ignoring bootstrap.servers .* -b localhost:1,localhost:2\./,
-    )
-    expect(await errorsWith(lines, [...words, '-b', 'localhost:3'])).not.toContain('gnoring')
+    const error = await errorsWith(lines, words)
+    expect(error).toMatch(/other servers than localhost:9092.* -b localhost:1,localhost:2\./)
+    expect(error).not.toContain('No broker is responding')
+    const overridden = await errorsWith(lines, [...words, '-b', 'localhost:3'])
+    expect(overridden).toContain('No broker is responding at localhost:3')
   },
 )
 
-test('ready warns that it ignores the file without -b', async () => {
-  expect(await errorsWith([], ['ready'])).toContain('Ignoring --command-config')
+test.each(['127.0.0.1:9092', '[::1]:9092', 'LOCALHOST', 'PLAINTEXT://:9092', 'a:1,localhost:9092'])(
+  'accepts a file that lists the default address as %s',
+  async (servers) => {
+    const error = await errorsWith([`bootstrap.servers=${servers}`])
+    expect(error).toContain('No broker is responding at localhost:9092')
+  },
+)
+
+test('ready warns that it ignores the file beside --port', async () => {
+  expect(await errorsWith([], ['ready', '--port', '1'])).toContain('Ignoring --command-config')
 })
 
 test("names librdkafka's keys and their replacements", async () => {

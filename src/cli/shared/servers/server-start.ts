@@ -39,7 +39,7 @@ export async function waitForCluster(
   const backoff = new Backoff(context.clock, { timeoutMs: wait.seconds * 1000, maxMs: 250 })
   for (let isFirst = true; ; isFirst = false) {
     try {
-      return await withClient(context, servers, requireBroker, { isQuiet: !isFirst })
+      return await withClient(context, servers, requireBroker)
     } catch (error) {
       if (!(error instanceof StartFailure) || backoff.isOver) throw error
       if (isFirst) wait.log.info('Waiting for the cluster', { why: error.message })
