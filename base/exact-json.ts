@@ -1,5 +1,6 @@
 // Parses and prints JSON without losing digits of large integers. JavaScript numbers have 53 bits
 // of precision, so a 64-bit ID would otherwise be rounded when it is shown, searched or imported.
+import { isExactDecimal } from './exact-decimal.ts'
 
 const DIGITS = /-?\d{16,}/g
 /** Without a quantifier, V8 can skip ahead in the text instead of trying every position. */
@@ -15,17 +16,19 @@ const MARKS = /\\udfff\d+:/g
 /** A short string takes many times its length in memory until it is joined with others. */
 const MAX_UNJOINED_PARTS = 10_000
 
-/** Like JSON.parse, but returns unsafe integers as bigint. Throws SyntaxError. */
-export function parseExact(text: string): unknown {
+/**
+ * Like JSON.parse, but returns the integers that `isLong` accepts as bigint. Throws SyntaxError.
+ */
+export function parseExact(text: string, isLong = isLongInteger): unknown {
   if (!SIXTEEN_DIGITS.test(text)) return JSON.parse(text) as unknown
   let mark = FIRST_MARK
-  let marked = markLongIntegers(text, mark)
+  let marked = markLongIntegers(text, mark, isLong)
   // Always parse the original, because quoting digits can make invalid JSON valid.
   const rounded = JSON.parse(text) as unknown
   if (marked === text) return rounded
   if (/\\udfff|\u{DFFF}/iu.test(text)) {
     mark = unusedMark(JSON.stringify(rounded))
-    marked = markLongIntegers(text, mark)
+    marked = markLongIntegers(text, mark, isLong)
   }
   return JSON.parse(marked, (_, value: unknown) => {
     const isMarked = typeof value === 'string' && value.startsWith(mark)
@@ -33,12 +36,25 @@ export function parseExact(text: string): unknown {
   }) as unknown
 }
 
-/** Like JSON.stringify, but also accepts the bigint values that `parseExact` returns. */
-export function textOfExact(value: unknown, indent = 0): string | undefined {
+/**
+ * Like JSON.stringify, but writes a bigint or an ExactDecimal as a number. `check` receives every
+ * other value, at any depth.
+ */
+export function textOfExact(
+  value: unknown,
+  indent = 0,
+  check?: (member: unknown, name: string) => void,
+): string | undefined {
   let mark = FIRST_MARK
   let longs = 0
-  const replacer = (_: string, member: unknown): unknown => {
-    if (typeof member !== 'bigint') return member
+  function replacer(this: Record<string, unknown>, name: string, member: unknown): unknown {
+    // `member` is the result of toJSON, which is a string for a decimal.
+    const isNumber =
+      typeof member === 'bigint' || (typeof member === 'string' && isExactDecimal(this[name]))
+    if (!isNumber) {
+      check?.(member, name)
+      return member
+    }
     longs++
     return `${mark}${member}`
   }
@@ -48,7 +64,7 @@ export function textOfExact(value: unknown, indent = 0): string | undefined {
     mark = unusedMark(text)
     text = JSON.stringify(value, replacer, indent)
   }
-  return text.replace(new RegExp(`"\\\\udfff${mark.slice(1)}(-?\\d+)"`, 'g'), '$1')
+  return text.replace(new RegExp(`"\\\\udfff${mark.slice(1)}([\\d.eE+-]+)"`, 'g'), '$1')
 }
 
 /** Returns a mark that does not occur in `json`, which must be the output of JSON.stringify. */
@@ -153,10 +169,10 @@ export function isLongInteger(digits: string): boolean {
 }
 
 /**
- * Wraps each unsafe integer in a string that starts with `mark`. Digits inside strings and
+ * Wraps each long integer in a string that starts with `mark`. Digits inside strings and
  * floating-point numbers are left unchanged.
  */
-function markLongIntegers(text: string, mark: string): string {
+function markLongIntegers(text: string, mark: string, isLong: (digits: string) => boolean): string {
   const parts: string[] = []
   let copied = 0
   let quote = text.indexOf('"')
@@ -170,7 +186,7 @@ function markLongIntegers(text: string, mark: string): string {
     const before = text[index - 1] ?? ''
     const after = text[index + digits.length] ?? ''
     const isPart = /[.eE+]/.test(before) || /[.eE]/.test(after)
-    if (end > index || isPart || !isLongInteger(digits)) continue
+    if (end > index || isPart || !isLong(digits)) continue
     parts.push(text.slice(copied, index), `"${mark}${digits}"`)
     copied = index + digits.length
   }

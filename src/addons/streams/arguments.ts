@@ -23,8 +23,8 @@ export function requireSynchronous<F extends Work>(operator: string, work: F): F
 }
 
 /**
- * Checks that an argument is a function. Operators that ignore or await the function's result use
- * this instead of `requireSynchronous`.
+ * Checks that an argument is a function. Operators that await the function's result use this
+ * instead of `requireSynchronous`.
  */
 export function requireFunction<F extends Work>(operator: string, work: F): F {
   if (typeof work === 'function') return work

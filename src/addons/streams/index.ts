@@ -1,5 +1,6 @@
 // The public entry point of samsa/streams.
 export type { Clock } from '../../../base/clock.ts'
+export { ExactDecimal } from '../../../base/exact-decimal.ts'
 export type { RecordHeader } from '../../../protocol/records/index.ts'
 export { StreamsError, type StreamsErrorCode } from './errors.ts'
 export type {

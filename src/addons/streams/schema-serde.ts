@@ -11,8 +11,8 @@ export interface SchemaSerdeOptions<T> {
   /** The subject name, such as `orders-value`. */
   readonly subject: string
   /**
-   * The schema for writing values. With Avro it is also the reader schema. Default: the subject's
-   * latest schema for writing, and each record's own schema for reading.
+   * The schema for writing values. With Avro and Protobuf it is also the reader schema. Default: the
+   * subject's latest schema for writing, and each record's own schema for reading.
    */
   readonly schema?: string
   /** The format of `schema`. Default: 'AVRO'. */
@@ -23,7 +23,7 @@ export interface SchemaSerdeOptions<T> {
    * Default: true.
    */
   readonly autoRegister?: boolean
-  /** The Protobuf message type to write. Default: the first message in the schema. */
+  /** The Protobuf message type to read and write. Default: the first message in the schema. */
   readonly message?: string
   /**
    * Read and write top-level Avro "bytes" values with a length prefix, as earlier releases did.

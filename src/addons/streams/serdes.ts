@@ -1,6 +1,8 @@
 // Serdes convert keys and values to bytes and back, in the formats of Apache Kafka's Java serdes.
 // A null key or value is null on the wire too and never reaches a serde.
 import { tagOf } from '../../../base/built-in-types.ts'
+import { parseExact, textOfExact } from '../../../base/exact-json.ts'
+import { isNativeJson } from '../../../base/native-json.ts'
 import { asBuffer, binaryString, type Binary, putBinary } from '../../../protocol/records/binary.ts'
 import { kindOf } from './arguments.ts'
 import {
@@ -96,22 +98,22 @@ const double = fixedSizeSerde(
  */
 function json<T>(first: never, second: Serde<T>): () => T
 /**
- * Returns a JSON serde. `check` validates each parsed value. It can throw, or return a different
- * value.
+ * Returns a JSON serde. An integer that a number would change is a bigint. `check` validates each
+ * parsed value. It can throw, or return a different value.
  */
 function json<T = unknown>(check?: (value: unknown) => T): Serde<T>
 function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   const parse = (text: string): T => {
-    const value: unknown = JSON.parse(text)
+    const value = parseExact(text, isChangedByNumber)
     return check === undefined ? (value as T) : rejectPromise(check(value))
   }
   return serdeOf({
     encode(value) {
-      const text = JSON.stringify(value) as string | undefined
+      const text = isNativeJson(value)
+        ? (JSON.stringify(value) as string | undefined)
+        : textOfExact(value, 0, rejectLostValue)
       if (text === undefined)
         throw new TypeError(`a value of type ${typeof value} cannot be serialized as JSON`)
-      if (isLostInJson(value, text))
-        throw new TypeError(`${kindOf(value)} cannot be serialized as JSON`)
       return utf8.encode(text)
     },
     decode: (binary) => parse(utf8.decode(binary)),
@@ -119,10 +121,20 @@ function json<T>(check?: (value: unknown) => T): Serde<T> | (() => T) {
   })
 }
 
-/** Returns true for the values whose content JSON.stringify discards without an error. */
-function isLostInJson(value: unknown, text: string): boolean {
-  if (text === '{}') return ['[object Map]', '[object Set]'].includes(tagOf(value))
-  return text === 'null' && typeof value === 'number'
+/** A large sum that was written as a number, such as 4000000000000000000, thus stays a number. */
+function isChangedByNumber(digits: string): boolean {
+  return String(Number(digits)) !== digits
+}
+
+/** Throws for the values whose content JSON.stringify discards without an error. */
+function rejectLostValue(value: unknown, name: string): void {
+  const isLost =
+    typeof value === 'number'
+      ? !Number.isFinite(value)
+      : tagOf(value) === '[object Map]' || tagOf(value) === '[object Set]'
+  if (!isLost) return
+  const place = name === '' ? '' : ` in the member '${name}'`
+  throw new TypeError(`${kindOf(value)}${place} cannot be serialized as JSON`)
 }
 
 /** A registered symbol, so that it is the same in the ES module and the CommonJS build. */

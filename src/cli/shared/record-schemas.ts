@@ -240,11 +240,10 @@ export async function schemaWriters(
         given: given ?? 'latest',
         references,
       })
-      if (found.hasWriteRules) {
-        context.error(
-          `samsa: Ignoring the rules of ${subject}. They do not check, change or encrypt these records.\n`,
-        )
-      }
+      if (found.transform !== undefined)
+        throw new StartFailure(`${subject}: ${formats.transformRefusal(found.transform)}`)
+      if (found.hasConditions)
+        context.error(`samsa: The condition rules of ${subject} do not check these records.\n`)
       const message = options[`${part}-message`]
       const writer = new formats.SchemaRecords(registry).writer(found, message)
       const type = formats.recordTypeOf(found.schema, message)

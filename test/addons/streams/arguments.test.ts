@@ -102,10 +102,28 @@ test('rejects a serde that returns promises, regardless of the error policy', ()
   )
 })
 
-test('foreach and peek may start asynchronous work', () => {
+test.each<[string, (stream: Stream) => unknown]>([
+  ['foreach', (stream) => stream.foreach(async () => undefined)],
+  ['foreach', (stream) => stream.foreach(() => Promise.resolve())],
+  ['peek', (stream) => stream.peek(async () => undefined)],
+  ['a processor', (stream) => stream.process(() => async () => undefined)],
+  ['a processor', (stream) => stream.processValues(() => () => Promise.resolve())],
+  [
+    'schedule',
+    (stream) =>
+      stream.process((context) => {
+        context.schedule(10, 'stream-time', async () => undefined)
+        return () => undefined
+      }),
+  ],
+])('%s refuses work that would outlast the commit of its record', (operator, build) => {
+  expect(() => run(build)).toThrow(new RegExp(`${operator} got an async function.* foreachAsync`))
+})
+
+test('foreach and peek may return any other value', () => {
   const seen: string[] = []
-  run((stream) => stream.peek(async (key) => void seen.push(key)).foreach(async () => undefined))
-  expect(seen).toEqual(['a', 'a'])
+  run((stream) => stream.peek((key) => seen.push(key)).foreach((key) => seen.push(key)))
+  expect(seen).toEqual(['a', 'a', 'a', 'a'])
 })
 
 test('a processor cannot forward a record after its call has returned', async () => {

@@ -1,6 +1,7 @@
 // schemaSerde with a real broker and registry in this process.
 import { expect, onTestFinished, test } from 'vitest'
 import {
+  ExactDecimal,
   KafkaStreams,
   schemaSerde,
   Serdes,
@@ -74,7 +75,12 @@ test('values keep their precision, and may contain bytes and dates', async () =>
     ['__proto__']: 'double',
   }
   const of = await serde(order(...Object.entries(types).map(([name, type]) => ({ name, type }))))
-  const same = { id: 1, a: 12.5, b: '12345678901234567890.12', ['__proto__']: 1e20 }
+  const same = {
+    id: 1,
+    a: 12.5,
+    b: new ExactDecimal('12345678901234567890.12'),
+    ['__proto__']: 1e20,
+  }
   const read = of.deserialize(of.serialize({ ...same, raw: Uint8Array.of(255), at: new Date(0) }))
   expect(read).toEqual({ ...same, raw: '/w==', at: '1970-01-01T00:00:00.000Z' })
 })
@@ -132,4 +138,36 @@ test('avroLengthPrefix reads and writes "bytes" values with their length', async
   expect(plain.serialize(hello)).toEqual(Buffer.from('000000000168656c6c6f', 'hex'))
   expect(prefixed.serialize(hello)).toEqual(released)
   expect(prefixed.deserialize(released)).toBe(hello.toString('base64'))
+})
+
+test.each([
+  [{}, true],
+  [{ disabled: true }, false],
+  [{ mode: 'READ' }, false],
+])('a serde reads but never writes what a rule must encrypt: %j', async (more, isRefused) => {
+  const { kafka, serde } = await started()
+  const bytes = (await serde(order())).serialize({ id: 1 })
+  const rule = { name: 'pii', kind: 'TRANSFORM', type: 'ENCRYPT', mode: 'WRITEREAD', ...more }
+  await fetch(`${kafka.schemaRegistryUrl}/subjects/orders-value/versions`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body: JSON.stringify({ schema: order(note), ruleSet: { domainRules: [rule] } }),
+  })
+  for (const guarded of [await serde(), await serde(order(note))]) {
+    await guarded.prepare(bytes)
+    expect(guarded.deserialize(bytes)).toMatchObject({ id: 1 })
+    const write = () => guarded.serialize({ id: 1 })
+    if (isRefused) expect(write).toThrow('rule pii (ENCRYPT) must encrypt or change each record')
+    else expect(write).not.toThrow()
+  }
+})
+
+test('a field that changed from bytes to text is converted with a schema, and refused without', async () => {
+  const { serde } = await started()
+  const old = await serde(order({ name: 'note', type: 'bytes' }))
+  const bytes = old.serialize({ id: 1, note: Buffer.from('hi') })
+  const [own, latest] = [await serde(order(note)), await serde()]
+  await Promise.all([own.prepare(bytes), latest.prepare(bytes)])
+  expect(own.deserialize(bytes)).toEqual({ id: 1, note: 'hi' })
+  expect(() => latest.deserialize(bytes)).toThrow('Order.note has the type bytes in the record')
 })

@@ -112,7 +112,7 @@ export class ByteReader {
   #utf8(start: number): string {
     const text = this.bytes.toString(undefined, start, this.at)
     if (text.includes('\uFFFD') && !isUtf8(this.bytes.subarray(start, this.at)))
-      this.cursor.reportLoss('has bytes that are not valid UTF-8, which become U+FFFD')
+      this.cursor.reportLoss('has bytes that are not valid UTF-8')
     return text
   }
 
@@ -328,6 +328,7 @@ function highHalf(value: Integer): number {
  * else.
  */
 export function fromBase64(datum: Datum): Buffer | undefined {
+  if (Buffer.isBuffer(datum)) return datum
   if (typeof datum !== 'string' || !/^[\w+/-]*={0,2}$/.test(datum)) return undefined
   return datum.replaceAll('=', '').length % 4 === 1 ? undefined : Buffer.from(datum, 'base64')
 }

@@ -78,7 +78,6 @@ export class RecordCursor {
     return `${root}${steps.map(step).join('')} ${detail}.`
   }
 
-  /** `detail` must not contain the record's data, because listeners remember each text. */
   reportLoss(detail: string): void {
     this.#onLoss?.(detail, this)
   }

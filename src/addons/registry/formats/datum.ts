@@ -1,14 +1,16 @@
 // The input of the encoders and the validator. They accept both parsed `Json` and an application's
 // JavaScript values, and inspect them one level at a time, so that no converted copy is needed.
 import { isMap } from '../../../../base/built-in-types.ts'
+import { isExactDecimal } from '../../../../base/exact-decimal.ts'
 import { InvalidRecord, MAX_NESTING } from './errors.ts'
 import { describeJson, type Json, JsonNumber } from './json.ts'
+import { type UnknownFields, unknownFieldsOf } from './protobuf/unknown-fields.ts'
 
 /**
  * The outermost level of a JSON value. A number is finite. Array items and member values are not
  * converted yet: pass each to `datumOf`.
  */
-export type Datum = null | boolean | string | number | JsonNumber | unknown[] | Members
+export type Datum = null | boolean | string | number | JsonNumber | Buffer | unknown[] | Members
 
 /** Up to this many names, a linear search is faster than building an index. */
 const MAX_SEARCHED_NAMES = 32
@@ -17,11 +19,13 @@ const MAX_SEARCHED_NAMES = 32
 export class Members {
   readonly names: readonly string[]
   readonly values: readonly unknown[]
+  readonly unknownFields: UnknownFields | undefined
   #index: ReadonlySet<string> | undefined
 
-  constructor(names: readonly string[], values: readonly unknown[]) {
+  constructor(names: readonly string[], values: readonly unknown[], unknownFields?: UnknownFields) {
     this.names = names
     this.values = values
+    this.unknownFields = unknownFields
   }
 
   has(name: string): boolean {
@@ -38,9 +42,9 @@ export class Members {
 export type JsonKind = 'null' | 'boolean' | 'number' | 'string' | 'array' | 'object'
 
 /**
- * Converts the outermost level of a value much as JSON.stringify would. In addition, a bigint is a
- * number, a Map is an object, bytes are base64, and NaN and the infinities are strings. Throws
- * InvalidRecord for a function or a symbol.
+ * Converts the outermost level of a value much as JSON.stringify would. In addition, a bigint or an
+ * ExactDecimal is a number, a Map is an object, bytes stay bytes, and NaN and the infinities are
+ * strings. Throws InvalidRecord for a function or a symbol.
  */
 export function datumOf(value: unknown): Datum {
   if (typeof value === 'string' || typeof value === 'boolean') return value
@@ -48,12 +52,13 @@ export function datumOf(value: unknown): Datum {
   return otherDatumOf(value, 0)
 }
 
-/** Converts all levels of a value. Throws InvalidRecord. */
+/** Converts all levels of a value. Bytes become base64. Throws InvalidRecord. */
 export function jsonOf(value: unknown, depth = 0): Json {
   checkDepth(depth)
   const datum = datumOf(value)
   if (typeof datum === 'number') return new JsonNumber(String(datum))
   if (Array.isArray(datum)) return Array.from(datum, (item) => jsonOf(item, depth + 1))
+  if (Buffer.isBuffer(datum)) return datum.toString('base64')
   if (!(datum instanceof Members)) return datum
   return new Map(datum.names.map((name, i) => [name, jsonOf(datum.values[i], depth + 1)]))
 }
@@ -64,12 +69,14 @@ export function kindOf(datum: Datum): JsonKind {
   if (typeof datum === 'boolean') return 'boolean'
   if (datum === null) return 'null'
   if (datum instanceof Members) return 'object'
-  return Array.isArray(datum) ? 'array' : 'number'
+  if (datum instanceof JsonNumber) return 'number'
+  return Array.isArray(datum) ? 'array' : 'string'
 }
 
 /** Describes a value briefly, for an error message about a wrong type. */
 export function describeDatum(datum: Datum): string {
   if (datum instanceof Members) return 'an object'
+  if (Buffer.isBuffer(datum)) return 'bytes'
   return Array.isArray(datum) ? 'an array' : describeJson(jsonOf(datum))
 }
 
@@ -89,9 +96,10 @@ function otherDatumOf(value: unknown, depth: number): Datum {
   }
   if (Array.isArray(value) || value instanceof JsonNumber || value instanceof Members) return value
   if (ArrayBuffer.isView(value))
-    return Buffer.from(value.buffer, value.byteOffset, value.byteLength).toString('base64')
+    return Buffer.from(value.buffer, value.byteOffset, value.byteLength)
   const custom: { toJSON?: unknown } = value
   if (typeof custom.toJSON === 'function') {
+    if (isExactDecimal(value)) return new JsonNumber(value.text)
     checkDepth(depth)
     const json: unknown = custom.toJSON()
     return typeof json === 'object' ? otherDatumOf(json, depth + 1) : datumOf(json)
@@ -100,10 +108,11 @@ function otherDatumOf(value: unknown, depth: number): Datum {
     return membersOfMap(value)
   const names = Object.keys(value)
   const values: unknown[] = Object.values(value)
-  if (!values.includes(undefined)) return new Members(names, values)
+  if (!values.includes(undefined)) return new Members(names, values, unknownFieldsOf(value))
   return new Members(
     names.filter((_, i) => values[i] !== undefined),
     values.filter((each) => each !== undefined),
+    unknownFieldsOf(value),
   )
 }
 

@@ -1,7 +1,7 @@
 // Converts between an application's values and JSON text. JSON.parse and JSON.stringify are used
 // when they give the same result as the lossless parser and serializer.
 import { isTooDeep } from '../../../../base/json-nesting.ts'
-import type { RecordCursor } from './cursor.ts'
+import { isNativeJson } from '../../../../base/native-json.ts'
 import { jsonOf } from './datum.ts'
 import { InvalidRecord, MAX_NESTING } from './errors.ts'
 import { type Json, jsonText, parseJson } from './json.ts'
@@ -23,7 +23,7 @@ export function readJson(text: string): Json {
 const LONG_NUMBER = /(?:^|[:,[])\s*[\d-][\d.]*?(?:[eE]|[\d.]{15})/
 
 /** Parses JSON to the values of the PLAIN representation. Throws InvalidRecord. */
-export function readPlainJson(text: string, cursor?: RecordCursor): unknown {
+export function readPlainJson(text: string): unknown {
   if (!LONG_NUMBER.test(text) && !canBeTooDeep(text)) {
     try {
       return JSON.parse(text)
@@ -31,7 +31,7 @@ export function readPlainJson(text: string, cursor?: RecordCursor): unknown {
       // The lossless parser reports the line and column.
     }
   }
-  return plainOf(readJson(text), cursor)
+  return plainOf(readJson(text))
 }
 
 function canBeTooDeep(text: string): boolean {
@@ -40,30 +40,11 @@ function canBeTooDeep(text: string): boolean {
 
 /** Serializes any value that `datumOf` accepts, after `validate` has accepted it. */
 export function validatedJsonText(value: unknown, validate: (value: unknown) => void): string {
-  if (isNativeJson(value, 0)) {
+  if (isNativeJson(value)) {
     validate(value)
     return JSON.stringify(value ?? null)
   }
   const json = jsonOf(value)
   validate(json)
   return jsonText(json)
-}
-
-/**
- * Whether JSON.stringify can serialize the value directly, with the same result as after conversion
- * by `datumOf`.
- */
-function isNativeJson(value: unknown, depth: number): boolean {
-  if (typeof value === 'string' || typeof value === 'boolean') return true
-  if (typeof value !== 'object') return value === undefined || Number.isFinite(value)
-  if (value === null) return true
-  if (depth >= MAX_NESTING || 'toJSON' in value) return false
-  if (Array.isArray(value)) {
-    for (let i = 0; i < value.length; i++) if (!isNativeJson(value[i], depth + 1)) return false
-    return true
-  }
-  if (value.constructor !== Object) return false
-  for (const name in value)
-    if (!isNativeJson((value as Record<string, unknown>)[name], depth + 1)) return false
-  return true
 }

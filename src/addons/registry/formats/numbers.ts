@@ -5,10 +5,6 @@ import { type Json, JsonNumber } from './json.ts'
 /** An integer of any size. It is a bigint only if it is not a safe integer. */
 export type Integer = number | bigint
 
-export const NUMBER_AS_STRING =
-  'has a number that is too precise for JavaScript. It is read as a string, and stays a string ' +
-  'if it is written to a field that accepts strings'
-
 export function compactInteger(value: bigint): Integer {
   const number = Number(value)
   return Number.isSafeInteger(number) ? number : value

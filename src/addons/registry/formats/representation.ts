@@ -1,10 +1,11 @@
 // The two kinds of values that the decoders can build: lossless `Json`, and the plain JavaScript
 // values that applications use.
-import type { RecordCursor } from './cursor.ts'
+import { ExactDecimal } from '../../../../base/exact-decimal.ts'
 import { internedName } from './datum.ts'
 import { type Json, JsonNumber, type JsonObject } from './json.ts'
 import { identityOf } from './json-schema/values.ts'
-import { floatJson, type Integer, integerJson, NUMBER_AS_STRING, shortestFloat } from './numbers.ts'
+import { floatJson, type Integer, integerJson, shortestFloat } from './numbers.ts'
+import { unknownFieldsOf, withUnknownFields } from './protobuf/unknown-fields.ts'
 import { type Plain, siteOf, storeAt } from './store-sites.ts'
 
 /** Builds numbers and objects. Strings, booleans, null and arrays are the same in both kinds. */
@@ -38,7 +39,7 @@ export const LOSSLESS: Representation<Json> = {
 
 /**
  * The same values as from JSON.parse, except that an integer beyond 2^53 is a bigint and a decimal
- * too precise for a number is a string.
+ * too precise for a number is an ExactDecimal.
  */
 export const PLAIN: Representation = {
   integer: (value) => value,
@@ -110,24 +111,19 @@ function define(object: Plain, name: string, value: unknown): void {
 
 const ORDINARY_PROPERTY = { writable: true, enumerable: true, configurable: true }
 
-export function plainOf(json: Json, cursor?: RecordCursor): unknown {
-  if (Array.isArray(json)) return json.map((item) => plainOf(item, cursor))
-  if (json instanceof Map)
-    return objectOf([...json.keys()], plainOf([...json.values()], cursor) as unknown[])
+export function plainOf(json: Json): unknown {
+  if (Array.isArray(json)) return json.map(plainOf)
+  if (json instanceof Map) {
+    const object = objectOf([...json.keys()], Array.from(json.values(), plainOf))
+    return withUnknownFields(object, unknownFieldsOf(json))
+  }
   if (!(json instanceof JsonNumber)) return json
   const number = Number(json.text)
   if (json.isWrittenAsInteger) return Number.isSafeInteger(number) ? number : BigInt(json.text)
+  if (!Number.isFinite(number)) return new ExactDecimal(json.text)
   // A short number is exact unless it underflows.
-  const isShort = json.text.length < 16 && Number.isFinite(number)
-  if ((isShort && Math.abs(number) > 1e-307) || json.text === String(number)) return number
-  if (Number.isFinite(number) && identityOf(json) === identityOf(new JsonNumber(String(number))))
-    return number
-  cursor?.reportLoss(isShort ? 'has a number so close to 0 that it is rounded' : NUMBER_AS_STRING)
-  return isShort ? number : json.text
-}
-
-/** Whether PLAIN represents a number as this string. */
-export function isQuotedNumber(text: string): boolean {
-  const isNumber = /^-?(0|[1-9]\d{0,999})(\.\d{1,999})?(e[+-]?\d+)?$/i.test(text)
-  return isNumber && plainOf(new JsonNumber(text)) === text
+  const isShort = json.text.length < 16 && Math.abs(number) > 1e-307
+  if (isShort || json.text === String(number)) return number
+  const isExact = identityOf(json) === identityOf(new JsonNumber(String(number)))
+  return isExact ? number : new ExactDecimal(json.text)
 }

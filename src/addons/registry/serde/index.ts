@@ -9,7 +9,12 @@ export { codecOfFile, messagesOfFile, type RecordCodec, type SchemaFile } from '
 export { type RecordType, recordTypeOf, recordTypeOfFile } from './record-codec.ts'
 export { type RegisteredSchema, RegistryClient, RegistryError } from './registry-client.ts'
 export type { RegistryOptions, SchemaToRegister, SubjectVersion } from './registry-client.ts'
-export { type DecodedRecord, type RecordWriter, SchemaRecords } from './schema-records.ts'
+export {
+  type DecodedRecord,
+  type RecordWriter,
+  SchemaRecords,
+  transformRefusal,
+} from './schema-records.ts'
 export { openValueSerde } from './value-serde.ts'
 export { type SchemaKey, schemaKeyOf } from './wire.ts'
 export { contextPrefixOf, inContextOf } from './contexts.ts'

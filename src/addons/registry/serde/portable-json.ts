@@ -1,4 +1,5 @@
 // JSON text that carries a record to or from another language without losing digits.
+import { isExactDecimal } from '../../../../base/exact-decimal.ts'
 import { jsonOf } from '../formats/datum.ts'
 import { readJson } from '../formats/json-payload.ts'
 import { type Json, JsonNumber, jsonText } from '../formats/json.ts'
@@ -17,5 +18,5 @@ export function quotePreciseDecimals(text: string): string {
 function withQuotes(json: Json): Json {
   if (Array.isArray(json)) return json.map(withQuotes)
   if (json instanceof Map) return new Map([...json].map(([name, one]) => [name, withQuotes(one)]))
-  return json instanceof JsonNumber && typeof PLAIN.json(json) === 'string' ? json.text : json
+  return json instanceof JsonNumber && isExactDecimal(PLAIN.json(json)) ? json.text : json
 }

@@ -11,7 +11,7 @@ import type { JsonSchema } from '../formats/json-schema/document.ts'
 import { jsonValidator } from '../formats/json-schema/validation.ts'
 import { type Json, jsonText } from '../formats/json.ts'
 import { ProtobufDecoder } from '../formats/protobuf/decoder.ts'
-import { type FieldDropper, ProtobufEncoder } from '../formats/protobuf/encoder.ts'
+import { type OtherFields, ProtobufEncoder } from '../formats/protobuf/encoder.ts'
 import { readDescriptorSet } from '../formats/protobuf/descriptor.ts'
 import { type MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container } from '../formats/protobuf/syntax.ts'
@@ -88,7 +88,7 @@ export function messagesOfFile(bytes: Uint8Array): string[] {
 }
 
 export interface CodecOptions extends AvroJsonOptions {
-  /** The Avro reader schema. Decoded records have the fields of this schema. */
+  /** The Avro or Protobuf reader schema. Decoded records have the fields of this schema. */
   readonly reader?: Schema | undefined
   readonly onLoss?: LossListener
 }
@@ -116,7 +116,7 @@ export function payloadDecoder<Value>(
   const read = representation === LOSSLESS ? readJson : readPlainJson
   return (bytes, start) => {
     const input = new ByteReader(bytes, new RecordCursor('The value', options.onLoss), start)
-    return read(input.text(input.left), input.cursor) as Value
+    return read(input.text(input.left)) as Value
   }
 }
 
@@ -128,10 +128,12 @@ const validators = new WeakMap<JsonSchema, (value: unknown) => void>()
 export function messageEncoder(
   schema: ProtoSchema,
   type: MessageType,
-  drops?: FieldDropper,
+  otherFields?: OtherFields,
 ): PayloadEncoder {
   if (!protobufEncoders.has(schema)) protobufEncoders.set(schema, new ProtobufEncoder(schema))
-  const encoder = drops ? new ProtobufEncoder(schema, drops) : protobufEncoders.get(schema)!
+  const encoder = otherFields
+    ? new ProtobufEncoder(schema, otherFields)
+    : protobufEncoders.get(schema)!
   return (value, prefix) => encoder.encode(type, value, prefix)
 }
 

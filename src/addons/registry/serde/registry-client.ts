@@ -61,8 +61,10 @@ export interface RegisteredSchema {
    */
   readonly id: number
   readonly schema: Schema
-  /** Set if the schema's data contract has rules for writing, which Samsa does not execute. */
-  readonly hasWriteRules?: true
+  /** Set if the schema's data contract has conditions for writing, which Samsa does not check. */
+  readonly hasConditions?: true
+  /** The name and type of a rule that changes records when they are written, such as ENCRYPT. */
+  readonly transform?: string
 }
 
 /** A version of a subject as the registry stores it, without parsing its schema. */
@@ -126,6 +128,9 @@ interface ParsedSchema extends RegisteredSchema {
 }
 
 interface Rule {
+  readonly name?: unknown
+  readonly kind?: unknown
+  readonly type?: unknown
   readonly mode?: unknown
   readonly disabled?: unknown
 }
@@ -432,8 +437,17 @@ export class RegistryClient {
     const schema = parseSchema(source)
     const digest = createHash('sha256').update(JSON.stringify(source)).digest('base64')
     const rules = [response.ruleSet?.domainRules, response.ruleSet?.encodingRules].flat()
-    const hasWriteRules = rules.some((rule) => rule && rule.mode !== 'READ' && !rule.disabled)
-    return { id, length, digest, schema, ...(hasWriteRules && { hasWriteRules }) }
+    const active = rules.filter((rule) => rule && rule.mode !== 'READ' && !rule.disabled)
+    const hasConditions = active.some((rule) => rule?.kind === 'CONDITION')
+    const changing = active.find((rule) => rule?.kind !== 'CONDITION')
+    return {
+      id,
+      length,
+      digest,
+      schema,
+      ...(hasConditions && { hasConditions }),
+      ...(changing && { transform: `${String(changing.name)} (${String(changing.type)})` }),
+    }
   }
 
   async #fetchSchema(method: string, path: string): Promise<SchemaResponse> {

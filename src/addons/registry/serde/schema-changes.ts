@@ -6,12 +6,18 @@ import type { Schema } from '../formats/format.ts'
 import type { LinkedField } from '../formats/protobuf/link.ts'
 import { messagesOf } from './record-codec.ts'
 
-/** Describes each field that has changed between text and bytes. Both are JavaScript strings. */
-export function textChanges(writer: Schema, own: Schema): string[] {
+/**
+ * Describes a field that has changed between text and bytes. Both are JavaScript strings, so a job
+ * could not tell the text from base64.
+ */
+export function textChange(writer: Schema, own: Schema): string | undefined {
   const ownKinds = textKinds(own)
-  return [...textKinds(writer)]
-    .filter(([field, kind]) => kind !== (ownKinds.get(field) ?? kind))
-    .map(([field, kind]) => `${field} is read as ${kind} but written as ${ownKinds.get(field)}`)
+  for (const [field, kind] of textKinds(writer)) {
+    const ownKind = ownKinds.get(field) ?? kind
+    if (ownKind !== kind)
+      return `${field} has the type ${kind} in the record, but ${ownKind} in the serde's schema`
+  }
+  return undefined
 }
 
 /** Returns the fields of a Protobuf schema and of the messages that it uses, by full name. */

@@ -7,7 +7,7 @@ import type { Schema, SchemaType } from '../formats/format.ts'
 import { readJson } from '../formats/json-payload.ts'
 import { type Json, jsonText } from '../formats/json.ts'
 import { ProtobufDecoder, type ProtobufJsonOptions } from '../formats/protobuf/decoder.ts'
-import type { FieldDropper } from '../formats/protobuf/encoder.ts'
+import type { OtherFields } from '../formats/protobuf/encoder.ts'
 import type { MessageType, ProtoSchema } from '../formats/protobuf/link.ts'
 import type { Container, Message } from '../formats/protobuf/syntax.ts'
 import { LOSSLESS, type Representation } from '../formats/representation.ts'
@@ -33,7 +33,9 @@ export interface RecordWriter {
 }
 
 export interface RecordOptions extends CodecOptions {
-  readonly dropsField?: FieldDropper
+  readonly otherFields?: OtherFields
+  /** The only Protobuf message type to decode. With `reader`, it is a type of that schema. */
+  readonly message?: MessageType | undefined
   readonly protobuf?: ProtobufJsonOptions
   /**
    * If true, the value of a top-level Avro "bytes" schema is preceded by its length, as earlier
@@ -121,20 +123,28 @@ export function framedDecoder<Value>(
 ): FramedDecoder<Value> {
   if (schema.type === 'PROTOBUF') {
     const { model } = schema
-    const { onLoss } = options
-    const decoder = new ProtobufDecoder(model, representation, options.protobuf)
-    const [first] = model.file.messages.map((message) => model.typeOf(message))
+    const { onLoss, message } = options
+    const reader = options.reader?.type === 'PROTOBUF' ? options.reader.model : undefined
+    const decoder = new ProtobufDecoder(reader ?? model, representation, options.protobuf)
+    const decode = (type: MessageType, bytes: Uint8Array, start: number) => {
+      const name = type.fullName
+      if (message !== undefined && name !== message.fullName) {
+        throw new InvalidRecord(
+          `The record has the type ${name}, but this serde is for ${message.fullName}. ` +
+            `To read such records, pass message: '${name}'.`,
+        )
+      }
+      return { name, value: decoder.decode((reader && message) ?? type, bytes, start, onLoss) }
+    }
+    const [first] = model.file.messages.map((declared) => model.typeOf(declared))
     return (bytes, header) => {
       const start = prefixLength(schemaKeyOf(bytes, header)!)
       // Most records are of the first message, whose indexes are a single zero byte.
       if (!header && bytes[start] === 0 && first !== undefined)
-        return { name: first.fullName, value: decoder.decode(first, bytes, start + 1, onLoss) }
+        return decode(first, bytes, start + 1)
       const prefix = new ByteReader(header ?? bytes, new RecordCursor(PREFIX), start)
       const type = indexedMessage(model, prefix)
-      return {
-        name: type.fullName,
-        value: decoder.decode(type, bytes, header ? 0 : prefix.at, onLoss),
-      }
+      return decode(type, bytes, header ? 0 : prefix.at)
     }
   }
   const { name } = schema
@@ -158,18 +168,23 @@ export function framedJson(schema: Schema, framed: Uint8Array): string {
 
 /** Prepares an encoder for values of the given representation. Throws InvalidSchema. */
 export function framedEncoder(
-  { id, schema }: RegisteredSchema,
+  { id, schema, transform }: RegisteredSchema,
   message: string | undefined,
   options: RecordOptions,
   representation: Representation = LOSSLESS,
 ): (value: unknown) => Buffer {
+  if (transform !== undefined) {
+    return () => {
+      throw new InvalidRecord(transformRefusal(transform))
+    }
+  }
   const prefix = idPrefix(id)
   if (schema.type === 'PROTOBUF') {
     const { type, indexes } = chooseMessage(messagesOf(schema.model), message)
     const isFirst = indexes.length === 1 && indexes[0] === 0
     const output = new ByteWriter(new RecordCursor(PREFIX), prefix)
     for (const number of isFirst ? [0] : [indexes.length, ...indexes]) output.zigzag(number)
-    const encode = messageEncoder(schema.model, type, options.dropsField)
+    const encode = messageEncoder(schema.model, type, options.otherFields)
     const indexed = output.finish()
     return (value) => encode(value, indexed)
   }
@@ -179,6 +194,13 @@ export function framedEncoder(
     const input = new ByteReader(encode(value), new RecordCursor('The value'))
     return Buffer.concat([prefix, input.take(Number(input.zigzag()))])
   }
+}
+
+export function transformRefusal(rule: string): string {
+  return (
+    `The schema's rule ${rule} must encrypt or change each record, and Samsa cannot run it. ` +
+    "Write the records with one of Confluent's serializers, or disable the rule."
+  )
 }
 
 /** Confluent's serializers write a top-level Avro "bytes" value without its length. */

@@ -1,20 +1,18 @@
 // Synchronously converts JavaScript values to and from Confluent's wire format. `prepare` fetches a
 // record's schema in advance. Values are the same as parsed JSON, except that an integer beyond
-// 2^53 is a bigint and a decimal too precise for a number is a string.
-//
-// A value that is decoded and encoded again can change. The serde warns once about each kind of
-// change, whether it finds the change itself or a decoder in formats/ calls `reportLoss`.
+// 2^53 is a bigint and a decimal too precise for a number is an ExactDecimal. A record whose value
+// would lose data is unreadable.
 import type { LossListener } from '../formats/cursor.ts'
 import { jsonOf } from '../formats/datum.ts'
 import { InvalidRecord } from '../formats/errors.ts'
 import type { Schema } from '../formats/format.ts'
-import { unquoteNumbers } from '../formats/json-schema/validation.ts'
-import type { FieldDropper } from '../formats/protobuf/encoder.ts'
+import type { OtherFields } from '../formats/protobuf/encoder.ts'
+import type { LinkedField } from '../formats/protobuf/link.ts'
 import { PLAIN } from '../formats/representation.ts'
 import { recordTypeOf } from './record-codec.ts'
 import type { RegisteredSchema, RegistryClient, SchemaToRegister } from './registry-client.ts'
 import { MAX_CACHED_SCHEMAS, RegistryError } from './registry-client.ts'
-import { protobufFields, textChanges } from './schema-changes.ts'
+import { protobufFields, textChange } from './schema-changes.ts'
 import { type FramedDecoder, framedDecoder, framedEncoder } from './schema-records.ts'
 import { type SchemaKey, schemaKeyOf } from './wire.ts'
 
@@ -37,13 +35,19 @@ export interface ValueSerdeOptions {
 }
 
 /**
- * The numbers of the Protobuf fields that serdes have read, by full name. All serdes share them,
- * because a job usually reads with one serde and writes with another. They distinguish a field of
- * another schema version from a misspelled one. MAX_CACHED_SCHEMAS limits what each serde adds.
+ * The Protobuf fields that serdes have read, by full name. All serdes share them, because a job
+ * usually reads with one serde and writes with another. They distinguish a field of another schema
+ * version from a misspelled one. MAX_CACHED_SCHEMAS limits what each serde adds.
  */
-const readableFields = new Map<string, number>()
-/** Warnings that a program that only reads does not need. Any serde's next write emits them. */
-const warningsForWriting = new Map<string, () => void>()
+const readableFields = new Map<string, LinkedField>()
+
+/** A field of another version is written under its number, unless this version has used that. */
+const otherFields: OtherFields = ({ fullName, fields }, name) => {
+  const field = readableFields.get(`${fullName}.${name}`)
+  return field === undefined || fields.has(field.number) ? undefined : field
+}
+
+const onLoss: LossListener = (detail, cursor) => cursor.fail(detail)
 
 export async function openValueSerde(
   registry: RegistryClient,
@@ -53,15 +57,23 @@ export async function openValueSerde(
   const own = await (schema === undefined
     ? registry.version(subject)
     : registry.register(subject, schema, options))
-  const { warnAtWrite, onLoss, dropsField } = warningsOf(subject)
-  const encode = framedEncoder(own, message, { avroLengthPrefix, dropsField }, PLAIN)
+  const encode = framedEncoder(own, message, { avroLengthPrefix, otherFields }, PLAIN)
   const type = recordTypeOf(own.schema, message)
-  const reader = schema !== undefined && type.type === 'AVRO' ? own.schema : undefined
-  const decoderOf = ({ schema: writer }: RegisteredSchema) => {
-    // A field may have changed between bytes and string. An Avro reader schema converts it.
-    for (const change of reader ? [] : textChanges(writer, own.schema))
-      warnAtWrite(`${change}. Bytes are base64 text, so a value that is passed on changes.`)
-    return notingFields(writer, framedDecoder(writer, PLAIN, { reader, avroLengthPrefix, onLoss }))
+  const reading = {
+    reader: schema === undefined ? undefined : own.schema,
+    message: type.type === 'PROTOBUF' ? type.message : undefined,
+    protobuf: { keepsUnknown: true },
+    avroLengthPrefix,
+    onLoss,
+  }
+  const decoderOf = ({ schema: writer }: RegisteredSchema): FramedDecoder<unknown> => {
+    const isConverted = reading.reader?.type === writer.type
+    const change = isConverted ? undefined : textChange(writer, own.schema)
+    if (change === undefined)
+      return notingFields(isConverted ? own.schema : writer, framedDecoder(writer, PLAIN, reading))
+    return () => {
+      throw new InvalidRecord(`${change}. Pass the option schema, so that the serde converts it.`)
+    }
   }
   // Unlike the client's cache, this map never evicts, because a state store may hold records with
   // any of these schemas.
@@ -76,14 +88,12 @@ export async function openValueSerde(
   }
   return {
     serialize(value) {
-      if (warningsForWriting.size > 0) for (const emit of warningsForWriting.values()) emit()
       try {
         return encode(value)
       } catch (error) {
         if (!(error instanceof InvalidRecord)) throw error
         // If the value is not JSON at all, such as a circular one, this throws a clearer error.
-        const json = jsonOf(value)
-        if (type.type === 'JSON') return encode(unquoteNumbers(type.model, json))
+        jsonOf(value)
         throw error
       }
     },
@@ -98,14 +108,7 @@ export async function openValueSerde(
           'The record does not start with a schema ID (Confluent wire format).',
         )
       const decode = fetched.get(key)
-      if (decode !== undefined) {
-        const { name, value } = decode(bytes)
-        if (type.type === 'PROTOBUF' && name !== type.message.fullName)
-          warnAtWrite(
-            `A record has the type ${name}, but this serde writes ${type.message.fullName}.`,
-          )
-        return value
-      }
+      if (decode !== undefined) return decode(bytes).value
       // This throws the registry's error if a recent lookup failed.
       registry.known(key, subject)
       throw missingSchema(key, fetched.size)
@@ -128,38 +131,8 @@ function notingFields(schema: Schema, decode: FramedDecoder<unknown>): FramedDec
   let hasRead = false
   return (bytes) => {
     if (!hasRead)
-      for (const [name, { number }] of protobufFields(schema)) readableFields.set(name, number)
+      for (const [name, field] of protobufFields(schema)) readableFields.set(name, field)
     hasRead = true
     return decode(bytes)
   }
-}
-
-/** Returns the functions that warn of changed values. Each warning is emitted once. */
-function warningsOf(subject: string) {
-  const emitted = new Set<string>()
-  const warn = (text: string, key = text): void => {
-    if (emitted.has(key)) return
-    emitted.add(key)
-    const advice = 'To pass records on unchanged, use Serdes.bytes.'
-    process.emitWarning(`schemaSerde for ${subject}: ${text} ${advice}`, 'SamsaWarning')
-  }
-  const warnAtWrite = (text: string): void => {
-    if (emitted.has(text)) return
-    const key = `${subject} ${text}`
-    warningsForWriting.set(key, () => {
-      warningsForWriting.delete(key)
-      warn(text)
-    })
-  }
-  const onLoss: LossListener = (detail, cursor) => warn(cursor.describe(detail), detail)
-  // A Protobuf field that the writing version lacks is dropped, once this process has read a record
-  // whose schema has it. Other unknown names, renamed fields and new enum values are errors.
-  const dropsField: FieldDropper = ({ fullName, fields }, name) => {
-    const number = readableFields.get(`${fullName}.${name}`)
-    // A renamed field keeps its number. Dropping it would reset a field that this schema has.
-    if (number === undefined || fields.has(number)) return false
-    warn(`${fullName}.${name} is dropped, because the schema for writing lacks this field.`)
-    return true
-  }
-  return { warnAtWrite, onLoss, dropsField }
 }

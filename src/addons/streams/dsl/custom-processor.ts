@@ -1,4 +1,5 @@
 // Wraps the user's processors for `process` and `processValues`, and checks what they forward.
+import { requireSynchronous } from '../arguments.ts'
 import { isMissing, recordOf } from '../callback-results.ts'
 import type { OperatorSupplier, ProcessorSupplier } from '../processor.ts'
 import type { StreamRecord } from '../record.ts'
@@ -7,11 +8,15 @@ import { hasSameBytes, type Serde } from '../serdes.ts'
 export function customProcessor<K, V, KR, VR>(
   create: ProcessorSupplier<K, V, KR, VR>,
 ): OperatorSupplier<K, V, KR, VR> {
-  return (context) =>
-    create({
+  return (context) => {
+    const receive = create({
       ...context,
       forward: (record, child) => context.forward(recordOf(record, context.timestamp()), child),
+      schedule: (intervalMs, type, punctuator) =>
+        context.schedule(intervalMs, type, requireSynchronous('schedule', punctuator)),
     })
+    return requireSynchronous('a processor', receive)
+  }
 }
 
 /**

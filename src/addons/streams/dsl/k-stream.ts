@@ -173,18 +173,17 @@ export class KStream<K, V> {
 
   /** Calls `action` for each record and passes the record on. */
   peek(action: (key: K, value: V) => void): KStream<K, V> {
-    requireFunction('peek', action)
+    const act = requireSynchronous('peek', action)
     return this.#addOperator('KSTREAM-PEEK-', this.#stage, (record, context) => {
-      action(record.key, record.value)
+      act(record.key, record.value)
       context.forward(record)
     })
   }
 
   /** Calls `action` for each record. Ends the stream. */
   foreach(action: (key: K, value: V) => void): void {
-    requireFunction('foreach', action)
-    const act = (record: StreamRecord<K, V>) => action(record.key, record.value)
-    this.#addOperator('KSTREAM-FOREACH-', this.#stage, act)
+    const act = requireSynchronous('foreach', action)
+    this.#addOperator('KSTREAM-FOREACH-', this.#stage, (record) => act(record.key, record.value))
   }
 
   /**

@@ -2,10 +2,10 @@ import { Ajv } from 'ajv'
 import avsc from 'avsc'
 import protobuf from 'protobufjs'
 import { describe, expect, test } from 'vitest'
+import { ExactDecimal } from '../../../../base/exact-decimal.ts'
 import { parseSchema, type SchemaType } from '../../../../src/addons/registry/formats/format.ts'
 import { openValueSerde, type RegistryClient } from '../../../../src/addons/registry/serde/index.ts'
 import { fullTest } from '../../../support/full-test.ts'
-import { captureWarnings } from '../../../testing/capture-warnings.ts'
 
 const PREFIX = Buffer.from('0000000001', 'hex')
 
@@ -73,11 +73,12 @@ describe('Avro', () => {
     [['long', 'double'], 1.5, { double: 1.5 }],
     [['null', 'string'], undefined, null],
     ['bytes', Uint8Array.of(255), '/w=='],
+    [['string', 'bytes'], Uint8Array.of(255), { bytes: '/w==' }],
     [{ type: 'long', logicalType: 'timestamp-millis' }, new Date(-1), '1969-12-31T23:59:59.999Z'],
     [
       ['null', { type: 'bytes', logicalType: 'decimal', precision: 22, scale: 2 }],
       '12345678901234567890.12',
-      '12345678901234567890.12',
+      new ExactDecimal('12345678901234567890.12'),
     ],
     [{ type: 'map', values: 'int' }, new Map([[1, 2]]), { 1: 2 }],
     [['null', { type: 'map', values: 'int' }], { map: { map: 1 } }, { map: { map: 1 } }],
@@ -85,6 +86,21 @@ describe('Avro', () => {
     [record('R', { a: 'int', b: 'int' }), { b: 2, a: 1 }, { a: 1, b: 2 }],
   ])('converts a JavaScript value (%#)', async (schema, given, decoded) => {
     expect((await serdeOf('AVRO', schema)).roundTrip(given)).toStrictEqual(decoded)
+  })
+
+  test.each(['string', ['null', 'string']])(
+    'bytes are not written as a string: %j',
+    async (type) => {
+      const { encode } = await serdeOf('AVRO', record('R', { body: type }))
+      expect(() => encode({ body: Buffer.from('hello') })).toThrow(
+        'R.body must be a string, but is bytes.',
+      )
+    },
+  )
+
+  test("a long is a number for a reader's double", async () => {
+    const { encode } = await serdeOf('AVRO', 'long')
+    expect((await serdeOf('AVRO', 'long', 'double')).decode(encode(2n ** 60n))).toBe(2 ** 60)
   })
 
   test('inherited properties are not fields', async () => {
@@ -213,10 +229,9 @@ describe('JSON Schema', () => {
   test.each([
     ['9007199254740993', 9_007_199_254_740_993n],
     ['{"a": -9007199254740993}', { a: -9_007_199_254_740_993n }],
-    ['[1,\n0.12345678901234567890]', [1, '0.12345678901234567890']],
-    ['[1e400]', ['1e400']],
+    ['[1,\n0.12345678901234567890]', [1, new ExactDecimal('0.12345678901234567890')]],
+    ['[1e400]', [new ExactDecimal('1e400')]],
   ])('deserializes %s without losing digits', async (text, value) => {
-    captureWarnings()
     expect((await serdeOf('JSON', {})).decode(Buffer.from(text))).toStrictEqual(value)
   })
 
@@ -278,75 +293,140 @@ describe.each([
 })
 
 describe('values that are passed on', () => {
-  test.each([
-    ['1e-400', 1],
-    ['3e-324', 1],
-    ['5e-324', 0],
-    ['0e-400', 0],
-    ['-0.0', 0],
-  ])('the JSON number %s stays a number, with %i warnings', async (text, count) => {
-    const warnings = captureWarnings()
+  const decimal = (scale: number) => ({
+    type: 'bytes',
+    logicalType: 'decimal',
+    precision: 38,
+    scale,
+  })
+  const timestamp = (unit: string) => ({ type: 'long', logicalType: `timestamp-${unit}` })
+
+  test.each(['5e-324', '0e-400', '-0.0'])('the JSON number %s is a number', async (text) => {
     expect((await serdeOf('JSON', {})).decode(Buffer.from(text))).toBe(Number(text))
-    expect(warnings).toHaveLength(count)
   })
 
-  test.each([
-    ['micros', 2n ** 63n - 1n, 2n ** 63n - 1n],
-    ['micros', -(2n ** 63n), -(2n ** 63n)],
-    ['nanos', '9999-12-31T00:00:00Z', 2n ** 63n - 1n],
-  ])('a timestamp that overflows in %s becomes the nearest one: %s', async (unit, old, nearest) => {
-    const warnings = captureWarnings()
-    const millis = { type: 'long', logicalType: 'timestamp-millis' }
-    const writer = await serdeOf('AVRO', millis)
-    const job = await serdeOf('AVRO', millis, { ...millis, logicalType: `timestamp-${unit}` })
-    expect(job.encode(job.decode(writer.encode(old)))).toEqual(writer.encode(nearest))
-    expect(warnings).toEqual([expect.stringContaining('out of range')])
-  })
-
-  test('a precise number is unquoted only where the schema requires a number', async () => {
-    const warnings = captureWarnings()
-    const items = { anyOf: [{ type: 'null' }, { type: 'number', maximum: 1 }] }
-    const { encode, decode } = await serdeOf('JSON', { properties: { a: { items } } })
-    const text = '{"a":[0.10000000000000001,null,-1e400],"b":"0.10000000000000001"}'
+  test('a precise JSON number keeps its digits and its type', async () => {
+    const { encode, decode } = await serdeOf('JSON', { items: { maximum: 1 } })
+    const text = '[0.10000000000000001,null,-1e400,1e-400,3e-324,"1.10000000000000001"]'
     expect(encode(decode(Buffer.from(text))).toString()).toBe(text)
-    expect(warnings).toHaveLength(1)
-    for (const wrong of ['0.5', '1.10000000000000001'])
-      expect(() => encode({ a: [wrong] })).toThrow('anyOf')
+    expect(() => encode([new ExactDecimal('1.00000000000000001')])).toThrow('at most 1')
   })
 
-  test('a decimal that moves to the string branch of a union causes a warning', async () => {
-    const warnings = captureWarnings()
-    const decimal = { type: 'bytes', logicalType: 'decimal', precision: 30, scale: 2 }
-    const { roundTrip } = await serdeOf('AVRO', ['string', decimal])
-    expect([roundTrip(1.5), roundTrip('\uFFFD'), warnings]).toEqual([1.5, '\uFFFD', []])
-    roundTrip({ bytes: '12345678901234567890.12' })
-    expect(warnings).toEqual([expect.stringContaining('stays a string')])
+  test('arithmetic on a decimal is right, or throws', async () => {
+    const { roundTrip } = await serdeOf('AVRO', decimal(18))
+    const [five, two, third] = ['5', '2', '1.333333333333333333'].map(roundTrip) as number[]
+    expect(five + two).toBe(7)
+    for (const use of [() => five + third, () => third * 2, () => third > two, () => Number(third)])
+      expect(use).toThrow('has more digits than a number holds')
+    expect(String(roundTrip(third))).toBe('1.333333333333333333')
+  })
+
+  test('a precise decimal stays in its branch of a union', async () => {
+    const { encode, decode } = await serdeOf('AVRO', ['string', decimal(2)])
+    const bytes = encode({ bytes: '12345678901234567890.12' })
+    expect(encode(decode(bytes))).toEqual(bytes)
   })
 
   test.each([
-    ['another message type', 'syntax = "proto3"; message N { string a = 1; }', 'writes M'],
-    ['a string that was bytes', proto('bytes a = 1;'), 'base64'],
-  ])('%s causes a warning only once the process writes', async (_, written, warning) => {
-    const warnings = captureWarnings()
-    const input = await serdeOf('PROTOBUF', written, proto('string a = 1;'))
-    const output = await serdeOf('PROTOBUF', proto('string a = 1;'))
-    const read = () => input.decode(Buffer.from('0a0178', 'hex'))
-    read()
-    expect(warnings).toEqual([])
-    for (let i = 0; i < 2; i++) output.encode(read())
-    expect(warnings).toEqual([expect.stringContaining(warning)])
+    [decimal(4), decimal(2), 1.25, 1.2567],
+    [
+      timestamp('micros'),
+      timestamp('millis'),
+      '2030-01-31T12:00:00.001Z',
+      '2030-01-31T12:00:00.001002Z',
+    ],
+    [
+      timestamp('millis'),
+      timestamp('nanos'),
+      '2030-01-31T12:00:00.001000000Z',
+      '9999-12-31T00:00:00.000Z',
+    ],
+  ])(
+    'a value that the reader cannot hold is read whole, and not written (%#)',
+    async (written, read, fits, beyond) => {
+      const writer = await serdeOf('AVRO', written)
+      const job = await serdeOf('AVRO', written, read)
+      const fitting = typeof fits === 'string' ? new Date(fits) : fits
+      expect(job.decode(writer.encode(fitting))).toBe(fits)
+      expect(job.decode(writer.encode(beyond))).toBe(beyond)
+      expect(() => job.encode(beyond)).toThrow('The value must be a')
+    },
+  )
+
+  test.each([2n ** 63n - 1n, -(2n ** 63n)])(
+    'the timestamp %s stays the end of time',
+    async (end) => {
+      const writer = await serdeOf('AVRO', timestamp('millis'))
+      const job = await serdeOf('AVRO', timestamp('millis'), timestamp('micros'))
+      expect(job.encode(job.decode(writer.encode(end)))).toEqual(writer.encode(end))
+    },
+  )
+
+  test('a string that is not UTF-8 is unreadable', async () => {
+    const { decode } = await serdeOf('AVRO', 'string')
+    expect(() => decode(Buffer.of(2, 0xe9))).toThrow('not valid UTF-8')
+    expect(decode(Buffer.from('\x06\uFFFD'))).toBe('\uFFFD')
   })
 
-  test('an added Protobuf field is dropped, but a misspelled or renamed one is rejected', async () => {
-    const warnings = captureWarnings()
-    const newer = await serdeOf('PROTOBUF', proto('int32 cents = 1; int32 tip = 2;'))
-    const { roundTrip } = await serdeOf('PROTOBUF', proto('int32 amount = 1;'))
-    // Until a record with that schema has been read, the field cannot come from one.
-    expect(() => roundTrip({ tip: 1 })).toThrow('has no field')
-    newer.roundTrip({ tip: 1 })
-    for (const tip of [1, 2]) expect(roundTrip({ amount: 7, tip })).toEqual({ amount: 7 })
-    expect(warnings).toEqual([expect.stringContaining('M.tip is dropped')])
-    for (const name of ['tipp', 'cents'])
-      expect(() => roundTrip({ [name]: 1 })).toThrow('has no field')
+  test('a renamed Protobuf field is read by its number', async () => {
+    const old = proto('string id = 1; int32 amount = 2;')
+    const job = await serdeOf(
+      'PROTOBUF',
+      old,
+      proto('string id = 1; int32 total = 2; int32 tip = 3;'),
+    )
+    const bytes = (await serdeOf('PROTOBUF', old)).encode({ id: 'a', amount: 500 })
+    expect(job.decode(bytes)).toStrictEqual({ id: 'a', total: 500, tip: 0 })
+  })
+
+  describe('Protobuf fields that a schema lacks', () => {
+    const any = 'import "google/protobuf/any.proto";'
+    const fields = 'string id = 1; repeated M items = 2; google.protobuf.Any more = 3;'
+    const older = proto(fields, any)
+    const newer = proto(`${fields} string note = 4; repeated int32 codes = 5;`, any)
+    const value = {
+      id: 'a',
+      items: [{ note: 'inner' }],
+      more: { '@type': 'type.googleapis.com/M', note: 'packed' },
+      note: 'outer',
+      codes: [1, 2],
+    }
+
+    test.each([
+      ["the reader's schema", newer, older],
+      ["the record's own schema", older, undefined],
+      ['the schema for writing', newer, undefined],
+    ])('are kept if that is %s', async (_, written, reader) => {
+      const bytes = (await serdeOf('PROTOBUF', newer)).encode(value)
+      const read = (await serdeOf('PROTOBUF', written, reader)).decode(bytes) as object
+      const { encode } = await serdeOf('PROTOBUF', older)
+      expect(encode(read)).toEqual(bytes)
+      expect(encode({ ...read })).toEqual(bytes)
+    })
+
+    test('give way to a new value, and stay out of other message types', async () => {
+      const writer = await serdeOf('PROTOBUF', newer)
+      const job = await serdeOf('PROTOBUF', newer, proto('string id = 1;'))
+      const read = job.decode(writer.encode({ id: 'a', note: 'old', codes: [7] })) as object
+      expect(writer.roundTrip({ ...read, note: 'new' })).toMatchObject({ note: 'new', codes: [7] })
+      const other = await serdeOf('PROTOBUF', 'syntax = "proto3"; message N { string id = 1; }')
+      expect(other.encode(read).toString('hex')).toBe('0a0161')
+    })
+
+    test('are rejected if they are misspelled, or their number has another name', async () => {
+      const known = await serdeOf('PROTOBUF', proto('int32 cents = 1; int32 tip = 2;'))
+      known.roundTrip({ tip: 1 })
+      const { encode } = await serdeOf('PROTOBUF', proto('int32 amount = 1;'))
+      for (const name of ['tipp', 'cents'])
+        expect(() => encode({ [name]: 1 })).toThrow('has no field')
+    })
+  })
+
+  test('a record of another message type is unreadable', async () => {
+    const schema = `${proto('int32 cents = 1;')} message Refund { int32 cents = 1; }`
+    const { deserialize } = await serdeOf('PROTOBUF', schema)
+    expect(() => deserialize(Buffer.concat([PREFIX, Buffer.of(2, 2, 8, 5)]))).toThrow(
+      "The record has the type Refund, but this serde is for M. To read such records, pass message: 'Refund'.",
+    )
   })
 })

@@ -5,7 +5,7 @@
 import { ByteReader } from '../bytes.ts'
 import { type LossListener, RecordCursor } from '../cursor.ts'
 import { datumOf } from '../datum.ts'
-import { compactInteger, NUMBER_AS_STRING } from '../numbers.ts'
+import { compactInteger, type Integer } from '../numbers.ts'
 import { type RecordBuilder, recordOf, type Representation } from '../representation.ts'
 import { promotes } from './compatibility.ts'
 import { avroEncoder, type AvroJsonOptions, rootName } from './encoder.ts'
@@ -126,23 +126,8 @@ class Plan {
       case 'boolean':
         return (input) => input.bytes[input.skip(1)] !== 0
       case 'int':
-      case 'long': {
-        const form = this.#isStandard ? undefined : timeFormOf(reader)
-        if (form === undefined) return (input) => representation.integer(input.zigzag())
-        const written = timeFormOf(writer) ?? form
-        const limit = reader.kind === 'int' ? 2n ** 31n : 2n ** 63n
-        return (input) => {
-          let value = input.zigzag()
-          if (written !== form) {
-            const count = rescaled(BigInt(value), written.unitNanos, form.unitNanos, input.cursor)
-            const nearest = count < -limit ? -limit : count < limit ? count : limit - 1n
-            if (nearest !== count)
-              input.cursor.reportLoss("is out of range in the reader's unit, and is clamped")
-            value = compactInteger(nearest)
-          }
-          return form.text(value) ?? representation.integer(value)
-        }
-      }
+      case 'long':
+        return this.#integer(writer, reader)
       case 'float':
         return (input) => representation.float(input.float(4), 4)
       case 'double':
@@ -160,6 +145,28 @@ class Plan {
         return this.#map(this.readerOf(writer.values, (reader as typeof writer).values))
       case 'record':
         return this.#record(writer, reader as AvroRecord)
+    }
+  }
+
+  #integer(writer: AvroType, reader: AvroType): Read {
+    const representation = this.#representation
+    if (reader.kind === 'double') return (input) => representation.float(Number(input.zigzag()), 8)
+    if (reader.kind === 'float')
+      return (input) => representation.float(Math.fround(Number(input.zigzag())), 4)
+    const form = this.#isStandard ? undefined : timeFormOf(reader)
+    if (form === undefined) return (input) => representation.integer(input.zigzag())
+    const written = timeFormOf(writer) ?? form
+    const inForm = (count: Integer) => form.text(count) ?? representation.integer(count)
+    if (written === form) return (input) => inForm(input.zigzag())
+    const limit = reader.kind === 'int' ? 2n ** 31n : 2n ** 63n
+    return (input) => {
+      const value = input.zigzag()
+      const count = rescaled(BigInt(value), written.unitNanos, form.unitNanos)
+      if (count !== undefined && count >= -limit && count < limit)
+        return inForm(compactInteger(count))
+      // A time that the reader's unit cannot hold keeps the writer's form. A count that is no date
+      // at all, such as Long.MAX_VALUE, stands for the end of time.
+      return written.text(value) ?? inForm(compactInteger(value < 0 ? -limit : limit - 1n))
     }
   }
 
@@ -209,13 +216,6 @@ class Plan {
     const branches = branchesOf(union)
     const kind = jsonKindOfType(branch)
     if (this.#isStandard || !branches.isOnly(kind, index)) return (input) => wrap(read(input))
-    if (decimalOf(branch) !== undefined && branches.candidates('', false)[0] !== index) {
-      return (input) => {
-        const value = read(input)
-        if (typeof value === 'string') input.cursor.reportLoss(NUMBER_AS_STRING)
-        return value
-      }
-    }
     const canBeBare = unwrappedPredicate(branch, union)
     if (canBeBare === undefined) return read
     return (input) => {

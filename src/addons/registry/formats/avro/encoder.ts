@@ -155,6 +155,7 @@ function bytesParser(
 }
 
 function fromLatin1(datum: Datum): Buffer | undefined {
+  if (Buffer.isBuffer(datum)) return datum
   const isNarrow = typeof datum === 'string' && !/[\u0100-\uffff]/.test(datum)
   return isNarrow ? Buffer.from(datum, 'latin1') : undefined
 }

@@ -85,14 +85,15 @@ export function decimalOf(type: AvroType): Decimal | undefined {
   return isValid && isShort ? { precision: precision!, scale: scale! } : undefined
 }
 
-/** Converts a count to another unit, given the sizes of both units. */
-export function rescaled(count: bigint, from: bigint, to: bigint, cursor: RecordCursor): bigint {
-  if ((count * from) % to !== 0n)
-    cursor.reportLoss("is more precise than the reader's schema allows, and is truncated")
-  return (count * from) / to
+/** Converts a count to another unit, given the sizes of both. Returns undefined for a fraction. */
+export function rescaled(count: bigint, from: bigint, to: bigint): bigint | undefined {
+  return (count * from) % to === 0n ? (count * from) / to : undefined
 }
 
-/** Reads a decimal that was written with the scale `written`, and returns it with `scale`. */
+/**
+ * Reads a decimal that was written with the scale `written`. Returns it with `scale`, unless that
+ * would cut digits.
+ */
 export function decimalJson(
   bytes: Buffer,
   written: number,
@@ -101,10 +102,12 @@ export function decimalJson(
 ): Json {
   if (bytes.length > MAX_DECIMAL_BYTES) cursor.fail(`has more than ${MAX_PRECISION} digits`)
   cursor.count((bytes.length + scale) / 8)
-  let value = BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`))
-  if (written !== scale)
-    value = rescaled(value, 10n ** BigInt(scale), 10n ** BigInt(written), cursor)
-  return new JsonNumber(scaledText(value, scale))
+  const value = BigInt.asIntN(8 * bytes.length, BigInt(`0x0${bytes.toString('hex')}`))
+  const converted =
+    written === scale ? value : rescaled(value, 10n ** BigInt(scale), 10n ** BigInt(written))
+  return new JsonNumber(
+    converted === undefined ? scaledText(value, written) : scaledText(converted, scale),
+  )
 }
 
 /**

@@ -27,8 +27,6 @@ export class ValidationRun {
   readonly explains: boolean
   /** The current nesting of subschemas. */
   depth = 0
-  /** If set, a quoted number counts as a number where no string is allowed. These are its paths. */
-  quotedNumbers: Set<string> | undefined
 
   constructor(explains: boolean) {
     this.explains = explains

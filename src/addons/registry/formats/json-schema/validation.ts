@@ -4,8 +4,7 @@
 // that restricts values here.
 import { datumOf, internedName, Members } from '../datum.ts'
 import { InvalidRecord, quoted, truncateText } from '../errors.ts'
-import { type Json, JsonNumber, type JsonObject } from '../json.ts'
-import { isQuotedNumber } from '../representation.ts'
+import { type Json, type JsonObject } from '../json.ts'
 import { countCheck, hasType, identityOfDatum, patternTest } from './assertions.ts'
 import { typeBits, valueChecks } from './assertions.ts'
 import type { JsonSchema } from './document.ts'
@@ -31,26 +30,6 @@ export function jsonValidator(schema: JsonSchema): (value: unknown) => void {
     if (root.check(datum, new ValidationRun(false), undefined) === undefined) return
     throw new InvalidRecord(root.check(datum, new ValidationRun(true), undefined))
   }
-}
-
-/** Converts the numbers that PLAIN has read as strings back, where the schema allows no string. */
-export function unquoteNumbers(schema: JsonSchema, value: Json): Json {
-  const run = new ValidationRun(false)
-  const paths = (run.quotedNumbers = new Set())
-  new Plan(schema).ruleOf(schema.root).check(datumOf(value), run, undefined)
-  const child = (json: Json, step: string | number): Json => {
-    run.cursor.enter(step)
-    const converted = convert(json)
-    run.cursor.leave()
-    return converted
-  }
-  const convert = (json: Json): Json => {
-    if (Array.isArray(json)) return json.map(child)
-    if (json instanceof Map) return new Map([...json].map(([name, of]) => [name, child(of, name)]))
-    const isQuoted = typeof json === 'string' && isQuotedNumber(json)
-    return isQuoted && paths.has(run.cursor.describe('')) ? new JsonNumber(json) : json
-  }
-  return convert(value)
 }
 
 type FormatCheck = (schema: JsonObject) => Check | undefined
@@ -108,13 +87,7 @@ class Plan {
       run.cursor.count()
       const seen: Seen = needsSeen || outer !== undefined ? new Set() : undefined
       let problem = target?.check(datum, run, seen)
-      if (!hasType(datum, allowedTypes)) {
-        const mayUnquote = run.quotedNumbers !== undefined && types.includes('number')
-        if (mayUnquote && typeof datum === 'string' && isQuotedNumber(datum)) {
-          run.quotedNumbers!.add(run.cursor.describe(''))
-          datum = new JsonNumber(datum)
-        } else problem ??= run.expected(typeNames, datum)
-      }
+      if (!hasType(datum, allowedTypes)) problem ??= run.expected(typeNames, datum)
       for (let i = 0; i < checks.length && problem === undefined; i++)
         problem = checks[i]!(datum, run, seen)
       if (problem === undefined && outer !== undefined) for (const key of seen!) outer.add(key)

@@ -34,7 +34,9 @@ export function builtInType(fullName: string): MessageType | EnumType | undefine
 export function serializedIn(members: Members): Buffer | undefined {
   if (members.names.length === 0) return Buffer.alloc(0)
   const value = datumOf(members.get('value'))
-  if (members.names.length > 1 || typeof value !== 'string') return undefined
+  if (members.names.length > 1) return undefined
+  if (Buffer.isBuffer(value)) return value
+  if (typeof value !== 'string') return undefined
   const bytes = Buffer.from(value, 'base64')
   if (bytes.toString('base64') !== value) return undefined
   const cursor = new RecordCursor('value')

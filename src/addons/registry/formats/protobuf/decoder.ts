@@ -11,12 +11,15 @@ import { builtInType, typeNameIn } from './any.ts'
 import type { EnumType, LinkedField, MessageType, TypeLookup } from './link.ts'
 import { literalOfBytes } from './string-literals.ts'
 import { Occurrences } from './occurrences.ts'
+import { type UnknownFields, unknownFieldsOf, withUnknownFields } from './unknown-fields.ts'
 import { ANY, hasOwnForm, NULL_VALUE, ownForm } from './well-known-json.ts'
 import { FieldScanner, GROUP, integerRange, LENGTH, wireTypeOf } from './wire.ts'
 
 export interface ProtobufJsonOptions {
   /** Use JSON names (`firstName`) and print 64-bit integers as strings, as Google's printers do. */
   readonly isStandard?: boolean | undefined
+  /** Attach the fields that the schema lacks to each message, so that the encoder writes them. */
+  readonly keepsUnknown?: boolean
 }
 
 interface DecoderOptions extends ProtobufJsonOptions {
@@ -55,6 +58,7 @@ interface FieldPlan {
 }
 
 interface MessagePlan {
+  readonly fullName: string
   readonly fields: readonly FieldPlan[]
   /** The declared fields with small numbers, indexed by number. */
   readonly numbered: readonly (FieldPlan | undefined)[]
@@ -66,14 +70,19 @@ interface MessagePlan {
   readonly builder: RecordBuilder
 }
 
-/** The extensions that occur in a message, with their positions after the declared fields. */
-type Extensions = Map<FieldPlan, number>
+/** What a message has besides its declared fields. */
+interface Extras {
+  /** The extensions, with their positions after the declared fields. */
+  readonly extensions: Map<FieldPlan, number>
+  readonly unknown: UnknownFields['fields']
+}
 
 export class ProtobufDecoder<Value> {
   readonly #schema: TypeLookup
   readonly #representation: Representation
   readonly #isLiteral: boolean
   readonly #isStandard: boolean
+  readonly #keepsUnknown: boolean
   readonly #readers = new Map<MessageType, Read>()
   readonly #plans = new Map<MessageType, MessagePlan>()
   readonly #scanner = new FieldScanner()
@@ -84,15 +93,16 @@ export class ProtobufDecoder<Value> {
   constructor(
     schema: TypeLookup,
     representation: Representation<Value>,
-    { isStandard = false, isLiteral = false }: DecoderOptions = {},
+    { isStandard = false, isLiteral = false, keepsUnknown = false }: DecoderOptions = {},
   ) {
     this.#schema = schema
     this.#representation = representation
     this.#isLiteral = isLiteral
     this.#isStandard = isStandard
+    this.#keepsUnknown = keepsUnknown
   }
 
-  /** Decodes the bytes from `start` on, omitting unknown fields. Throws InvalidRecord. */
+  /** Decodes the bytes from `start` on. Throws InvalidRecord. */
   decode(type: MessageType, bytes: Uint8Array, start = 0, onLoss?: LossListener): Value {
     const input = new ByteReader(bytes, new RecordCursor(type.declaration.name, onLoss), start)
     try {
@@ -115,7 +125,7 @@ export class ProtobufDecoder<Value> {
     const read: Read = (input) => this.#message((plan ??= this.#planOf(type)), input)
     if (this.#isLiteral || !hasOwnForm(fullName)) return read
     if (this.#representation !== LOSSLESS) {
-      const options = { isStandard: this.#isStandard }
+      const options = { isStandard: this.#isStandard, keepsUnknown: this.#keepsUnknown }
       this.#lossless ??= new ProtobufDecoder(this.#schema, LOSSLESS, options)
       const readJson = this.#lossless.#readerOf(type)
       return (input) => this.#representation.json(readJson(input) as Json)
@@ -126,52 +136,59 @@ export class ProtobufDecoder<Value> {
 
   #message(plan: MessagePlan, input: ByteReader): unknown {
     const values = plan.initial.slice()
-    const extensions = this.#readFields(plan, input, values)
-    if (extensions === undefined) return recordOf(plan.builder, values)
-    const names = Array.from(extensions.keys(), ({ name }) => name)
-    return this.#representation.object([...plan.names, ...names], values)
+    const extras = this.#readFields(plan, input, values)
+    if (extras === undefined) return recordOf(plan.builder, values)
+    const names = Array.from(extras.extensions.keys(), ({ name }) => name)
+    const message = this.#representation.object([...plan.names, ...names], values) as object
+    if (extras.unknown.length === 0) return message
+    return withUnknownFields(message, { owner: plan.fullName, fields: extras.unknown })
   }
 
-  /**
-   * Reads a message's fields into `values`, which starts as a copy of `plan.initial`. Returns the
-   * extensions that occurred, if any.
-   */
-  #readFields(plan: MessagePlan, input: ByteReader, values: unknown[]): Extensions | undefined {
+  /** Reads a message's fields into `values`, which starts as a copy of `plan.initial`. */
+  #readFields(plan: MessagePlan, input: ByteReader, values: unknown[]): Extras | undefined {
     const { fields } = plan
     const { top } = this.#occurrences
-    const extensions = this.#scan(plan, input, values)
+    const extras = this.#scan(plan, input, values)
     input.cursor.count(fields.length)
     for (let i = 0; i < fields.length; i++) decodeOccurrences(fields[i]!, input, values, i)
-    if (extensions !== undefined)
-      for (const [field, position] of extensions) decodeOccurrences(field, input, values, position)
+    if (extras !== undefined)
+      for (const [field, position] of extras.extensions)
+        decodeOccurrences(field, input, values, position)
     this.#occurrences.top = top
-    return extensions
+    return extras
   }
 
   /**
    * Stores the value of each singular scalar field in `values`, and the first occurrence of each
    * other field. Within a oneof, only the last field is kept.
    */
-  #scan(plan: MessagePlan, input: ByteReader, values: unknown[]): Extensions | undefined {
+  #scan(plan: MessagePlan, input: ByteReader, values: unknown[]): Extras | undefined {
     const scanner = this.#scanner
-    let extensions: Extensions | undefined
+    let extras: Extras | undefined
     let chosen: number[] | undefined
     while (input.at < input.end) {
+      const start = input.at
       scanner.readTag(input)
-      const field = plan.numbered[scanner.number] ?? this.#otherField(plan, scanner.number)
+      const { number } = scanner
+      const field = plan.numbered[number] ?? this.#otherField(plan, number)
       if (field === undefined || (field.wires & (1 << scanner.wire)) === 0) {
         scanner.skipContent(input)
-        if (field === undefined) {
-          input.cursor.reportLoss("has a field that the record's schema lacks, which is dropped")
-          continue
+        if (field !== undefined) {
+          input.cursor.fail(
+            `has a wire type for the field ${field.name} that does not match the schema`,
+          )
         }
-        input.cursor.fail(
-          `has a wire type for the field ${field.name} that does not match the schema`,
-        )
+        if (this.#keepsUnknown) {
+          input.cursor.count()
+          extras ??= { extensions: new Map(), unknown: [] }
+          extras.unknown.push({ number, bytes: Buffer.from(input.bytes.subarray(start, input.at)) })
+        } else input.cursor.reportLoss("has a field that the record's schema lacks")
+        continue
       }
       let { position } = field
       if (position === -1) {
-        extensions ??= new Map()
+        extras ??= { extensions: new Map(), unknown: [] }
+        const { extensions } = extras
         position = extensions.get(field) ?? values.push(undefined) - 1
         extensions.set(field, position)
       } else if (field.oneof !== -1) {
@@ -188,7 +205,7 @@ export class ProtobufDecoder<Value> {
         values[position] = this.#occurrences.add(first, scanner.start, scanner.end)
       }
     }
-    return extensions
+    return extras
   }
 
   #planOf(type: MessageType): MessagePlan {
@@ -209,6 +226,7 @@ export class ProtobufDecoder<Value> {
     })
     const known = new Map(declared.map(({ number }, i) => [number, fields[i]!]))
     const plan: MessagePlan = {
+      fullName: type.fullName,
       fields,
       numbered: Array.from({ length: 2 * fields.length + 16 }, (_, number) => known.get(number)),
       known,
@@ -368,7 +386,7 @@ export class ProtobufDecoder<Value> {
       // record unreadable.
       if (error !== undefined && own !== undefined) throw error
     }
-    return new Map([['@type', url], ...members])
+    return withUnknownFields(new Map([['@type', url], ...members]), unknownFieldsOf(members))
   }
 }
 

@@ -27,23 +27,23 @@ interface MessagePlan {
   readonly type: MessageType
   /** The declared fields, sorted by number. */
   readonly fields: readonly FieldPlan[]
-  /** The declared fields by name and JSON name, and the extensions that have been used. */
+  /** The declared fields by name and JSON name, and the other fields that have been used. */
   readonly named: Map<string, FieldPlan>
   readonly required: readonly FieldPlan[]
   /** An array with `undefined` for each declared field, to copy for each message. */
   readonly blank: readonly undefined[]
 }
 
-/** Decides whether a member that the message type lacks is omitted instead of rejected. */
-export type FieldDropper = (type: MessageType, name: string) => boolean
+/** Finds a field that the message type lacks in another version of its schema. */
+export type OtherFields = (type: MessageType, name: string) => LinkedField | undefined
 
 export class ProtobufEncoder {
   readonly #schema: TypeLookup
-  readonly #drops: FieldDropper | undefined
+  readonly #otherFields: OtherFields | undefined
   readonly #writers = new Map<MessageType, Write>()
 
-  constructor(schema: TypeLookup, drops?: FieldDropper) {
-    this.#drops = drops
+  constructor(schema: TypeLookup, otherFields?: OtherFields) {
+    this.#otherFields = otherFields
     this.#schema = schema
   }
 
@@ -80,16 +80,14 @@ export class ProtobufEncoder {
     return (datum, output) => write(plainForm(fullName, datum, output.cursor), output)
   }
 
-  #message(plan: MessagePlan, { names, values }: Members, output: ByteWriter): void {
+  #message(plan: MessagePlan, { names, values, unknownFields }: Members, output: ByteWriter): void {
     const cursor: RecordCursor = output.cursor
     const given: (Datum | undefined)[] = plan.blank.slice()
     let oneofs: Map<unknown, string> | undefined
     let extensions: FieldPlan[] | undefined
     for (let i = 0; i < names.length; i++) {
       const name = names[i]!
-      const known = plan.named.get(name)
-      if (known === undefined && this.#drops?.(plan.type, name)) continue
-      const field = known ?? this.#extension(plan, name, cursor)
+      const field = plan.named.get(name) ?? this.#extension(plan, name, cursor)
       const datum = datumOf(values[i])
       if (datum === null && !field.holdsNull) continue
       if (field.oneof !== undefined) {
@@ -117,6 +115,12 @@ export class ProtobufEncoder {
       write(datum, output)
       cursor.leave()
     }
+    if (unknownFields?.owner !== plan.type.fullName) return
+    // This schema may have a field that the reading one lacked. A value that is given for it wins.
+    for (const { number, bytes } of unknownFields.fields) {
+      const known = fields.find(({ field }) => field.number === number)
+      if (known === undefined || given[known.position] === undefined) output.put(bytes)
+    }
   }
 
   #plan(type: MessageType): MessagePlan {
@@ -136,6 +140,7 @@ export class ProtobufEncoder {
   #extension({ type, named }: MessagePlan, name: string, cursor: RecordCursor): FieldPlan {
     const field =
       this.#schema.extensions.get(type.fullName)?.get(name) ??
+      this.#otherFields?.(type, name) ??
       cursor.fail(`has no field ${quoted(name)}`)
     // `named` has at least one entry for each field, so its size is a position that no field uses
     // yet.
@@ -174,7 +179,11 @@ export class ProtobufEncoder {
     const url = datumOf(datum.get('@type'))
     if (typeof url !== 'string') return datum
     const at = datum.names.indexOf('@type')
-    const members = new Members(datum.names.toSpliced(at, 1), datum.values.toSpliced(at, 1))
+    const members = new Members(
+      datum.names.toSpliced(at, 1),
+      datum.values.toSpliced(at, 1),
+      datum.unknownFields,
+    )
     const bytes = this.#anyContent(typeNameIn(url), members, cursor)
     return new Members(['type_url', 'value'], [url, bytes])
   }
